@@ -17,7 +17,7 @@ class Proxy:
         (node,) = cluster.nodes.values()
         node |= {"host": HOST, "listen": "127.0.0.1"}
         cluster.write_file()
-        self.cluster, self.variables = cluster, addresses(cluster, host=HOST)
+        self.cluster, self.variables = cluster, addresses(cluster, host=HOST) | {"no_proxy": HOST, "NO_PROXY": HOST}
         #: By a text and whether it is in an answer: the connections that have carried it, and get no more answers.
         self._muted = {}
         self._lock = threading.Lock()

@@ -8,8 +8,8 @@ import time
 #: The starts of names that configure jobboard, the libraries in the tests, or what programs print.
 FOREIGN = ("JOBBOARD_", "TRACEPARENT", "NOTIFY_SOCKET", "CELERY_", "DJANGO_SETTINGS_MODULE", "OTEL_", "SENTRY_")
 FOREIGN += ("COLUMNS", "NO_COLOR", "FORCE_COLOR", "PYTHON_COLORS", "PYTHONWARNINGS")
-#: Set by Scripts/check-package for its tests.
-OURS = ("JOBBOARD_DEBIAN",)
+#: Set for the tests: by Scripts/check-package, and to name the program with the Swift driver.
+OURS = ("JOBBOARD_DEBIAN", "JOBBOARD_LAB")
 DESCRIPTORS = 1024
 
 
