@@ -59,9 +59,10 @@ def command(language):
     return [program or runtime, *RUNTIMES[runtime], BUILT / "typescript/driver.js"]
 
 
-def addresses(*clusters, host="127.0.0.1"):
+def addresses(*clusters, host="127.0.0.1", first=None):
     """The variables that lead a driver to these clusters' nodes."""
     nodes = [node for cluster in clusters for node in cluster.nodes.values()]
+    nodes.sort(key=lambda node: node["id"] != first)
     return {
         variable: ",".join(f"{host}:{node[port]}" for node in nodes)
         for variable, port in (("JOBBOARD_URL", "http_port"), ("JOBBOARD_NODES", "client_port"))

@@ -18,9 +18,10 @@ def trio():
         yield cluster.start()
 
 
-def through_the_loss_of_a_leader(start, cluster, lose):
+def through_the_loss_of_a_leader(start, cluster, lose, thaw=None):
     """Posts, a watch, a wait for a result, a running job and a workflow all carry on."""
-    worker = start(cluster).work()
+    # So that the watch and the waits begin on the node that is lost.
+    worker = start(cluster, **addresses(cluster, first=leader(cluster))).work()
     board = worker.board
     running, waiting = worker.post(job("hang")), worker.post(flow(do("step", "a", value=1), do("wait", "w")))
     board.suspended(waiting, "w")
@@ -39,6 +40,8 @@ def through_the_loss_of_a_leader(start, cluster, lose):
     assert result.result(PATIENCE) == [1, 2] and worker.steps_run(waiting) == ["a"]
     assert board.kinds(running) == ["POSTED", "CLAIMED"] and not worker.printed("stopped", running)
     assert sorted(board.posts()) == sorted([running, waiting, *echoes])
+    if thaw and differs(start.language, "watches a frozen node"):
+        yield thaw
     assert [each["position"] for each in watched.result(PATIENCE)] == [each["position"] for each in board.events()[:count]]
 
 
@@ -50,8 +53,17 @@ def test_a_killed_leader(start, trio):
 @pytest.mark.long
 @together
 def test_a_frozen_leader(start, trio):
-    # The node stays frozen until the cluster is closed. The judge asks only those that are running.
-    yield from through_the_loss_of_a_leader(start, trio, lambda node: trio.running.pop(node).send_signal(signal.SIGSTOP))
+    processes = list(trio.running.values())
+
+    def freeze(node):
+        # The judge asks only the nodes that are listed as running.
+        trio.running.pop(node).send_signal(signal.SIGSTOP)
+
+    def thaw():
+        for process in processes:
+            process.send_signal(signal.SIGCONT)
+
+    yield from through_the_loss_of_a_leader(start, trio, freeze, thaw)
 
 
 @together

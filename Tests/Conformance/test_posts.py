@@ -1,11 +1,12 @@
 """Posts with every option, the client's other calls, and the shared vectors."""
 
 import json
+import unicodedata
 from pathlib import Path
 
 import pytest
 from Conformance.board import HOUR_MS, PATIENCE, do, flow, job, ms_between, new_uuid
-from Conformance.differences import OMITTED
+from Conformance.differences import OMITTED, differs
 from Conformance.driver import Refused
 from Conformance.samples import HOOK, LATER, PLAIN, TRACE, agrees
 
@@ -190,6 +191,9 @@ def test_a_watch_has_past_and_new_events_and_resumes_from_a_cursor(client):
 
 
 def test_durations(client):
+    if differs(client.language, "reads no durations"):
+        assert client.refusal("duration", text="1s").code == "unmapped"
+        return
     answers = {text: client.send("duration", text=text) for text in DURATIONS}
     read = {text: error.code if (error := each.exception(PATIENCE)) else each.result() for text, each in answers.items()}
     assert read == {text: "invalid_argument" if ms is None else ms for text, ms in DURATIONS.items()}
@@ -238,6 +242,10 @@ def test_awkward_names_of_jobs_keys_and_groups(client):
 
 def test_awkward_names_of_steps(worker):
     names = VECTORS["names"]
+    if differs(worker.language, "takes equivalent spellings for one step's name"):
+        trashed = worker.board.trashed(worker.post(flow(*(do("step", name, value=1) for name in names))))
+        assert "used twice" in trashed["last_failure"]
+        names = [name for name in names if unicodedata.is_normalized("NFC", name)]
     uuid = worker.post(flow(*(do("step", name, value=index) for index, name in enumerate(names)), do("fail", times=1)))
     assert worker.board.result(uuid) == [*range(len(names)), None]
     assert list(worker.board.steps(uuid)) == worker.steps_run(uuid) == names

@@ -2,6 +2,7 @@
 
 import pytest
 from Conformance.board import HOUR_MS, do, flow, job, ms_between, new_uuid, wait_for
+from Conformance.differences import differs
 from Conformance.samples import HOOK, PLAIN, TRACE, agrees
 from Conformance.together import together
 
@@ -40,6 +41,10 @@ def test_a_retry_waits_and_is_no_failure(worker):
 
 def test_an_unknown_name_is_returned_for_ten_seconds(worker):
     board, uuid = worker.board, worker.post({"name": "newer"})
+    if differs(worker.language, "claims only known names"):
+        board.complete(worker.post(job("echo")))
+        assert board.kinds(uuid) == ["POSTED"]
+        return
     found = board.until(uuid, lambda found: found["not_before"] and found["state"] == "UNCLAIMED", "the return")
     assert found["failures"] == 0 and ms_between(found["last_modified"], found["not_before"]) == 10_000
     worker.ask("cancel", uuid=uuid)
@@ -74,10 +79,9 @@ def test_an_invalid_follow_up_trashes_its_job_and_posts_nothing(worker):
 
 
 def test_a_follow_up_that_is_refused_for_now_is_posted_later(worker):
-    board, group = worker.board, new_uuid()
-    board.ask("groups/set", {"pattern": group, "max_jobs": 1})
-    obstacle = board.post(job("echo", {"group": group, "delay_ms": HOUR_MS}))
-    uuid = worker.post(job("follow", jobs=[job("echo", {"group": group}, value=1)]))
+    board, key = worker.board, new_uuid()
+    obstacle = board.post(job("echo", {"key": key, "delay_ms": HOUR_MS}))
+    uuid = worker.post(job("follow", jobs=[job("echo", {"key": key, "on_conflict": "refuse"}, value=1)]))
     board.until(uuid, lambda found: found["failures"], "a failure")
     worker.ask("cancel", uuid=obstacle)
     assert [board.result(each) for each in board.complete(uuid)["follow_ups"]] == [1]
@@ -87,9 +91,10 @@ def test_the_trace_reaches_the_handler_its_follow_ups_and_its_children(worker):
     board, traced = worker.board, {"traceparent": TRACE}
     assert board.result(worker.post(job("trace", traced))) == TRACE
     assert not board.result(worker.post(job("trace")))
-    assert board.result(worker.post(flow(do("call", "child", job=job("trace")), **traced))) == [TRACE]
+    inherited = None if differs(worker.language, "passes no trace on") else TRACE
+    assert board.result(worker.post(flow(do("call", "child", job=job("trace")), **traced))) == [inherited]
     (follow_up,) = board.complete(worker.post(job("follow", traced, jobs=[job("trace")])))["follow_ups"]
-    assert board.result(follow_up) == TRACE
+    assert board.result(follow_up) == inherited
 
 
 def test_on_trash_runs_with_the_trashed_job_as_its_parent(worker):
