@@ -1,0 +1,198 @@
+import { JobHandle } from "./handle.js";
+import { Link } from "./link.js";
+import { type BoardEvent, type Job, modelOf, type Schedule, type Stored } from "./models.js";
+import { WAIT_SLICE } from "./net/cluster.js";
+import { checkedJob, NewJob, Settings } from "./new-job.js";
+import type {
+  AppOptions,
+  BoardOptions,
+  CallOptions,
+  JobOptions,
+  JobQuery,
+  RepeatOptions,
+  ScheduleOptions,
+  StandardSchema,
+  TaskOptions,
+  WatchOptions,
+  WorkOptions,
+} from "./options.js";
+import type { Handler, Middleware } from "./run.js";
+import { type Rules, Task } from "./task.js";
+import { toMilliseconds } from "./values/durations.js";
+import { invalid } from "./values/error.js";
+import { members, type Wire } from "./values/json.js";
+import { checkedName, checkKeys, shown, uuidText } from "./values/text.js";
+import { abortable } from "./values/waiting.js";
+import { Worker } from "./worker/worker.js";
+
+/** A handle for each of some jobs, in order. */
+export type HandlesOf<Jobs extends readonly NewJob[]> = {
+  -readonly [Index in keyof Jobs]: Jobs[Index] extends NewJob<infer Result> ? JobHandle<Result> : never;
+};
+
+/** A program's tasks, and its connection to the cluster. It connects at its first call, and keeps no process alive. */
+export class App {
+  /** @internal */
+  readonly options: AppOptions;
+  /** @internal The tasks that have a handler. */
+  readonly tasks = new Map<string, Task<never>>();
+  /** @internal */
+  readonly middleware: Middleware[] = [];
+  #link: Link | undefined;
+
+  constructor(options: AppOptions = {}) {
+    checkKeys(options, ["url", "board", "timeout", "tlsCa", "tokenFile", "token", "logger", "traceparent"]);
+    // Not enumerable, so that logging an app doesn't show its token.
+    this.options = { ...options };
+    Object.defineProperty(this, "options", { enumerable: false });
+  }
+
+  /** @internal */
+  get link(): Link {
+    this.#link ??= new Link(this.options);
+    return this.#link;
+  }
+
+  /** @internal For tests. Undefined restores the app's own. */
+  redirect(link: Link | undefined): void {
+    this.#link = link;
+  }
+
+  /** Defines a task whose details a schema checks, both at the post and in the worker. The handler gets the schema's output. */
+  task<Input, Output, Result>(
+    name: string,
+    options: TaskOptions & { schema: StandardSchema<Input, Output> },
+    handler: Handler<Output, Result>,
+  ): Task<Input, Stored<Awaited<Result>>>;
+  /** Defines a task with options. Its details have the type of the handler's parameter, and are not checked at run time. */
+  task<Details = void, Result = unknown>(
+    name: string,
+    options: TaskOptions & { schema?: undefined },
+    handler: Handler<Details, Result>,
+  ): Task<Details, Stored<Awaited<Result>>>;
+  /** Defines a task without options. */
+  task<Details = void, Result = unknown>(name: string, handler: Handler<Details, Result>): Task<Details, Stored<Awaited<Result>>>;
+  /** Declares a task that another program runs, so that this one can post and call it. */
+  task<Details = unknown, Result = unknown>(
+    name: string,
+    options?: TaskOptions & { schema?: StandardSchema<Details, unknown> },
+  ): Task<Details, Result>;
+  task(name: string, second: Wire = {}, third?: Wire): Task<never> {
+    const [options, handler]: [TaskOptions, Rules["handler"]] = typeof second === "function" ? [{}, second] : [second, third];
+    const task = new Task(this, name, options, handler);
+    if (handler && this.tasks.has(name)) throw invalid(`the task ${shown(name)} is defined twice`);
+    if (handler) this.tasks.set(name, task);
+    return task;
+  }
+
+  /** Adds middleware around every run. The first is the outermost. */
+  use(middleware: Middleware): this {
+    if (typeof middleware !== "function") throw invalid(`middleware must be a function; got ${shown(middleware)}`);
+    this.middleware.push(middleware);
+    return this;
+  }
+
+  /** Runs the app's tasks until `signal` is aborted. Rejects if the worker can't go on, as when its token is refused. */
+  async work(options: WorkOptions = {}): Promise<void> {
+    await new Worker(this, options).run();
+  }
+
+  /** Makes a job of any name without posting it. */
+  job(name: string, details?: unknown, options: JobOptions = {}): NewJob {
+    return new NewJob(new Settings(checkedName(name, "a job's name"), options), details, this.options.board);
+  }
+
+  /** Posts a job of any name. `Task.post` does the same with types. */
+  async post(name: string, details?: unknown, { signal, ...options }: JobOptions & CallOptions = {}): Promise<JobHandle> {
+    return await this.link.post(this.job(name, details, options), signal);
+  }
+
+  /** Posts up to 4,096 jobs of one board: all or none. To make one wait for another, give that one a `uuid`. */
+  async postAll<Jobs extends readonly NewJob[] | []>(jobs: Jobs, options: RepeatOptions = {}): Promise<HandlesOf<Jobs>> {
+    checkKeys(options, ["idempotencyKey", "signal"]);
+    if (!Array.isArray(jobs)) throw invalid(`postAll takes an array of jobs; got ${shown(jobs)}`);
+    return (await this.link.postAll(Array.from(jobs, checkedJob), options)) as HandlesOf<Jobs>;
+  }
+
+  /** A handle for the job with this id. It makes no request. */
+  handle<Result = unknown>(uuid: string, options: Pick<BoardOptions, "board"> = {}): JobHandle<Result> {
+    return new JobHandle(this.link, this.link.board(options.board), uuidText(uuid));
+  }
+
+  /** Like `JobHandle.signal`, for the job that holds a key. Throws `not_found` if none does. */
+  async signalByKey(key: string, name: string, value?: unknown, options: BoardOptions & RepeatOptions = {}): Promise<void> {
+    checkKeys(options, ["board", "idempotencyKey", "signal"]);
+    await this.link.signal(this.link.board(options.board), { key }, name, value, options);
+  }
+
+  /** Lists a board's jobs. */
+  async *jobs(query: JobQuery = {}): AsyncIterable<Job> {
+    checkKeys(query, ["filter", "state", "name", "tag", "key", "order", "stored", "board", "signal"]);
+    const { board, signal, ...conditions } = query;
+    yield* this.link.list<Job>(`${this.#path(board)}/jobs`, "jobs", conditions, signal);
+  }
+
+  /** Gives a board's events in order, each once, whichever node answers. Throws `compacted` if it falls too far behind. */
+  async *watch(options: WatchOptions = {}): AsyncIterable<BoardEvent> {
+    checkKeys(options, ["from", "kinds", "filter", "job", "board", "signal"]);
+    const { board, signal, ...query } = options;
+    const path = `${this.#path(board)}/events`;
+    for (;;) {
+      // Get a cursor before waiting, so that a retry misses nothing.
+      const wait = query.from === undefined ? 0 : WAIT_SLICE;
+      const page = await this.link.send({ method: "GET", path, query: { ...query, limit: 1000 }, wait, signal });
+      for (const { job: _sameAsUuid, ...event } of page.events) {
+        signal?.throwIfAborted();
+        yield modelOf<BoardEvent>(event);
+      }
+      query.from = page.cursor;
+    }
+  }
+
+  /** Creates or replaces a schedule on the job's board. Setting the same one again changes nothing. */
+  async setSchedule(name: string, job: NewJob, options: ScheduleOptions): Promise<Schedule> {
+    checkKeys(options, ["cron", "tz", "every", "overlap", "catchUp", "jitter", "signal"]);
+    const { cron, tz, every, overlap, catchUp, jitter, signal } = options;
+    const fields = members({
+      cron,
+      tz,
+      overlap,
+      catch_up: catchUp,
+      every_ms: every === undefined ? undefined : toMilliseconds(every, "every"),
+      jitter_ms: jitter === undefined ? undefined : toMilliseconds(jitter, "jitter"),
+    });
+    const path = this.#schedulePath(name, checkedJob(job).fields.board ?? job.home);
+    if (job.check) await abortable(job.check, signal);
+    return modelOf(await this.link.once(`${path}/set`, `{"job":${job.encode(undefined, undefined)}${fields}}`, { signal }));
+  }
+
+  /** Reads a schedule. Throws `not_found` if there is none. */
+  async getSchedule(name: string, { board, signal }: BoardOptions = {}): Promise<Schedule> {
+    return modelOf(await this.link.send({ method: "GET", path: this.#schedulePath(name, board), signal }));
+  }
+
+  /** Lists a board's schedules. */
+  async *schedules({ board, signal }: BoardOptions = {}): AsyncIterable<Schedule> {
+    yield* this.link.list<Schedule>(`${this.#path(board)}/schedules`, "schedules", {}, signal);
+  }
+
+  /** Deletes a schedule. The jobs that it has posted stay. Throws `not_found` if there is none. */
+  async deleteSchedule(name: string, { board, signal }: BoardOptions = {}): Promise<void> {
+    await this.link.once(`${this.#schedulePath(name, board)}/delete`, "{}", { signal });
+  }
+
+  /** Frees idle connections, and what a busy app holds at the cluster. It is optional, and a later call connects again. */
+  async close(): Promise<void> {
+    await this.#link?.close();
+  }
+
+  #path(board: string | undefined): string {
+    return `/v1/boards/${this.link.board(board)}`;
+  }
+
+  #schedulePath(name: string, board: string | undefined): string {
+    // A URL would take these for folders.
+    if (name === "." || name === "..") throw invalid(`a schedule can't be named ${shown(name)}`);
+    return `${this.#path(board)}/schedules/${encodeURIComponent(checkedName(name, "a schedule's name"))}`;
+  }
+}

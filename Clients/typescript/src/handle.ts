@@ -1,0 +1,76 @@
+import type { Link } from "./link.js";
+import { type Job, modelOf, type Step } from "./models.js";
+import type { CallOptions, RepeatOptions } from "./options.js";
+import { type Duration, toMilliseconds } from "./values/durations.js";
+import { JobboardError, jobFailed } from "./values/error.js";
+import type { Wire } from "./values/json.js";
+import { checkKeys } from "./values/text.js";
+import { now } from "./values/time.js";
+
+/** Stands for a job that has been posted. `App.handle` makes one from an id. */
+export class JobHandle<Result = unknown> {
+  /** The job's id. */
+  readonly uuid: string;
+  /** The job's board. */
+  readonly board: string;
+  /** The post has met an existing job with the same `uuid` or `key`, and this is that job. */
+  readonly duplicate: boolean;
+  readonly #link: Link;
+
+  /** @internal */
+  constructor(link: Link, board: string, uuid: string, duplicate = false) {
+    this.uuid = uuid;
+    this.board = board;
+    this.duplicate = duplicate;
+    this.#link = link;
+  }
+
+  get #path(): string {
+    return `/v1/boards/${this.board}/jobs/${this.uuid}`;
+  }
+
+  /** Reads the job. Throws `not_found` if it never existed or is no longer kept. */
+  async get({ signal }: CallOptions = {}): Promise<Job<Result>> {
+    return modelOf(await this.#link.send({ method: "GET", path: this.#path, signal }));
+  }
+
+  /** Waits for the job's result. Throws `job_failed` if the job is trashed or cancelled, and `timeout` after `timeout`. */
+  async result(options: CallOptions & { timeout?: Duration | undefined } = {}): Promise<Result> {
+    checkKeys(options, ["timeout", "signal"]);
+    const { timeout, signal } = options;
+    const end = timeout === undefined ? Infinity : now() + toMilliseconds(timeout, "timeout");
+    for (;;) {
+      const job = await this.#link.send({ method: "GET", path: this.#path, wait: Math.max(end - now(), 0), signal });
+      if (job.state === "COMPLETE") return job.result;
+      if (job.state === "TRASHED") throw jobFailed(`${job.name} ${job.uuid}`, job.last_failure, { uuid: job.uuid });
+      if (now() >= end) throw new JobboardError("timeout", `${job.name} ${job.uuid} ${whyUnfinished(job)}`);
+    }
+  }
+
+  /** Moves the job to the trash, whether it is waiting or running. Throws `unclaimable` if it is complete. */
+  async cancel({ signal }: CallOptions = {}): Promise<void> {
+    await this.#link.once(`${this.#path}/cancel`, "{}", { signal });
+  }
+
+  /** Sends up to 64 KiB of JSON to the job's `waitFor`, now or later. Throws `unclaimable` if the job has ended. */
+  async signal(name: string, value?: unknown, options: RepeatOptions = {}): Promise<void> {
+    checkKeys(options, ["idempotencyKey", "signal"]);
+    await this.#link.signal(this.board, { uuid: this.uuid }, name, value, options);
+  }
+
+  /** The job's steps in order, with the large results of its children. */
+  steps({ signal }: CallOptions = {}): AsyncIterable<Step> {
+    return this.#link.list(`${this.#path}/steps`, "steps", {}, signal);
+  }
+
+  /** The jobs that this one was posted after, or else the one that posted it. Throws `not_found` rather than leave one out. */
+  parents({ signal }: CallOptions = {}): AsyncIterable<Job> {
+    return this.#link.list(`${this.#path}/parents`, "jobs", {}, signal);
+  }
+}
+
+function whyUnfinished(job: Wire): string {
+  if (job.suspended) return `is still waiting for its step ${JSON.stringify(job.suspended.step)}`;
+  if (job.failures) return `is not finished (failures: ${job.failures})`;
+  return job.state === "CLAIMED" ? "is still running" : `is still unclaimed; is a worker running on the board ${job.board}?`;
+}

@@ -1,0 +1,35 @@
+export { App, type HandlesOf } from "./app.js";
+export { type ErrorCode, JobboardError, type Outcome, Reject, Retry, Suspended } from "./errors.js";
+export type { JobHandle } from "./handle.js";
+export type {
+  BoardEvent,
+  Book,
+  EventKind,
+  Job,
+  JobLink,
+  JobState,
+  JobTemplate,
+  Priority,
+  Schedule,
+  Step,
+  Stored,
+} from "./models.js";
+export type { NewJob } from "./new-job.js";
+export type {
+  AppOptions,
+  BoardOptions,
+  CallOptions,
+  JobOptions,
+  JobQuery,
+  Logger,
+  RepeatOptions,
+  ScheduleOptions,
+  StandardSchema,
+  TaskOptions,
+  WatchOptions,
+  WorkOptions,
+} from "./options.js";
+export type { ChildOptions, Handler, Middleware, ResultsOf, Run, StepOptions, WaitOptions } from "./run.js";
+export type { Task } from "./task.js";
+export { type Duration, toMilliseconds } from "./values/durations.js";
+export { parseJson, stringifyJson } from "./values/json.js";

@@ -1,0 +1,155 @@
+import { randomUUID } from "node:crypto";
+import { JobHandle } from "./handle.js";
+import { modelOf } from "./models.js";
+import { Cluster, type Request, WAIT_SLICE } from "./net/cluster.js";
+import { variable } from "./net/credentials.js";
+import { Exchange, Repeat } from "./net/exchange.js";
+import type { NewJob } from "./new-job.js";
+import type { AppOptions, Logger, RepeatOptions } from "./options.js";
+import { invalid } from "./values/error.js";
+import { encode, members, type Wire } from "./values/json.js";
+import { boardName, checkedName, describe } from "./values/text.js";
+import { abortable, Gate } from "./values/waiting.js";
+
+const SIGNAL_BYTES = 64 << 10;
+/** For ordinary requests, and as many again for those that wait. */
+const MOST_CONNECTIONS = 256;
+/** While more calls want to wait than there are connections, they take turns of this length. */
+const CROWDED_SLICE = 250;
+
+function safeLogger(given: Logger | undefined): Logger {
+  const at = (level: keyof Logger) => (message: string) => {
+    try {
+      if (given) given[level](message);
+      else console.error(`jobboard: ${message}`);
+    } catch {
+      // A broken logger must not stop a worker.
+    }
+  };
+  return { warn: at("warn"), error: at("error") };
+}
+
+function repeatOf({ fields }: NewJob): Repeat {
+  if (!fields.key || fields.on_conflict === "refuse") return Repeat.Recognised;
+  return (fields.on_conflict ?? "same") === "same" ? Repeat.Keyed : Repeat.KeyedHarmful;
+}
+
+/** An app's connection to its cluster, and the calls that several of the public classes make. */
+export class Link {
+  readonly log: Logger;
+  readonly cluster: Cluster;
+  readonly exchange: Exchange;
+  readonly #board: string;
+  readonly #rename: ((board: string) => string) | undefined;
+  readonly #traceparent: AppOptions["traceparent"];
+  readonly #calls = new Gate(MOST_CONNECTIONS);
+  readonly #waits = new Gate(MOST_CONNECTIONS);
+
+  /** `rename` gives the board that stands in for each of the program's in a test. */
+  constructor(options: AppOptions, rename?: (board: string) => string) {
+    const board = boardName(options.board ?? variable("JOBBOARD_BOARD") ?? "default");
+    this.log = safeLogger(options.logger);
+    this.cluster = new Cluster(options, this.log);
+    this.#rename = rename;
+    this.#board = rename ? rename(board) : board;
+    this.#traceparent = options.traceparent;
+    this.exchange = new Exchange(this.cluster, { board: this.#board });
+  }
+
+  board(name: string | undefined | null): string {
+    if (name === undefined || name === null) return this.#board;
+    return this.#rename ? this.#rename(boardName(name)) : boardName(name);
+  }
+
+  boardOf(job: NewJob): string {
+    return this.board(job.fields.board ?? job.home);
+  }
+
+  trace(): string | undefined {
+    try {
+      return this.#traceparent?.() || undefined;
+    } catch (error) {
+      this.log.warn(`the traceparent hook has failed: ${describe(error)}`);
+      return undefined;
+    }
+  }
+
+  send(request: Request): Promise<Wire> {
+    if (!request.wait) return this.#calls.pass(request.signal, () => this.cluster.send(request));
+    const { signal, wait } = request;
+    const slice = () => Math.min(wait, this.#waits.isCrowded ? CROWDED_SLICE : WAIT_SLICE);
+    return this.#waits.pass(signal, () => this.cluster.send({ ...request, wait: slice() }));
+  }
+
+  /** The items under `name` in all pages of a list. */
+  async *list<Model>(path: string, name: string, query: object, signal: AbortSignal | undefined): AsyncGenerator<Model, void> {
+    let cursor: string | null = null;
+    do {
+      const page: Wire = await this.send({ method: "GET", path, query: { ...query, limit: 1000, cursor }, signal });
+      for (const item of page[name]) yield modelOf<Model>(item);
+      cursor = page.cursor;
+    } while (cursor !== null);
+  }
+
+  /** Like `postAll` for one job, at less cost. */
+  post<Result>(job: NewJob<Result>, signal: AbortSignal | undefined): Promise<JobHandle<Result>> {
+    if (job.check) return this.postAll([job], { signal }).then(([handle]) => handle as JobHandle<Result>);
+    const [board, uuid] = [this.boardOf(job), randomUUID()];
+    const text = `{"action":"post",${this.#boardMember(board)}"job":${job.encode(uuid, this.trace())}}`;
+    return new Promise((done, reject) => {
+      const resolve = (outcome: Wire) => done(this.#handle(board, outcome.posted[0], uuid));
+      this.exchange.submit(text, repeatOf(job), { resolve, reject }, signal);
+    });
+  }
+
+  async postAll(jobs: readonly NewJob[], { signal, idempotencyKey }: RepeatOptions): Promise<JobHandle[]> {
+    const [board, other] = new Set(jobs.map((job) => this.boardOf(job)));
+    if (board === undefined) return [];
+    if (other) throw invalid(`the jobs of one post must be on one board, not on ${board} and ${other}`);
+    const trace = this.trace();
+    if (jobs.some((job) => job.check)) await abortable(Promise.all(jobs.map((job) => job.check)), signal);
+    // The caller's key must meet the same content in another call.
+    const uuids = jobs.map(() => (idempotencyKey === undefined ? randomUUID() : undefined));
+    const body = `[${jobs.map((job, index) => job.encode(uuids[index], trace)).join(",")}]`;
+    let posted: Wire[];
+    if (idempotencyKey === undefined) {
+      const repeat = jobs.reduce((worst, job) => Math.max(worst, repeatOf(job)), Repeat.Recognised);
+      ({ posted } = await this.exchange.perform(`{"action":"post",${this.#boardMember(board)}"jobs":${body}}`, repeat, signal));
+    } else posted = (await this.once(`/v1/boards/${board}/jobs`, body, { signal, idempotencyKey })).jobs;
+    return posted.map((answer, index) => this.#handle(board, answer, uuids[index]));
+  }
+
+  async signal(board: string, job: { uuid: string } | { key: string }, name: string, value: unknown, options: RepeatOptions) {
+    const fields = `"name":${JSON.stringify(checkedName(name, "a signal's name"))},"value":${encode(value, "the value", SIGNAL_BYTES)}`;
+    if (options.idempotencyKey === undefined) {
+      await this.exchange.perform(`{"action":"signal","board":"${board}",${fields}${members(job)}}`, Repeat.Harmful, options.signal);
+    } else if ("uuid" in job) await this.once(`/v1/boards/${board}/jobs/${job.uuid}/signal`, `{${fields}}`, options);
+    else await this.once(`/v1/boards/${board}/signal`, `{${fields}${members(job)}}`, options);
+  }
+
+  /** A write under an idempotency key. The cluster has room for few of those. */
+  async once(path: string, body: string, { signal, idempotencyKey: key = randomUUID() }: RepeatOptions): Promise<Wire> {
+    if (typeof key !== "string" || !/^[!-~]{1,128}$/.test(key)) {
+      throw invalid("an idempotency key must have 1 to 128 visible ASCII characters");
+    }
+    return await this.send({ method: "POST", path, body, key, signal });
+  }
+
+  async close(): Promise<void> {
+    await this.exchange.close();
+    this.cluster.close();
+  }
+
+  #boardMember(board: string): string {
+    return board === this.#board ? "" : `"board":"${board}",`;
+  }
+
+  #handle<Result>(board: string, answer: Wire, uuid: string | undefined): JobHandle<Result> {
+    // A job that our own earlier attempt has posted is no duplicate to the caller.
+    const isDuplicate = answer.duplicate === true && answer.uuid !== uuid;
+    if (answer.after_unknown_group && !isDuplicate) {
+      this.log.warn(`no job is known in the group ${answer.parent_group}, so job ${answer.uuid} doesn't wait for it`);
+    }
+    return new JobHandle(this, board, answer.uuid, isDuplicate);
+  }
+}

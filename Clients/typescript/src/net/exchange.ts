@@ -1,0 +1,292 @@
+// Posts, signals, claims and endings are the operations of exchanges, which the cluster applies once however often they are sent.
+
+import { randomUUID } from "node:crypto";
+import { clearImmediate, setImmediate } from "node:timers";
+import { errorOf, hasCode, isTransient, JobboardError, withOutcome } from "../values/error.js";
+import type { Wire } from "../values/json.js";
+import { after, backoff, now } from "../values/time.js";
+import { ignore, onAbort } from "../values/waiting.js";
+import type { Cluster, Request } from "./cluster.js";
+import { Numbering, type Sequence } from "./numbering.js";
+
+const PATH = "/v1/exchange";
+/** An operation waits this long for the exchange before it, so that a slow one holds up no other. */
+const GATHERING = 10;
+/** In UTF-16 units. That keeps a shared request within the 1 MiB that proxies accept. A larger operation is sent alone. */
+const MOST_LENGTH = 256 << 10;
+const MOST_OPERATIONS = 512;
+/** This many operations are worth a request of their own, even while another is unanswered. */
+const ENOUGH = 64;
+const MOST_IN_FLIGHT = 8;
+
+/** What a second application of an operation would do. */
+export enum Repeat {
+  /** Nothing, since its fence or its session prevents that. */
+  Fenced,
+  /** Nothing while the cluster remembers the job's uuid. */
+  Recognised,
+  /** A post with a key may succeed without an effect. The cluster keeps such an answer only under an idempotency key. */
+  Keyed,
+  /** Like `Keyed`, but it would also change the key's holder again. */
+  KeyedHarmful,
+  Harmful,
+}
+
+/** Both are called at most once, and must not throw. */
+export interface Receiver {
+  resolve(outcome: Wire): void;
+  reject(error: unknown): void;
+}
+
+interface Operation {
+  readonly text: string;
+  readonly repeat: Repeat;
+  /** Undefined once its caller has given up. */
+  receiver: Receiver | undefined;
+  /** When its timeout began. */
+  since: number;
+  refusals: number;
+  wasRepeated: boolean;
+  isAlone: boolean;
+  /** Called when its caller gives up while it is being sent. */
+  onLeave: (() => void) | undefined;
+}
+
+/** Lets concurrent operations share requests. One that has no company is sent at once. */
+export class Exchange {
+  readonly #cluster: Cluster;
+  /** The members that are the same in each request. */
+  readonly #defaults: string;
+  readonly #numbering = new Numbering();
+  readonly #inFlight = new Set<AbortController>();
+  #queue: Operation[] = [];
+  #immediate: ReturnType<typeof setImmediate> | undefined;
+  #gathering: ReturnType<typeof setTimeout> | undefined;
+  /** When the queue was last empty, and when the cluster last answered. Time in a queue that moves is no timeout. */
+  #queuedAt = 0;
+  #answeredAt = 0;
+  #abortion: JobboardError | undefined;
+
+  constructor(cluster: Cluster, defaults: { board?: string; who?: string }) {
+    this.#cluster = cluster;
+    this.#defaults = JSON.stringify(defaults).slice(1, -1);
+  }
+
+  /** `text` is the operation as JSON. */
+  submit(text: string, repeat: Repeat, receiver: Receiver, signal?: AbortSignal): void {
+    // The clock is read once for all that are submitted in one turn of the event loop.
+    if (!this.#immediate) this.#queuedAt = now();
+    const since = this.#queuedAt;
+    const operation: Operation = { text, repeat, receiver, since, refusals: 0, wasRepeated: false, isAlone: false, onLeave: undefined };
+    if (signal) watch(operation, receiver, signal);
+    this.#queue.push(operation);
+    this.#immediate ??= setImmediate(() => this.flush());
+  }
+
+  perform(text: string, repeat: Repeat, signal?: AbortSignal): Promise<Wire> {
+    return new Promise((resolve, reject) => this.submit(text, repeat, { resolve, reject }, signal));
+  }
+
+  /** Sends what is worth sending now, and the rest a little later. */
+  flush(isOverdue = false): void {
+    if (this.#immediate) clearImmediate(this.#immediate);
+    this.#immediate = undefined;
+    while (this.#queue.length > 0 && this.#inFlight.size < MOST_IN_FLIGHT) {
+      if (this.#inFlight.size > 0 && this.#queue.length < ENOUGH && !isOverdue) {
+        this.#gathering ??= setTimeout(() => {
+          this.#gathering = undefined;
+          this.flush(true);
+        }, GATHERING);
+        return;
+      }
+      const batch = this.#take();
+      if (batch.length > 0) void this.#send(batch);
+    }
+    clearTimeout(this.#gathering);
+    this.#gathering = undefined;
+  }
+
+  /** Fails all operations, also later ones. */
+  abort(error: JobboardError): void {
+    this.#abortion = error;
+    for (const controller of this.#inFlight) controller.abort(error);
+    this.flush(true);
+  }
+
+  /** Ends the sessions that carry no exchange. If no node answers at once, they expire instead. */
+  async close(): Promise<void> {
+    const requests: Promise<unknown>[] = [];
+    for (let sequence = this.#numbering.take(now()); sequence; sequence = this.#numbering.take(now())) {
+      this.#numbering.drop();
+      const path = `${PATH}/sessions/${sequence.token}`;
+      requests.push(this.#cluster.send({ method: "DELETE", path, isOptional: true, timeout: 3000 }).catch(ignore));
+    }
+    await Promise.all(requests);
+  }
+
+  #deadline(operation: Operation): number {
+    return (operation.refusals ? operation.since : Math.max(operation.since, this.#answeredAt)) + this.#cluster.timeout;
+  }
+
+  /** The operations of the next request. They have about the same deadline. */
+  #take(): Operation[] {
+    const batch: Operation[] = [];
+    const time = now();
+    let [taken, length, latest] = [0, 0, Infinity];
+    for (const operation of this.#queue) {
+      const deadline = this.#deadline(operation);
+      length += operation.text.length;
+      const isFull = batch.length === MOST_OPERATIONS || length > MOST_LENGTH || deadline > latest;
+      if (batch[0] && (isFull || operation.isAlone || batch[0].isAlone)) break;
+      taken++;
+      if (this.#abortion) fail(operation, this.#abortion);
+      else if (deadline <= time && !operation.refusals) fail(operation, new JobboardError("unavailable", "no node answered in time"));
+      else if (operation.receiver && batch.push(operation) === 1) latest = deadline + this.#cluster.timeout / 10;
+    }
+    this.#queue = this.#queue.slice(taken);
+    return batch;
+  }
+
+  async #send(batch: Operation[]): Promise<void> {
+    const controller = new AbortController();
+    const request: Request = { method: "POST", path: PATH, signal: controller.signal };
+    const [sent, end] = [performance.now(), this.#deadline(batch[0] as Operation)];
+    let callers = batch.length;
+    const onLeave = () => {
+      if (request.url) this.#cluster.nodes.abandoned(request.url, now());
+      if (--callers === 0) controller.abort();
+    };
+    for (const operation of batch) operation.onLeave = onLeave;
+    this.#inFlight.add(controller);
+    let sequence: Sequence | undefined;
+    try {
+      sequence = await this.#identify(batch, request);
+      const members = `${this.#defaults},"operations":[${batch.map((operation) => operation.text).join(",")}]}`;
+      request.body = () => `{${sequence ? numbered(sequence, request.wasRepeated === true) : ""}${members}`;
+      request.timeout = Math.max(Math.min(end - now(), this.#cluster.timeout), Math.min(this.#cluster.timeout, 1000));
+      const { outcomes } = await this.#cluster.send(request);
+      if (outcomes?.length !== batch.length) {
+        throw new JobboardError("internal", `${request.url} has answered without outcomes`, { outcome: "unknown" });
+      }
+      this.#answeredAt = now();
+      if (outcomes.some((each: Wire) => !each.error && each.jobs?.length !== 0)) this.#numbering.hadEffect(sequence, sent);
+      this.#deliver(batch, outcomes, request.wasRepeated === true && !sequence && !request.key);
+    } catch (error) {
+      if (sequence && hasCode(error, "session_expired")) {
+        this.#numbering.drop();
+        sequence = undefined;
+      }
+      this.#refused(batch, error, request);
+    }
+    if (sequence) this.#numbering.giveBack(sequence);
+    this.#inFlight.delete(controller);
+    // Callers often call again at once, and can then join those that have waited.
+    if (this.#queue.length > 0) this.#immediate ??= setImmediate(() => this.flush());
+  }
+
+  /** Chooses what lets the cluster recognise a repetition: a session's number, or a key. */
+  async #identify(batch: Operation[], request: Request): Promise<Sequence | undefined> {
+    const [numbering, time] = [this.#numbering, performance.now()];
+    const has = (...kinds: Repeat[]) => batch.some((operation) => kinds.includes(operation.repeat));
+    // They may have been refused because the cluster has no room for keys.
+    const shunsKey = batch.some((operation) => operation.refusals > 0);
+    if (shunsKey || !has(Repeat.Keyed, Repeat.KeyedHarmful)) {
+      const sequence = numbering.take(time) ?? (numbering.shouldOpen(time, shunsKey) ? await this.#open(request) : undefined);
+      if (sequence) return sequence;
+    }
+    request.isKeyOptional = !has(Repeat.Harmful, Repeat.KeyedHarmful);
+    // Many busy workers could use up the cluster's keys.
+    const isFrugal = numbering.isRefused(time) && batch.every((operation) => operation.repeat === Repeat.Fenced);
+    if (!request.isKeyOptional || !(isFrugal || shunsKey)) request.key = randomUUID();
+    return undefined;
+  }
+
+  async #open({ signal }: Request): Promise<Sequence | undefined> {
+    const sent = performance.now();
+    try {
+      const answer = await this.#cluster.send({ method: "POST", path: `${PATH}/sessions`, isOptional: true, signal });
+      return this.#numbering.opened(answer.session, answer.ttl_ms, sent);
+    } catch (error) {
+      this.#numbering.notOpened(sent, error instanceof JobboardError && error.code !== "unavailable");
+      return undefined;
+    }
+  }
+
+  #deliver(batch: Operation[], outcomes: Wire[], mayBeSecond: boolean): void {
+    const [leftOver, refused]: [Operation[], Operation[]] = [[], []];
+    batch.forEach((operation, index) => {
+      const outcome = outcomes[index];
+      if (!outcome.error) return operation.receiver?.resolve(outcome);
+      const error = errorOf(outcome.error);
+      operation.wasRepeated ||= mayBeSecond || (isTransient(error) && error.outcome !== "not_applied");
+      if (error.details.reason === "exchange_full") return leftOver.push(operation);
+      const hasTime = now() + 100 < this.#deadline(operation);
+      if (!isTransient(error) || !mayRepeat(operation) || !hasTime) return fail(operation, error);
+      operation.refusals++;
+      return refused.push(operation);
+    });
+    this.#again(leftOver);
+    if (refused[0]) after(backoff(refused[0].refusals), () => this.#again(refused));
+  }
+
+  #refused(batch: Operation[], error: unknown, request: Request): void {
+    const hasEnded = hasCode(error, "session_expired");
+    // Every copy was refused, perhaps for a single operation.
+    const isMalformed = hasCode(error, "invalid_argument", "too_large");
+    const isTooOld = hasCode(error, "unsupported", "not_found");
+    const again: Operation[] = [];
+    for (const operation of batch) {
+      operation.wasRepeated ||= request.wasRepeated === true && !isMalformed;
+      operation.isAlone ||= isMalformed;
+      if (isTooOld) fail(operation, tooOld());
+      else if (hasEnded ? mayRepeat(operation) : isMalformed && batch.length > 1) again.push(operation);
+      else if (!hasEnded) fail(operation, error);
+      else fail(operation, new JobboardError("unavailable", "the answer was lost, and the cluster can no longer repeat it"));
+    }
+    if (hasEnded || isMalformed) this.#answeredAt = now();
+    this.#again(again);
+  }
+
+  #again(operations: Operation[]): void {
+    if (operations.length === 0) return;
+    for (const operation of operations) operation.onLeave = undefined;
+    this.#queue = operations.concat(this.#queue);
+    this.#immediate ??= setImmediate(() => this.flush());
+  }
+}
+
+function tooOld(): JobboardError {
+  const advice = "upgrade all nodes, then run 'jobboard upgrade finalize'";
+  return new JobboardError("unsupported", `this library needs a cluster of format 4: ${advice}`);
+}
+
+/** A number whose copy was refused for certain may stay refused, so only a true retry keeps it. */
+function numbered(sequence: Sequence, isRetry: boolean): string {
+  if (!isRetry) sequence.number++;
+  const { token, number } = sequence;
+  return `"sequence":{"session":"${token}","number":${number},"acknowledged":${number - 1},"retry":${isRetry}},`;
+}
+
+function mayRepeat({ wasRepeated, repeat }: Operation): boolean {
+  return !wasRepeated || (repeat !== Repeat.Harmful && repeat !== Repeat.KeyedHarmful);
+}
+
+function fail({ receiver, wasRepeated }: Operation, error: unknown): void {
+  receiver?.reject(wasRepeated && error instanceof JobboardError ? withOutcome(error, "unknown") : error);
+}
+
+/** Lets the caller leave. The request goes on for the others that share it. */
+function watch(operation: Operation, receiver: Receiver, signal: AbortSignal): void {
+  const leave = () => {
+    operation.receiver?.reject(signal.reason);
+    operation.onLeave?.();
+  };
+  const stopListening = onAbort(signal, leave);
+  const once = (settle: (value: unknown) => void) => (value: unknown) => {
+    stopListening();
+    operation.receiver = undefined;
+    settle(value);
+  };
+  operation.receiver = { resolve: once((outcome) => receiver.resolve(outcome)), reject: once((error) => receiver.reject(error)) };
+  if (signal.aborted) leave();
+}

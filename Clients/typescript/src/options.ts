@@ -1,0 +1,193 @@
+import type { Book, EventKind, JobState, Priority } from "./models.js";
+import type { NewJob } from "./new-job.js";
+import type { Duration } from "./values/durations.js";
+
+/** Takes the library's messages. `console`, pino and winston all fit. */
+export interface Logger {
+  /** Something is wrong but may pass, such as an outage or a lost claim. */
+  warn(message: string): void;
+  /** A job has failed. */
+  error(message: string): void;
+}
+
+/** How an app reaches its cluster. Files and variables are first read when it makes a call. */
+export interface AppOptions {
+  /** The addresses of all nodes, as a list or with commas. Default: `JOBBOARD_URL`, or `127.0.0.1:7301`. */
+  url?: string | readonly string[] | undefined;
+  /** Default: `JOBBOARD_BOARD`, or `default`. */
+  board?: string | undefined;
+  /** How long a call tries the nodes before it throws `unavailable`. Default: 10 s. */
+  timeout?: Duration | undefined;
+  /** The path of the cluster's CA file, or `""` for none. Default: `JOBBOARD_TLS_CA`. */
+  tlsCa?: string | undefined;
+  /** The path of a file with the token, or `""` for none. It is read again when it changes. Default: `JOBBOARD_TOKEN_FILE`. */
+  tokenFile?: string | undefined;
+  /** The token itself, instead of a file. */
+  token?: string | undefined;
+  /** Default: standard error. */
+  logger?: Logger | undefined;
+  /** Supplies the current W3C trace context whenever a job is posted. */
+  traceparent?: (() => string | undefined) | undefined;
+}
+
+/** What every call takes. */
+export interface CallOptions {
+  /** Ends the call with the signal's reason. A write that has been sent may take effect all the same. */
+  signal?: AbortSignal | undefined;
+}
+
+/** For calls that name a board. */
+export interface BoardOptions extends CallOptions {
+  /** Default: the app's. */
+  board?: string | undefined;
+}
+
+/** For writes that a caller may want to repeat. The library's own retries need no key. */
+export interface RepeatOptions extends CallOptions {
+  /** A later call with the same key and content has no effect, and gets the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of a job. `undefined` is the same as omitting one. */
+export interface JobOptions {
+  /** Default: the app's. */
+  board?: string | undefined;
+  /** The job's id. Posting the same job with it again has no effect. Default: a random one. */
+  uuid?: string | undefined;
+  /** Default: `NORMAL`. */
+  priority?: Priority | undefined;
+  /** How long after the post the job can first be claimed. */
+  delay?: Duration | undefined;
+  /** When the job can first be claimed; instead of `delay`. */
+  notBefore?: Date | string | undefined;
+  /** How long after the post an unfinished job goes to the trash. */
+  expiresAfter?: Duration | undefined;
+  /** How long a claim lasts unless it is extended. It has no effect on this library's workers, which use sessions. */
+  lease?: Duration | undefined;
+  /** How long a claim may last before the cluster ends it as a failure. Default: a little over the task's `timeout`. */
+  maxRun?: Duration | undefined;
+  /** The job is trashed after this many failures; `null` for no limit. Default: 20 for a task, otherwise no limit. */
+  maxFailures?: number | null | undefined;
+  /** The job is trashed after this many expired leases or sessions; 0 for no limit. Default: 16. */
+  maxLostClaims?: number | undefined;
+  /** Up to 8 labels, for filters. */
+  tags?: readonly string[] | undefined;
+  /** Prevents duplicates, since only one job can hold a key at a time. */
+  key?: string | undefined;
+  /** When the key becomes free. Default: `ended`. */
+  keyUntil?: "claimed" | "ended" | Date | undefined;
+  /** How long after the post the key becomes free; instead of `keyUntil`. */
+  keyFor?: Duration | undefined;
+  /** What the post does if another job holds the key. Default: `same`, which returns that job. */
+  onConflict?: "same" | "refuse" | "replace" | "extend_delay" | undefined;
+  /** How long after the job's first post `replace` and `extend_delay` can delay it at most. */
+  maxDelay?: Duration | undefined;
+  /** A logbook that the job points to. */
+  book?: Book | undefined;
+  /** A W3C trace context; `null` keeps the job out of any trace. Default: the app's hook, then the trace of the calling run. */
+  traceparent?: string | null | undefined;
+  /** The group whose limits apply to the job. */
+  group?: string | undefined;
+  /** Up to 64 jobs of the same board that must be complete first. */
+  after?: readonly (string | { readonly uuid: string })[] | undefined;
+  /** A group that must have no unclaimed or claimed jobs first. */
+  afterGroup?: string | undefined;
+  /** What happens to the job if one that it waits for is trashed. Default: `trash`. */
+  afterFailed?: "trash" | "run" | "wait" | undefined;
+  /** A job that the cluster posts to the same board if this one is trashed. A task gets the same details. */
+  onTrash?: NewJob | { job(details: never): NewJob } | undefined;
+}
+
+/** A validator of Zod, Valibot, ArkType or any other library that implements https://standardschema.dev. */
+export interface StandardSchema<Input = unknown, Output = Input> {
+  readonly "~standard": {
+    readonly version: 1;
+    readonly vendor: string;
+    readonly validate: (value: unknown) => Validation<Output> | Promise<Validation<Output>>;
+    readonly types?: { readonly input: Input; readonly output: Output } | undefined;
+  };
+}
+
+/** What a `StandardSchema` says of a value. */
+export type Validation<Output> =
+  | { readonly value: Output; readonly issues?: undefined }
+  | {
+      readonly issues: readonly {
+        readonly message: string;
+        readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
+      }[];
+    };
+
+/** The options of a task. Its job options are defaults for its posts; the worker applies the others to every job of its name. */
+export interface TaskOptions extends JobOptions {
+  /** How long a run may take. Then `run.signal` is aborted, and the run counts as a failure. Default: no limit. */
+  timeout?: Duration | undefined;
+  /** The delay after a failure: fixed, or doubling from `first` to `longest`, less up to 25 %. Default: the board's. */
+  backoff?: Duration | { first: Duration; longest: Duration } | undefined;
+  /** Whether an error of the handler is worth a retry. If not, the job is trashed. Default: all are. */
+  retryIf?: ((error: unknown) => boolean) | undefined;
+}
+
+/** The options of `App.work`. */
+export interface WorkOptions {
+  /** Stops the worker gracefully. */
+  signal?: AbortSignal | undefined;
+  /** How many jobs run at once, up to 1,000. Default: 8. */
+  concurrency?: number | undefined;
+  /** The boards to serve, or their weights. Default: those of the app's tasks. */
+  boards?: readonly string[] | Readonly<Record<string, number>> | undefined;
+  /** The worker's name. Default: host name and process id, after any prefix that the token requires. */
+  who?: string | undefined;
+  /** How long its claims outlast its last heartbeat. Below 10 s, they may not survive a change of leader. Default: 30 s. */
+  ttl?: Duration | undefined;
+  /** How long running jobs get to finish when it stops. The others return to the board without a failure. Default: 30 s. */
+  grace?: Duration | undefined;
+  /** Stop once no job has run or been ready for this long. */
+  untilIdle?: Duration | undefined;
+}
+
+/** Which jobs `App.jobs` lists. All conditions must hold. */
+export interface JobQuery extends BoardOptions {
+  /** Conditions such as `name^=re failures>=3`. */
+  filter?: string | undefined;
+  /** Default: `UNCLAIMED` and `CLAIMED`. */
+  state?: JobState | readonly JobState[] | undefined;
+  /** Only jobs of this name. */
+  name?: string | undefined;
+  /** Only jobs with this tag. */
+  tag?: string | undefined;
+  /** Only jobs with this key. */
+  key?: string | undefined;
+  /** Default: by priority, and then the oldest first. */
+  order?: "priority" | "newest" | undefined;
+  /** List the complete jobs in the archive instead, the last consumed first. */
+  stored?: boolean | undefined;
+}
+
+/** Which events `App.watch` gives. */
+export interface WatchOptions extends BoardOptions {
+  /** The cursor of the last event seen, or `"0"` for the oldest that is kept. Default: when the loop begins. */
+  from?: string | undefined;
+  /** Only these kinds. */
+  kinds?: readonly EventKind[] | undefined;
+  /** Conditions such as `name^=re failure~timeout`. */
+  filter?: string | undefined;
+  /** Only the events of the job with this id. */
+  job?: string | undefined;
+}
+
+/** When a schedule posts its job. It needs `cron` or `every`. */
+export interface ScheduleOptions extends CallOptions {
+  /** Five fields, or six with seconds first. */
+  cron?: string | undefined;
+  /** The time zone of `cron`, such as `Europe/Berlin`. Default: UTC. */
+  tz?: string | undefined;
+  /** Run at each multiple of this interval since 1970. */
+  every?: Duration | undefined;
+  /** What to do if an earlier job has not ended. Default: `allow`. */
+  overlap?: "allow" | "skip" | "queue_one" | undefined;
+  /** What to do about runs that are over a minute late. Default: `once`. */
+  catchUp?: "once" | "none" | "all" | undefined;
+  /** Delay each job by up to this long. */
+  jitter?: Duration | undefined;
+}

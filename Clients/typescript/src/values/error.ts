@@ -1,0 +1,97 @@
+/** Whether a failed request had an effect. After `unknown`, repeating it may apply it twice. */
+export type Outcome = "not_applied" | "applied" | "unknown";
+
+/** The cluster's codes, which `GET /errors/CODE` explains, and then the library's own. Later releases may add more. */
+export type ErrorCode =
+  | "invalid_argument"
+  | "unauthorized"
+  | "forbidden"
+  | "not_found"
+  | "unclaimable"
+  | "not_owner"
+  | "not_claimed"
+  | "stale_fence"
+  | "duplicate"
+  | "not_trashed"
+  | "paused"
+  | "idempotency_key_reused"
+  | "compacted"
+  | "session_expired"
+  | "moved"
+  | "too_large"
+  | "overloaded"
+  | "quota_exceeded"
+  | "internal"
+  | "unsupported"
+  | "unavailable"
+  | "read_only"
+  // The job whose result was awaited, or a child, is in the trash.
+  | "job_failed"
+  // A step has thrown an error that it keeps.
+  | "step_failed"
+  // A wait for a result or a signal has run out, or a run has exceeded its time limit.
+  | "timeout"
+  // Reasons of `run.signal`.
+  | "claim_lost"
+  | "worker_stopped";
+
+/** An error of the cluster or of this library. Switch on its `code`. */
+export class JobboardError extends Error {
+  override readonly name = "JobboardError";
+  /** What kind of error it is. */
+  readonly code: ErrorCode;
+  /** Whether the request had an effect. */
+  readonly outcome: Outcome;
+  /** What else is known, such as `reason`, `key`, `limit` or `failure`. The keys are spelled as in HTTP. */
+  readonly details: Readonly<Record<string, unknown>>;
+
+  constructor(code: ErrorCode, message: string, options: { outcome?: Outcome; details?: object; cause?: unknown } = {}) {
+    super(message, "cause" in options ? { cause: options.cause } : undefined);
+    this.code = code;
+    this.outcome = options.outcome ?? "not_applied";
+    this.details = { ...options.details };
+  }
+}
+
+/** Reads the member `error` of an answer. */
+export function errorOf(error: { code: ErrorCode; message?: string; outcome?: Outcome }): JobboardError {
+  const { code, message = code, outcome = "unknown", ...details } = error;
+  return new JobboardError(code, message, { outcome, details });
+}
+
+export function withOutcome(error: JobboardError, outcome: Outcome): JobboardError {
+  return new JobboardError(error.code, error.message, { outcome, details: error.details });
+}
+
+export function invalid(message: string): JobboardError {
+  return new JobboardError("invalid_argument", message);
+}
+
+export function hasCode(error: unknown, ...codes: ErrorCode[]): boolean {
+  return error instanceof JobboardError && codes.includes(error.code);
+}
+
+export const isTransient = (error: unknown): boolean => hasCode(error, "unavailable", "overloaded", "moved", "internal");
+export const isDenied = (error: unknown): boolean => hasCode(error, "unauthorized", "forbidden");
+export const isLoss = (error: unknown): boolean => hasCode(error, "not_owner", "not_claimed", "stale_fence", "session_expired");
+
+/** For a trashed job or child. Its message has the first line of the failure. */
+export function jobFailed(what: string, failure: unknown, details: object = {}): JobboardError {
+  const lines = typeof failure === "string" ? failure.trim().split("\n") : [];
+  // Python's tracebacks end with their error.
+  const line = lines[0]?.startsWith("Traceback") ? lines.at(-1) : lines[0];
+  const fate = failure === "cancelled" ? "was cancelled" : `is in the trash${line ? `: ${line}` : ""}`;
+  return new JobboardError("job_failed", `${what} ${fate}`, { details: { ...details, failure } });
+}
+
+const finals = new WeakSet<object>();
+
+/** Marks an error that every run would meet. If the handler lets it pass, the job is trashed. */
+export function final<E>(error: E): E {
+  if (error instanceof Error) finals.add(error);
+  return error;
+}
+
+export function isFinal(error: unknown): boolean {
+  return error instanceof Error && finals.has(error);
+}

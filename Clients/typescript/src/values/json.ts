@@ -1,0 +1,128 @@
+// JSON that changes no value silently. Both directions leave the common case to the engine.
+
+import { randomUUID } from "node:crypto";
+import { invalid, JobboardError } from "./error.js";
+import { byteLength, messageOf } from "./text.js";
+
+/** JSON from the cluster, which is trusted to follow its description. */
+// biome-ignore lint/suspicious/noExplicitAny: `models.ts` gives it types where it leaves the library.
+export type Wire = any;
+
+/** The most for details, results and steps. */
+export const VALUE_BYTES = 1 << 20;
+const MOST_DEPTH = 128;
+/** It may also match inside a string, which only costs time. */
+const LONG_INTEGER = /(?:^|[\s:,[-])\d{16}/;
+const NUMBER = /-?\d+(\.\d+)?([eE][+-]?\d+)?/y;
+
+/** Like `JSON.parse`, but an integer beyond `Number.MAX_SAFE_INTEGER` becomes a `bigint`. */
+export function parseJson(text: string): unknown {
+  if (!LONG_INTEGER.test(text)) return JSON.parse(text);
+  // Such integers pass through the engine as strings, with a mark that no other string has.
+  const mark = randomUUID();
+  let [marked, copied] = ["", 0];
+  for (let at = 0; at < text.length; at++) {
+    const char = text.charCodeAt(at);
+    if (char === 0x22) {
+      for (at++; at < text.length && text.charCodeAt(at) !== 0x22; at++) if (text.charCodeAt(at) === 0x5c) at++;
+    } else if (char === 0x2d || (char >= 0x30 && char <= 0x39)) {
+      NUMBER.lastIndex = at;
+      const [number = "-", fraction, exponent] = NUMBER.exec(text) ?? [];
+      if (number.length >= 16 && !fraction && !exponent && !Number.isSafeInteger(Number(number))) {
+        marked += `${text.slice(copied, at)}"${mark}${number}"`;
+        copied = at + number.length;
+      }
+      at += number.length - 1;
+    }
+  }
+  if (copied === 0) return JSON.parse(text);
+  const revive = (_: string, value: unknown) =>
+    typeof value === "string" && value.startsWith(mark) ? integer(value.slice(mark.length)) : value;
+  return JSON.parse(marked + text.slice(copied), revive);
+}
+
+function integer(digits: string): bigint | number {
+  try {
+    return BigInt(digits);
+  } catch {
+    // Engines limit their length. One such job must not hide the others in an answer, and Infinity can't be stored again.
+    return Number(digits);
+  }
+}
+
+/** Like `JSON.stringify`, but it writes a `bigint`, and throws `invalid_argument` for `NaN`, a `Map` and the like. */
+export function stringifyJson(value: unknown): string {
+  return encode(value, "the value", Infinity);
+}
+
+/** `isExact`: refuse objects with `toJSON` too, since nothing tells the reader that they have changed. */
+export function encode(value: unknown, what: string, limit = VALUE_BYTES, isExact = false): string {
+  let text: string;
+  try {
+    text = isPlain(value, 0) ? (JSON.stringify(value) ?? "null") : write(value, [], isExact);
+  } catch (error) {
+    throw invalid(`${what} can't be stored as JSON: ${messageOf(error)}`);
+  }
+  if (text.length * 3 > limit && byteLength(text) > limit) {
+    const message = `${what} must be at most ${limit} bytes as JSON, not ${byteLength(text)}`;
+    throw new JobboardError("too_large", message, { details: { limit } });
+  }
+  return text;
+}
+
+/** Also true for the objects of another realm, as under Jest. */
+function isRecord(value: object): value is Record<string, unknown> {
+  const prototype = Object.getPrototypeOf(value);
+  return prototype === Object.prototype || prototype === null || Object.getPrototypeOf(prototype) === null;
+}
+
+/** Whether the engine writes it faithfully. */
+function isPlain(value: unknown, depth: number): boolean {
+  if (typeof value === "number") return Math.abs(value) <= Number.MAX_SAFE_INTEGER;
+  if (typeof value !== "object") return typeof value === "string" || typeof value === "boolean" || value === undefined;
+  if (value === null) return true;
+  if (depth >= MOST_DEPTH) return false;
+  if (Array.isArray(value)) {
+    for (const item of value) if (!isPlain(item, depth + 1)) return false;
+    return true;
+  }
+  if (!isRecord(value)) return false;
+  for (const key in value) if (!isPlain(value[key], depth + 1)) return false;
+  return true;
+}
+
+function write(value: unknown, path: (string | number)[], isExact: boolean): string {
+  const refusal = (kind: string, advice = "") => new Error(`${path.length ? path.join(".") : "it"} is ${kind}${advice}`);
+  if (typeof value === "bigint") return String(value);
+  if (typeof value === "function" || typeof value === "symbol") throw refusal(`a ${typeof value}`);
+  if (typeof value === "number" && !Number.isSafeInteger(value)) {
+    if (!Number.isFinite(value)) throw refusal(String(value));
+    // With all its digits, a reader would take it for an exact integer, and for another one than this.
+    if (Number.isInteger(value)) return value.toExponential();
+  }
+  if (typeof value !== "object" || value === null) return JSON.stringify(value) ?? "null";
+  if (path.length >= MOST_DEPTH) throw new Error(`it is circular, or nested over ${MOST_DEPTH} deep`);
+  const inner = (key: string | number, item: unknown) => {
+    path.push(key);
+    const text = write(item, path, isExact);
+    path.pop();
+    return text;
+  };
+  if (Array.isArray(value)) return `[${Array.from(value, (item, index) => inner(index, item)).join(",")}]`;
+  const kind = `an instance of ${value.constructor?.name || "a class"}`;
+  const { toJSON } = value as { toJSON?: unknown };
+  if (typeof toJSON === "function" && !ArrayBuffer.isView(value)) {
+    if (isExact) throw refusal(kind, "; convert it, or give the task a schema that reads it back");
+    if (value instanceof Date && Number.isNaN(value.getTime())) throw refusal("an invalid Date");
+    return inner("toJSON()", toJSON.call(value));
+  }
+  if (!isRecord(value)) throw refusal(kind, "; convert it to plain objects, arrays or text");
+  const members = Object.entries(value).filter(([, item]) => item !== undefined);
+  return `{${members.map(([key, item]) => `${JSON.stringify(key)}:${inner(key, item)}`).join(",")}}`;
+}
+
+/** The members of an object, each after a comma, without those that are undefined. */
+export function members(fields: object): string {
+  const text = JSON.stringify(fields);
+  return text === "{}" ? "" : `,${text.slice(1, -1)}`;
+}

@@ -1,0 +1,71 @@
+import { Buffer } from "node:buffer";
+import { inspect } from "node:util";
+import { invalid } from "./error.js";
+
+const FAILURE_BYTES = 16 << 10;
+const BOARD = /^(?!\.\.?$)[A-Za-z0-9._-]{1,128}$/;
+const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
+const UNFIT = /[\p{Cc}\p{Cs}]/u;
+
+export const byteLength = (text: string): number => Buffer.byteLength(text);
+
+/** A user's value, for a message of one line. */
+export function shown(value: unknown): string {
+  const text = typeof value === "string" ? JSON.stringify(value) : inspect(value, { depth: 0 }).replace(/\s+/g, " ");
+  return withoutTokens(text).slice(0, 100);
+}
+
+export function withoutTokens(text: string): string {
+  return text.replace(/jbt_[\w-]{16,}/g, "<token>");
+}
+
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? String(error.message) : typeof error === "string" ? error : shown(error);
+}
+
+/** Anything that was thrown, with its stack and causes. Its other properties are left out, since they may hold secrets. */
+export function describe(error: unknown, depth = 0): string {
+  try {
+    if (!(error instanceof Error)) return messageOf(error);
+    const [head, stack] = [`${error.name}: ${error.message}`, String(error.stack ?? "")];
+    const causes = [...(error instanceof AggregateError ? error.errors.slice(0, 3) : []), error.cause];
+    const known = depth < 4 ? causes.filter((cause) => cause !== undefined) : [];
+    const own = stack.includes(error.message) && stack ? stack : `${head}\n${stack}`.trim();
+    return [own, ...known.map((cause) => describe(cause, depth + 1))].join("\nCaused by: ");
+  } catch {
+    return "an error that can't be described";
+  }
+}
+
+/** Makes any text acceptable as a failure: well-formed, and without its middle if it is long. */
+export function failureText(text: string): string {
+  const data = Buffer.from(text);
+  if (data.length <= FAILURE_BYTES) return data.toString();
+  const half = FAILURE_BYTES / 2 - 16;
+  return `${data.subarray(0, half)}\n[...]\n${data.subarray(-half)}`;
+}
+
+export function boardName(name: string): string {
+  if (typeof name === "string" && BOARD.test(name)) return name;
+  throw invalid(`a board's name must have 1 to 128 ASCII letters, digits, ".", "_" and "-"; got ${shown(name)}`);
+}
+
+export function uuidText(uuid: string): string {
+  const text = typeof uuid === "string" ? uuid.trim().toLowerCase() : "";
+  if (UUID.test(text)) return text;
+  throw invalid(`${shown(uuid)} is not a UUID`);
+}
+
+/** The name of a task, step, signal or schedule. */
+export function checkedName(name: string, what: string): string {
+  if (typeof name === "string" && name && !UNFIT.test(name) && (name.length <= 85 || byteLength(name) <= 255)) return name;
+  throw invalid(`${what} must be a string of 1 to 255 bytes without control characters; got ${shown(name)}`);
+}
+
+/** A misspelled option would otherwise be ignored. */
+export function checkKeys(options: object, known: readonly string[]): void {
+  if (typeof options !== "object" || options === null) throw invalid(`options must be an object; got ${shown(options)}`);
+  for (const key in options) {
+    if (!known.includes(key)) throw invalid(`unknown option ${shown(key)}; the options are ${known.join(", ")}`);
+  }
+}

@@ -1,0 +1,125 @@
+// How a claim ends, and what to do if the cluster refuses that.
+
+import { Reject, Retry } from "../errors.js";
+import type { Rules } from "../task.js";
+import { hasCode, isFinal, type JobboardError } from "../values/error.js";
+import { members, type Wire } from "../values/json.js";
+import { describe, failureText } from "../values/text.js";
+import type { ClaimName } from "./ledger.js";
+import { MOST_AT_ONCE, type NewStep, recordMembers } from "./steps.js";
+
+/** A job that this worker's code doesn't know is offered again after this long. */
+export const UNKNOWN_DELAY = 10_000;
+/** A job tries again after about this long to call children that were refused for now. */
+const POSTPONEMENT = 5000;
+
+export interface Consume {
+  readonly action: "consume";
+  /** The result and the follow-ups as JSON members, each after a comma. */
+  readonly members: string;
+  /** Whether a follow-up has a key, and whether one has dependencies. */
+  readonly hasKeys?: boolean;
+  readonly hasDependencies?: boolean;
+}
+
+export interface Abandon {
+  readonly action: "abandon";
+  readonly delay_ms?: number | undefined;
+  readonly failure?: string | undefined;
+  readonly unstarted?: boolean | undefined;
+}
+
+export interface Suspend {
+  readonly action: "record";
+  readonly steps: readonly NewStep[];
+  readonly names: readonly string[];
+  readonly needsAll: boolean;
+}
+
+export type Ending = Consume | Abandon | Suspend | { readonly action: "trash"; readonly reason: string | undefined };
+
+export function abandon(fields: Omit<Abandon, "action"> = {}): Abandon {
+  return { ...fields, action: "abandon", failure: fields.failure && failureText(fields.failure) };
+}
+
+export function trash(reason: string): Ending {
+  return { action: "trash", reason: failureText(reason) || undefined };
+}
+
+/** `followUps`: their fields with the keys of HTTP, and the JSON of all. */
+export function consume(result: string, followUps: readonly Wire[], post: string): Consume {
+  const own = result === "null" ? "" : `,"result":${result}`;
+  if (followUps.length === 0) return { action: "consume", members: own };
+  const [hasKeys, hasDependencies] = [followUps.some((job) => job.key), followUps.some((job) => job.after?.length)];
+  return { action: "consume", members: `${own},"post":${post}`, hasKeys, hasDependencies };
+}
+
+/** An operation on a claim. `rest`: its other members as JSON, each after a comma. */
+export function operation({ board, uuid, fence }: ClaimName, action: string, rest: string): string {
+  return `{"action":"${action}","board":"${board}","uuid":"${uuid}","fence":${fence}${rest}}`;
+}
+
+export function operationOf(claim: ClaimName, ending: Ending): string {
+  if (ending.action === "consume") return operation(claim, "consume", ending.members);
+  if (ending.action !== "record") return operation(claim, ending.action, members({ ...ending, action: undefined }));
+  const suspend = { [ending.needsAll ? "all" : "any"]: ending.names };
+  return operation(claim, "record", recordMembers(ending.steps, claim.board) + members({ suspend }));
+}
+
+/** The ending for what a handler has thrown. */
+export function endingFor(error: unknown, rules: Rules, failures: number): Ending {
+  if (error instanceof Reject) return trash(String(error.message));
+  if (error instanceof Retry) {
+    return abandon({ delay_ms: error.delay, failure: error.failure ? describe(error.cause ?? error) : undefined });
+  }
+  let failure = describe(error) || "an empty error";
+  try {
+    if (isFinal(error) || (rules.retryIf && !rules.retryIf(error))) return trash(failure);
+  } catch (another) {
+    failure += `\nretryIf has failed too: ${describe(another)}`;
+  }
+  return abandon({ failure, delay_ms: rules.delay(failures) });
+}
+
+const childrenOf = (ending: Ending) => (ending.action === "record" ? ending.steps.filter((step) => step.board) : []);
+
+/** The job should give up its claim and come back later, without a failure. */
+export function isPostponedBy(ending: Ending, error: JobboardError): boolean {
+  if (ending.action !== "record") return false;
+  return error.code === "read_only" || (childrenOf(ending).length > 0 && hasCode(error, "quota_exceeded", "paused", "overloaded"));
+}
+
+/** The ending's content is not acceptable, and the claim still stands. */
+export function isRefusedBy(ending: Ending, error: JobboardError): boolean {
+  // A missing dependency has the same code as a missing job. If it was the job, the next request shows that.
+  const namesOthers = ending.action === "consume" ? ending.hasDependencies === true : childrenOf(ending).length > 0;
+  if (error.code === "not_found") return namesOthers;
+  if (error.code === "forbidden") return childrenOf(ending).length > 0;
+  return hasCode(error, "invalid_argument", "too_large", "duplicate", "read_only", "quota_exceeded", "paused") || isPostponedBy(ending, error);
+}
+
+/** A limit may free up, a dependency may be posted, and a key's holder may end. */
+export function mayPass(ending: Consume, refusal: JobboardError): boolean {
+  return hasCode(refusal, "read_only", "quota_exceeded", "paused", "not_found") || (refusal.code === "duplicate" && !!ending.hasKeys);
+}
+
+/** What to send after a refusal. Undefined leaves it to the heartbeats to give the job back. */
+export function instead(ending: Ending, refusal: JobboardError): Ending | undefined {
+  const failure = `the cluster refused the outcome: ${refusal.message}`;
+  if (ending.action === "consume") return mayPass(ending, refusal) ? abandon({ failure }) : trash(`the task has run, but ${failure}`);
+  if (ending.action !== "record") return ending.action === "trash" || ending.delay_ms !== undefined ? abandon({ failure }) : undefined;
+  // The quota may never have room for all at once.
+  if (refusal.code === "quota_exceeded" && childrenOf(ending).length > 1) return halved(ending);
+  if (isPostponedBy(ending, refusal)) return abandon({ delay_ms: Math.round(POSTPONEMENT * (1 - Math.random() / 2)), unstarted: true });
+  const text = `the cluster refused what the job waits for: ${refusal.message}`;
+  return hasCode(refusal, "invalid_argument", "too_large") ? trash(text) : abandon({ failure: text });
+}
+
+/** With half of its children. The job wakes when the last of those ends, and can then call the others. */
+function halved(ending: Suspend): Suspend {
+  const children = childrenOf(ending).map((step) => step.name);
+  const dropped = new Set(children.splice(children.length >> 1));
+  const others = ending.needsAll ? [] : ending.names.filter((name) => !dropped.has(name));
+  const names = [...new Set([...children.slice(-1), ...others])].slice(0, MOST_AT_ONCE);
+  return { action: "record", steps: ending.steps.filter((step) => !dropped.has(step.name)), names, needsAll: false };
+}

@@ -1,0 +1,42 @@
+// What a worker asks of the cluster before it claims.
+
+import { hostname } from "node:os";
+import process from "node:process";
+import type { Cluster } from "../net/cluster.js";
+import { now } from "../values/time.js";
+import { ignore } from "../values/waiting.js";
+import { Session, type SessionOwner } from "./session.js";
+import type { WorkerSettings } from "./settings.js";
+
+/** Deno may not be allowed to ask. */
+function host(): string {
+  try {
+    return hostname();
+  } catch {
+    return "worker";
+  }
+}
+
+/** The host name and process id, after the prefix that the token requires. */
+export async function defaultName(cluster: Cluster, signal: AbortSignal): Promise<string> {
+  const caller = cluster.credentials.token ? await cluster.send({ method: "GET", path: "/v1/whoami", signal }) : {};
+  const [prefix, name] = [caller.who_prefix ?? "", `${host()}:${process.pid}`];
+  return name.startsWith(prefix) ? name : prefix + name;
+}
+
+export async function openSession(owner: SessionOwner, who: string, settings: WorkerSettings, signal: AbortSignal): Promise<Session> {
+  const { cluster, ttl } = owner;
+  let sent = now();
+  const body = () => {
+    sent = now();
+    return JSON.stringify({ who, ttl_ms: ttl });
+  };
+  const { token } = await cluster.send({ method: "POST", path: "/v1/sessions", body, signal });
+  const session = new Session(owner, token, sent);
+  // The console lists it for as long as the session is open. The worker can do without that.
+  const boards = settings.boards.map(({ board }) => board);
+  const details = { host: host(), pid: process.pid, boards, concurrency: settings.concurrency };
+  const entity = JSON.stringify({ session: token, board: boards.length === 1 ? boards[0] : undefined, details });
+  await cluster.send({ method: "PUT", path: `/v1/entities/worker/${encodeURIComponent(who)}`, body: entity, signal }).catch(ignore);
+  return session;
+}

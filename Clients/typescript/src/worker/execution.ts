@@ -1,0 +1,362 @@
+import { Reject, Retry, Suspended } from "../errors.js";
+import type { Link } from "../link.js";
+import { type Job, modelOf } from "../models.js";
+import { type Exchange, Repeat } from "../net/exchange.js";
+import { checkedJob, type NewJob, validated } from "../new-job.js";
+import type { ChildOptions, Middleware, Run, StepOptions, WaitOptions } from "../run.js";
+import { type Rules, Task } from "../task.js";
+import type { Duration } from "../values/durations.js";
+import { final, hasCode, invalid, isLoss, isTransient, JobboardError } from "../values/error.js";
+import { encode, parseJson, type Wire } from "../values/json.js";
+import { checkedName, checkKeys, messageOf, shown } from "../values/text.js";
+import { afterRealTime, backoff } from "../values/time.js";
+import { handled, ignore, pause } from "../values/waiting.js";
+import { ownValue, withValue } from "./checkpoint.js";
+import { abandon, consume, type Ending, endingFor, operation, trash, UNKNOWN_DELAY } from "./endings.js";
+import { type Host, type Skipped, Workflow } from "./workflow.js";
+
+const PROGRESS_BYTES = 1 << 10;
+/** A job whose details don't fit is left to other workers for about an hour. */
+const MOST_DELAYS = 360;
+/** Open steps get this long after the handler has failed. They may be waiting for the part that has failed. */
+const STEP_GRACE = 60_000;
+
+/** What the runs of one worker share. */
+export interface Surroundings {
+  readonly link: Link;
+  readonly exchange: Exchange;
+  readonly middleware: readonly Middleware[];
+  readonly skipped: Skipped;
+}
+
+export interface Observer {
+  /** The run has been told to end, and this is its ending whatever it does. Undefined if the claim is gone. */
+  aborted(verdict: Ending | undefined, reason: JobboardError): void;
+  /** The handler and its steps are over. */
+  finished(ending: Ending): void;
+}
+
+/** One run of a job's handler, up to the choice of its ending. Most jobs use little of it, so its parts are made on demand. */
+export class Execution implements Run, Host {
+  readonly claimed: Wire;
+  abortion: Error | undefined;
+  isPastHandler = false;
+  readonly #around: Surroundings;
+  readonly #rules: Rules;
+  readonly #observer: Observer;
+  #job: Job | undefined;
+  #controller: AbortController | undefined;
+  #steps: Workflow | undefined;
+  #followUps: { job: NewJob; text: string }[] | undefined;
+  #saved: { value: unknown } | undefined;
+  #saving: Promise<unknown> | undefined;
+  #open = 0;
+  #onCalm: (() => void) | undefined;
+  /** Ends the wait for the handler. */
+  #interrupt: (error: unknown) => void = ignore;
+  #cancelTimeout = ignore;
+  #cancelGrace = ignore;
+
+  constructor(around: Surroundings, claimed: Wire, rules: Rules, observer: Observer) {
+    this.#around = around;
+    this.claimed = claimed;
+    this.#rules = rules;
+    this.#observer = observer;
+  }
+
+  start(): void {
+    const { timeout } = this.#rules;
+    if (timeout) this.#cancelTimeout = afterRealTime(timeout, () => this.#timeOut(timeout));
+    const succeed = (result: unknown) => this.#conclude(true, result);
+    const fail = (error: unknown) => this.#conclude(false, error);
+    if (this.#around.middleware.length === 0) this.#invoke(succeed, fail);
+    else this.#throughMiddleware().then(succeed, fail);
+  }
+
+  /** Tells the handler to end. */
+  abort(reason: JobboardError, verdict: Ending | undefined): void {
+    this.#observer.aborted(verdict, reason);
+    this.#signal(reason);
+  }
+
+  cancelTimers(): void {
+    this.#cancelTimeout();
+    this.#cancelGrace();
+  }
+
+  // The handler's view.
+
+  get job(): Job {
+    this.#job ??= modelOf<Job>(this.claimed);
+    return this.#job;
+  }
+
+  get fence(): number {
+    return this.claimed.fence;
+  }
+
+  get traceparent(): string | undefined {
+    return this.claimed.traceparent ?? undefined;
+  }
+
+  get signal(): AbortSignal {
+    this.#controller ??= new AbortController();
+    if (this.abortion) this.#controller.abort(this.abortion);
+    return this.#controller.signal;
+  }
+
+  get checkpoint(): unknown {
+    return this.#saved ? this.#saved.value : ownValue(this.claimed);
+  }
+
+  saveCheckpoint(given: unknown): Promise<void> {
+    return this.busy(async () => {
+      if (given === undefined || given === null) throw invalid("a checkpoint needs a value; to start over, save one such as {}");
+      const value = parseJson(encode(given, "the checkpoint"));
+      const save = () => this.write("extend", `,"checkpoint":${withValue(this.claimed, value)}`);
+      // One after the other, so that the last one stays.
+      this.#saving = this.#saving ? this.#saving.then(save, save) : save();
+      await this.#saving;
+      this.#saved = { value };
+    });
+  }
+
+  progress(value: unknown): Promise<void> {
+    return this.busy(async () => {
+      await this.write("extend", `,"progress":${encode(value, "the progress", PROGRESS_BYTES)}`);
+    });
+  }
+
+  followUp(job: NewJob): void {
+    const [step, { board }] = [this.#steps?.enclosingStep, this.claimed];
+    try {
+      if (step !== undefined) throw invalid(`a follow-up in the step ${shown(step)} would be lost when a run skips it; add it after`);
+      if (checkedJob(job).fields.board && this.link.boardOf(job) !== board) {
+        throw invalid(`a follow-up must be on the board ${board}, but ${job.name} is on ${job.fields.board}`);
+      }
+    } catch (error) {
+      throw final(error);
+    }
+    this.#followUps ??= [];
+    this.#followUps.push({ job, text: job.encode(undefined, this.trace()) });
+    if (job.check) void this.busy(() => job.check as Promise<unknown>).catch((error) => this.#refuse(error));
+  }
+
+  parents(): Promise<Job[]> {
+    return this.busy(async () => {
+      const jobs: Job[] = [];
+      let cursor: string | null = null;
+      do {
+        const page: Wire = await this.read("parents", { cursor, limit: 1000 });
+        jobs.push(...modelOf<Job[]>(page.jobs));
+        cursor = page.cursor;
+      } while (cursor !== null);
+      return jobs;
+    });
+  }
+
+  step(name: string, work: () => unknown, options: StepOptions = {}): Promise<Wire> {
+    return handled(this.#workflow.step(name, work, options));
+  }
+
+  sleep(name: string, time: Duration | Date): Promise<void> {
+    return handled(this.#workflow.sleep(name, time));
+  }
+
+  waitFor(name: string, options: WaitOptions = {}): Promise<Wire> {
+    return handled(this.#workflow.waitFor(name, options));
+  }
+
+  call(name: string, what: Wire, third?: Wire, fourth?: Wire): Promise<Wire> {
+    const plan = () => {
+      const { detach, ...options } = (what instanceof Task ? fourth : third) ?? {};
+      if (!(what instanceof Task)) checkKeys(third ?? {}, ["detach"]);
+      return { names: [name], jobs: [what instanceof Task ? what.job(third, options) : checkedJob(what)], detach };
+    };
+    return handled(this.#workflow.call(plan).then(([result]) => result));
+  }
+
+  callAll(name: string, jobs: readonly NewJob[], options: ChildOptions = {}): Promise<Wire> {
+    const plan = () => {
+      checkKeys(options, ["detach"]);
+      checkedName(name, "a step's name");
+      if (!Array.isArray(jobs)) throw invalid(`callAll takes an array of jobs; got ${shown(jobs)}`);
+      return { names: jobs.map((_, index) => `${name}[${index}]`), jobs: Array.from(jobs, checkedJob), detach: options.detach };
+    };
+    return handled(this.#workflow.call(plan));
+  }
+
+  // The workflow's view.
+
+  get link(): Link {
+    return this.#around.link;
+  }
+
+  get skipped(): Skipped {
+    return this.#around.skipped;
+  }
+
+  get isBusy(): boolean {
+    return this.#open > 0;
+  }
+
+  busy<T>(work: () => Promise<T>): Promise<T> {
+    const done = () => {
+      if (--this.#open > 0) return;
+      this.#steps?.consider();
+      this.#onCalm?.();
+    };
+    this.#open++;
+    return handled(work().finally(done));
+  }
+
+  write(action: string, members: string): Promise<unknown> {
+    return this.#insist(() => this.#around.exchange.perform(operation(this.claimed, action, members), Repeat.Fenced));
+  }
+
+  async read(route: string, query: Record<string, unknown>): Promise<Wire> {
+    const path = `/v1/boards/${this.claimed.board}/jobs/${this.claimed.uuid}/${route}`;
+    try {
+      return await this.#insist(() => this.link.send({ method: "GET", path, query, signal: this.signal }));
+    } catch (error) {
+      throw error instanceof JobboardError && error.details.reason === "forgotten" ? final(error) : error;
+    }
+  }
+
+  trace(): string | undefined {
+    return this.link.trace() ?? this.traceparent;
+  }
+
+  suspend(): void {
+    const reason = new Suspended();
+    this.#signal(reason);
+    this.#interrupt(reason);
+  }
+
+  get #workflow(): Workflow {
+    this.#steps ??= new Workflow(this);
+    return this.#steps;
+  }
+
+  /** Outlasts an outage for as long as the run does. */
+  async #insist<T>(call: () => Promise<T>): Promise<T> {
+    for (;;) {
+      try {
+        return await call();
+      } catch (error) {
+        if (isLoss(error)) this.abort(claimLost(messageOf(error)), undefined);
+        if (!isTransient(error) && !hasCode(error, "read_only")) throw error;
+        if (this.abortion) throw this.abortion;
+        await pause(backoff(5));
+      }
+    }
+  }
+
+  #signal(reason: Error): void {
+    this.abortion ??= reason;
+    this.#controller?.abort(this.abortion);
+  }
+
+  #timeOut(timeout: number): void {
+    const reason = new JobboardError("timeout", `the task exceeded its timeout of ${timeout / 1000} s`);
+    this.abort(reason, abandon({ failure: reason.message, delay_ms: this.#rules.delay(this.claimed.failures) }));
+  }
+
+  /** An asynchronous schema has refused a follow-up. */
+  #refuse(error: unknown): void {
+    this.abort(invalid(messageOf(error)), trash(`a follow-up is invalid: ${messageOf(error)}`));
+  }
+
+  /** Calls one of the two, once. */
+  #invoke(succeed: (result: unknown) => void, fail: (error: unknown) => void): void {
+    const { handler, schema } = this.#rules;
+    const once = (settle: (value: unknown) => void) => (value: unknown) => {
+      if (this.isPastHandler) return;
+      this.isPastHandler = true;
+      settle(value);
+    };
+    this.#interrupt = once(fail);
+    try {
+      const result = schema ? this.#details().then((details) => handler?.(details, this)) : handler?.(this.claimed.details, this);
+      Promise.resolve(result).then(once(succeed), this.#interrupt);
+    } catch (error) {
+      this.#interrupt(error);
+    }
+  }
+
+  async #details(): Promise<unknown> {
+    const { name, uuid, details, claims, max_failures: maxFailures } = this.claimed;
+    try {
+      return await validated(this.#rules.schema as Wire, details, name);
+    } catch (error) {
+      if (!hasCode(error, "invalid_argument")) throw error;
+      // A task's post has checked them by its own version of the schema, and by default sets this limit.
+      if (!maxFailures || claims >= MOST_DELAYS) throw new Reject(messageOf(error));
+      this.link.log.warn(`${messageOf(error)}; job ${uuid} is delayed by ${UNKNOWN_DELAY / 1000} s, for a worker with other code`);
+      throw new Retry(UNKNOWN_DELAY);
+    }
+  }
+
+  async #throughMiddleware(): Promise<unknown> {
+    let handling: Promise<unknown> | undefined;
+    let result: unknown;
+    const from = async (index: number): Promise<void> => {
+      const middleware = this.#around.middleware[index];
+      if (middleware) return void (await middleware(this, () => handled(from(index + 1))));
+      if (handling) throw final(invalid("a middleware has called next twice"));
+      handling = new Promise((resolve, reject) => this.#invoke(resolve, reject));
+      result = await handling;
+    };
+    try {
+      await from(0);
+    } catch (error) {
+      // The run isn't over while its handler goes on, as after a race with a timer.
+      if (!this.isPastHandler) await handling?.catch(ignore);
+      throw error;
+    }
+    return handling && !this.isPastHandler ? await handling : result;
+  }
+
+  #conclude(hasSucceeded: boolean, value: unknown): void {
+    this.isPastHandler = true;
+    if (this.isBusy) {
+      // The next run would do the open steps a second time.
+      const giveUp = () => {
+        const reason = new JobboardError("timeout", "the handler has failed, and its open steps have not ended");
+        this.abort(reason, this.#endingOf(false, value));
+      };
+      if (!hasSucceeded) this.#cancelGrace = afterRealTime(STEP_GRACE, giveUp);
+      this.#onCalm = () => {
+        this.#onCalm = undefined;
+        this.#cancelGrace();
+        // What follows the last step comes first.
+        setTimeout(() => this.#conclude(hasSucceeded, value));
+      };
+      return;
+    }
+    this.#cancelTimeout();
+    if (this.abortion instanceof Suspended) void this.#workflow.ending().then((ending) => this.#observer.finished(ending));
+    else this.#observer.finished(this.#endingOf(hasSucceeded, value));
+  }
+
+  #endingOf(hasSucceeded: boolean, value: unknown): Ending {
+    const { name, uuid, failures } = this.claimed;
+    if (!hasSucceeded) return endingFor(value, this.#rules, failures);
+    if (this.#steps?.hasWaits) this.link.log.warn(`${name} ${uuid} has returned without awaiting a sleep, wait or call`);
+    try {
+      const [result, jobs] = [encode(value, "the result"), this.#followUps];
+      if (!jobs) return consume(result, [], "");
+      return consume(
+        result,
+        jobs.map(({ job }) => job.fields),
+        `[${jobs.map(({ text }) => text).join(",")}]`,
+      );
+    } catch (error) {
+      return trash(`the task has run, but its outcome can't be stored: ${messageOf(error)}`);
+    }
+  }
+}
+
+export function claimLost(reason: string): JobboardError {
+  return new JobboardError("claim_lost", `the job's claim has ended: ${reason}`);
+}

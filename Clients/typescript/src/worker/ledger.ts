@@ -1,0 +1,56 @@
+const MOST_DISOWNED = 10_000;
+
+/** A claim as a heartbeat names it. */
+export interface ClaimName {
+  readonly board: string;
+  readonly uuid: string;
+  readonly fence: number;
+}
+
+export interface Claim {
+  readonly fence: number;
+  /** Its ending has been sent, so a heartbeat that lacks it shows no loss. */
+  readonly isEnding: boolean;
+  lose(reason: string): void;
+}
+
+/** The claims of one session as the worker knows them, to compare with those that the cluster knows. */
+export class Ledger {
+  readonly claims = new Map<number, Claim>();
+  /** The fences that heartbeats name and that no answer has brought, and since when. */
+  #unknown = new Map<number, number>();
+  /** The fences that were given back for that reason. Their answer may still arrive. */
+  readonly #disowned = new Set<number>();
+  /** The highest fence whose ending has failed. A stray above it has never reached a handler. */
+  #lastDoubted = 0;
+
+  /** Whether a claim that has just arrived may be worked on. */
+  admits(fence: number): boolean {
+    return !this.#disowned.has(fence) && !this.claims.has(fence);
+  }
+
+  /** `isDoubted`: the cluster may still have it. */
+  remove(fence: number, isDoubted = false): void {
+    this.claims.delete(fence);
+    if (isDoubted) this.#lastDoubted = Math.max(this.#lastDoubted, fence);
+  }
+
+  /** `known`: the claims from before the heartbeat was sent. It may be older than any other. */
+  takeLost(known: readonly Claim[], fences: readonly number[]): Claim[] {
+    const held = new Set(fences);
+    return known.filter((claim) => !held.has(claim.fence) && !claim.isEnding && this.claims.delete(claim.fence));
+  }
+
+  /** The claims to give back: they have been unknown for `patience`, so their answer was lost. */
+  takeStrays(named: readonly ClaimName[], now: number, patience: number): (ClaimName & { isUnstarted: boolean })[] {
+    const unknown = named.filter(({ fence }) => !this.claims.has(fence));
+    this.#unknown = new Map(unknown.map(({ fence }) => [fence, this.#unknown.get(fence) ?? now]));
+    const strays = unknown.filter(({ fence }) => now - (this.#unknown.get(fence) ?? now) >= patience);
+    for (const { fence } of strays) this.#disowned.add(fence);
+    for (const oldest of this.#disowned) {
+      if (this.#disowned.size <= MOST_DISOWNED) break;
+      this.#disowned.delete(oldest);
+    }
+    return strays.map((stray) => ({ ...stray, isUnstarted: stray.fence > this.#lastDoubted }));
+  }
+}

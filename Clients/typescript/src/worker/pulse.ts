@@ -1,0 +1,126 @@
+// Heartbeats from another thread, which go on while a handler blocks the event loop.
+
+import { Worker as Thread } from "node:worker_threads";
+import type { Cluster } from "../net/cluster.js";
+import type { Logger } from "../options.js";
+import { messageOf } from "../values/text.js";
+import { after } from "../values/time.js";
+import { ignore } from "../values/waiting.js";
+
+const LONGEST_START = 30_000;
+
+/**
+ * The thread's program. It is text, since bundlers lose separate files and rewrite functions.
+ *
+ * It doesn't wait for a node that is slow to answer, but asks the next one as well.
+ */
+const PROGRAM = `
+Promise.all(["worker_threads", "http", "https", "fs"].map((name) => import("node:" + name))).then(([threads, http, https, fs]) => {
+  const agents = { "http:": new http.Agent({ keepAlive: true }), "https:": new https.Agent({ keepAlive: true }) };
+  let orders, timer, url, confirmed, isOwed;
+
+  function latest(path, pattern, known) {
+    try {
+      return (path && fs.readFileSync(path, "utf8").trim().match(pattern)?.join("\\n")) || known;
+    } catch {
+      return known;
+    }
+  }
+
+  function beat(triesLeft) {
+    if (!orders) return;
+    const { urls, session, history, ttl } = orders;
+    const sent = performance.now();
+    if (isOwed || !url) url = urls[(urls.indexOf(url) + 1) % urls.length];
+    isOwed = true;
+    const token = (orders.token = latest(orders.tokenFile, /^[!-~]{1,256}$/, orders.token));
+    const ca = (orders.ca = latest(orders.caFile, /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g, orders.ca));
+    const headers = { ...(token && { Authorization: "Bearer " + token }), ...(history && { "Jobboard-Cluster": history }) };
+    const [asked, isSecure] = [url, url.startsWith("https:")];
+    const options = { method: "PUT", headers, agent: agents[isSecure ? "https:" : "http:"], ...(ca && { ca }) };
+    let isOver = false;
+    const end = (status) => {
+      if (isOver) return;
+      isOver = true;
+      clearTimeout(limit);
+      if (status === 200 && session === orders?.session) {
+        [url, isOwed, confirmed] = [asked, false, Math.max(confirmed, sent)];
+        threads.parentPort.postMessage({ session, age: performance.now() - sent });
+      } else if (status !== "silent" && isOwed && triesLeft > 0) beat(triesLeft - 1);
+    };
+    const request = (isSecure ? https : http).request(url + "/v1/sessions/" + session, options, (response) => {
+      response.on("error", () => {}).resume();
+      end(response.statusCode);
+    });
+    const limit = setTimeout(() => (end("silent"), request.destroy()), Math.min(ttl, 10000));
+    request.on("error", () => end("failed")).end();
+  }
+
+  threads.parentPort.on("message", (given) => {
+    const isNew = given?.session !== orders?.session;
+    orders = given;
+    if (!isNew) return;
+    clearInterval(timer);
+    [url, isOwed, confirmed] = [undefined, false, performance.now()];
+    const check = () => performance.now() - confirmed >= orders.ttl / 4 && beat(orders.urls.length - 1);
+    if (orders) timer = setInterval(check, Math.min(orders.ttl / 8, 1000));
+  });
+  threads.parentPort.postMessage("ready");
+});
+`;
+
+/** Keeps one session alive at a time. It only extends the session; the main thread compares the claims. */
+export class Pulse {
+  /** Settles when the thread runs, or has failed to. */
+  readonly ready: Promise<void>;
+  /** Called with a session, and how long ago a heartbeat for it was sent that has been answered. */
+  onAnswer: (session: string, age: number) => void = ignore;
+  readonly #cluster: Cluster;
+  #thread: Thread | undefined;
+  #stopWaiting = ignore;
+
+  constructor(cluster: Cluster, log: Logger) {
+    this.#cluster = cluster;
+    this.ready = new Promise((resolve) => {
+      const cancelTimer = after(LONGEST_START, resolve);
+      this.#stopWaiting = () => {
+        cancelTimer();
+        resolve();
+      };
+    });
+    const fail = (error: unknown) => {
+      log.warn(`there is no thread for heartbeats (${messageOf(error)}); a handler that blocks for the ttl will lose all claims`);
+      this.close();
+    };
+    try {
+      // Without the process's options, which may load hooks and instrumentation.
+      this.#thread = new Thread(PROGRAM, { eval: true, execArgv: [] });
+      this.#thread.on("error", fail);
+      this.#thread.on("message", (message) => {
+        if (message === "ready") this.#stopWaiting();
+        else this.onAnswer(message.session, message.age);
+      });
+    } catch (error) {
+      fail(error);
+    }
+  }
+
+  /** Call it again now and then, so that the thread learns what the client has. */
+  keep(session: string, ttl: number): void {
+    const { nodes, pin, credentials } = this.#cluster;
+    const { token, tokenFile, caFile } = credentials;
+    const urls = [...new Set([nodes.current, ...nodes.urls])];
+    const files = { tokenFile: tokenFile?.lastingPath, caFile: caFile?.lastingPath };
+    this.#thread?.postMessage({ session, ttl, urls, history: pin.history?.text, token, ca: caFile?.content, ...files });
+  }
+
+  rest(): void {
+    this.#thread?.postMessage(null);
+  }
+
+  close(): void {
+    this.#stopWaiting();
+    Promise.resolve(this.#thread?.terminate()).catch(ignore);
+    this.#thread = undefined;
+  }
+}

@@ -1,0 +1,46 @@
+import type { App } from "../app.js";
+import type { WorkOptions } from "../options.js";
+import { toMilliseconds } from "../values/durations.js";
+import { invalid } from "../values/error.js";
+import { checkedName, checkKeys, shown } from "../values/text.js";
+
+/** Of one session. */
+export const MOST_CLAIMS = 1000;
+
+/** A worker's options, checked and with their defaults. */
+export interface WorkerSettings {
+  readonly concurrency: number;
+  readonly boards: readonly { board: string; weight: number }[];
+  readonly who: string | undefined;
+  readonly ttl: number;
+  readonly grace: number;
+  readonly untilIdle: number | undefined;
+  readonly signal: AbortSignal | undefined;
+}
+
+function wholeNumber(value: number, what: string, most: number): number {
+  if (Number.isInteger(value) && value >= 1 && value <= most) return value;
+  throw invalid(`${what} must be a whole number from 1 to ${most}; got ${shown(value)}`);
+}
+
+export function settingsOf(app: App, options: WorkOptions): WorkerSettings {
+  checkKeys(options, ["signal", "concurrency", "boards", "who", "ttl", "grace", "untilIdle"]);
+  const { signal, concurrency = 8, boards, who, untilIdle } = options;
+  if (app.tasks.size === 0) throw invalid("the app has no task with a handler; define or import the tasks before work()");
+  if (boards !== undefined && typeof boards !== "object") throw invalid(`boards must be an array or an object; got ${shown(boards)}`);
+  const given = boards ?? [...app.tasks.values()].map((task) => task.settings.fields.board);
+  const pairs: [string | undefined, number][] = Array.isArray(given) ? given.map((name) => [name, 1]) : Object.entries(given);
+  const weights = new Map(pairs.map(([name, weight]) => [app.link.board(name), wholeNumber(weight, "a board's weight", 1e6)]));
+  if (weights.size === 0) throw invalid("a worker needs at least one board");
+  const ttl = toMilliseconds(options.ttl ?? 30_000, "ttl");
+  if (ttl < 1000 || ttl > 86_400_000) throw invalid(`ttl must be between 1 s and 24 h; got ${ttl} ms`);
+  return {
+    concurrency: wholeNumber(concurrency, "concurrency", MOST_CLAIMS),
+    boards: [...weights].map(([board, weight]) => ({ board, weight })),
+    who: who === undefined ? undefined : checkedName(who, "who"),
+    ttl,
+    grace: toMilliseconds(options.grace ?? 30_000, "grace"),
+    untilIdle: untilIdle === undefined ? undefined : toMilliseconds(untilIdle, "untilIdle"),
+    signal,
+  };
+}
