@@ -122,7 +122,11 @@ export class Link {
   async signal(board: string, job: { uuid: string } | { key: string }, name: string, value: unknown, options: RepeatOptions) {
     const fields = `"name":${JSON.stringify(checkedName(name, "a signal's name"))},"value":${encode(value, "the value", SIGNAL_BYTES)}`;
     if (options.idempotencyKey === undefined) {
-      await this.exchange.perform(`{"action":"signal","board":"${board}",${fields}${members(job)}}`, Repeat.Harmful, options.signal);
+      await this.exchange.perform(
+        `{"action":"signal","board":"${board}",${fields}${members(job)}}`,
+        Repeat.Harmful,
+        options.signal,
+      );
     } else if ("uuid" in job) await this.once(`/v1/boards/${board}/jobs/${job.uuid}/signal`, `{${fields}}`, options);
     else await this.once(`/v1/boards/${board}/signal`, `{${fields}${members(job)}}`, options);
   }

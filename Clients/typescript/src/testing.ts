@@ -40,7 +40,9 @@ export interface TestBoard {
 
 async function freePorts(count: number): Promise<number[]> {
   const servers = Array.from({ length: count }, () => createServer());
-  await Promise.all(servers.map((server) => new Promise((done, fail) => server.on("error", fail).listen(0, "127.0.0.1", () => done(0)))));
+  await Promise.all(
+    servers.map((server) => new Promise((done, fail) => server.on("error", fail).listen(0, "127.0.0.1", () => done(0)))),
+  );
   const ports = servers.map((server) => (server.address() as AddressInfo).port);
   await Promise.all(servers.map((server) => new Promise((done) => server.close(done))));
   return ports;
@@ -101,7 +103,10 @@ export class TestNode {
       boards.add(name);
       return name;
     };
-    const link = new Link({ ...app.options, url: this.url, timeout: PATIENCE, tlsCa: "", tokenFile: "", token: undefined }, rename);
+    const link = new Link(
+      { ...app.options, url: this.url, timeout: PATIENCE, tlsCa: "", tokenFile: "", token: undefined },
+      rename,
+    );
     this.#links.get(app)?.cluster.close();
     this.#links.set(app, link);
     app.redirect(link);

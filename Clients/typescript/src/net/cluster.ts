@@ -241,5 +241,7 @@ function givenUp(errors: Map<string, JobboardError>, request: Request, timeout: 
   // Such a node has answered, and knows more than the silent ones.
   const telling = [...errors.values()].find((error) => !hasCode(error, "unavailable") || error.details.reason === "archive");
   if (telling) return withOutcome(telling, outcome);
-  return new JobboardError("unavailable", `no node answered within ${Math.round(timeout / 100) / 10} s (${reasons})`, { outcome });
+  return new JobboardError("unavailable", `no node answered within ${Math.round(timeout / 100) / 10} s (${reasons})`, {
+    outcome,
+  });
 }

@@ -77,7 +77,16 @@ export class Exchange {
     // The clock is read once for all that are submitted in one turn of the event loop.
     if (!this.#immediate) this.#queuedAt = now();
     const since = this.#queuedAt;
-    const operation: Operation = { text, repeat, receiver, since, refusals: 0, wasRepeated: false, isAlone: false, onLeave: undefined };
+    const operation: Operation = {
+      text,
+      repeat,
+      receiver,
+      since,
+      refusals: 0,
+      wasRepeated: false,
+      isAlone: false,
+      onLeave: undefined,
+    };
     if (signal) watch(operation, receiver, signal);
     this.#queue.push(operation);
     this.#immediate ??= setImmediate(() => this.flush());
@@ -116,7 +125,8 @@ export class Exchange {
   /** Ends the sessions that carry no exchange. If no node answers at once, they expire instead. */
   async close(): Promise<void> {
     const requests: Promise<unknown>[] = [];
-    for (let sequence = this.#numbering.take(now()); sequence; sequence = this.#numbering.take(now())) {
+    const take = () => this.#numbering.take(performance.now());
+    for (let sequence = take(); sequence; sequence = take()) {
       this.#numbering.drop();
       const path = `${PATH}/sessions/${sequence.token}`;
       requests.push(this.#cluster.send({ method: "DELETE", path, isOptional: true, timeout: 3000 }).catch(ignore));
@@ -140,7 +150,8 @@ export class Exchange {
       if (batch[0] && (isFull || operation.isAlone || batch[0].isAlone)) break;
       taken++;
       if (this.#abortion) fail(operation, this.#abortion);
-      else if (deadline <= time && !operation.refusals) fail(operation, new JobboardError("unavailable", "no node answered in time"));
+      else if (deadline <= time && !operation.refusals)
+        fail(operation, new JobboardError("unavailable", "no node answered in time"));
       else if (operation.receiver && batch.push(operation) === 1) latest = deadline + this.#cluster.timeout / 10;
     }
     this.#queue = this.#queue.slice(taken);

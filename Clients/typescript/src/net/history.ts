@@ -128,11 +128,13 @@ export class Pin {
     const left = sightings.filter((each) => before && admits(before, each.history));
     let candidates = sightings.filter((each) => this.mayFollow(each.url, each.history));
     // A restore with one voter stops no node, and may well be a rehearsal.
-    if (before && left.length) candidates = candidates.filter(({ history }) => isRestoreOf(history, before) && history.voters > 1);
+    if (before && left.length)
+      candidates = candidates.filter(({ history }) => isRestoreOf(history, before) && history.voters > 1);
     if (candidates.length && !isAlive(left) && before?.text === askedFor?.text) {
       this.history = latest(choose(candidates));
       this.members.clear();
-      if (before) this.#log.warn(`the cluster was ${isRestoreOf(this.history, before) ? "restored" : "re-created"}; following it`);
+      if (before)
+        this.#log.warn(`the cluster was ${isRestoreOf(this.history, before) ? "restored" : "re-created"}; following it`);
     }
     const own = sightings.filter((each) => !this.meet(each.url, each.history.text));
     for (const each of isAlive(own) ? sightings : []) {

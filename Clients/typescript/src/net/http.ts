@@ -59,14 +59,15 @@ export class Connections {
   send({ url, method, target, headers, body, ca, timeout, signal }: Attempt): Promise<Reply | NoReply> {
     return new Promise((resolve) => {
       let request: http.ClientRequest | undefined;
-      let isOver = false;
+      let [isOver, isConnecting] = [false, false];
+      const isSecure = url.startsWith("https:");
       const end = (reply: Reply | NoReply) => {
         if (isOver) return;
         isOver = true;
         cancelTimer();
         stopListening();
         if (!isReply(reply)) request?.destroy();
-        resolve(reply);
+        resolve(isConnecting && !isReply(reply) ? { ...reply, wasSent: false } : reply);
       };
       const giveUp = (reason: string) => end({ status: 0, reason, wasSent: true });
       const fail = (error: Error) => end(noReply(error));
@@ -93,11 +94,18 @@ export class Connections {
       try {
         const data = body === undefined ? undefined : Buffer.from(body);
         if (data) Object.assign(headers, { "Content-Type": "application/json", "Content-Length": String(data.length) });
-        request = url.startsWith("https:")
+        request = isSecure
           ? https.request(url + target, { method, headers, agent: this.#secure, ...(ca ? { ca } : {}) }, receive)
           : http.request(url + target, { method, headers, agent: this.#plain }, receive);
         request.on("error", fail);
-        request.on("socket", quiet);
+        request.on("socket", (socket) => {
+          if (!socket.connecting) return;
+          isConnecting = true;
+          // A kept connection may fail between two requests, when nothing else listens.
+          socket.on("error", ignore).prependOnceListener(isSecure ? "secureConnect" : "connect", () => {
+            isConnecting = false;
+          });
+        });
         request.end(data);
       } catch (error) {
         end({ ...noReply(error as Error), wasSent: false });
@@ -111,9 +119,4 @@ export class Connections {
       for (const sockets of Object.values(agent.freeSockets ?? {})) for (const socket of [...(sockets ?? [])]) socket.destroy();
     }
   }
-}
-
-/** A kept connection may fail between two requests, when nothing else listens. */
-function quiet(socket: NodeJS.EventEmitter): void {
-  if (!socket.listeners("error").includes(ignore)) socket.on("error", ignore);
 }

@@ -6,7 +6,19 @@ import { messageOf, shown } from "../values/text.js";
 import { afterRealTime, backoff } from "../values/time.js";
 import { ignore } from "../values/waiting.js";
 import { keptOutcome, withOutcome } from "./checkpoint.js";
-import { abandon, type Consume, type Ending, instead, isPostponedBy, isRefusedBy, mayPass, operation, operationOf, trash, UNKNOWN_DELAY } from "./endings.js";
+import {
+  abandon,
+  type Consume,
+  type Ending,
+  instead,
+  isPostponedBy,
+  isRefusedBy,
+  mayPass,
+  operation,
+  operationOf,
+  trash,
+  UNKNOWN_DELAY,
+} from "./endings.js";
 import { claimLost, Execution, type Observer, type Surroundings } from "./execution.js";
 import type { Claim } from "./ledger.js";
 import type { Session } from "./session.js";
@@ -66,7 +78,9 @@ export class Assignment implements Claim, Observer, Receiver {
     } catch (error) {
       return trash(`the outcome in the job's checkpoint is invalid: ${messageOf(error)}`);
     }
-    this.#office.link.log.warn(`no task is named ${shown(this.job.name)}; job ${this.job.uuid} is delayed by ${UNKNOWN_DELAY / 1000} s`);
+    this.#office.link.log.warn(
+      `no task is named ${shown(this.job.name)}; job ${this.job.uuid} is delayed by ${UNKNOWN_DELAY / 1000} s`,
+    );
     return abandon({ delay_ms: UNKNOWN_DELAY });
   }
 
@@ -105,11 +119,11 @@ export class Assignment implements Claim, Observer, Receiver {
 
   finished(ending: Ending): void {
     this.#execution = undefined;
-    if (!this.isStuck) {
-      this.#cancelTimer();
-      this.#report(this.#verdict ? this.#verdict.ending : ending);
-    }
+    // In this order, the worker adds its next claim before the exchange is sent.
     this.#office.returned(this);
+    if (this.isStuck) return;
+    this.#cancelTimer();
+    this.#report(this.#verdict ? this.#verdict.ending : ending);
   }
 
   /** Sends the ending until it is answered, or the claim is lost. */
@@ -142,7 +156,8 @@ export class Assignment implements Claim, Observer, Receiver {
 
   #report(ending: Ending | undefined): void {
     const { failures, max_failures: most } = this.job;
-    if (ending?.action === "trash") this.#office.link.log.error(`${this.#title} goes to the trash: ${ending.reason ?? "rejected"}`);
+    if (ending?.action === "trash")
+      this.#office.link.log.error(`${this.#title} goes to the trash: ${ending.reason ?? "rejected"}`);
     if (ending?.action === "abandon" && ending.failure) {
       const fate = most && failures + 1 >= most ? "goes to the trash" : "will run again";
       const count = `failure ${failures + 1}${most ? ` of ${most}` : ""}`;

@@ -86,7 +86,9 @@ const childrenOf = (ending: Ending) => (ending.action === "record" ? ending.step
 /** The job should give up its claim and come back later, without a failure. */
 export function isPostponedBy(ending: Ending, error: JobboardError): boolean {
   if (ending.action !== "record") return false;
-  return error.code === "read_only" || (childrenOf(ending).length > 0 && hasCode(error, "quota_exceeded", "paused", "overloaded"));
+  return (
+    error.code === "read_only" || (childrenOf(ending).length > 0 && hasCode(error, "quota_exceeded", "paused", "overloaded"))
+  );
 }
 
 /** The ending's content is not acceptable, and the claim still stands. */
@@ -95,22 +97,30 @@ export function isRefusedBy(ending: Ending, error: JobboardError): boolean {
   const namesOthers = ending.action === "consume" ? ending.hasDependencies === true : childrenOf(ending).length > 0;
   if (error.code === "not_found") return namesOthers;
   if (error.code === "forbidden") return childrenOf(ending).length > 0;
-  return hasCode(error, "invalid_argument", "too_large", "duplicate", "read_only", "quota_exceeded", "paused") || isPostponedBy(ending, error);
+  return (
+    hasCode(error, "invalid_argument", "too_large", "duplicate", "read_only", "quota_exceeded", "paused") ||
+    isPostponedBy(ending, error)
+  );
 }
 
 /** A limit may free up, a dependency may be posted, and a key's holder may end. */
 export function mayPass(ending: Consume, refusal: JobboardError): boolean {
-  return hasCode(refusal, "read_only", "quota_exceeded", "paused", "not_found") || (refusal.code === "duplicate" && !!ending.hasKeys);
+  return (
+    hasCode(refusal, "read_only", "quota_exceeded", "paused", "not_found") || (refusal.code === "duplicate" && !!ending.hasKeys)
+  );
 }
 
 /** What to send after a refusal. Undefined leaves it to the heartbeats to give the job back. */
 export function instead(ending: Ending, refusal: JobboardError): Ending | undefined {
   const failure = `the cluster refused the outcome: ${refusal.message}`;
-  if (ending.action === "consume") return mayPass(ending, refusal) ? abandon({ failure }) : trash(`the task has run, but ${failure}`);
-  if (ending.action !== "record") return ending.action === "trash" || ending.delay_ms !== undefined ? abandon({ failure }) : undefined;
+  if (ending.action === "consume")
+    return mayPass(ending, refusal) ? abandon({ failure }) : trash(`the task has run, but ${failure}`);
+  if (ending.action !== "record")
+    return ending.action === "trash" || ending.delay_ms !== undefined ? abandon({ failure }) : undefined;
   // The quota may never have room for all at once.
   if (refusal.code === "quota_exceeded" && childrenOf(ending).length > 1) return halved(ending);
-  if (isPostponedBy(ending, refusal)) return abandon({ delay_ms: Math.round(POSTPONEMENT * (1 - Math.random() / 2)), unstarted: true });
+  if (isPostponedBy(ending, refusal))
+    return abandon({ delay_ms: Math.round(POSTPONEMENT * (1 - Math.random() / 2)), unstarted: true });
   const text = `the cluster refused what the job waits for: ${refusal.message}`;
   return hasCode(refusal, "invalid_argument", "too_large") ? trash(text) : abandon({ failure: text });
 }

@@ -24,7 +24,12 @@ export async function defaultName(cluster: Cluster, signal: AbortSignal): Promis
   return name.startsWith(prefix) ? name : prefix + name;
 }
 
-export async function openSession(owner: SessionOwner, who: string, settings: WorkerSettings, signal: AbortSignal): Promise<Session> {
+export async function openSession(
+  owner: SessionOwner,
+  who: string,
+  settings: WorkerSettings,
+  signal: AbortSignal,
+): Promise<Session> {
   const { cluster, ttl } = owner;
   let sent = now();
   const body = () => {
@@ -37,6 +42,8 @@ export async function openSession(owner: SessionOwner, who: string, settings: Wo
   const boards = settings.boards.map(({ board }) => board);
   const details = { host: host(), pid: process.pid, boards, concurrency: settings.concurrency };
   const entity = JSON.stringify({ session: token, board: boards.length === 1 ? boards[0] : undefined, details });
-  await cluster.send({ method: "PUT", path: `/v1/entities/worker/${encodeURIComponent(who)}`, body: entity, signal }).catch(ignore);
+  await cluster
+    .send({ method: "PUT", path: `/v1/entities/worker/${encodeURIComponent(who)}`, body: entity, signal })
+    .catch(ignore);
   return session;
 }

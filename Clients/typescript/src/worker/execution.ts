@@ -130,7 +130,8 @@ export class Execution implements Run, Host {
   followUp(job: NewJob): void {
     const [step, { board }] = [this.#steps?.enclosingStep, this.claimed];
     try {
-      if (step !== undefined) throw invalid(`a follow-up in the step ${shown(step)} would be lost when a run skips it; add it after`);
+      if (step !== undefined)
+        throw invalid(`a follow-up in the step ${shown(step)} would be lost when a run skips it; add it after`);
       if (checkedJob(job).fields.board && this.link.boardOf(job) !== board) {
         throw invalid(`a follow-up must be on the board ${board}, but ${job.name} is on ${job.fields.board}`);
       }
@@ -292,7 +293,9 @@ export class Execution implements Run, Host {
       if (!hasCode(error, "invalid_argument")) throw error;
       // A task's post has checked them by its own version of the schema, and by default sets this limit.
       if (!maxFailures || claims >= MOST_DELAYS) throw new Reject(messageOf(error));
-      this.link.log.warn(`${messageOf(error)}; job ${uuid} is delayed by ${UNKNOWN_DELAY / 1000} s, for a worker with other code`);
+      this.link.log.warn(
+        `${messageOf(error)}; job ${uuid} is delayed by ${UNKNOWN_DELAY / 1000} s, for a worker with other code`,
+      );
       throw new Retry(UNKNOWN_DELAY);
     }
   }

@@ -62,7 +62,9 @@ export class Journal {
     const bytes = this.#bytes ?? [...this.steps.values(), ...this.#inbox].reduce((sum: number, each) => sum + sizeOf(each), 0);
     if (this.#count >= MOST_STEPS || bytes + size > MOST_BYTES) {
       const limit = `a job has room for ${MOST_STEPS} steps and signals, and ${MOST_BYTES >> 20} MiB`;
-      throw final(new JobboardError("too_large", `the step ${shown(name)} was not started: ${limit}; go on in a child or a follow-up`));
+      throw final(
+        new JobboardError("too_large", `the step ${shown(name)} was not started: ${limit}; go on in a child or a follow-up`),
+      );
     }
     this.#count++;
     this.#bytes = bytes + size;

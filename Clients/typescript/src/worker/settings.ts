@@ -27,7 +27,8 @@ export function settingsOf(app: App, options: WorkOptions): WorkerSettings {
   checkKeys(options, ["signal", "concurrency", "boards", "who", "ttl", "grace", "untilIdle"]);
   const { signal, concurrency = 8, boards, who, untilIdle } = options;
   if (app.tasks.size === 0) throw invalid("the app has no task with a handler; define or import the tasks before work()");
-  if (boards !== undefined && typeof boards !== "object") throw invalid(`boards must be an array or an object; got ${shown(boards)}`);
+  if (boards !== undefined && typeof boards !== "object")
+    throw invalid(`boards must be an array or an object; got ${shown(boards)}`);
   const given = boards ?? [...app.tasks.values()].map((task) => task.settings.fields.board);
   const pairs: [string | undefined, number][] = Array.isArray(given) ? given.map((name) => [name, 1]) : Object.entries(given);
   const weights = new Map(pairs.map(([name, weight]) => [app.link.board(name), wholeNumber(weight, "a board's weight", 1e6)]));

@@ -12,7 +12,7 @@ import { messageOf } from "../values/text.js";
 import { after, afterRealTime, backoff } from "../values/time.js";
 import { abortable, ignore, onAbort, pause } from "../values/waiting.js";
 import { Assignment, type Office } from "./assignment.js";
-import { abandon, UNKNOWN_DELAY } from "./endings.js";
+import { abandon, type Ending, UNKNOWN_DELAY } from "./endings.js";
 import { defaultName, openSession } from "./enrolment.js";
 import { Pulse } from "./pulse.js";
 import type { Session } from "./session.js";
@@ -156,7 +156,9 @@ export class Worker implements Office {
   /** A certificate may be renewed. At the start, a bad one means a wrong setting. */
   #mayPass(error: unknown): boolean {
     if (!isTransient(error)) return false;
-    return this.#hasStarted || ((error as JobboardError).details.reason !== "certificate" && this.#settings.untilIdle === undefined);
+    return (
+      this.#hasStarted || ((error as JobboardError).details.reason !== "certificate" && this.#settings.untilIdle === undefined)
+    );
   }
 
   /** Checks the condition now, and once in each turn of the event loop in which anything has changed. */
@@ -225,9 +227,10 @@ export class Worker implements Office {
     const [key, rules] = [keyOf(job), this.#app.tasks.get(job.name)?.rules];
     const earlier = this.#running.get(key);
     this.#held++;
-    let ending = this.#stopping.signal.aborted || job.partial ? abandon({ unstarted: true }) : undefined;
+    let ending: Ending | undefined = this.#stopping.signal.aborted || job.partial ? abandon({ unstarted: true }) : undefined;
     // The run that has lost the earlier claim is still going. If it never ends, the job must not circle for ever.
-    if (earlier?.isStuck) ending ??= abandon({ delay_ms: UNKNOWN_DELAY, failure: "an earlier run in this worker has not returned" });
+    if (earlier?.isStuck)
+      ending ??= abandon({ delay_ms: UNKNOWN_DELAY, failure: "an earlier run in this worker has not returned" });
     else if (earlier) ending ??= abandon({ delay_ms: 1000, unstarted: true });
     ending ??= assignment.endingWithoutRun(rules);
     if (ending) assignment.send(ending);
@@ -255,7 +258,8 @@ export class Worker implements Office {
     for (const assignment of active()) assignment.stop();
     await within(after, CLEANUP, () => active().length === 0);
     // Closing the session returns the jobs whose handlers go on.
-    const isReported = () => !this.#session?.isLive || (this.#held <= active().length && (this.#claiming === 0 || !this.#hasStarted));
+    const isReported = () =>
+      !this.#session?.isLive || (this.#held <= active().length && (this.#claiming === 0 || !this.#hasStarted));
     await within(after, Math.max(end - performance.now(), LAST_REPORTS), isReported);
     for (const assignment of [...this.#running.values(), ...(this.#session?.ledger.claims.values() ?? [])]) {
       (assignment as Assignment).dismiss();

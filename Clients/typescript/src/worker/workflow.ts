@@ -87,7 +87,8 @@ export class Workflow {
     if (this.#host.isPastHandler && this.enclosingStep === undefined) return never();
     const recorded = this.#begin(() => {
       checkKeys(options, ["keepIf"]);
-      if (typeof work !== "function") throw invalid('a step takes a name and a function, as in step("charge", () => charge(order))');
+      if (typeof work !== "function")
+        throw invalid('a step takes a name and a function, as in step("charge", () => charge(order))');
       return this.#journal.take(checkedName(name, "a step's name"), "value");
     });
     if (recorded) return resultOf(recorded);
@@ -285,7 +286,9 @@ export class Workflow {
         throw error;
       }
       await this.#record([newStep(name, "unstored")]).catch(ignore);
-      throw final(new JobboardError(error.code, `the step ${shown(name)} has run, but its result can't be stored: ${error.message}`));
+      throw final(
+        new JobboardError(error.code, `the step ${shown(name)} has run, but its result can't be stored: ${error.message}`),
+      );
     }
   }
 
