@@ -85,6 +85,7 @@ private final class FakeNodeHandler: ChannelInboundHandler {
     private let requests: AsyncStream<FakeNode.Received>.Continuation
     private var splitter = FrameSplitter()
     private var greeted = false
+    private var isWatching = false
 
     init(
         hello: ClientHello, sessions: NIOLockedValueBox<UInt64>, requests: AsyncStream<FakeNode.Received>.Continuation
@@ -124,7 +125,11 @@ private final class FakeNodeHandler: ChannelInboundHandler {
             }
             received.answer(.outcome(.sessionOpened(session)))
         case (_, .closeOwningSession): received.answer(.outcome(.sessionClosed))
-        default: requests.yield(received)
+        // The probe of a watch that has heard nothing for a while.
+        case (.read(.count, fresh: false), _) where isWatching: received.answer(.ready(true))
+        default:
+            if case .watch = request { isWatching = true }
+            requests.yield(received)
         }
     }
 }

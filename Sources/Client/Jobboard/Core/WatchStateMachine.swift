@@ -81,6 +81,9 @@ package struct WatchStateMachine: Sendable {
         }
     }
 
+    /// A cheap request that the watch's token allows, and that a node answers without its leader.
+    var probe: Request { .read(.count(board: board ?? "default", state: nil), fresh: false) }
+
     package mutating func start() -> [Action] {
         guard case .idle = state else { return [] }
         return [connect()]

@@ -5,8 +5,9 @@ import WireFormat
 
 /// Carries out the actions of a watch's state machine. Runs on one event loop until the watch ends.
 final class WatchLoop: NodeConversation {
-    /// The watch's request number; there is no other request on its connection.
+    /// The watch's request number. The only other requests on its connection are probes.
     private static let number: UInt64 = 1
+    private static let checkInterval = TimeAmount.seconds(5)
 
     private let connector: NodeConnector
     private let logger: Logger
@@ -16,6 +17,9 @@ final class WatchLoop: NodeConversation {
     private var channel: (any Channel)?
     private var channelConnection: UInt64 = 0
     private var timer: Scheduled<Void>?
+    private var check: Scheduled<Void>?
+    /// Checks since the node last sent anything; nil while the socket is not being read.
+    private var silentChecks: Int?
 
     private init(
         _ machine: WatchStateMachine, connector: NodeConnector, logger: Logger, source: JobEventSequence.Producer.Source,
@@ -52,6 +56,19 @@ final class WatchLoop: NodeConversation {
 
     private func begin() {
         perform(machine.start())
+        checkSilence()
+    }
+
+    /// The kernel of a frozen node still answers TCP's keepalive, so a silent node is probed, and left if it doesn't answer.
+    private func checkSilence() {
+        guard source != nil else { return }
+        silentChecks? += 1
+        switch silentChecks {
+        case 2: send(machine.probe, number: Self.number + 1)
+        case 4: channel?.close(promise: nil)
+        default: break
+        }
+        check = connector.eventLoop.assumeIsolated().scheduleTask(in: Self.checkInterval) { self.checkSilence() }
     }
 
     /// The reader has caught up and wants more events.
@@ -67,14 +84,17 @@ final class WatchLoop: NodeConversation {
         guard let actions = machine.connected(connection, now: now) else { return channel.close(promise: nil) }
         self.channel = channel
         channelConnection = connection
+        silentChecks = nil
         perform(actions)
     }
 
     func greeted(_ hello: ClientHello, on connection: UInt64) {
+        if connection == channelConnection { silentChecks = 0 }
         perform(machine.greeted(hello, on: connection, now: now))
     }
 
     func received(_ response: Response, number: UInt64, on connection: UInt64) {
+        if connection == channelConnection, silentChecks != nil { silentChecks = 0 }
         guard number == Self.number else { return }
         perform(machine.received(response, on: connection, now: now))
     }
@@ -96,7 +116,7 @@ final class WatchLoop: NodeConversation {
             switch action {
             case .connect(let node, let connection): connector.connect(to: node, as: connection, owner: self)
             case .close(let connection): close(connection)
-            case .send(let request): send(request)
+            case .send(let request): send(request, number: Self.number)
             case .deliver(let events): deliver(events)
             case .finish(let error): finish(error)
             }
@@ -110,10 +130,10 @@ final class WatchLoop: NodeConversation {
         channel.close(promise: nil)
     }
 
-    private func send(_ request: Request) {
+    private func send(_ request: Request, number: UInt64) {
         guard let channel else { return }
         var frame: [UInt8] = []
-        ClientCodec.append(request, number: Self.number, to: &frame)
+        ClientCodec.append(request, number: number, to: &frame)
         channel.writeAndFlush(channel.allocator.buffer(bytes: frame), promise: nil)
     }
 
@@ -128,11 +148,13 @@ final class WatchLoop: NodeConversation {
     private func finish(_ error: JobboardError) {
         source?.finish(error)
         source = nil
+        check?.cancel()
         ended()
     }
 
     /// Reads from the socket or stops reading. If it stops, TCP flow control holds the node back.
     private func read(_ on: Bool) {
+        silentChecks = on ? 0 : nil
         try? channel?.syncOptions?.setOption(.autoRead, value: on)
     }
 
