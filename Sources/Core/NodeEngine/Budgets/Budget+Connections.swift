@@ -66,7 +66,7 @@ extension Budget {
 
     package static let unsentBytesPerConnection = Budget(
         "unsent_bytes_per_connection", per: .connection, 16 << 20, .bytes, meaning: "Responses that the client has not read yet.",
-        whenExceeded: "The connection is closed.")
+        whenExceeded: "The connection is closed. From half of this, reads of jobs and parents are refused as `overloaded`.")
 
     package static let unsentBytes = Budget(
         "unsent_bytes", per: .node, 256 << 20, .bytes, meaning: "Unread responses across all clients.",

@@ -134,7 +134,7 @@ struct StepCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "call-all", abstract: "Post a file of child jobs, wait for all, and print their results in order.",
             discussion: """
-                The file is like that of 'jobboard post --from', and must be the same in each run. The steps are named STEP[0], \
+                The file is read as by 'jobboard post --from', and must be the same in each run. The steps are named STEP[0], \
                 STEP[1] and so on. Each result is a line of JSON; if a child was trashed, none is printed.
 
                 Example:
