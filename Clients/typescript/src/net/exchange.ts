@@ -2,12 +2,13 @@
 
 import { randomUUID } from "node:crypto";
 import { clearImmediate, setImmediate } from "node:timers";
-import { errorOf, hasCode, isTransient, JobboardError, withOutcome } from "../values/error.js";
+import { errorOf, hasCode, isTransient, JobboardError } from "../values/error.js";
 import type { Wire } from "../values/json.js";
 import { after, backoff, now } from "../values/time.js";
-import { ignore, onAbort } from "../values/waiting.js";
+import { ignore } from "../values/waiting.js";
 import type { Cluster, Request } from "./cluster.js";
 import { Numbering, type Sequence } from "./numbering.js";
+import { Operation, type Receiver, Repeat } from "./operation.js";
 
 const PATH = "/v1/exchange";
 /** An operation waits this long for the exchange before it, so that a slow one holds up no other. */
@@ -19,39 +20,6 @@ const MOST_OPERATIONS = 512;
 const ENOUGH = 64;
 const MOST_IN_FLIGHT = 8;
 
-/** What a second application of an operation would do. */
-export enum Repeat {
-  /** Nothing, since its fence or its session prevents that. */
-  Fenced,
-  /** Nothing while the cluster remembers the job's uuid. */
-  Recognised,
-  /** A post with a key may succeed without an effect. The cluster keeps such an answer only under an idempotency key. */
-  Keyed,
-  /** Like `Keyed`, but it would also change the key's holder again. */
-  KeyedHarmful,
-  Harmful,
-}
-
-/** Both are called at most once, and must not throw. */
-export interface Receiver {
-  resolve(outcome: Wire): void;
-  reject(error: unknown): void;
-}
-
-interface Operation {
-  readonly text: string;
-  readonly repeat: Repeat;
-  /** Undefined once its caller has given up. */
-  receiver: Receiver | undefined;
-  /** When its timeout began. */
-  since: number;
-  refusals: number;
-  wasRepeated: boolean;
-  isAlone: boolean;
-  /** Called when its caller gives up while it is being sent. */
-  onLeave: (() => void) | undefined;
-}
-
 /** Lets concurrent operations share requests. One that has no company is sent at once. */
 export class Exchange {
   readonly #cluster: Cluster;
@@ -62,8 +30,7 @@ export class Exchange {
   #queue: Operation[] = [];
   #immediate: ReturnType<typeof setImmediate> | undefined;
   #gathering: ReturnType<typeof setTimeout> | undefined;
-  /** When the queue was last empty, and when the cluster last answered. Time in a queue that moves is no timeout. */
-  #queuedAt = 0;
+  /** When the cluster last answered. Time in a queue that moves doesn't count towards a timeout. */
   #answeredAt = 0;
   #abortion: JobboardError | undefined;
 
@@ -74,37 +41,34 @@ export class Exchange {
 
   /** `text` is the operation as JSON. */
   submit(text: string, repeat: Repeat, receiver: Receiver, signal?: AbortSignal): void {
-    // The clock is read once for all that are submitted in one turn of the event loop.
-    if (!this.#immediate) this.#queuedAt = now();
-    const since = this.#queuedAt;
-    const operation: Operation = {
-      text,
-      repeat,
-      receiver,
-      since,
-      refusals: 0,
-      wasRepeated: false,
-      isAlone: false,
-      onLeave: undefined,
-    };
-    if (signal) watch(operation, receiver, signal);
+    const operation = new Operation(text, repeat, receiver);
+    if (signal) operation.watch(signal);
     this.#queue.push(operation);
-    this.#immediate ??= setImmediate(() => this.flush());
+    this.#schedule();
   }
 
   perform(text: string, repeat: Repeat, signal?: AbortSignal): Promise<Wire> {
     return new Promise((resolve, reject) => this.submit(text, repeat, { resolve, reject }, signal));
   }
 
+  #schedule(): void {
+    this.#immediate ??= setImmediate(() => this.#flush());
+  }
+
   /** Sends what is worth sending now, and the rest a little later. */
-  flush(isOverdue = false): void {
+  #flush(isOverdue = false): void {
     if (this.#immediate) clearImmediate(this.#immediate);
     this.#immediate = undefined;
+    // Timeouts begin only now, since the caller may have blocked the event loop after its call.
+    const time = now();
+    for (let index = this.#queue.length - 1; this.#queue[index]?.since === Infinity; index--) {
+      (this.#queue[index] as Operation).since = time;
+    }
     while (this.#queue.length > 0 && this.#inFlight.size < MOST_IN_FLIGHT) {
       if (this.#inFlight.size > 0 && this.#queue.length < ENOUGH && !isOverdue) {
         this.#gathering ??= setTimeout(() => {
           this.#gathering = undefined;
-          this.flush(true);
+          this.#flush(true);
         }, GATHERING);
         return;
       }
@@ -119,7 +83,7 @@ export class Exchange {
   abort(error: JobboardError): void {
     this.#abortion = error;
     for (const controller of this.#inFlight) controller.abort(error);
-    this.flush(true);
+    this.#flush(true);
   }
 
   /** Ends the sessions that carry no exchange. If no node answers at once, they expire instead. */
@@ -149,9 +113,9 @@ export class Exchange {
       const isFull = batch.length === MOST_OPERATIONS || length > MOST_LENGTH || deadline > latest;
       if (batch[0] && (isFull || operation.isAlone || batch[0].isAlone)) break;
       taken++;
-      if (this.#abortion) fail(operation, this.#abortion);
+      if (this.#abortion) operation.fail(this.#abortion);
       else if (deadline <= time && !operation.refusals)
-        fail(operation, new JobboardError("unavailable", "no node answered in time"));
+        operation.fail(new JobboardError("unavailable", "no node answered in time"));
       else if (operation.receiver && batch.push(operation) === 1) latest = deadline + this.#cluster.timeout / 10;
     }
     this.#queue = this.#queue.slice(taken);
@@ -192,7 +156,7 @@ export class Exchange {
     if (sequence) this.#numbering.giveBack(sequence);
     this.#inFlight.delete(controller);
     // Callers often call again at once, and can then join those that have waited.
-    if (this.#queue.length > 0) this.#immediate ??= setImmediate(() => this.flush());
+    if (this.#queue.length > 0) this.#schedule();
   }
 
   /** Chooses what lets the cluster recognise a repetition: a session's number, or a key. */
@@ -225,17 +189,20 @@ export class Exchange {
 
   #deliver(batch: Operation[], outcomes: Wire[], mayBeSecond: boolean): void {
     const [leftOver, refused]: [Operation[], Operation[]] = [[], []];
-    batch.forEach((operation, index) => {
+    for (const [index, operation] of batch.entries()) {
       const outcome = outcomes[index];
-      if (!outcome.error) return operation.receiver?.resolve(outcome);
+      if (!outcome.error) {
+        operation.receiver?.resolve(outcome);
+        continue;
+      }
       const error = errorOf(outcome.error);
-      operation.wasRepeated ||= mayBeSecond || (isTransient(error) && error.outcome !== "not_applied");
-      if (error.details.reason === "exchange_full") return leftOver.push(operation);
       const hasTime = now() + 100 < this.#deadline(operation);
-      if (!isTransient(error) || !mayRepeat(operation) || !hasTime) return fail(operation, error);
-      operation.refusals++;
-      return refused.push(operation);
-    });
+      operation.wasRepeated ||= mayBeSecond || (isTransient(error) && error.outcome !== "not_applied");
+      if (error.details.reason === "exchange_full") leftOver.push(operation);
+      else if (isTransient(error) && operation.mayRepeat && hasTime) refused.push(operation);
+      else operation.fail(error);
+    }
+    for (const operation of refused) operation.refusals++;
     this.#again(leftOver);
     if (refused[0]) after(backoff(refused[0].refusals), () => this.#again(refused));
   }
@@ -249,10 +216,10 @@ export class Exchange {
     for (const operation of batch) {
       operation.wasRepeated ||= request.wasRepeated === true && !isMalformed;
       operation.isAlone ||= isMalformed;
-      if (isTooOld) fail(operation, tooOld());
-      else if (hasEnded ? mayRepeat(operation) : isMalformed && batch.length > 1) again.push(operation);
-      else if (!hasEnded) fail(operation, error);
-      else fail(operation, new JobboardError("unavailable", "the answer was lost, and the cluster can no longer repeat it"));
+      if (isTooOld) operation.fail(tooOld());
+      else if (hasEnded ? operation.mayRepeat : isMalformed && batch.length > 1) again.push(operation);
+      else if (!hasEnded) operation.fail(error);
+      else operation.fail(new JobboardError("unavailable", "the answer was lost, and the cluster can no longer repeat it"));
     }
     if (hasEnded || isMalformed) this.#answeredAt = now();
     this.#again(again);
@@ -262,7 +229,7 @@ export class Exchange {
     if (operations.length === 0) return;
     for (const operation of operations) operation.onLeave = undefined;
     this.#queue = operations.concat(this.#queue);
-    this.#immediate ??= setImmediate(() => this.flush());
+    this.#schedule();
   }
 }
 
@@ -276,28 +243,4 @@ function numbered(sequence: Sequence, isRetry: boolean): string {
   if (!isRetry) sequence.number++;
   const { token, number } = sequence;
   return `"sequence":{"session":"${token}","number":${number},"acknowledged":${number - 1},"retry":${isRetry}},`;
-}
-
-function mayRepeat({ wasRepeated, repeat }: Operation): boolean {
-  return !wasRepeated || (repeat !== Repeat.Harmful && repeat !== Repeat.KeyedHarmful);
-}
-
-function fail({ receiver, wasRepeated }: Operation, error: unknown): void {
-  receiver?.reject(wasRepeated && error instanceof JobboardError ? withOutcome(error, "unknown") : error);
-}
-
-/** Lets the caller leave. The request goes on for the others that share it. */
-function watch(operation: Operation, receiver: Receiver, signal: AbortSignal): void {
-  const leave = () => {
-    operation.receiver?.reject(signal.reason);
-    operation.onLeave?.();
-  };
-  const stopListening = onAbort(signal, leave);
-  const once = (settle: (value: unknown) => void) => (value: unknown) => {
-    stopListening();
-    operation.receiver = undefined;
-    settle(value);
-  };
-  operation.receiver = { resolve: once((outcome) => receiver.resolve(outcome)), reject: once((error) => receiver.reject(error)) };
-  if (signal.aborted) leave();
 }

@@ -89,7 +89,8 @@ export class Nodes {
   usual(now: number): string {
     if (this.urls.length === 1 || this.#isSound(this.#at(this.current), now)) return this.current;
     const own = [...this.#addresses.values()].filter((each) => !this.#pin.strangers.has(each.url));
-    const lastMiss = (each: Address) => (this.#isSound(each, now) ? -Infinity : each.isSuspect ? each.failedAt : now);
+    const lastMiss = (each: Address) =>
+      this.#isSound(each, now) ? -Infinity : each.isSuspect ? Math.max(each.failedAt, 0) : now;
     if (own.length) this.current = own.reduce((best, each) => (lastMiss(each) < lastMiss(best) ? each : best)).url;
     return this.current;
   }
@@ -109,7 +110,9 @@ export class Nodes {
     address.owesSince = Infinity;
     address.isSuspect = false;
     if (id !== undefined) address.id = (address.id ?? id) === id ? id : SEVERAL;
-    if (!this.#pin.strangers.has(url)) this.#leader = leader ?? this.#leader;
+    if (this.#pin.strangers.has(url)) return;
+    this.#leader = leader ?? this.#leader;
+    if (this.#at(this.current).isSuspect) this.current = url;
   }
 
   /** A caller has given up. If the node has kept it waiting, its next try should go elsewhere. */

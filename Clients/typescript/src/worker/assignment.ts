@@ -1,6 +1,6 @@
-import { type Receiver, Repeat } from "../net/exchange.js";
+import { type Receiver, Repeat } from "../net/operation.js";
 import type { Rules } from "../task.js";
-import { hasCode, isDenied, isLoss, isTransient, JobboardError } from "../values/error.js";
+import { hasCode, isLoss, isTransient, JobboardError } from "../values/error.js";
 import type { Wire } from "../values/json.js";
 import { messageOf, shown } from "../values/text.js";
 import { afterRealTime, backoff } from "../values/time.js";
@@ -93,9 +93,9 @@ export class Assignment implements Claim, Observer, Receiver {
     if (!this.isEnding) this.#execution?.abort(claimLost(reason), undefined);
   }
 
-  /** The worker's grace period is over. */
+  /** The grace period is over. Closing the session returns the job; if it went earlier, a waiting claim might take it again. */
   stop(): void {
-    this.#execution?.abort(new JobboardError("worker_stopped", "the worker is stopping"), abandon());
+    this.#execution?.abort(new JobboardError("worker_stopped", "the worker is stopping"), undefined);
   }
 
   /** The worker has ended, and no timer of this one may keep the process alive. */
@@ -108,7 +108,7 @@ export class Assignment implements Claim, Observer, Receiver {
   aborted(verdict: Ending | undefined, reason: JobboardError): void {
     if (this.#verdict || !this.#execution || this.#isSettled) return;
     this.#verdict = { ending: verdict };
-    if (!verdict) this.#office.link.log.warn(`${this.#title} is told to stop, since ${reason.message}`);
+    if (reason.code === "claim_lost") this.#office.link.log.warn(`${this.#title} is told to stop, since ${reason.message}`);
     this.#cancelTimer = afterRealTime(PATIENCE, () => {
       this.#office.link.log.warn(`${this.#title} ignores run.signal; this worker won't start the job again until it returns`);
       this.isStuck = true;
@@ -148,7 +148,7 @@ export class Assignment implements Claim, Observer, Receiver {
     } else {
       const isGone = isLoss(error) || hasCode(error, "not_found");
       if (isGone && ending.action === "consume") log.warn(`${this.#title} finished after its claim had ended, and may run again`);
-      else if (isDenied(error)) this.#office.denied(error);
+      else if (error.code === "unauthorized") this.#office.denied(error);
       else if (!isGone && error.code !== "worker_stopped") log.error(`can't report ${this.#title}: ${error.message}`);
       this.#settle(!isGone);
     }

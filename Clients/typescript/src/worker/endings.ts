@@ -96,17 +96,18 @@ export function isRefusedBy(ending: Ending, error: JobboardError): boolean {
   // A missing dependency has the same code as a missing job. If it was the job, the next request shows that.
   const namesOthers = ending.action === "consume" ? ending.hasDependencies === true : childrenOf(ending).length > 0;
   if (error.code === "not_found") return namesOthers;
-  if (error.code === "forbidden") return childrenOf(ending).length > 0;
+  if (error.code === "forbidden") return ending.action === "consume" || childrenOf(ending).length > 0;
   return (
     hasCode(error, "invalid_argument", "too_large", "duplicate", "read_only", "quota_exceeded", "paused") ||
     isPostponedBy(ending, error)
   );
 }
 
-/** A limit may free up, a dependency may be posted, and a key's holder may end. */
+/** A limit may free up, a dependency may be posted, a role may be granted, and a key's holder may end. */
 export function mayPass(ending: Consume, refusal: JobboardError): boolean {
   return (
-    hasCode(refusal, "read_only", "quota_exceeded", "paused", "not_found") || (refusal.code === "duplicate" && !!ending.hasKeys)
+    hasCode(refusal, "read_only", "quota_exceeded", "paused", "not_found", "forbidden") ||
+    (refusal.code === "duplicate" && !!ending.hasKeys)
   );
 }
 

@@ -1,21 +1,19 @@
 import { Reject, Retry, Suspended } from "../errors.js";
 import type { Link } from "../link.js";
-import { type Job, modelOf } from "../models.js";
-import { type Exchange, Repeat } from "../net/exchange.js";
-import { checkedJob, type NewJob, validated } from "../new-job.js";
-import type { ChildOptions, Middleware, Run, StepOptions, WaitOptions } from "../run.js";
-import { type Rules, Task } from "../task.js";
-import type { Duration } from "../values/durations.js";
+import type { Exchange } from "../net/exchange.js";
+import { Repeat } from "../net/operation.js";
+import { type NewJob, validated } from "../new-job.js";
+import type { Middleware, Run } from "../run.js";
+import type { Rules } from "../task.js";
 import { final, hasCode, invalid, isLoss, isTransient, JobboardError } from "../values/error.js";
-import { encode, parseJson, type Wire } from "../values/json.js";
-import { checkedName, checkKeys, messageOf, shown } from "../values/text.js";
+import { encode, type Wire } from "../values/json.js";
+import { messageOf, shown } from "../values/text.js";
 import { afterRealTime, backoff } from "../values/time.js";
 import { handled, ignore, pause } from "../values/waiting.js";
-import { ownValue, withValue } from "./checkpoint.js";
+import { Context } from "./context.js";
 import { abandon, consume, type Ending, endingFor, operation, trash, UNKNOWN_DELAY } from "./endings.js";
 import { type Host, type Skipped, Workflow } from "./workflow.js";
 
-const PROGRESS_BYTES = 1 << 10;
 /** A job whose details don't fit is left to other workers for about an hour. */
 const MOST_DELAYS = 360;
 /** Open steps get this long after the handler has failed. They may be waiting for the part that has failed. */
@@ -37,19 +35,17 @@ export interface Observer {
 }
 
 /** One run of a job's handler, up to the choice of its ending. Most jobs use little of it, so its parts are made on demand. */
-export class Execution implements Run, Host {
+export class Execution implements Host {
   readonly claimed: Wire;
   abortion: Error | undefined;
   isPastHandler = false;
   readonly #around: Surroundings;
   readonly #rules: Rules;
   readonly #observer: Observer;
-  #job: Job | undefined;
+  readonly #run: Run = new Context(this);
   #controller: AbortController | undefined;
   #steps: Workflow | undefined;
   #followUps: { job: NewJob; text: string }[] | undefined;
-  #saved: { value: unknown } | undefined;
-  #saving: Promise<unknown> | undefined;
   #open = 0;
   #onCalm: (() => void) | undefined;
   /** Ends the wait for the handler. */
@@ -84,110 +80,23 @@ export class Execution implements Run, Host {
     this.#cancelGrace();
   }
 
-  // The handler's view.
-
-  get job(): Job {
-    this.#job ??= modelOf<Job>(this.claimed);
-    return this.#job;
-  }
-
-  get fence(): number {
-    return this.claimed.fence;
-  }
-
-  get traceparent(): string | undefined {
-    return this.claimed.traceparent ?? undefined;
-  }
-
   get signal(): AbortSignal {
     this.#controller ??= new AbortController();
     if (this.abortion) this.#controller.abort(this.abortion);
     return this.#controller.signal;
   }
 
-  get checkpoint(): unknown {
-    return this.#saved ? this.#saved.value : ownValue(this.claimed);
-  }
-
-  saveCheckpoint(given: unknown): Promise<void> {
-    return this.busy(async () => {
-      if (given === undefined || given === null) throw invalid("a checkpoint needs a value; to start over, save one such as {}");
-      const value = parseJson(encode(given, "the checkpoint"));
-      const save = () => this.write("extend", `,"checkpoint":${withValue(this.claimed, value)}`);
-      // One after the other, so that the last one stays.
-      this.#saving = this.#saving ? this.#saving.then(save, save) : save();
-      await this.#saving;
-      this.#saved = { value };
-    });
-  }
-
-  progress(value: unknown): Promise<void> {
-    return this.busy(async () => {
-      await this.write("extend", `,"progress":${encode(value, "the progress", PROGRESS_BYTES)}`);
-    });
-  }
-
   followUp(job: NewJob): void {
     const [step, { board }] = [this.#steps?.enclosingStep, this.claimed];
-    try {
-      if (step !== undefined)
-        throw invalid(`a follow-up in the step ${shown(step)} would be lost when a run skips it; add it after`);
-      if (checkedJob(job).fields.board && this.link.boardOf(job) !== board) {
-        throw invalid(`a follow-up must be on the board ${board}, but ${job.name} is on ${job.fields.board}`);
-      }
-    } catch (error) {
-      throw final(error);
+    if (step !== undefined)
+      throw invalid(`a follow-up in the step ${shown(step)} would be lost when a run skips it; add it after`);
+    if (job.fields.board && this.link.boardOf(job) !== board) {
+      throw invalid(`a follow-up must be on the board ${board}, but ${job.name} is on ${job.fields.board}`);
     }
     this.#followUps ??= [];
     this.#followUps.push({ job, text: job.encode(undefined, this.trace()) });
     if (job.check) void this.busy(() => job.check as Promise<unknown>).catch((error) => this.#refuse(error));
   }
-
-  parents(): Promise<Job[]> {
-    return this.busy(async () => {
-      const jobs: Job[] = [];
-      let cursor: string | null = null;
-      do {
-        const page: Wire = await this.read("parents", { cursor, limit: 1000 });
-        jobs.push(...modelOf<Job[]>(page.jobs));
-        cursor = page.cursor;
-      } while (cursor !== null);
-      return jobs;
-    });
-  }
-
-  step(name: string, work: () => unknown, options: StepOptions = {}): Promise<Wire> {
-    return handled(this.#workflow.step(name, work, options));
-  }
-
-  sleep(name: string, time: Duration | Date): Promise<void> {
-    return handled(this.#workflow.sleep(name, time));
-  }
-
-  waitFor(name: string, options: WaitOptions = {}): Promise<Wire> {
-    return handled(this.#workflow.waitFor(name, options));
-  }
-
-  call(name: string, what: Wire, third?: Wire, fourth?: Wire): Promise<Wire> {
-    const plan = () => {
-      const { detach, ...options } = (what instanceof Task ? fourth : third) ?? {};
-      if (!(what instanceof Task)) checkKeys(third ?? {}, ["detach"]);
-      return { names: [name], jobs: [what instanceof Task ? what.job(third, options) : checkedJob(what)], detach };
-    };
-    return handled(this.#workflow.call(plan).then(([result]) => result));
-  }
-
-  callAll(name: string, jobs: readonly NewJob[], options: ChildOptions = {}): Promise<Wire> {
-    const plan = () => {
-      checkKeys(options, ["detach"]);
-      checkedName(name, "a step's name");
-      if (!Array.isArray(jobs)) throw invalid(`callAll takes an array of jobs; got ${shown(jobs)}`);
-      return { names: jobs.map((_, index) => `${name}[${index}]`), jobs: Array.from(jobs, checkedJob), detach: options.detach };
-    };
-    return handled(this.#workflow.call(plan));
-  }
-
-  // The workflow's view.
 
   get link(): Link {
     return this.#around.link;
@@ -225,7 +134,7 @@ export class Execution implements Run, Host {
   }
 
   trace(): string | undefined {
-    return this.link.trace() ?? this.traceparent;
+    return this.link.trace() ?? this.#run.traceparent;
   }
 
   suspend(): void {
@@ -234,7 +143,7 @@ export class Execution implements Run, Host {
     this.#interrupt(reason);
   }
 
-  get #workflow(): Workflow {
+  get workflow(): Workflow {
     this.#steps ??= new Workflow(this);
     return this.#steps;
   }
@@ -278,7 +187,9 @@ export class Execution implements Run, Host {
     };
     this.#interrupt = once(fail);
     try {
-      const result = schema ? this.#details().then((details) => handler?.(details, this)) : handler?.(this.claimed.details, this);
+      const result = schema
+        ? this.#details().then((details) => handler?.(details, this.#run))
+        : handler?.(this.claimed.details, this.#run);
       Promise.resolve(result).then(once(succeed), this.#interrupt);
     } catch (error) {
       this.#interrupt(error);
@@ -305,7 +216,7 @@ export class Execution implements Run, Host {
     let result: unknown;
     const from = async (index: number): Promise<void> => {
       const middleware = this.#around.middleware[index];
-      if (middleware) return void (await middleware(this, () => handled(from(index + 1))));
+      if (middleware) return void (await middleware(this.#run, () => handled(from(index + 1))));
       if (handling) throw final(invalid("a middleware has called next twice"));
       handling = new Promise((resolve, reject) => this.#invoke(resolve, reject));
       result = await handling;
@@ -338,7 +249,7 @@ export class Execution implements Run, Host {
       return;
     }
     this.#cancelTimeout();
-    if (this.abortion instanceof Suspended) void this.#workflow.ending().then((ending) => this.#observer.finished(ending));
+    if (this.abortion instanceof Suspended) void this.workflow.ending().then((ending) => this.#observer.finished(ending));
     else this.#observer.finished(this.#endingOf(hasSucceeded, value));
   }
 

@@ -90,12 +90,13 @@ export class Pulse {
     });
     const fail = (error: unknown) => {
       log.warn(`there is no thread for heartbeats (${messageOf(error)}); a handler that blocks for the ttl will lose all claims`);
-      this.close();
+      this.#thread = undefined;
+      this.#stopWaiting();
     };
     try {
       // Without the process's options, which may load hooks and instrumentation.
       this.#thread = new Thread(PROGRAM, { eval: true, execArgv: [] });
-      this.#thread.on("error", fail);
+      this.#thread.on("error", fail).on("exit", this.#stopWaiting);
       this.#thread.on("message", (message) => {
         if (message === "ready") this.#stopWaiting();
         else this.onAnswer(message.session, message.age);
@@ -118,9 +119,11 @@ export class Pulse {
     this.#thread?.postMessage(null);
   }
 
-  close(): void {
-    this.#stopWaiting();
-    Promise.resolve(this.#thread?.terminate()).catch(ignore);
+  async close(): Promise<void> {
+    // Bun crashes if a thread is ended while it starts.
+    await this.ready;
+    const thread = this.#thread;
     this.#thread = undefined;
+    await thread?.terminate();
   }
 }

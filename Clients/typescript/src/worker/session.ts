@@ -1,5 +1,6 @@
 import type { Cluster } from "../net/cluster.js";
-import { type Exchange, Repeat } from "../net/exchange.js";
+import type { Exchange } from "../net/exchange.js";
+import { Repeat } from "../net/operation.js";
 import { hasCode, isDenied } from "../values/error.js";
 import { messageOf } from "../values/text.js";
 import { after, now } from "../values/time.js";

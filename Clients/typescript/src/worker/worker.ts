@@ -2,7 +2,8 @@ import { setImmediate } from "node:timers";
 import type { App } from "../app.js";
 import type { Link } from "../link.js";
 import { WAIT_SLICE } from "../net/cluster.js";
-import { Exchange, Repeat } from "../net/exchange.js";
+import { Exchange } from "../net/exchange.js";
+import { Repeat } from "../net/operation.js";
 import type { WorkOptions } from "../options.js";
 import type { Middleware } from "../run.js";
 import type { Rules } from "../task.js";
@@ -76,8 +77,7 @@ export class Worker implements Office {
       this.exchange.abort(new JobboardError("worker_stopped", "the worker has stopped"));
       closing.push(this.exchange.close());
     }
-    pulse.close();
-    await Promise.all(closing);
+    await Promise.all([...closing, pulse.close()]);
     if (this.#failure) throw this.#failure.error;
   }
 

@@ -63,7 +63,7 @@ export class Workflow {
   readonly #host: Host;
   readonly #journal: Journal;
   readonly #parked: Wait[] = [];
-  #early: ReturnType<typeof setTimeout> | undefined;
+  #isRecordingEarly = false;
   /** Changes whenever a branch shows that it is going on. */
   #activity = 0;
   #signalTaken: Promise<unknown> = Promise.resolve();
@@ -191,7 +191,10 @@ export class Workflow {
     setImmediate(() => {
       if (seen !== this.#activity || this.#host.isPastHandler) return;
       if (!this.#host.isBusy) this.#host.suspend();
-      else this.#early ??= setTimeout(() => this.#recordEarly(), EARLY);
+      else if (!this.#isRecordingEarly) {
+        this.#isRecordingEarly = true;
+        setTimeout(() => this.#recordEarly(), EARLY);
+      }
     });
   }
 
@@ -254,7 +257,7 @@ export class Workflow {
   #recordEarly(): void {
     const missing = this.#parked.flatMap((wait) => wait.missing);
     if (this.#host.isPastHandler || this.#host.abortion || missing.length === 0) {
-      this.#early = undefined;
+      this.#isRecordingEarly = false;
       return;
     }
     const record = async () => {
@@ -264,7 +267,8 @@ export class Workflow {
         const sent = new Set(batch);
         for (const wait of this.#parked) wait.missing = wait.missing.filter((step) => !sent.has(step));
       }
-      this.#early = undefined;
+      this.#isRecordingEarly = false;
+      this.consider();
     };
     this.#host.busy(record).catch(ignore);
   }
