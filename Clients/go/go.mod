@@ -1,0 +1,3 @@
+module jobboard.example/jobboard.git/Clients/go
+
+go 1.23

@@ -1,0 +1,104 @@
+// Package jsontext reads and writes JSON without the two changes that encoding/json makes by default: it neither escapes
+// HTML nor rounds large integers.
+package jsontext
+
+import (
+	"bytes"
+	"encoding/json"
+	"slices"
+	"strconv"
+)
+
+// Encode returns the JSON of a value.
+func Encode(value any) ([]byte, error) {
+	var buffer bytes.Buffer
+	encoder := json.NewEncoder(&buffer)
+	encoder.SetEscapeHTML(false)
+	if err := encoder.Encode(value); err != nil {
+		return nil, err
+	}
+	return buffer.Bytes()[:buffer.Len()-1], nil
+}
+
+// Must is Encode for types that always have a JSON form.
+func Must(value any) []byte {
+	data, err := Encode(value)
+	if err != nil {
+		panic(err)
+	}
+	return data
+}
+
+// Decode reads one JSON value. A number in an interface becomes a json.Number, and no data stands for null.
+func Decode(data []byte, target any) error {
+	if len(data) == 0 {
+		data = []byte("null")
+	}
+	decoder := json.NewDecoder(bytes.NewReader(data))
+	decoder.UseNumber()
+	return decoder.Decode(target)
+}
+
+// IsNull reports whether the JSON is missing or null.
+func IsNull(data []byte) bool {
+	return len(data) == 0 || string(data) == "null"
+}
+
+// Object is a JSON object that is being written. Its values are JSON already, so they are not scanned again.
+type Object []byte
+
+// Raw adds a member, unless its value is null. The key must need no escaping.
+func (o Object) Raw(key string, value []byte) Object {
+	if IsNull(value) {
+		return o
+	}
+	return append(o.key(key), value...)
+}
+
+// String adds a member, unless its value is empty.
+func (o Object) String(key, value string) Object {
+	if value == "" {
+		return o
+	}
+	for i := range len(value) {
+		if c := value[i]; c < ' ' || c > '~' || c == '"' || c == '\\' {
+			return o.Raw(key, Must(value))
+		}
+	}
+	return append(append(append(o.key(key), '"'), value...), '"')
+}
+
+// Int adds a member.
+func (o Object) Int(key string, value int64) Object {
+	return strconv.AppendInt(o.key(key), value, 10)
+}
+
+// Array adds a member, unless it has no items.
+func (o Object) Array(key string, items [][]byte) Object {
+	if len(items) == 0 {
+		return o
+	}
+	o = append(o.key(key), '[')
+	for _, item := range items {
+		o = append(append(o, item...), ',')
+	}
+	o[len(o)-1] = ']'
+	return o
+}
+
+// End returns the object's JSON.
+func (o Object) End() []byte {
+	if len(o) == 0 {
+		return []byte("{}")
+	}
+	return append(o, '}')
+}
+
+func (o Object) key(key string) Object {
+	if len(o) == 0 {
+		o = append(slices.Grow(o, 160), '{')
+	} else {
+		o = append(o, ',')
+	}
+	return append(append(append(o, '"'), key...), '"', ':')
+}

@@ -1,0 +1,114 @@
+package jobboard
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
+)
+
+// A checkpoint with the first key is an envelope, which all libraries share. Any other is the handler's value alone.
+const (
+	stepsKey, errorsKey, unstoredKey = "$steps", "$errors", "$unstored"
+	valueKey, outcomeKey             = "$checkpoint", "$outcome"
+)
+
+// members are those of a JSON object.
+type members map[string]json.RawMessage
+
+func membersOf(data []byte) (m members) {
+	if json.Unmarshal(data, &m) != nil {
+		return nil
+	}
+	return m
+}
+
+// envelope returns nil if the checkpoint is none.
+func envelope(checkpoint []byte) members {
+	if !bytes.Contains(checkpoint, []byte(stepsKey)) {
+		return nil
+	}
+	if m := membersOf(checkpoint); membersOf(m[stepsKey]) != nil {
+		return m
+	}
+	return nil
+}
+
+// withValue returns the checkpoint with another value of the handler's.
+// It leaves out the recorded steps, which the cluster shows in it for workers of 0.3.0.
+func withValue(checkpoint, value []byte, recorded []StepInfo) []byte {
+	m, steps := envelope(checkpoint), members{}
+	if m == nil {
+		m = members{}
+	} else {
+		steps = membersOf(m[stepsKey])
+	}
+	for _, step := range recorded {
+		if step.State == "done" {
+			delete(steps, step.Name)
+		}
+	}
+	m[stepsKey], m[valueKey] = jsontext.Must(steps), value
+	if len(m) == 2 && len(steps) == 0 && membersOf(value)[stepsKey] == nil {
+		return value
+	}
+	return jsontext.Must(m)
+}
+
+// keptOutcome returns the ending that an earlier attempt has stored because it was refused for now, or nil.
+func keptOutcome(job *JobInfo) *ending {
+	data := envelope(job.Checkpoint)[outcomeKey]
+	if jsontext.IsNull(data) {
+		return nil
+	}
+	var kept struct {
+		Result json.RawMessage
+		Post   []NewJob
+	}
+	if err := json.Unmarshal(data, &kept); err != nil {
+		return trash(job, "the outcome in the job's checkpoint is invalid: "+err.Error())
+	}
+	return consume(job, kept.Result, kept.Post)
+}
+
+// SaveCheckpoint stores up to 64 KiB of JSON with the handler's job until it is complete, for [LoadCheckpoint].
+// The value must not be null.
+func SaveCheckpoint(ctx context.Context, value any) error {
+	s, problem := handlerScope(ctx, "SaveCheckpoint")
+	data, err := encodeValue(value, "the checkpoint")
+	if err = cmp.Or(problem, err); err != nil {
+		return err
+	}
+	if data == nil {
+		return invalid("a checkpoint can't be null; to start over, save an empty value")
+	}
+	r := s.run
+	r.saving.Lock()
+	defer r.saving.Unlock()
+	checkpoint := withValue(r.checkpoint, data, r.job.Steps)
+	if err = r.perform(ctx, about(r.job, "extend").Raw("checkpoint", checkpoint)); err == nil {
+		r.checkpoint = checkpoint
+	}
+	return err
+}
+
+// LoadCheckpoint returns what this or an earlier run of the handler's job has saved last, and whether there is any.
+func LoadCheckpoint[T any](ctx context.Context) (value T, found bool, err error) {
+	s, err := handlerScope(ctx, "LoadCheckpoint")
+	if err != nil {
+		return value, false, err
+	}
+	s.run.saving.Lock()
+	data := s.run.checkpoint
+	s.run.saving.Unlock()
+	if m := envelope(data); m != nil {
+		data = m[valueKey]
+	}
+	if jsontext.IsNull(data) {
+		return value, false, nil
+	}
+	value, err = decodeValue[T](data, "the checkpoint")
+	return value, err == nil, err
+}

@@ -1,0 +1,188 @@
+package jobboard
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"strings"
+	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
+)
+
+// Version is the library's version.
+const Version = "0.4.0"
+
+// Client posts and reads the jobs of a board. It is safe for concurrent use, and a program needs only one.
+//
+// Each call tries the cluster's nodes in turn, and its retries have no second effect. Its errors are of the type [*Error].
+type Client struct {
+	cluster *cluster
+	board   string
+}
+
+// NewClient checks the configuration and reads its files. It connects at the first call.
+func NewClient(config Config) (*Client, error) {
+	config = config.withDefaults()
+	if config.Timeout < 0 {
+		return nil, invalid("the timeout must not be negative; got %v", config.Timeout)
+	}
+	if err := checkBoard(config.Board); err != nil {
+		return nil, err
+	}
+	credentials, err := newCredentials(config)
+	if err != nil {
+		return nil, err
+	}
+	urls, err := config.nodeURLs()
+	if err != nil {
+		return nil, err
+	}
+	return &Client{newCluster(config, urls, credentials), config.Board}, nil
+}
+
+// Close ends the client's calls with [ErrClosed], waits for its goroutines and closes its connections.
+// Stop its workers first: one that still runs is stopped without a grace period, and its claims are left to expire.
+// The error is always nil.
+func (c *Client) Close() error {
+	c.cluster.close()
+	return nil
+}
+
+// Board returns the name of the client's board.
+func (c *Client) Board() string { return c.board }
+
+// WithBoard returns a client for another board. The two share their connections, so closing either closes both.
+func (c *Client) WithBoard(name string) *Client { return &Client{c.cluster, name} }
+
+// Posted identifies the job that a post has made or met.
+type Posted struct {
+	UUID      string
+	Board     string
+	Duplicate bool // The job was there already, with the same UUID or key.
+}
+
+// Post posts up to 4,096 jobs, or 4 MiB, to one board: all or none. To make a job wait for an earlier one of the same
+// call, give that one a [UUID].
+func (c *Client) Post(ctx context.Context, jobs ...NewJob) ([]Posted, error) {
+	return c.post(ctx, "", jobs)
+}
+
+// PostOnce is Post with an idempotency key of 1 to 128 visible ASCII characters. For about a day, another call with the
+// same key and jobs gets the same answer and has no effect, also from another process. It doesn't use [Config.Traceparent],
+// since a repeated call must send the same request.
+func (c *Client) PostOnce(ctx context.Context, idempotencyKey string, jobs ...NewJob) ([]Posted, error) {
+	if idempotencyKey == "" || strings.ContainsFunc(idempotencyKey, func(r rune) bool { return r <= ' ' || r > '~' }) {
+		return nil, invalid("an idempotency key must have 1 to 128 visible ASCII characters")
+	}
+	return c.post(ctx, idempotencyKey, jobs)
+}
+
+func (c *Client) post(ctx context.Context, key string, jobs []NewJob) ([]Posted, error) {
+	if len(jobs) == 0 {
+		return nil, nil
+	}
+	board, trace := cmp.Or(jobs[0].board, c.board), ""
+	if key == "" {
+		trace = c.cluster.trace(ctx)
+	}
+	var op operation
+	items, posted := make([][]byte, len(jobs)), make([]Posted, len(jobs))
+	for i, job := range jobs {
+		if other := cmp.Or(job.board, c.board); other != board {
+			return nil, invalid("the jobs of one post must be on one board, not on %s and %s", board, other)
+		}
+		if job.fields.UUID == "" && key == "" {
+			job.fields.UUID = newUUID()
+			posted[i].UUID = job.fields.UUID
+		}
+		// A post that meets its key's holder leaves no trace of its UUID, so that can't identify a retry.
+		if rule := cmp.Or(job.fields.OnConflict, ConflictSame); job.fields.Key != nil && rule != ConflictRefuse {
+			op.prefersKey, op.needsKey = true, op.needsKey || rule != ConflictSame
+		}
+		var err error
+		if items[i], err = job.encode(trace); err != nil {
+			return nil, err
+		}
+	}
+	if err := checkBoard(board); err != nil {
+		return nil, err
+	}
+	body := make(jsontext.Object, 0, len(items[0])+len(board)+40).String("action", "post").String("board", board)
+	if len(items) == 1 {
+		op.body = body.Raw("job", items[0]).End()
+	} else {
+		op.body = body.Array("jobs", items).End()
+	}
+	if key == "" {
+		op.outcome = c.cluster.share(ctx, op)
+	} else {
+		alone := &operation{body: op.body, needsKey: true}
+		exchange{cluster: c.cluster, key: key, end: time.Now().Add(c.cluster.timeout)}.perform(ctx, []*operation{alone})
+		op.outcome = alone.outcome
+	}
+	if op.Err != nil {
+		return nil, op.Err
+	}
+	if len(op.Posted) != len(jobs) {
+		return nil, newError(ErrBadAnswer, "a post was answered without its jobs").after(true)
+	}
+	for i, each := range op.Posted {
+		// What our own earlier attempt has posted is no duplicate to the caller.
+		posted[i] = Posted{each.UUID, board, each.Duplicate && each.UUID != posted[i].UUID}
+		if each.AfterUnknownGroup && !each.Duplicate {
+			c.cluster.log.Warn("no job of the group is known, so the job doesn't wait", "job", each.UUID, "group", each.ParentGroup)
+		}
+	}
+	return posted, nil
+}
+
+func (c *cluster) trace(ctx context.Context) string {
+	if c.traceparent != nil {
+		if trace := c.traceparent(ctx); trace != "" {
+			return trace
+		}
+	}
+	if job := CurrentJob(ctx); job != nil {
+		return job.Traceparent
+	}
+	return ""
+}
+
+// Cancel moves a waiting or running job to the trash. It fails with [ErrUnclaimable] if the job is complete.
+func (c *Client) Cancel(ctx context.Context, uuid string) error {
+	path, err := c.jobPath(uuid)
+	if err != nil {
+		return err
+	}
+	return c.cluster.send(ctx, &request{method: http.MethodPost, path: path + "/cancel", key: newUUID()}).orNil()
+}
+
+// Signal sends a named value of up to 64 KiB to a job, which gets it from [WaitFor].
+func (c *Client) Signal(ctx context.Context, uuid, name string, value any) error {
+	if err := checkUUID(uuid); err != nil {
+		return err
+	}
+	return c.signal(ctx, "uuid", uuid, name, value)
+}
+
+// SignalKey is Signal for the job that holds a [Key].
+func (c *Client) SignalKey(ctx context.Context, key, name string, value any) error {
+	return c.signal(ctx, "key", key, name, value)
+}
+
+func (c *Client) signal(ctx context.Context, by, job, name string, value any) error {
+	data, err := encodeValue(value, "the signal's value")
+	if err = cmp.Or(err, checkName(name), checkBoard(c.board)); err != nil {
+		return err
+	}
+	body := jsontext.Object{}.String("action", "signal").String("board", c.board).String(by, job).String("name", name)
+	return c.cluster.share(ctx, operation{body: body.Raw("value", data).End(), needsKey: true}).Err.orNil()
+}
+
+func (c *Client) path() (string, error) { return "/v1/boards/" + c.board, checkBoard(c.board) }
+
+func (c *Client) jobPath(uuid string) (string, error) {
+	path, err := c.path()
+	return path + "/jobs/" + strings.ToLower(uuid), cmp.Or(err, checkUUID(uuid))
+}

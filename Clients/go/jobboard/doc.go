@@ -1,0 +1,13 @@
+// Package jobboard posts and runs the jobs of a jobboard cluster, a replicated job queue.
+//
+// A [Task] declares a kind of job. A [Client] posts its jobs and reads their results, and a [Worker] runs them with the
+// handler that [Task.Handle] has set. A job runs at least once, so make its effects safe to repeat.
+//
+// In a handler, [Step], [Sleep], [WaitFor], [Call] and [Parallel] make a workflow that survives its worker.
+// [ReportProgress], [SaveCheckpoint], [FollowUp] and [Parents] also take the handler's context.
+//
+// Values travel as JSON, by the rules of [encoding/json], with two exceptions: HTML is not escaped, and a number that is
+// decoded into an interface becomes a [encoding/json.Number], so that large integers keep their digits.
+//
+// The cluster must have format 4. An older one gives [ErrUnsupported].
+package jobboard

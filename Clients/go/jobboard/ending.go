@@ -1,0 +1,218 @@
+package jobboard
+
+import (
+	"encoding/json"
+	"log/slog"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
+)
+
+const (
+	// boardsDelay leaves the delay to the board: its backoff after a failure, and otherwise none.
+	boardsDelay time.Duration = -1
+	// postponement is the longest until a job tries again to call children that were refused for now.
+	postponement     = 5 * time.Second
+	mostFailureBytes = 16 << 10
+)
+
+// ending is a request that ends a claim, or one that has to come before such a request.
+type ending struct {
+	job    *JobInfo
+	ledger *ledger
+	action string
+	body   []byte
+	// then is sent once this one has succeeded, and otherwise is sent if it was refused.
+	then, otherwise *ending
+
+	// Of a consume.
+	result    json.RawMessage
+	followUps []NewJob
+	// Of an abandon.
+	hasDelay bool
+	// Of a record.
+	steps    []newStep
+	awaited  []string
+	needsAll bool
+}
+
+// about begins an operation on a claim.
+func about(job *JobInfo, action string) jsontext.Object {
+	return jsontext.Object(nil).String("action", action).String("board", job.Board).String("uuid", job.UUID).Int("fence", job.Fence)
+}
+
+// consume takes follow-ups that are known to be valid.
+func consume(job *JobInfo, result json.RawMessage, followUps []NewJob) *ending {
+	body := withOutcome(about(job, "consume"), result, followUps)
+	return &ending{job: job, action: "consume", body: body, result: result, followUps: followUps}
+}
+
+func withOutcome(body jsontext.Object, result json.RawMessage, followUps []NewJob) []byte {
+	items := make([][]byte, len(followUps))
+	for i, job := range followUps {
+		items[i], _ = job.encode("")
+	}
+	return body.Raw("result", result).Array("post", items).End()
+}
+
+func abandon(job *JobInfo, body jsontext.Object, delay time.Duration) *ending {
+	if delay >= 0 {
+		body = body.Int("delay_ms", milliseconds(delay))
+	}
+	return &ending{job: job, action: "abandon", body: body.End(), hasDelay: delay >= 0}
+}
+
+// giveBack returns a job to the board without a failure. If it is unstarted, the claim is not counted either.
+func giveBack(job *JobInfo, delay time.Duration, isUnstarted bool) *ending {
+	body := about(job, "abandon")
+	if isUnstarted {
+		body = body.Raw("unstarted", []byte("true"))
+	}
+	return abandon(job, body, delay)
+}
+
+func fail(job *JobInfo, failure string, delay time.Duration) *ending {
+	return abandon(job, about(job, "abandon").String("failure", failureText(failure)), delay)
+}
+
+func trash(job *JobInfo, reason string) *ending {
+	return &ending{job: job, action: "trash", body: about(job, "trash").String("reason", failureText(reason)).End()}
+}
+
+// failureText makes any text acceptable as a failure. A long one loses its middle.
+func failureText(text string) string {
+	if text = strings.ToValidUTF8(text, "\ufffd"); len(text) > mostFailureBytes {
+		const half = mostFailureBytes/2 - 8
+		return strings.ToValidUTF8(text[:half]+"\n[...]\n"+text[len(text)-half:], "")
+	}
+	if strings.TrimSpace(text) == "" {
+		return "an error without a message"
+	}
+	return text
+}
+
+// suspend records the steps, and ends the claim until all or any of the awaited ones are settled.
+func suspend(job *JobInfo, steps []newStep, awaited []string, needsAll bool) *ending {
+	batches := stepBatches(steps)
+	e := recording(job, batches[len(batches)-1], awaited, needsAll)
+	for _, batch := range slices.Backward(batches[:len(batches)-1]) {
+		earlier := recording(job, batch, nil, true)
+		earlier.then, e = e, earlier
+	}
+	return e
+}
+
+func recording(job *JobInfo, steps []newStep, awaited []string, needsAll bool) *ending {
+	body := withSteps(about(job, "record"), job, steps)
+	if len(awaited) > 0 {
+		key := "any"
+		if needsAll {
+			key = "all"
+		}
+		body = body.Raw("suspend", jsontext.Object{}.Raw(key, jsontext.Must(awaited)).End())
+	}
+	return &ending{job: job, action: "record", body: body.End(), steps: steps, awaited: awaited, needsAll: needsAll}
+}
+
+// children returns how many of its first steps are children.
+func (e *ending) children() (count int) {
+	for count < len(e.steps) && e.steps[count].board != "" {
+		count++
+	}
+	return count
+}
+
+// halved has half of its children. The job wakes when the last of those ends, and can then call the others.
+func (e *ending) halved() *ending {
+	all := e.children()
+	dropped := map[string]bool{}
+	for _, step := range e.steps[all/2 : all] {
+		dropped[step.name] = true
+	}
+	awaited := []string{e.steps[all/2-1].name}
+	for _, name := range e.awaited {
+		if !e.needsAll && !dropped[name] && name != awaited[0] && len(awaited) < mostStepsAtOnce {
+			awaited = append(awaited, name)
+		}
+	}
+	return recording(e.job, slices.Concat(e.steps[:all/2], e.steps[all:]), awaited, false)
+}
+
+func (e *ending) isPostponedBy(err *Error) bool {
+	return e.action == "record" && (err.has(ErrReadOnly) || (e.children() > 0 && err.has(ErrQuotaExceeded, ErrPaused, ErrOverloaded)))
+}
+
+// isRefusedBy reports whether its content is not acceptable, so that the claim still stands.
+func (e *ending) isRefusedBy(err *Error) bool {
+	// A missing dependency has the same code as a missing job. If it was the job, the next request shows that.
+	mayLack := e.children() > 0 || slices.ContainsFunc(e.followUps, func(job NewJob) bool { return len(job.fields.After) > 0 })
+	return err.has(ErrInvalidArgument, ErrTooLarge, ErrDuplicate, ErrReadOnly, ErrQuotaExceeded, ErrUnsupported) ||
+		e.isPostponedBy(err) || (mayLack && err.has(ErrNotFound)) || (e.children() > 0 && err.has(ErrForbidden))
+}
+
+// next takes the ending's error, if any, and returns what to send next: nothing, the same again, or another.
+func (e *ending) next(err *Error, log *slog.Logger) *ending {
+	if err == nil {
+		return e.then
+	}
+	isRefused, job := e.isRefusedBy(err), e.job
+	if !isRefused && (err.isTransient() || err.has(ErrBadAnswer, ErrInterrupted, ErrClosed)) {
+		return e
+	}
+	log = log.With("task", job.Name, "job", job.UUID, "error", err)
+	switch {
+	case !isRefused && (err.isClaimLost() || err.has(ErrNotFound)):
+		if e.action == "consume" {
+			log.Warn("a job has finished after its claim had ended, and may run again")
+		}
+		return nil
+	case isRefused && e.action == "record":
+		return e.unsuspended(err, log)
+	case isRefused && e.otherwise != nil:
+		return e.otherwise
+	}
+	log.Error("the cluster refused the outcome of a job")
+	switch {
+	case isRefused && e.action == "consume":
+		return e.unconsumed(err)
+	case isRefused && (e.action != "abandon" || e.hasDelay):
+		return fail(job, "the cluster refused the outcome: "+err.Message, boardsDelay)
+	}
+	// The heartbeats will find the claim, and abandon it.
+	return nil
+}
+
+// unsuspended relies on the next run, which skips the recorded steps and comes to the same wait.
+func (e *ending) unsuspended(err *Error, log *slog.Logger) *ending {
+	if err.has(ErrQuotaExceeded) && e.children() > 1 {
+		// The quota may never have room for all at once.
+		return e.halved()
+	}
+	if e.isPostponedBy(err) {
+		log.Warn("a job is postponed, since the cluster refused what it waits for")
+		return giveBack(e.job, postponement/2+rand.N(postponement/2), true)
+	}
+	log.Error("the cluster refused what a job waits for")
+	text := "the cluster refused what the job waits for: " + err.Message
+	if err.has(ErrInvalidArgument, ErrTooLarge) {
+		return trash(e.job, text)
+	}
+	return fail(e.job, text, boardsDelay)
+}
+
+// unconsumed keeps the outcome in the checkpoint if the refusal may pass, so that the next attempt only reports it again.
+func (e *ending) unconsumed(err *Error) *ending {
+	hasKeys := slices.ContainsFunc(e.followUps, func(job NewJob) bool { return job.fields.Key != nil })
+	if !err.has(ErrReadOnly, ErrQuotaExceeded, ErrNotFound, ErrUnsupported) && !(hasKeys && err.has(ErrDuplicate)) {
+		return trash(e.job, "the task has run, but the cluster refused the outcome: "+err.Message)
+	}
+	kept := jsontext.Object{}.Raw(stepsKey, []byte("{}")).Raw(outcomeKey, withOutcome(nil, e.result, e.followUps))
+	return &ending{
+		job: e.job, action: "extend", body: about(e.job, "extend").Raw("checkpoint", kept.End()).End(),
+		then:      fail(e.job, "the cluster refused the outcome, which is kept for the next attempt: "+err.Message, boardsDelay),
+		otherwise: fail(e.job, "the cluster refused the outcome: "+err.Message, boardsDelay),
+	}
+}

@@ -1,0 +1,123 @@
+package jobboard
+
+import (
+	"net/http"
+	"slices"
+	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
+)
+
+// wanted adds the members that every claim has.
+func (s *shift) wanted(body jsontext.Object, l *ledger, count int) jsontext.Object {
+	var boards [][]byte
+	for board, weight := range s.worker.config.Boards {
+		boards = append(boards, jsontext.Object{}.String("board", board).Int("weight", int64(weight)).End())
+	}
+	return body.String("session", l.token).Int("count", int64(count)).Array("boards", boards)
+}
+
+// claim waits at a node for up to count jobs.
+func (s *shift) claim(count int) {
+	s.isClaiming, s.reserved = true, s.reserved+count
+	failures, wait := s.failures, waitSlice
+	if s.isTest {
+		wait = 20 * time.Millisecond
+	}
+	s.errand(func() func() {
+		if failures > 0 {
+			sleep(s.claims, backoff(failures+2))
+		}
+		var answer struct{ Jobs []*JobInfo }
+		l, err := s.session.open(s.claims)
+		if err == nil {
+			body := s.wanted(nil, l, count).String("who", s.session.who).Int("wait_ms", milliseconds(wait)).End()
+			r := &request{method: http.MethodPost, path: "/v1/claim", body: body, wait: wait, answer: &answer}
+			err = s.session.cluster.send(s.claims, r)
+			s.session.notice(l, err)
+		}
+		return func() {
+			if s.isClaiming, s.reserved = false, s.reserved-count; err != nil {
+				s.claimFailed(err)
+				return
+			}
+			if s.failures > 0 {
+				s.log.Info("the cluster answers again")
+			}
+			if s.failures = 0; s.isTest && s.isIdle && len(answer.Jobs) == 0 {
+				s.stop(0, nil)
+			}
+			s.take(l, answer.Jobs)
+		}
+	})
+}
+
+func (s *shift) claimFailed(err *Error) {
+	// A certificate may be renewed, and a proxy may answer anything for a while. At the start, both mean a wrong setting.
+	mayPass := err.isTransient() || err.has(ErrSessionExpired, ErrQuotaExceeded, ErrReadOnly)
+	if err.Reason == badCertificate || err.has(ErrBadAnswer) {
+		mayPass = s.session.hasStarted
+	}
+	if !mayPass {
+		s.stop(s.worker.config.Grace, err)
+	} else if !s.isStopping() {
+		s.log.Warn("can't claim jobs; retrying", "error", err)
+		s.failures++
+	}
+}
+
+// report sends endings, and claims the jobs that replace them in the same exchange.
+func (s *shift) report() {
+	taken := fitting(s.outbox, func(e *ending) int { return len(e.body) })
+	endings := slices.Clone(s.outbox[:taken])
+	s.outbox = slices.Delete(s.outbox, 0, taken)
+	l, count := s.session.live(), 0
+	if l != nil {
+		count = s.room()
+	}
+	s.reports, s.reserved = s.reports+1, s.reserved+count
+	s.errand(func() func() {
+		all := make([]operation, len(endings)+1)
+		ops, claim := make([]*operation, len(endings), len(all)), &all[len(endings)]
+		for i, e := range endings {
+			all[i].body, all[i].isPatient, ops[i] = e.body, e.children() > 0, &all[i]
+		}
+		if count > 0 {
+			claim.body, claim.isPatient = s.wanted(jsontext.Object{}.String("action", "claim_next"), l, count).End(), true
+			ops = append(ops, claim)
+		}
+		c := s.session.cluster
+		exchange{cluster: c, who: s.session.who, end: time.Now().Add(c.timeout)}.perform(s.io, ops)
+		s.session.notice(l, claim.Err)
+		return func() {
+			s.reports, s.reserved = s.reports-1, s.reserved-count
+			s.reported(endings, all)
+			s.take(l, claim.Jobs)
+		}
+	})
+}
+
+func (s *shift) reported(endings []*ending, ops []operation) {
+	var problem *Error
+	for i, e := range endings {
+		err := ops[i].Err
+		next := e.next(err, s.log)
+		if next == nil {
+			e.ledger.remove(e.job.Fence, err != nil)
+		} else {
+			next.ledger = e.ledger
+			s.outbox = append(s.outbox, next)
+		}
+		if next == e {
+			problem = err
+		}
+		if err.has(ErrUnauthorized) {
+			s.stop(s.worker.config.Grace, err)
+		}
+	}
+	if problem != nil {
+		// Some errors come at once, not after the timeout.
+		s.log.Warn("can't report jobs yet", "error", problem)
+		s.reportAt = time.Now().Add(time.Second)
+	}
+}

@@ -1,0 +1,171 @@
+package jobboard
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
+)
+
+const (
+	exchangePath = "/v1/exchange"
+	// An exchange takes no further operation beyond these. So it stays within the cluster's limits and what proxies accept.
+	mostOperations, mostExchangeBytes = 512, 256 << 10
+)
+
+// operation is a post, claim, record, signal or ending. The cluster applies an exchange of them once, however often it is sent.
+type operation struct {
+	body []byte
+	// needsKey is set if it does harm when it is applied twice.
+	needsKey bool
+	// prefersKey is set if it can succeed without an effect. The cluster keeps such an answer only under a key.
+	prefersKey bool
+	// isPatient is set if its sender has a better answer to `overloaded` than to send it again at once.
+	isPatient bool
+	// wasRepeated is set if it may have taken effect in a way that the cluster wouldn't recognise.
+	wasRepeated bool
+	// onSettled, if set, is called as soon as the outcome is final.
+	onSettled func()
+	outcome
+}
+
+type outcome struct {
+	Err    *Error `json:"error"`
+	Posted []struct {
+		UUID              string `json:"uuid"`
+		Duplicate         bool   `json:"duplicate"`
+		ParentGroup       string `json:"parent_group"`
+		AfterUnknownGroup bool   `json:"after_unknown_group"`
+	} `json:"posted"`
+	Jobs []*JobInfo `json:"jobs"`
+}
+
+func (op *operation) settle(result outcome) {
+	if op.outcome = result; result.Err != nil {
+		op.Err = result.Err.after(op.wasRepeated)
+	}
+	if op.onSettled != nil {
+		op.onSettled()
+	}
+}
+
+// exchange is operations that travel together.
+type exchange struct {
+	cluster *cluster
+	// who is for the operations that name none, and key is the caller's own idempotency key.
+	who, key string
+	end      time.Time
+	// shunsKey is set after `overloaded`, which may mean that the cluster has no room for keys.
+	shunsKey bool
+}
+
+// perform settles every operation. Those that are refused for now are sent again until x.end.
+func (x exchange) perform(ctx context.Context, ops []*operation) {
+	for round := 0; len(ops) > 0; round++ {
+		outcomes, wasRepeated, err := x.send(ctx, ops)
+		if len(ops) > 1 && err.has(ErrInvalidArgument, ErrTooLarge) {
+			// Every copy was refused, perhaps for a single operation.
+			x.perform(ctx, ops[:len(ops)/2])
+			x.perform(ctx, ops[len(ops)/2:])
+			return
+		}
+		var again []*operation
+		var pause time.Duration
+		isLate := time.Now().Add(backoff(round)).After(x.end)
+		for i, op := range ops {
+			result := outcome{Err: err}
+			if err == nil {
+				result = outcomes[i]
+			}
+			refusal := result.Err
+			op.wasRepeated = op.wasRepeated || wasRepeated || (refusal.isTransient() && refusal.mayHaveActed())
+			isLeftOver := refusal != nil && refusal.Reason == "exchange_full"
+			mayPass := err.has(ErrSessionExpired, ErrOverloaded) || (err == nil && refusal.isTransient() && !op.isPatient)
+			if (isLeftOver || (mayPass && !isLate)) && !(op.needsKey && op.wasRepeated) {
+				if again = append(again, op); !isLeftOver {
+					pause, x.shunsKey = backoff(round), x.shunsKey || refusal.has(ErrOverloaded)
+				}
+				continue
+			}
+			if err.has(ErrSessionExpired) {
+				result.Err = newError(ErrUnavailable, "the answer was lost, and the cluster can no longer repeat it")
+			}
+			op.settle(result)
+		}
+		if ops = again; pause > 0 {
+			sleep(ctx, pause)
+		}
+	}
+}
+
+// send makes one exchange. wasRepeated says that a copy may have had effects that the outcomes don't show.
+func (x exchange) send(ctx context.Context, ops []*operation) (outcomes []outcome, wasRepeated bool, err *Error) {
+	c, size := x.cluster, 512
+	bodies := make([][]byte, len(ops))
+	for i, op := range ops {
+		bodies[i], size = op.body, size+len(op.body)+1
+	}
+	var answer struct {
+		Outcomes []outcome `json:"outcomes"`
+	}
+	answer.Outcomes = make([]outcome, 0, len(ops))
+	r := &request{method: http.MethodPost, path: exchangePath, key: x.key, answer: &answer, needsFormat4: true}
+	r.limit, r.stopsIfOverloaded = min(c.timeout/3, 3*time.Second), !x.shunsKey
+	var s *sequence
+	if x.key == "" && (x.shunsKey || !slices.ContainsFunc(ops, func(op *operation) bool { return op.prefersKey })) {
+		s = c.sequence(ctx, x.shunsKey)
+	}
+	if s == nil && x.key == "" && (!x.shunsKey || slices.ContainsFunc(ops, func(op *operation) bool { return op.needsKey })) {
+		r.key = newUUID()
+	}
+	r.makeBody = func() []byte {
+		body := make(jsontext.Object, 0, size).String("who", x.who)
+		if s != nil {
+			// A number whose copy was refused for certain may stay refused.
+			retry := "true"
+			if !r.wasRepeated {
+				s.number, retry = s.number+1, "false"
+			}
+			numbers := jsontext.Object{}.String("session", s.Token).Int("number", s.number).Int("acknowledged", s.number-1)
+			body = body.Raw("sequence", numbers.Raw("retry", []byte(retry)).End())
+		}
+		return body.Array("operations", bodies).End()
+	}
+	sent := time.Now()
+	r.timeout = max(x.end.Sub(sent), min(c.timeout, time.Second))
+	if err = c.send(ctx, r); err == nil && len(answer.Outcomes) != len(ops) {
+		err = newError(ErrBadAnswer, "an exchange was answered without its outcomes").after(true)
+	}
+	if s != nil {
+		if err == nil && slices.ContainsFunc(answer.Outcomes, outcome.hadEffect) {
+			s.usableUntil = sent.Add(s.TTL.Duration() / 2)
+		}
+		if err.has(ErrSessionExpired) {
+			c.numbering.giveBack(nil)
+		} else {
+			c.numbering.giveBack(s)
+		}
+	}
+	if err != nil {
+		return nil, err.mayHaveActed(), err
+	}
+	return answer.Outcomes, r.wasRepeated && s == nil && r.key == "", nil
+}
+
+func (o outcome) hadEffect() bool {
+	isEmptyClaim, isDuplicate := o.Jobs != nil && len(o.Jobs) == 0, len(o.Posted) > 0 && o.Posted[0].Duplicate
+	return o.Err == nil && !isEmptyClaim && !isDuplicate
+}
+
+// fitting returns how many of the first items fit into one exchange: at least one.
+func fitting[T any](items []T, size func(T) int) int {
+	total := 0
+	for i, item := range items {
+		if total += size(item); i > 0 && (i == mostOperations || total > mostExchangeBytes) {
+			return i
+		}
+	}
+	return len(items)
+}

@@ -1,0 +1,260 @@
+package jobboard
+
+import (
+	"cmp"
+	"context"
+	"math/rand/v2"
+	"net/http"
+	"strings"
+	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/history"
+)
+
+const (
+	// waitSlice is the longest wait at a node, so that a silent one is noticed.
+	waitSlice = 10 * time.Second
+	// surveyTime is how long the addresses get to say which cluster they belong to.
+	surveyTime = time.Second
+)
+
+// request is repeated until there is an answer, so it must be safe to repeat or have a key.
+type request struct {
+	method, path string
+	body         []byte
+	// makeBody gives each attempt's body, instead of body.
+	makeBody func() []byte
+	key      string
+	// answer is what a successful answer is decoded into.
+	answer any
+	// wait is how long the request asks the node to wait.
+	wait time.Duration
+	// timeout and limit replace the client's time for the call and for one attempt.
+	timeout, limit time.Duration
+	// isOptional requests get one attempt.
+	isOptional, isSurvey bool
+	// needsFormat4 is set if older nodes lack the route.
+	needsFormat4 bool
+	// stopsIfOverloaded is set if the caller knows better than to repeat it.
+	stopsIfOverloaded bool
+	// wasRepeated is set once an attempt may have had an effect without an answer.
+	wasRepeated bool
+}
+
+// send tries the nodes in turn until one answers or the timeout has passed, which doesn't count waiting at a node.
+func (c *cluster) send(ctx context.Context, r *request) *Error {
+	ctx, leave, err := c.join(ctx)
+	if err != nil {
+		return err
+	}
+	defer leave()
+	if err = c.tryNodes(ctx, r); err == nil {
+		return nil
+	}
+	if r.method == http.MethodGet {
+		err.Outcome = NotApplied
+		return err
+	}
+	// A key makes the cluster repeat its first answer, but access is denied before the key is looked up.
+	isFinal := r.key != "" && !err.isTransient() && !err.isDenied() && !err.has(ErrInterrupted, ErrClosed)
+	return err.after(r.wasRepeated && !isFinal)
+}
+
+func (c *cluster) tryNodes(ctx context.Context, r *request) *Error {
+	timeout, count := cmp.Or(r.timeout, c.timeout), len(c.nodes.all)
+	// A silent node must not use up the call.
+	limit := cmp.Or(r.limit, min(timeout/3, 3*time.Second))
+	if deadline, ok := ctx.Deadline(); ok && count > 1 {
+		limit = min(limit, max(time.Until(deadline)/3, silentInFlight))
+	}
+	end, errs := time.Now().Add(timeout), map[*node]*Error{}
+	c.survey(ctx, c.nodes.needsSurvey)
+	to, isShortcut := c.nodes.first(r.wait == 0, time.Now())
+	for failures := 0; ctx.Err() == nil; {
+		began, token, allowed := time.Now(), c.credentials.token.get(), limit
+		if isShortcut {
+			allowed = min(limit/2, time.Second)
+		}
+		err := c.try(ctx, to, r, token, max(min(allowed, end.Sub(began)), 10*time.Millisecond))
+		if err == nil {
+			return nil
+		}
+		now := time.Now()
+		if err.has(ErrUnauthorized) && c.credentials.token.get() != token {
+			// The token was replaced and revoked meanwhile, so the new one gets its turn.
+			r.wasRepeated, end = r.wasRepeated || err.mayHaveActed(), end.Add(min(now.Sub(began), r.wait))
+			continue
+		}
+		if !err.isTransient() && !(isShortcut && err.has(ErrUnauthorized)) {
+			return err
+		}
+		r.wasRepeated = r.wasRepeated || err.mayHaveActed()
+		if ctx.Err() != nil {
+			break
+		}
+		if r.isOptional || (r.stopsIfOverloaded && err.has(ErrOverloaded) && !r.wasRepeated) {
+			return err
+		}
+		c.log.Debug("a request has failed", "url", to.url, "error", err)
+		failed := to
+		if to = c.nodes.failed(failed, now); isShortcut {
+			isShortcut = false
+			continue
+		}
+		errs[failed] = err
+		if failures++; failures <= count {
+			end = end.Add(min(now.Sub(began), r.wait))
+		}
+		var pause time.Duration
+		if failures >= count {
+			if pause = backoff(failures - count); now.Sub(began) >= r.wait+limit {
+				// Every node has had its turn, so the cluster may be slow rather than silent.
+				limit *= 2
+			}
+		}
+		if now.Add(pause).After(end) || (len(errs) == count && areAllUntrusted(errs)) {
+			return c.givenUp(errs, timeout)
+		}
+		if pause > 0 && sleep(ctx, pause) {
+			c.survey(ctx, c.nodes.needsSurvey)
+		}
+	}
+	return interrupted(ctx)
+}
+
+// try makes one attempt, and accepts the answer only from the client's own cluster.
+func (c *cluster) try(ctx context.Context, to *node, r *request, token string, limit time.Duration) *Error {
+	answer, err := c.attempt(ctx, to, r, token, limit)
+	if err != nil {
+		return err
+	}
+	if isOurs, mayFollow := c.nodes.meet(to, answer); !isOurs {
+		if mayFollow {
+			c.survey(ctx, func() bool { isOurs, mayFollow := c.nodes.meet(to, answer); return !isOurs && mayFollow })
+		}
+		refusal := answer.read(to.url, nil)
+		err = newError(ErrUnavailable, "it belongs to another cluster").after(refusal == nil || refusal.mayHaveActed())
+		err.Reason = "other_cluster"
+		return err
+	}
+	err = answer.read(to.url, r.answer)
+	lacksRoute := err.has(ErrNotFound) && (answer.history == "" || r.path == exchangePath)
+	if r.needsFormat4 && (lacksRoute || err.has(ErrUnsupported)) {
+		r.wasRepeated = false
+		return newError(ErrUnsupported, "the Go library needs format 4: upgrade all nodes, then run 'jobboard upgrade finalize'")
+	}
+	return err
+}
+
+func areAllUntrusted(errs map[*node]*Error) bool {
+	for _, err := range errs {
+		if err.Reason != badCertificate {
+			return false
+		}
+	}
+	return true
+}
+
+func (c *cluster) givenUp(errs map[*node]*Error, timeout time.Duration) *Error {
+	var reasons []string
+	var reason string
+	for _, each := range c.nodes.all {
+		if err := errs[each]; err != nil {
+			if err.Code != ErrUnavailable || err.Reason == "archive" {
+				// This node knows more than the silent ones.
+				return err
+			}
+			if reasons = append(reasons, each.url+": "+err.Message); len(reasons) > 1 && err.Reason != reason {
+				reason = ""
+			} else {
+				reason = err.Reason
+			}
+		}
+	}
+	err := newError(ErrUnavailable, "no node answered within %v (%s)", timeout.Round(time.Millisecond), strings.Join(reasons, "; "))
+	if err.Reason = reason; reason == badCertificate {
+		err.Message = strings.Join(reasons, "; ")
+	}
+	return err
+}
+
+// survey asks all addresses which cluster they belong to, and picks one. Calls that need it together share one survey.
+func (c *cluster) survey(ctx context.Context, isNeeded func() bool) {
+	if !isNeeded() {
+		return
+	}
+	select {
+	case c.surveying <- struct{}{}:
+		defer func() { <-c.surveying }()
+	case <-ctx.Done():
+		return
+	}
+	if !isNeeded() {
+		return
+	}
+	asking, cancel := context.WithCancel(ctx)
+	defer cancel()
+	type result struct {
+		index    int
+		sighting history.Sighting
+	}
+	all, token := c.nodes.all, c.credentials.token.get()
+	results := make(chan result)
+	for index, each := range all {
+		go func() {
+			sighting := history.Sighting{URL: each.url}
+			// A secure node names its history only to a caller that it knows, and every token may use this route.
+			whoami := &request{method: http.MethodGet, path: "/v1/whoami", isSurvey: true}
+			if answer, err := c.attempt(asking, each, whoami, token, surveyTime); err == nil {
+				sighting.History, _ = history.Parse(answer.history)
+				sighting.HasLeader = answer.leader != ""
+			}
+			results <- result{index, sighting}
+		}()
+	}
+	byIndex, began, isSettled := make([]history.Sighting, len(all)), time.Now(), false
+	var sightings []history.Sighting
+	for missing := len(all) - 1; missing >= 0; missing-- {
+		got := <-results
+		byIndex[got.index], sightings = got.sighting, nil
+		for _, each := range byIndex {
+			if each.History.Text != "" {
+				sightings = append(sightings, each)
+			}
+		}
+		if !isSettled && history.IsSettled(sightings, missing) {
+			// The others get as long again, so that a silent node doesn't use up a short deadline.
+			isSettled = true
+			defer time.AfterFunc(max(time.Since(began), 2*silentGivenUp), cancel).Stop()
+		}
+	}
+	if ctx.Err() == nil || isSettled {
+		c.nodes.decide(sightings)
+	}
+}
+
+// backoff is the pause between attempts: at most a second.
+func backoff(failures int) time.Duration {
+	longest := min(time.Second, 20*time.Millisecond<<min(failures, 10))
+	return longest/2 + rand.N(longest/2)
+}
+
+// sleep reports whether the time has passed before the context ended.
+func sleep(ctx context.Context, d time.Duration) bool {
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// waitWithin returns how long to wait at one node, so that another can be tried before the context's deadline.
+func waitWithin(ctx context.Context) time.Duration {
+	if deadline, ok := ctx.Deadline(); ok {
+		return min(max(time.Until(deadline)/3, 100*time.Millisecond), waitSlice)
+	}
+	return waitSlice
+}

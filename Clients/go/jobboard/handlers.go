@@ -1,0 +1,100 @@
+package jobboard
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"iter"
+)
+
+// CurrentJob returns the job whose handler has got ctx, as it was claimed, or nil outside a handler. Don't change it.
+func CurrentJob(ctx context.Context) *JobInfo {
+	if s := scopeOf(ctx); s != nil {
+		return s.run.job
+	}
+	return nil
+}
+
+func handlerScope(ctx context.Context, function string) (*scope, error) {
+	if s := scopeOf(ctx); s != nil {
+		return s, nil
+	}
+	return nil, invalid("%s needs the context of a handler", function)
+}
+
+// ReportProgress records up to 1 KiB of JSON with the handler's job. If this run ends early, the next one finds it in
+// [JobInfo.LastProgress].
+func ReportProgress(ctx context.Context, value any) error {
+	s, problem := handlerScope(ctx, "ReportProgress")
+	data, err := encodeValue(value, "the progress")
+	if err = cmp.Or(problem, err); err != nil {
+		return err
+	}
+	return s.run.perform(ctx, about(s.run.job, "extend").Raw("progress", data))
+}
+
+// FollowUp adds jobs that are posted to the board of the handler's job if this run succeeds, atomically with its result.
+// Its error trashes the job if the handler returns it.
+func FollowUp(ctx context.Context, jobs ...NewJob) error {
+	s, err := handlerScope(ctx, "FollowUp")
+	if err != nil {
+		return err
+	}
+	if s.step != "" {
+		return Reject(invalid("a follow-up in the step %q would be lost when a run skips it; add it afterwards", s.step))
+	}
+	r := s.run
+	trace, traced := r.shift.session.cluster.trace(ctx), make([]NewJob, len(jobs))
+	for i, job := range jobs {
+		if job.board != "" && job.board != r.job.Board {
+			return Reject(invalid("a follow-up must be on the board %s, but %s is on %s", r.job.Board, job.Name(), job.board))
+		}
+		if _, err := job.encode(trace); err != nil {
+			return Reject(err)
+		}
+		if traced[i] = job; !job.hasTrace {
+			traced[i] = job.With(Traceparent(trace))
+		}
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.hasReturned {
+		return invalid("a follow-up can't be added after the handler has returned")
+	}
+	r.followUps = append(r.followUps, traced...)
+	return nil
+}
+
+// Parents is [Client.Parents] for the handler's job.
+func Parents(ctx context.Context) iter.Seq2[*JobInfo, error] {
+	return func(yield func(*JobInfo, error) bool) {
+		s, err := handlerScope(ctx, "Parents")
+		if err != nil {
+			yield(nil, err)
+			return
+		}
+		job, seen := s.run.job, 0
+		// Failing would use up the job's attempts while the node with its parents is away.
+		err = s.run.insist(ctx, func() (problem *Error) {
+			index := 0
+			for parent, err := range s.run.shift.worker.client.WithBoard(job.Board).Parents(ctx, job.UUID) {
+				if errors.As(err, &problem) {
+					break
+				}
+				if index++; index > seen {
+					if seen = index; !yield(parent, nil) {
+						break
+					}
+				}
+			}
+			return problem
+		})
+		if errors.Is(err, ErrNotFound) {
+			// The board has forgotten one of them.
+			err = Reject(err)
+		}
+		if err != nil {
+			yield(nil, err)
+		}
+	}
+}

@@ -1,0 +1,167 @@
+package jobboard
+
+import (
+	"crypto/rand"
+	"encoding/hex"
+	"encoding/json"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
+)
+
+const mostValueBytes = 1 << 20
+
+// NewJob is a job that has not been posted. [Task.Job] makes one. If its details or options are invalid, using it fails.
+//
+// Its JSON is the job as HTTP takes it, with the key "board" if it names one.
+type NewJob struct {
+	fields  jobFields
+	details json.RawMessage
+	board   string
+	// hasTrace is set if an option has decided the trace.
+	hasTrace, isDetached bool
+	err                  error
+}
+
+type jobFields struct {
+	Name          string       `json:"name"`
+	UUID          string       `json:"uuid,omitempty"`
+	Priority      Priority     `json:"priority,omitempty"`
+	Book          *Book        `json:"book,omitempty"`
+	Tags          []string     `json:"tags,omitempty"`
+	Group         string       `json:"group,omitempty"`
+	Traceparent   string       `json:"traceparent,omitempty"`
+	Delay         *int64       `json:"delay_ms,omitempty"`
+	NotBefore     string       `json:"not_before,omitempty"`
+	ExpiresAfter  *int64       `json:"expires_after_ms,omitempty"`
+	Lease         *int64       `json:"lease_ms,omitempty"`
+	MaxRun        *int64       `json:"max_run_ms,omitempty"`
+	MaxFailures   int          `json:"max_failures,omitempty"`
+	MaxLostClaims *int         `json:"max_lost_claims,omitempty"`
+	Key           *string      `json:"key,omitempty"`
+	KeyUntil      string       `json:"key_until,omitempty"`
+	KeyFor        *int64       `json:"key_for_ms,omitempty"`
+	OnConflict    ConflictRule `json:"on_conflict,omitempty"`
+	MaxDelay      *int64       `json:"max_delay_ms,omitempty"`
+	After         []string     `json:"after,omitempty"`
+	AfterGroup    string       `json:"after_group,omitempty"`
+	AfterFailed   FailureRule  `json:"after_failed,omitempty"`
+	OnTrash       *NewJob      `json:"on_trash,omitempty"`
+}
+
+// Name returns the job's name.
+func (j NewJob) Name() string { return j.fields.Name }
+
+// Details returns the JSON of the job's details, or nil if it has none.
+func (j NewJob) Details() json.RawMessage { return slices.Clone(j.details) }
+
+// With returns a copy with further options, which override earlier ones.
+func (j NewJob) With(options ...Option) NewJob {
+	j.apply(options)
+	return j
+}
+
+func (j *NewJob) apply(options []Option) {
+	for _, option := range options {
+		if option.apply != nil {
+			option.apply(j)
+		}
+	}
+}
+
+// MarshalJSON implements [json.Marshaler].
+func (j NewJob) MarshalJSON() ([]byte, error) {
+	object, err := j.object()
+	return object.String("board", j.board).End(), err
+}
+
+// UnmarshalJSON implements [json.Unmarshaler].
+func (j *NewJob) UnmarshalJSON(data []byte) error {
+	var all struct {
+		jobFields
+		Details json.RawMessage `json:"details"`
+		Board   string          `json:"board"`
+	}
+	if err := json.Unmarshal(data, &all); err != nil {
+		return err
+	}
+	if *j = (NewJob{fields: all.jobFields, board: all.Board, hasTrace: all.Traceparent != ""}); !jsontext.IsNull(all.Details) {
+		j.details = all.Details
+	}
+	return nil
+}
+
+func (j *NewJob) object() (jsontext.Object, error) {
+	f := &j.fields
+	if j.err != nil {
+		return nil, j.err
+	}
+	// The encoder would replace invalid bytes, and so make different keys equal.
+	if !utf8.ValidString(f.Name) || !utf8.ValidString(f.Group) || (f.Key != nil && !utf8.ValidString(*f.Key)) {
+		return nil, invalid("the name, key and group of the job %q must be UTF-8", f.Name)
+	}
+	data, err := jsontext.Encode(f)
+	if err != nil {
+		return nil, invalid("the on_trash job of %q is invalid: %w", f.Name, err)
+	}
+	return jsontext.Object(data[:len(data)-1]).Raw("details", j.details), nil
+}
+
+// encode returns the job as it is posted, in the trace unless it has its own.
+func (j NewJob) encode(trace string) ([]byte, error) {
+	if !j.hasTrace {
+		j.fields.Traceparent = trace
+	}
+	object, err := j.object()
+	return object.End(), err
+}
+
+// encodeValue returns the JSON of a caller's value, or nil for null.
+func encodeValue(value any, what string) (json.RawMessage, error) {
+	data, err := jsontext.Encode(value)
+	switch {
+	case err != nil:
+		return nil, invalid("%s can't be written as JSON: %w", what, err)
+	case len(data) > mostValueBytes:
+		return nil, newError(ErrTooLarge, "%s would take %d bytes; the limit is %d", what, len(data), mostValueBytes)
+	case !utf8.Valid(data):
+		return nil, invalid("%s must be UTF-8", what)
+	case jsontext.IsNull(data):
+		return nil, nil
+	}
+	return data, nil
+}
+
+func decodeValue[T any](data []byte, what string) (value T, err error) {
+	if err := jsontext.Decode(data, &value); err != nil {
+		return value, invalid("can't read %s: %w", what, err)
+	}
+	return value, nil
+}
+
+func newUUID() string {
+	var id [16]byte
+	if _, err := rand.Read(id[:]); err != nil {
+		panic(err)
+	}
+	id[6], id[8] = id[6]&0x0f|0x40, id[8]&0x3f|0x80
+	text := hex.EncodeToString(id[:])
+	return text[:8] + "-" + text[8:12] + "-" + text[12:16] + "-" + text[16:20] + "-" + text[20:]
+}
+
+func checkUUID(text string) error {
+	isValid := len(text) == 36
+	for i := 0; isValid && i < len(text); i++ {
+		if i == 8 || i == 13 || i == 18 || i == 23 {
+			isValid = text[i] == '-'
+		} else {
+			isValid = strings.IndexByte("0123456789abcdefABCDEF", text[i]) >= 0
+		}
+	}
+	if !isValid {
+		return invalid("%.80q is not a job's UUID", text)
+	}
+	return nil
+}

@@ -1,0 +1,170 @@
+package jobboard
+
+import (
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/history"
+)
+
+const (
+	// An address is avoided when it has owed an answer for this long: in flight, and after its caller has given up.
+	silentInFlight, silentGivenUp = 500 * time.Millisecond, 50 * time.Millisecond
+	// leaderRest is how long an address that has failed is not sought out as the leader.
+	leaderRest = 10 * time.Second
+	// severalNodes is the id of an address that has answered for several, as a load balancer does.
+	severalNodes = "*"
+)
+
+type node struct {
+	url, id string
+	// silentFrom is when it counts as silent, unless it answers.
+	silentFrom time.Time
+	failedAt   time.Time
+}
+
+func (n *node) isSilent(now time.Time) bool {
+	return !n.silentFrom.IsZero() && !now.Before(n.silentFrom)
+}
+
+// nodes decides which address gets a request. It stays with one until that fails, and does no I/O.
+type nodes struct {
+	all []*node
+	log *slog.Logger
+
+	mu      sync.Mutex
+	current *node
+	leader  string
+	pin     *history.Pin
+	// lacksHistory is set once a request was served without one, as by an early release.
+	lacksHistory bool
+}
+
+func newNodes(urls []string, log *slog.Logger) *nodes {
+	n := &nodes{pin: history.NewPin(), log: log}
+	for _, url := range urls {
+		n.all = append(n.all, &node{url: url})
+	}
+	n.current = n.all[0]
+	return n
+}
+
+func (n *nodes) needsSurvey() bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return len(n.all) > 1 && n.pin.History.Text == "" && !n.lacksHistory
+}
+
+// first returns where a call begins. A follower passes writes on to the leader, so going there saves a hop.
+// It passes over silent addresses, since the caller may not outlast a timeout.
+func (n *nodes) first(prefersLeader bool, now time.Time) (chosen *node, isShortcut bool) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for _, each := range n.all {
+		isFit := !each.isSilent(now) && now.Sub(each.failedAt) > leaderRest && !n.pin.IsStranger(each.url)
+		if prefersLeader && n.leader != "" && each.id == n.leader && isFit {
+			return each, each != n.current
+		}
+	}
+	chosen = n.current
+	for _, each := range n.all {
+		if chosen.isSilent(now) && !n.pin.IsStranger(each.url) && (!each.isSilent(now) || each.silentFrom.Before(chosen.silentFrom)) {
+			chosen = each
+		}
+	}
+	return chosen, false
+}
+
+// begin notes that an answer is owed, and returns the header that keeps other clusters from acting.
+func (n *nodes) begin(to *node, wait time.Duration, now time.Time) string {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if to.isSilent(now) {
+		to.silentFrom = now
+	} else if wait == 0 && to.silentFrom.IsZero() {
+		to.silentFrom = now.Add(silentInFlight)
+	}
+	return n.pin.History.Text
+}
+
+// unanswered takes an attempt that has ended without an answer, which was due at `due`.
+func (n *nodes) unanswered(from *node, due, now time.Time) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if now.Sub(due) > silentGivenUp {
+		from.silentFrom = now
+	} else if !from.isSilent(now) {
+		from.silentFrom = time.Time{}
+	}
+}
+
+// failed returns the address to try next.
+func (n *nodes) failed(at *node, now time.Time) *node {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	at.failedAt = now
+	// Calls that fail at the same node must not skip one node each.
+	if n.current == at {
+		n.current = n.all[(slices.Index(n.all, at)+1)%len(n.all)]
+	}
+	return n.current
+}
+
+func (n *nodes) identify(from *node, r *reply) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	from.silentFrom = time.Time{}
+	if from.id == "" {
+		from.id = r.node
+	} else if r.node != "" && r.node != from.id {
+		from.id = severalNodes
+	}
+}
+
+// meet takes an answer. It reports whether that may be our cluster's, and if not, whether the client might follow the other.
+func (n *nodes) meet(from *node, r *reply) (isOurs, mayFollow bool) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	met, isNamed := history.Parse(r.history)
+	if !isNamed {
+		n.lacksHistory = n.lacksHistory || r.status < 300
+		// Only our own cluster can say that the token is wrong.
+		return r.status != 401 || n.pin.History.Text == "" || n.pin.IsMember(from.url), false
+	}
+	wasStranger := n.pin.IsStranger(from.url)
+	if n.pin.Meet(from.url, met) {
+		if r.leader != "" {
+			n.leader = r.leader
+		}
+		return true, false
+	}
+	if !wasStranger {
+		n.warnOf(from.url, met)
+	}
+	return false, n.pin.MayFollow(from.url, met)
+}
+
+// decide takes the answers of a survey, in the order of the addresses.
+func (n *nodes) decide(sightings []history.Sighting) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	isFirst := n.pin.History.Text == ""
+	url, hasMoved := n.pin.Decide(sightings)
+	if i := slices.IndexFunc(n.all, func(each *node) bool { return each.url == url }); i >= 0 {
+		n.current = n.all[i]
+	}
+	if hasMoved {
+		n.log.Warn("the cluster was restored or re-created; continuing with it", "url", url)
+	}
+	for _, each := range sightings {
+		if isFirst && n.pin.IsStranger(each.URL) {
+			n.warnOf(each.URL, each.History)
+		}
+	}
+}
+
+func (n *nodes) warnOf(url string, other history.History) {
+	n.log.Warn("an address belongs to another cluster", "url", url, "theirs", other.Text, "ours", n.pin.History.Text)
+}

@@ -1,0 +1,141 @@
+package jobboard
+
+import (
+	"slices"
+	"strings"
+	"time"
+)
+
+// Option sets a property of a job when it is posted. Of two options for the same property, the later one counts.
+type Option struct{ apply func(*NewJob) }
+
+// ConflictRule is what a post does if another job holds its key.
+type ConflictRule string
+
+// The rules for [OnConflict].
+const (
+	ConflictSame        ConflictRule = "same"         // Return that job. This is the default.
+	ConflictRefuse      ConflictRule = "refuse"       // Fail with ErrDuplicate.
+	ConflictReplace     ConflictRule = "replace"      // Replace that job, if it is still waiting.
+	ConflictExtendDelay ConflictRule = "extend_delay" // Give that job the new delay.
+)
+
+// FailureRule is what happens to a job if one that it waits for is trashed.
+type FailureRule string
+
+// The rules for [AfterFailed].
+const (
+	FailureTrash FailureRule = "trash" // It is trashed too. This is the default.
+	FailureRun   FailureRule = "run"   // It runs all the same.
+	FailureWait  FailureRule = "wait"  // It waits for a restore.
+)
+
+func set(apply func(*jobFields)) Option { return Option{func(j *NewJob) { apply(&j.fields) }} }
+
+func pointer[T any](value T) *T { return &value }
+
+func timestamp(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") }
+
+// Board names the job's board. Default: the client's, and for a child or follow-up its parent's.
+func Board(name string) Option { return Option{func(j *NewJob) { j.board = name }} }
+
+// UUID sets the job's id. Posting the same job with it again has no effect. Default: a random one.
+func UUID(id string) Option { return set(func(f *jobFields) { f.UUID = strings.ToLower(id) }) }
+
+// WithPriority sets the job's priority. Default: [Normal].
+func WithPriority(priority Priority) Option { return set(func(f *jobFields) { f.Priority = priority }) }
+
+// WithBook makes the job point to a logbook.
+func WithBook(book Book) Option { return set(func(f *jobFields) { f.Book = &book }) }
+
+// Tags sets up to 8 labels, for filters.
+func Tags(tags ...string) Option { return set(func(f *jobFields) { f.Tags = slices.Clone(tags) }) }
+
+// Group names the group whose limits apply to the job.
+func Group(name string) Option { return set(func(f *jobFields) { f.Group = name }) }
+
+// Traceparent sets the job's W3C trace context, instead of [Config.Traceparent]. With "", the job is in no trace.
+func Traceparent(value string) Option {
+	return Option{func(j *NewJob) { j.fields.Traceparent, j.hasTrace = value, true }}
+}
+
+// Delay sets how long after the post the job can first be claimed. A negative delay is none.
+func Delay(d time.Duration) Option {
+	return set(func(f *jobFields) { f.Delay, f.NotBefore = pointer(milliseconds(max(d, 0))), "" })
+}
+
+// NotBefore sets when the job can first be claimed. The zero time is no delay.
+func NotBefore(t time.Time) Option {
+	return set(func(f *jobFields) {
+		if f.Delay, f.NotBefore = nil, ""; !t.IsZero() {
+			f.NotBefore = timestamp(t)
+		}
+	})
+}
+
+// ExpiresAfter sets how long after the post an unfinished job goes to the trash.
+func ExpiresAfter(d time.Duration) Option {
+	return set(func(f *jobFields) { f.ExpiresAfter = pointer(milliseconds(d)) })
+}
+
+// Lease sets how long a claim without a session lasts. It has no effect on a [Worker].
+func Lease(d time.Duration) Option {
+	return set(func(f *jobFields) { f.Lease = pointer(milliseconds(d)) })
+}
+
+// MaxRun sets how long a claim may last before the cluster ends it as a failure, whatever its worker does.
+func MaxRun(d time.Duration) Option {
+	return set(func(f *jobFields) { f.MaxRun = pointer(milliseconds(d)) })
+}
+
+// MaxFailures trashes the job after this many failures; 0 is no limit. Default: 20.
+func MaxFailures(count int) Option { return set(func(f *jobFields) { f.MaxFailures = count }) }
+
+// MaxLostClaims trashes the job after this many expired leases or sessions; 0 is no limit. Default: 16.
+func MaxLostClaims(count int) Option { return set(func(f *jobFields) { f.MaxLostClaims = &count }) }
+
+// Key prevents duplicates, since only one job of a board can hold a key. By default, it holds it until it has ended.
+func Key(key string) Option { return set(func(f *jobFields) { f.Key = &key }) }
+
+func keyUntil(end string) Option { return set(func(f *jobFields) { f.KeyUntil, f.KeyFor = end, nil }) }
+
+// KeyUntilClaimed frees the key when the job is first claimed.
+func KeyUntilClaimed() Option { return keyUntil("claimed") }
+
+// KeyUntilEnded frees the key when the job is complete or trashed. This is the default.
+func KeyUntilEnded() Option { return keyUntil("ended") }
+
+// KeyUntil frees the key at a time, even if the job ends earlier.
+func KeyUntil(t time.Time) Option { return keyUntil(timestamp(t)) }
+
+// KeyFor frees the key this long after the post, even if the job ends earlier.
+func KeyFor(d time.Duration) Option {
+	return set(func(f *jobFields) { f.KeyUntil, f.KeyFor = "", pointer(milliseconds(d)) })
+}
+
+// OnConflict sets what the post does if another job holds the key.
+func OnConflict(rule ConflictRule) Option { return set(func(f *jobFields) { f.OnConflict = rule }) }
+
+// MaxDelay limits how long after its first post [ConflictReplace] and [ConflictExtendDelay] can delay the job.
+func MaxDelay(d time.Duration) Option {
+	return set(func(f *jobFields) { f.MaxDelay = pointer(milliseconds(d)) })
+}
+
+// After names up to 64 jobs of the same board that must be complete first.
+func After(uuids ...string) Option { return set(func(f *jobFields) { f.After = slices.Clone(uuids) }) }
+
+// AfterGroup names a group that must have no unclaimed or claimed jobs first.
+func AfterGroup(name string) Option { return set(func(f *jobFields) { f.AfterGroup = name }) }
+
+// AfterFailed sets what happens to the job if one that it waits for is trashed.
+func AfterFailed(rule FailureRule) Option { return set(func(f *jobFields) { f.AfterFailed = rule }) }
+
+// OnTrash names a job that the cluster posts to the same board if this one is trashed, with this one as its parent.
+// That job's own board, trace and OnTrash are ignored.
+func OnTrash(job NewJob) Option {
+	job.board, job.fields.Traceparent, job.fields.OnTrash = "", "", nil
+	return set(func(f *jobFields) { f.OnTrash = &job })
+}
+
+// Detach lets a child go on when the job that has called it is trashed. It has no effect on other jobs.
+func Detach() Option { return Option{func(j *NewJob) { j.isDetached = true }} }

@@ -1,0 +1,171 @@
+package jobboard
+
+import (
+	"context"
+	"encoding/json"
+	"iter"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// query has a URL's parameters. Empty ones are left out.
+type query map[string]string
+
+func (c *cluster) get(ctx context.Context, path string, parameters query, wait time.Duration, answer any) error {
+	values := url.Values{}
+	for name, value := range parameters {
+		if value != "" {
+			values.Set(name, value)
+		}
+	}
+	if wait > 0 {
+		values.Set("wait_ms", strconv.FormatInt(milliseconds(wait), 10))
+	}
+	r := &request{method: http.MethodGet, path: path, wait: wait, answer: answer, needsFormat4: strings.HasSuffix(path, "/steps")}
+	if len(values) > 0 {
+		r.path += "?" + values.Encode()
+	}
+	return c.send(ctx, r).orNil()
+}
+
+// page has items under one of its keys.
+type page[T any] struct {
+	Jobs, Steps, Schedules, Events []T
+	Cursor                         string
+}
+
+func (p *page[T]) items() []T { return slices.Concat(p.Jobs, p.Steps, p.Schedules, p.Events) }
+
+// pages yields the items of a list, or the problem if there is one. It ends after an error.
+func pages[T any](ctx context.Context, c *cluster, path string, problem error, filters query) iter.Seq2[T, error] {
+	return func(yield func(T, error) bool) {
+		parameters, err := query{"limit": "1000"}, problem
+		maps.Copy(parameters, filters)
+		for err == nil {
+			var found page[T]
+			if err = c.get(ctx, path, parameters, 0, &found); err != nil {
+				break
+			}
+			for _, item := range found.items() {
+				if !yield(item, nil) {
+					return
+				}
+			}
+			if parameters["cursor"] = found.Cursor; found.Cursor == "" {
+				return
+			}
+		}
+		yield(*new(T), err)
+	}
+}
+
+func joined[T ~string](items []T) string {
+	texts := make([]string, len(items))
+	for i, item := range items {
+		texts[i] = string(item)
+	}
+	return strings.Join(texts, ",")
+}
+
+// Job reads a job.
+func (c *Client) Job(ctx context.Context, uuid string) (*JobInfo, error) { return c.job(ctx, uuid, 0) }
+
+func (c *Client) job(ctx context.Context, uuid string, wait time.Duration) (*JobInfo, error) {
+	path, err := c.jobPath(uuid)
+	if err != nil {
+		return nil, err
+	}
+	job := &JobInfo{}
+	if err := c.cluster.get(ctx, path, nil, wait, job); err != nil {
+		return nil, err
+	}
+	return job, nil
+}
+
+// Result waits until a job has ended or ctx has, and returns the JSON of the job's result.
+// If the job is trashed, the error is a [*JobError].
+func (c *Client) Result(ctx context.Context, uuid string) (json.RawMessage, error) {
+	for {
+		job, err := c.job(ctx, uuid, waitWithin(ctx))
+		switch {
+		case err != nil:
+			return nil, err
+		case job.State == Complete:
+			return job.Result, nil
+		case job.State == Trashed:
+			return nil, &JobError{UUID: job.UUID, Failure: job.LastFailure}
+		}
+	}
+}
+
+// JobQuery selects jobs. Its zero value selects those that are unclaimed or claimed.
+type JobQuery struct {
+	Filter string // Conditions that must all hold, such as "name^=re failures>=3".
+	States []State
+	Name   string
+	Tag    string
+	Key    string
+	Newest bool // The most recently posted job comes first, not the one with the highest priority.
+	Stored bool // Lists the complete jobs in the archive, the most recently consumed first.
+}
+
+// Jobs lists the board's jobs, a page at a time. Like all of this package's iterators, it ends after an error.
+func (c *Client) Jobs(ctx context.Context, q JobQuery) iter.Seq2[*JobInfo, error] {
+	path, err := c.path()
+	filters := query{"filter": q.Filter, "state": joined(q.States), "name": q.Name, "tag": q.Tag, "key": q.Key}
+	if q.Newest {
+		filters["order"] = "newest"
+	}
+	if q.Stored {
+		filters["stored"] = "true"
+	}
+	return pages[*JobInfo](ctx, c.cluster, path+"/jobs", err, filters)
+}
+
+// Parents lists the jobs that a job was posted after, or else the one whose follow-up or [OnTrash] job it is.
+func (c *Client) Parents(ctx context.Context, uuid string) iter.Seq2[*JobInfo, error] {
+	path, err := c.jobPath(uuid)
+	return pages[*JobInfo](ctx, c.cluster, path+"/parents", err, nil)
+}
+
+// Steps lists a job's steps, also if it is complete.
+func (c *Client) Steps(ctx context.Context, uuid string) iter.Seq2[StepInfo, error] {
+	path, err := c.jobPath(uuid)
+	return pages[StepInfo](ctx, c.cluster, path+"/steps", err, nil)
+}
+
+// EventQuery selects events. Its zero value selects all that happen once the loop has begun.
+type EventQuery struct {
+	From   string   // The cursor of the last event seen, or "0" for the oldest event that is kept.
+	Kinds  []string // Such as "FAILED".
+	Filter string   // Such as "name^=re failure~timeout".
+	UUID   string   // Only this job's events.
+}
+
+// Watch yields the board's events in order, each once, also across the loss of a node. It goes on until ctx ends or no node
+// answers within the client's timeout, and then yields that error.
+func (c *Client) Watch(ctx context.Context, q EventQuery) iter.Seq2[Event, error] {
+	return func(yield func(Event, error) bool) {
+		path, err := c.path()
+		parameters := query{"from": q.From, "kinds": joined(q.Kinds), "filter": q.Filter, "job": q.UUID, "limit": "1000"}
+		// The first answer comes at once, so that a retry has a cursor and misses nothing.
+		for wait := time.Duration(0); err == nil; wait = waitWithin(ctx) {
+			var found page[Event]
+			if err = c.cluster.get(ctx, path+"/events", parameters, wait, &found); err != nil {
+				break
+			}
+			for _, event := range found.Events {
+				if !yield(event, nil) {
+					return
+				}
+			}
+			parameters["from"] = found.Cursor
+		}
+		yield(Event{}, err)
+	}
+}

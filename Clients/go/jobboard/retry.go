@@ -1,0 +1,92 @@
+package jobboard
+
+import (
+	"context"
+	"fmt"
+	"runtime/debug"
+	"time"
+)
+
+const (
+	// unknownDelay is the time until a job that this worker's code doesn't know is offered again.
+	unknownDelay = 10 * time.Second
+	// mostDelays is how often that happens if it is only the job's values that don't fit.
+	mostDelays = 360
+)
+
+type retryError struct {
+	delay time.Duration
+	// cause is set if it counts as a failure.
+	cause error
+}
+
+func (e *retryError) Error() string {
+	if e.cause != nil {
+		return e.cause.Error()
+	}
+	return fmt.Sprintf("jobboard: the job is to run again after %v", e.delay)
+}
+
+func (e *retryError) Unwrap() error { return e.cause }
+
+// Retry returns an error for a handler that makes the job run again after the delay, without counting a failure.
+func Retry(delay time.Duration) error { return &retryError{delay: max(delay, 0)} }
+
+// RetryAfter wraps a handler's error, so that the failure is followed by this delay instead of the backoff.
+func RetryAfter(delay time.Duration, err error) error { return &retryError{max(delay, 0), err} }
+
+type rejection struct{ error }
+
+func (r rejection) Unwrap() error { return r.error }
+
+// Reject wraps a handler's error, so that the job goes to the trash without a retry. Reject(nil) is nil.
+func Reject(err error) error {
+	if err == nil {
+		return nil
+	}
+	return rejection{err}
+}
+
+// leaveToAnother is for values that don't fit. During a deployment, another worker may have the code that they are meant for.
+func leaveToAnother(ctx context.Context, problem error) error {
+	r := scopeOf(ctx).run
+	if r.job.Claims >= mostDelays {
+		return Reject(problem)
+	}
+	r.logger().Warn("the job is delayed, for a worker with other code", "delay", unknownDelay, "error", problem)
+	return fmt.Errorf("%w (%w)", problem, Retry(unknownDelay))
+}
+
+// PanicError is the failure of a handler that has panicked or called [runtime.Goexit].
+type PanicError struct {
+	Value any    // What was passed to panic; nil after Goexit.
+	Stack string // The goroutine's stack at that moment.
+}
+
+// Error returns the value and the stack.
+func (e *PanicError) Error() string {
+	if e.Value == nil {
+		return "the handler called runtime.Goexit\n\n" + e.Stack
+	}
+	return fmt.Sprintf("panic: %v\n\n%s", e.Value, e.Stack)
+}
+
+// Unwrap returns the value, if it is an error.
+func (e *PanicError) Unwrap() error {
+	err, _ := e.Value.(error)
+	return err
+}
+
+// protect calls users' code, and then done, even if the goroutine is exiting.
+func protect(call func() error, done func(error)) {
+	var err error
+	hasReturned := false
+	defer func() {
+		if !hasReturned {
+			err = &PanicError{recover(), string(debug.Stack())}
+		}
+		done(err)
+	}()
+	err = call()
+	hasReturned = true
+}

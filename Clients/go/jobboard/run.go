@@ -1,0 +1,207 @@
+package jobboard
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync"
+	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
+)
+
+// stepGrace is how long the steps that a handler has left running may go on. They may be waiting for the handler.
+const stepGrace = time.Minute
+
+// run is one claim of a job, and the call of its handler.
+type run struct {
+	shift   *shift
+	ledger  *ledger
+	job     *JobInfo
+	handler *handler
+	ctx     context.Context
+	cancel  context.CancelCauseFunc
+	root    scope
+	result  json.RawMessage
+	// ending is set before the run is sent to shift.finished. It is nil if the claim is lost.
+	ending *ending
+
+	// These belong to the shift's goroutine.
+	toldAt  time.Time
+	isStuck bool
+
+	// mu guards the rest, the journal and the scopes, since a handler may have several goroutines.
+	mu          sync.Mutex
+	followUps   []NewJob
+	journal     *journal
+	hasReturned bool
+	openSteps   sync.WaitGroup
+	// saving orders the writes of the checkpoint, each of which replaces all of it.
+	saving     sync.Mutex
+	checkpoint json.RawMessage
+}
+
+// scope is the part of a run that a context belongs to: the handler, a branch of Parallel, or a step's function.
+type scope struct {
+	run  *run
+	step string
+	// awaited has the waits that keep it from going on.
+	awaited []*wait
+}
+
+type scopeKey struct{}
+
+func scopeOf(ctx context.Context) *scope {
+	s, _ := ctx.Value(scopeKey{}).(*scope)
+	return s
+}
+
+func newRun(s *shift, l *ledger, job *JobInfo) *run {
+	r := &run{shift: s, ledger: l, job: job, handler: s.worker.handler(job.Name), checkpoint: job.Checkpoint}
+	r.root.run = r
+	r.ctx, r.cancel = context.WithCancelCause(context.WithValue(s.base, scopeKey{}, &r.root))
+	return r
+}
+
+func (r *run) logger() *slog.Logger { return r.shift.log.With("task", r.job.Name, "job", r.job.UUID) }
+
+func (r *run) execute() {
+	if r.ending = keptOutcome(r.job); r.ending != nil {
+		r.finish()
+		return
+	}
+	ctx, release := r.ctx, func() {}
+	if limit := r.handler.timeLimit; limit > 0 {
+		// The run's own context is ended too, since that is what the shift watches.
+		limited, cancel := context.WithTimeoutCause(ctx, limit, ErrTimeLimit)
+		stop := context.AfterFunc(limited, func() { r.cancel(context.Cause(limited)) })
+		ctx, release = limited, func() { stop(); cancel() }
+	}
+	protect(func() error { return r.call(ctx, r.shift.worker.config.Middleware) }, func(err error) {
+		cause := context.Cause(ctx)
+		r.awaitSteps()
+		release()
+		// The error's methods and the predicate are users' code too.
+		protect(func() error { r.ending = r.decide(err, cause); return nil }, func(another error) {
+			if another != nil {
+				r.ending = r.failed(fmt.Sprintf("an error of the type %T could not be handled: %v", err, another), boardsDelay)
+			}
+			r.finish()
+		})
+	})
+}
+
+func (r *run) finish() {
+	r.cancel(nil)
+	r.shift.finished <- r
+}
+
+func (r *run) call(ctx context.Context, middleware []Middleware) error {
+	if len(middleware) > 0 {
+		return middleware[0](ctx, r.job, func(ctx context.Context) error { return r.call(ctx, middleware[1:]) })
+	}
+	result, err := r.handler.call(ctx, r.job)
+	if err != nil {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		// A middleware may hide the error, or call again.
+		r.followUps = nil
+		return err
+	}
+	if r.result, err = encodeValue(result, "the result"); err != nil {
+		return Reject(fmt.Errorf("the task has run, but its outcome can't be stored: %w", err))
+	}
+	return nil
+}
+
+// awaitSteps lets no further step start, and waits for the open ones, which the next run would do a second time.
+func (r *run) awaitSteps() {
+	r.mu.Lock()
+	r.hasReturned = true
+	hasSteps := r.journal != nil
+	r.mu.Unlock()
+	if hasSteps {
+		defer time.AfterFunc(stepGrace, func() { r.cancel(errLeftRunning) }).Stop()
+		r.openSteps.Wait()
+	}
+}
+
+var errLeftRunning = errors.New("jobboard: the handler has returned while a step was running")
+
+// decide takes the handler's error, and the cause with which its context had ended, if any.
+func (r *run) decide(err, cause error) *ending {
+	if cause != nil {
+		return r.verdict(cause)
+	}
+	// What a handler or a middleware makes of a wait that has not ended is no result.
+	if e := r.suspension(); e != nil {
+		if !errors.Is(err, ErrSuspended) {
+			r.logger().Warn("the job is suspended, although its handler has not returned ErrSuspended", "error", err)
+		}
+		return e
+	}
+	if err == nil {
+		return consume(r.job, r.result, r.followUps)
+	}
+	text := fmt.Sprint(err)
+	if retry := (*retryError)(nil); errors.As(err, &retry) {
+		if retry.cause == nil {
+			return giveBack(r.job, retry.delay, false)
+		}
+		return r.failed(text, retry.delay)
+	}
+	if errors.As(err, &rejection{}) || (r.handler.retryIf != nil && !r.handler.retryIf(err)) {
+		r.logger().Error("a job has failed, and goes to the trash without a retry", "error", text)
+		return trash(r.job, text)
+	}
+	return r.failed(text, r.handler.delay(r.job.Failures))
+}
+
+// verdict is what to report once the handler's context has ended, whatever the handler does.
+func (r *run) verdict(cause error) *ending {
+	switch cause {
+	case ErrClaimLost:
+		r.logger().Warn("a job has lost its claim")
+		return nil
+	case ErrWorkerStopped:
+		return giveBack(r.job, boardsDelay, false)
+	case ErrTimeLimit:
+		text := fmt.Sprintf("timeout: the handler has exceeded its time limit of %v", r.handler.timeLimit)
+		return r.failed(text, r.handler.delay(r.job.Failures))
+	}
+	return r.failed(cause.Error(), r.handler.delay(r.job.Failures))
+}
+
+func (r *run) failed(text string, delay time.Duration) *ending {
+	message := "a job has failed, and will run again"
+	if r.job.MaxFailures > 0 && r.job.Failures+1 >= r.job.MaxFailures {
+		message = "a job has failed, and goes to the trash"
+	}
+	r.logger().Error(message, "failures", r.job.Failures+1, "error", text)
+	return fail(r.job, text, delay)
+}
+
+// insist makes a call about the claim, and outlasts an outage for as long as the claim does.
+func (r *run) insist(ctx context.Context, call func() *Error) error {
+	for {
+		err := call()
+		if err.isClaimLost() {
+			r.cancel(ErrClaimLost)
+			return fmt.Errorf("%w: %w", ErrClaimLost, err)
+		}
+		if !err.isTransient() && !err.has(ErrReadOnly) {
+			return err.orNil()
+		}
+		if r.ctx.Err() != nil || !sleep(ctx, backoff(5)) {
+			return err
+		}
+	}
+}
+
+// perform applies an operation that has begun with `about`. It must be safe to repeat.
+func (r *run) perform(ctx context.Context, body jsontext.Object) error {
+	op := operation{body: body.String("who", r.shift.session.who).End()}
+	return r.insist(ctx, func() *Error { return r.shift.session.cluster.share(ctx, op).Err })
+}

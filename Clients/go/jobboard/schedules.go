@@ -1,0 +1,142 @@
+package jobboard
+
+import (
+	"cmp"
+	"context"
+	"iter"
+	"net/http"
+	"net/url"
+	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
+)
+
+// Overlap is what a schedule does if its previous job has not ended.
+type Overlap string
+
+// The rules for [Schedule.Overlap].
+const (
+	OverlapAllow    Overlap = "allow"     // Post another.
+	OverlapSkip     Overlap = "skip"      // Post none.
+	OverlapQueueOne Overlap = "queue_one" // Let one wait for it.
+)
+
+// CatchUp is what a schedule does about the times that it has missed while the cluster was down.
+type CatchUp string
+
+// The rules for [Schedule.CatchUp].
+const (
+	CatchUpOnce CatchUp = "once" // Post one job for all of them.
+	CatchUpNone CatchUp = "none" // Post none.
+	CatchUpAll  CatchUp = "all"  // Post one for each.
+)
+
+// Schedule makes the cluster post a job at regular times. Set either Cron or Every; the other zero values are the cluster's
+// defaults.
+type Schedule struct {
+	Job      NewJob        `json:"job"`
+	Cron     string        `json:"cron"` // Such as "0 2 * * *".
+	TimeZone string        `json:"tz"`   // For Cron, such as "Europe/Berlin".
+	Every    time.Duration `json:"-"`
+	Jitter   time.Duration `json:"-"` // The longest random delay of each job.
+	Overlap  Overlap       `json:"overlap"`
+	CatchUp  CatchUp       `json:"catch_up"`
+}
+
+// ScheduleInfo is a schedule with its state.
+type ScheduleInfo struct {
+	Schedule
+	Name        string           `json:"schedule"`
+	Paused      bool             `json:"paused"`
+	Next        time.Time        `json:"next"`
+	LastRun     time.Time        `json:"last_run"`
+	LastSuccess time.Time        `json:"last_success"`
+	LastOutcome *ScheduleOutcome `json:"last_outcome"`
+	Runs        int64            `json:"runs"`
+	Missed      int64            `json:"missed"`
+	Skipped     int64            `json:"skipped"`
+	Live        int64            `json:"live"`    // How many of its jobs have not ended.
+	Problem     string           `json:"problem"` // Why it can't post.
+	Warning     string           `json:"warning"`
+}
+
+// ScheduleOutcome is what last happened to a job of a schedule.
+type ScheduleOutcome struct {
+	Kind string    `json:"kind"` // "complete", "failed" or "trashed".
+	UUID string    `json:"job"`
+	Time time.Time `json:"time"`
+}
+
+type scheduleAnswer struct {
+	ScheduleInfo
+	EveryMS  Milliseconds `json:"every_ms"`
+	JitterMS Milliseconds `json:"jitter_ms"`
+}
+
+func (a *scheduleAnswer) info(err error) (*ScheduleInfo, error) {
+	if err != nil {
+		return nil, err
+	}
+	a.Every, a.Jitter = a.EveryMS.Duration(), a.JitterMS.Duration()
+	return &a.ScheduleInfo, nil
+}
+
+func (c *Client) schedulePath(name string) (string, error) {
+	path, err := c.path()
+	return path + "/schedules/" + url.PathEscape(name), cmp.Or(err, checkName(name))
+}
+
+// SetSchedule creates or changes a schedule on the client's board. Setting it again unchanged has no effect, so a program
+// can do that whenever it starts.
+func (c *Client) SetSchedule(ctx context.Context, name string, s Schedule) (*ScheduleInfo, error) {
+	if s.Job.board != "" && s.Job.board != c.board {
+		return nil, invalid("the job of the schedule %q is for the board %s; use WithBoard", name, s.Job.board)
+	}
+	path, problem := c.schedulePath(name)
+	job, err := s.Job.encode("")
+	if err = cmp.Or(problem, err); err != nil {
+		return nil, err
+	}
+	body := jsontext.Object{}.Raw("job", job).String("cron", s.Cron).String("tz", s.TimeZone)
+	body = body.String("overlap", string(s.Overlap)).String("catch_up", string(s.CatchUp))
+	if s.Every != 0 {
+		body = body.Int("every_ms", milliseconds(s.Every))
+	}
+	if s.Jitter != 0 {
+		body = body.Int("jitter_ms", milliseconds(s.Jitter))
+	}
+	answer := &scheduleAnswer{}
+	r := &request{method: http.MethodPost, path: path + "/set", body: body.End(), key: newUUID(), answer: answer}
+	return answer.info(c.cluster.send(ctx, r).orNil())
+}
+
+// Schedule reads a schedule.
+func (c *Client) Schedule(ctx context.Context, name string) (*ScheduleInfo, error) {
+	path, err := c.schedulePath(name)
+	if err != nil {
+		return nil, err
+	}
+	answer := &scheduleAnswer{}
+	return answer.info(c.cluster.get(ctx, path, nil, 0, answer))
+}
+
+// Schedules lists the board's schedules.
+func (c *Client) Schedules(ctx context.Context) iter.Seq2[*ScheduleInfo, error] {
+	return func(yield func(*ScheduleInfo, error) bool) {
+		path, problem := c.path()
+		for answer, err := range pages[*scheduleAnswer](ctx, c.cluster, path+"/schedules", problem, nil) {
+			if !yield(answer.info(err)) {
+				return
+			}
+		}
+	}
+}
+
+// DeleteSchedule deletes a schedule. The jobs that it has posted stay.
+func (c *Client) DeleteSchedule(ctx context.Context, name string) error {
+	path, err := c.schedulePath(name)
+	if err != nil {
+		return err
+	}
+	return c.cluster.send(ctx, &request{method: http.MethodPost, path: path + "/delete", key: newUUID()}).orNil()
+}

@@ -1,0 +1,210 @@
+package jobboard
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
+)
+
+// longestBeat keeps a handler from running on for long after a cancel.
+const longestBeat = 2 * time.Second
+
+// session owns a worker's claims. When the cluster's session ends, the next claim opens another.
+type session struct {
+	cluster *cluster
+	config  *WorkerConfig
+	current atomic.Pointer[ledger]
+
+	// Only open writes these, and one call of it runs at a time. who is final once a session has been opened.
+	who                      string
+	hasStarted, isRegistered bool
+
+	mu sync.Mutex
+	// unclosed has the tokens of sessions that were given up, and may still own claims.
+	unclosed []string
+}
+
+// open returns a live session.
+func (s *session) open(ctx context.Context) (*ledger, *Error) {
+	if !s.hasStarted {
+		if err := s.start(ctx); err != nil {
+			return nil, err
+		}
+		s.hasStarted = true
+	}
+	l := s.live()
+	if l == nil {
+		var answer struct{ Token string }
+		sent, body := time.Now(), jsontext.Object{}.String("who", s.who).Int("ttl_ms", milliseconds(s.config.TTL)).End()
+		if err := s.cluster.send(ctx, &request{method: http.MethodPost, path: "/v1/sessions", body: body, answer: &answer}); err != nil {
+			return nil, err
+		}
+		l, s.isRegistered = newLedger(answer.Token, sent.Add(s.config.TTL)), false
+		s.current.Store(l)
+	}
+	if !s.isRegistered {
+		if err := s.register(ctx, l); err != nil {
+			s.notice(l, err)
+			return nil, err
+		}
+		s.isRegistered = true
+	}
+	return l, nil
+}
+
+// start finds the worker's name, and makes sure that the cluster could take the ending of a job.
+func (s *session) start(ctx context.Context) *Error {
+	var caller struct {
+		Prefix string `json:"who_prefix"`
+	}
+	if s.who = s.config.Who; s.who == "" {
+		if s.cluster.credentials.token.get() != "" {
+			if err := s.cluster.send(ctx, &request{method: http.MethodGet, path: "/v1/whoami", answer: &caller}); err != nil {
+				return err
+			}
+		}
+		host, _ := os.Hostname()
+		s.who = caller.Prefix + strings.TrimPrefix(fmt.Sprintf("%s:%d", host, os.Getpid()), caller.Prefix)
+	}
+	nothing := &JobInfo{Board: s.boards()[0], UUID: newUUID(), Fence: 1}
+	probe := jsontext.Object{}.String("who", s.who).Array("operations", [][]byte{about(nothing, "extend").End()}).End()
+	return s.cluster.send(ctx, &request{method: http.MethodPost, path: exchangePath, body: probe, needsFormat4: true})
+}
+
+func (s *session) boards() []string { return slices.Sorted(maps.Keys(s.config.Boards)) }
+
+// register lists the worker for operators.
+func (s *session) register(ctx context.Context, l *ledger) *Error {
+	host, _ := os.Hostname()
+	details := map[string]any{"host": host, "pid": os.Getpid(), "boards": s.boards(), "concurrency": s.config.Concurrency}
+	body := jsontext.Object{}.String("session", l.token).Raw("details", jsontext.Must(details))
+	if len(s.config.Boards) == 1 {
+		body = body.String("board", s.boards()[0])
+	}
+	return s.cluster.send(ctx, &request{method: http.MethodPut, path: "/v1/entities/worker/" + url.PathEscape(s.who), body: body.End()})
+}
+
+// live returns the current session, or nil.
+func (s *session) live() *ledger {
+	l := s.current.Load()
+	if l != nil && l.timeLeft(time.Now()) <= 0 {
+		s.end(l, "no heartbeat was answered in time")
+		return nil
+	}
+	return l
+}
+
+// notice takes the error of a request that has named the session.
+func (s *session) notice(l *ledger, err *Error) {
+	if err.has(ErrSessionExpired) {
+		s.end(l, err.Message)
+	}
+}
+
+func (s *session) end(l *ledger, reason string) {
+	s.current.CompareAndSwap(l, nil)
+	lost, isFirst := l.end()
+	if !isFirst {
+		return
+	}
+	s.mu.Lock()
+	// Older ones have long expired.
+	s.unclosed = append(s.unclosed[max(len(s.unclosed)-7, 0):], l.token)
+	s.mu.Unlock()
+	if reason != "" {
+		s.cluster.log.Warn("the worker's session has ended", "who", s.who, "reason", reason, "claims", len(lost))
+	}
+	for _, r := range lost {
+		r.cancel(ErrClaimLost)
+	}
+}
+
+// keep sends heartbeats until ctx ends.
+func (s *session) keep(ctx context.Context) {
+	quarter := s.config.TTL / 4
+	var sent, searched time.Time
+	for sleep(ctx, max(min(quarter, longestBeat)-time.Since(sent), min(quarter, longestBeat)/10)) {
+		if sent = time.Now(); s.live() == nil {
+			s.closeUnclosed(ctx, quarter)
+			continue
+		}
+		l, beat := s.beat(ctx)
+		if beat == nil {
+			continue
+		}
+		// At a faster pace, a slow answer to a claim would look like a lost one.
+		if sent.Sub(searched) >= quarter {
+			searched = sent
+			var ops []*operation
+			for _, stray := range l.takeStrays(beat) {
+				ops = append(ops, &operation{body: stray.body})
+			}
+			// What there is no time for is named by a later heartbeat again.
+			limited, cancel := context.WithTimeout(ctx, quarter)
+			exchange{cluster: s.cluster, who: s.who, end: time.Now().Add(quarter)}.perform(limited, ops)
+			cancel()
+		}
+		s.closeUnclosed(ctx, quarter)
+	}
+}
+
+// beat sends a heartbeat, and stops the handlers whose claims it lacks. It returns the answer, if there is one.
+func (s *session) beat(ctx context.Context) (*ledger, *heartbeat) {
+	l := s.live()
+	if l == nil {
+		return nil, nil
+	}
+	// The heartbeat may be older than any claim that is not known yet.
+	known, sent, ttl, answer := l.known(), time.Now(), s.config.TTL, &heartbeat{}
+	r := &request{method: http.MethodPut, path: "/v1/sessions/" + l.token, answer: answer, limit: min(ttl/4, 3*time.Second)}
+	// Short, so that `sent` stays close to the attempt that is answered.
+	r.timeout = max(min(l.timeLeft(sent), ttl/2), time.Millisecond)
+	err := s.cluster.send(ctx, r)
+	if err.has(ErrSessionExpired) || err.isDenied() {
+		s.end(l, err.Message)
+	}
+	if s.live() != l || err != nil {
+		return nil, nil
+	}
+	l.renew(sent.Add(ttl))
+	for _, fence := range answer.Fences {
+		delete(known, fence)
+	}
+	for _, lost := range known {
+		lost.cancel(ErrClaimLost)
+	}
+	return l, answer
+}
+
+// close abandons all claims, which doesn't count as a failure. If no node answers, the session expires instead.
+func (s *session) close(ctx context.Context) {
+	if l := s.current.Load(); l != nil {
+		s.end(l, "")
+	}
+	s.closeUnclosed(ctx, min(s.cluster.timeout, lastReports))
+}
+
+func (s *session) closeUnclosed(ctx context.Context, timeout time.Duration) {
+	s.mu.Lock()
+	tokens := slices.Clone(s.unclosed)
+	s.mu.Unlock()
+	for _, token := range slices.Backward(tokens) {
+		err := s.cluster.send(ctx, &request{method: http.MethodDelete, path: "/v1/sessions/" + token, timeout: timeout})
+		if err.isTransient() || err.has(ErrInterrupted) {
+			return
+		}
+		s.mu.Lock()
+		s.unclosed = slices.DeleteFunc(s.unclosed, func(each string) bool { return each == token })
+		s.mu.Unlock()
+	}
+}

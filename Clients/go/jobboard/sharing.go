@@ -1,0 +1,130 @@
+package jobboard
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+)
+
+const (
+	// promptExchanges may be in flight before calls start to gather.
+	promptExchanges = 2
+	// Calls gather for at most this long, which doubles with each further exchange in flight.
+	shortestGathering, longestGathering = 10 * time.Millisecond, 250 * time.Millisecond
+	mostExchanges                       = 64
+)
+
+// queue has the calls that wait to share an exchange. A call without company is sent at once.
+type queue struct {
+	mu       sync.Mutex
+	waiting  []*call
+	inFlight int
+	// timer is set while calls wait, so that a slow exchange holds up no other for long.
+	timer *time.Timer
+}
+
+type call struct {
+	operation
+	began time.Time
+	done  chan struct{}
+	// batch is set when it is taken from the queue.
+	batch *batch
+}
+
+type batch struct {
+	calls  []*call
+	ctx    context.Context
+	cancel context.CancelFunc
+	// interested counts the callers that have not given up.
+	interested int
+}
+
+// share performs an operation in an exchange with those of other goroutines. The end of ctx affects only this one.
+func (c *cluster) share(ctx context.Context, op operation) outcome {
+	if ctx.Err() != nil {
+		return outcome{Err: interrupted(ctx)}
+	}
+	if !c.enter() {
+		return outcome{Err: interrupted(c.life)}
+	}
+	defer c.work.Done()
+	q, own := &c.queue, &call{operation: op, began: time.Now(), done: make(chan struct{})}
+	own.onSettled = func() { close(own.done) }
+	q.mu.Lock()
+	q.waiting = append(q.waiting, own)
+	c.dispatch(false)
+	q.mu.Unlock()
+	select {
+	case <-own.done:
+		return own.outcome
+	case <-ctx.Done():
+	}
+	q.mu.Lock()
+	b, isLast := own.batch, false
+	if b == nil {
+		q.waiting = slices.DeleteFunc(q.waiting, func(each *call) bool { return each == own })
+	} else {
+		b.interested--
+		isLast = b.interested == 0
+	}
+	q.mu.Unlock()
+	if !isLast {
+		return outcome{Err: interrupted(ctx).after(b != nil)}
+	}
+	// Nobody wants more retries, and the caller's next try should know if the node was silent.
+	b.cancel()
+	if <-own.done; own.Err.has(ErrInterrupted) {
+		return outcome{Err: interrupted(ctx).after(own.Err.mayHaveActed())}
+	}
+	return own.outcome
+}
+
+// dispatch starts the exchanges that are due. The caller holds the queue's lock.
+func (c *cluster) dispatch(isOverdue bool) {
+	q := &c.queue
+	for len(q.waiting) > 0 && (q.inFlight < promptExchanges || (isOverdue && q.inFlight < mostExchanges)) {
+		isOverdue = false
+		count := fitting(q.waiting, func(each *call) int { return len(each.body) })
+		b := &batch{calls: slices.Clone(q.waiting[:count]), interested: count}
+		b.ctx, b.cancel = context.WithCancel(c.life)
+		for _, each := range b.calls {
+			each.batch = b
+		}
+		q.waiting = slices.Delete(q.waiting, 0, count)
+		q.inFlight++
+		if q.timer != nil {
+			q.timer.Stop()
+			q.timer = nil
+		}
+		// The waiting callers have entered, so Close is not past its wait.
+		c.work.Add(1)
+		go c.sendBatch(b)
+	}
+	if len(q.waiting) > 0 && q.timer == nil {
+		var timer *time.Timer
+		timer = time.AfterFunc(min(shortestGathering<<min(q.inFlight-promptExchanges, 8), longestGathering), func() {
+			q.mu.Lock()
+			defer q.mu.Unlock()
+			if q.timer == timer {
+				q.timer = nil
+				c.dispatch(true)
+			}
+		})
+		q.timer = timer
+	}
+}
+
+func (c *cluster) sendBatch(b *batch) {
+	defer c.work.Done()
+	defer b.cancel()
+	ops := make([]*operation, len(b.calls))
+	for i, each := range b.calls {
+		ops[i] = &each.operation
+	}
+	exchange{cluster: c, end: b.calls[0].began.Add(c.timeout)}.perform(b.ctx, ops)
+	c.queue.mu.Lock()
+	defer c.queue.mu.Unlock()
+	c.queue.inFlight--
+	c.dispatch(false)
+}

@@ -1,0 +1,151 @@
+package jobboard
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
+)
+
+// StepError is a step's error that is stored with the job; see [Keep].
+type StepError struct {
+	Step    string `json:"-"`
+	Type    string `json:"type"` // The original error's type, such as "*fs.PathError".
+	Message string `json:"message"`
+}
+
+// Error names the step, and gives the message.
+func (e *StepError) Error() string {
+	return fmt.Sprintf("jobboard: the step %q has failed: %s", e.Step, e.Message)
+}
+
+type keptError struct{ error }
+
+func (k keptError) Unwrap() error { return k.error }
+
+// Keep wraps the error of a step's function, so that it is stored like a result. This run and all later ones then get a
+// [*StepError] from the step, which trashes the job if the handler returns it. Keep(nil) is nil.
+func Keep(err error) error {
+	if err == nil {
+		return nil
+	}
+	return keptError{err}
+}
+
+// Step calls the function and stores its result with the handler's job. A later run gets that result without the call.
+// Either way, the result is what its JSON decodes to. The function can run twice if the worker dies before that is stored.
+//
+// A function that fails can be tried again under the same name. Otherwise a name may be used only once in a run.
+// Steps may run concurrently.
+func Step[T any](ctx context.Context, name string, function func(ctx context.Context) (T, error)) (result T, err error) {
+	s, err := handlerScope(ctx, "Step")
+	if err != nil {
+		return result, err
+	}
+	step, err := s.runStep(ctx, name, func(ctx context.Context) (any, error) { return function(ctx) })
+	switch {
+	case err != nil:
+		return result, err
+	case step.State == "failed":
+		failure := &StepError{Step: name}
+		if json.Unmarshal(step.Value, failure) != nil {
+			failure.Message = string(step.Value)
+		}
+		return result, Reject(failure)
+	case step.State == "unstored":
+		const text = "the step %q was not started: an earlier run has done it, but couldn't store its result; to repeat it, rename it"
+		return result, Reject(newError(ErrTooLarge, text, name))
+	}
+	return stepValue[T](ctx, step)
+}
+
+func stepValue[T any](ctx context.Context, step StepInfo) (T, error) {
+	value, err := decodeValue[T](step.Value, fmt.Sprintf("the value of the step %q", step.Name))
+	if err != nil {
+		// This code has just made it, or someone has sent it: no other worker would do better.
+		if step.StartedOn.IsZero() || step.Kind == "signal" {
+			return value, Reject(err)
+		}
+		return value, leaveToAnother(ctx, err)
+	}
+	return value, nil
+}
+
+// admit returns the journal if the scope may go on to a step. The caller holds the run's lock.
+func (s *scope) admit(ctx context.Context) (*journal, error) {
+	r := s.run
+	switch {
+	case len(s.awaited) > 0:
+		return nil, ErrSuspended
+	case ctx.Err() != nil:
+		return nil, interrupted(ctx)
+	case r.ctx.Err() != nil:
+		return nil, interrupted(r.ctx)
+	case r.hasReturned && s.step == "":
+		return nil, invalid("a step can't begin after the handler has returned")
+	case r.journal == nil:
+		r.journal = newJournal(r.job)
+	}
+	return r.journal, nil
+}
+
+// beginStep returns the step if it is recorded, and otherwise counts it as open.
+func (s *scope) beginStep(ctx context.Context, name string) (step StepInfo, isRecorded bool, err error) {
+	s.run.mu.Lock()
+	defer s.run.mu.Unlock()
+	j, err := s.admit(ctx)
+	if err != nil {
+		return step, false, err
+	}
+	if isRecorded, err = j.take(name, "value", ""); err == nil && !isRecorded {
+		s.run.openSteps.Add(1)
+	}
+	return j.steps[name], isRecorded, Reject(err)
+}
+
+func (s *scope) runStep(ctx context.Context, name string, function func(context.Context) (any, error)) (StepInfo, error) {
+	step, isRecorded, err := s.beginStep(ctx, name)
+	if isRecorded || err != nil {
+		return step, err
+	}
+	r := s.run
+	defer func() {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.journal.release(name)
+		r.openSteps.Done()
+	}()
+	result, err := function(context.WithValue(ctx, scopeKey{}, &scope{run: r, step: name}))
+	kind, state := "value", "done"
+	// An error that comes from the end of the run says nothing about the step.
+	if kept := (keptError{}); errors.As(err, &kept) && ctx.Err() == nil {
+		kind, state = "error", "failed"
+		result = StepError{Type: fmt.Sprintf("%T", kept.error), Message: failureText(err.Error())}
+	} else if err != nil {
+		return step, err
+	}
+	// The work is done, so the end of a context must not keep it from being recorded.
+	recording := context.WithoutCancel(ctx)
+	value, err := encodeValue(result, "it")
+	if err == nil {
+		step, err = r.record(recording, name, stepBody(name, kind).Raw("value", value), state, value)
+	}
+	if errors.Is(err, ErrInvalidArgument) || errors.Is(err, ErrTooLarge) {
+		if _, problem := r.record(recording, name, stepBody(name, "unstored"), "unstored", nil); problem != nil {
+			r.logger().Warn("can't record that a step has run", "step", name, "error", problem)
+		}
+		err = Reject(fmt.Errorf("the step %q has run, but its result can't be stored: %w", name, err))
+	}
+	return step, err
+}
+
+func (r *run) record(ctx context.Context, name string, body jsontext.Object, state string, value []byte) (StepInfo, error) {
+	if err := r.perform(ctx, about(r.job, "record").Array("steps", [][]byte{body.End()})); err != nil {
+		return StepInfo{}, err
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.journal.note(name, "value", state, value), nil
+}

@@ -1,0 +1,106 @@
+package jobboard
+
+import (
+	"cmp"
+	"context"
+	"slices"
+)
+
+const defaultMaxFailures = 20
+
+// Task is a kind of job: a name, the type D of its details and the type R of its result. Both travel as JSON.
+// Programs that post and programs that work can share the declaration.
+type Task[D, R any] struct {
+	name    string
+	options []Option
+}
+
+// NewTask declares a task. The options are the defaults for its jobs.
+func NewTask[D, R any](name string, options ...Option) Task[D, R] {
+	return Task[D, R]{name, slices.Clone(options)}
+}
+
+// Name returns the name that the task's jobs have.
+func (t Task[D, R]) Name() string { return t.name }
+
+// Job returns a job of the task, for [Client.Post], [FollowUp], [CallAll], [OnTrash] or a schedule.
+// Later changes to the details have no effect on it.
+func (t Task[D, R]) Job(details D, options ...Option) NewJob {
+	job := NewJob{fields: jobFields{Name: t.name, MaxFailures: defaultMaxFailures}}
+	job.details, job.err = encodeValue(details, "the details")
+	job.apply(t.options)
+	job.apply(options)
+	return job
+}
+
+// Post posts a job of the task. Concurrent posts share requests.
+func (t Task[D, R]) Post(ctx context.Context, client *Client, details D, options ...Option) (JobHandle[R], error) {
+	posted, err := client.Post(ctx, t.Job(details, options...))
+	if err != nil {
+		return JobHandle[R]{}, err
+	}
+	return JobHandle[R]{posted[0], client}, nil
+}
+
+// Lookup returns a handle for a job of the task that was posted earlier. It sends no request.
+func (t Task[D, R]) Lookup(client *Client, uuid string) JobHandle[R] {
+	return JobHandle[R]{Posted{UUID: uuid, Board: cmp.Or(NewJob{}.With(t.options...).board, client.board)}, client}
+}
+
+// Call runs a job of the task as a child of the handler's job; see [Call].
+func (t Task[D, R]) Call(ctx context.Context, step string, details D, options ...Option) (R, error) {
+	return Call[R](ctx, step, t.Job(details, options...))
+}
+
+// Job is a claimed job with its decoded details.
+type Job[D any] struct {
+	*JobInfo
+	Details D
+}
+
+// Handle makes the worker run the task's jobs with the handler. It panics if the name already has a handler.
+//
+// The handler's context ends when it should stop, and [context.Cause] then says why: [ErrClaimLost], [ErrTimeLimit] or
+// [ErrWorkerStopped]. What it returns after that is ignored. Otherwise an error or a panic fails the job, which runs again
+// after a backoff; see also [Retry] and [Reject].
+func (t Task[D, R]) Handle(worker *Worker, handler func(ctx context.Context, job *Job[D]) (R, error), options ...HandlerOption) {
+	worker.register(t.name, options, func(ctx context.Context, info *JobInfo) (any, error) {
+		details, err := decodeValue[D](info.RawDetails, "the details")
+		if err != nil {
+			// A task's post sets MaxFailures, and its details fit some version of the code.
+			if info.MaxFailures > 0 {
+				return nil, leaveToAnother(ctx, err)
+			}
+			return nil, Reject(err)
+		}
+		return handler(ctx, &Job[D]{info, details})
+	})
+}
+
+// JobHandle is a posted job whose result has the type R.
+type JobHandle[R any] struct {
+	Posted
+	client *Client
+}
+
+func (h JobHandle[R]) onBoard() *Client { return h.client.WithBoard(h.Board) }
+
+// Result waits until the job has ended or ctx has; see [Client.Result].
+func (h JobHandle[R]) Result(ctx context.Context) (result R, err error) {
+	data, err := h.onBoard().Result(ctx, h.UUID)
+	if err != nil {
+		return result, err
+	}
+	return decodeValue[R](data, "the result")
+}
+
+// Job reads the job's current state.
+func (h JobHandle[R]) Job(ctx context.Context) (*JobInfo, error) { return h.onBoard().Job(ctx, h.UUID) }
+
+// Cancel moves the job to the trash; see [Client.Cancel].
+func (h JobHandle[R]) Cancel(ctx context.Context) error { return h.onBoard().Cancel(ctx, h.UUID) }
+
+// Signal sends the job a signal; see [Client.Signal].
+func (h JobHandle[R]) Signal(ctx context.Context, name string, value any) error {
+	return h.onBoard().Signal(ctx, h.UUID, name, value)
+}

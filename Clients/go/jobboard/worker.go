@@ -1,0 +1,161 @@
+package jobboard
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+)
+
+// WorkerConfig says what a worker claims, and how. Its zero value is usable.
+type WorkerConfig struct {
+	// Concurrency is how many jobs run at once, up to 1,000. Default: 16.
+	Concurrency int
+	// Boards maps up to 16 boards to their weights, from 1 to 1,000: the relative chance that each is tried first.
+	// Default: the client's board.
+	Boards map[string]int
+	// Who is the worker's name. Default: host name and process id, after the prefix that its token requires.
+	Who string
+	// TTL is how long its claims last without a heartbeat. Keep it at 10 s or more, so that they survive a change of
+	// leader. Default: 30 s.
+	TTL time.Duration
+	// Grace is how long running handlers may go on once the worker is stopped. Default: 30 s; negative for no time.
+	Grace time.Duration
+	// Middleware wraps every run of a handler. The first is the outermost.
+	Middleware []Middleware
+}
+
+// Middleware runs around a handler, which it calls with next. What it returns counts as the handler's error.
+// A job that has to wait is no failure, but next returns [ErrSuspended] for it.
+type Middleware func(ctx context.Context, job *JobInfo, next func(context.Context) error) error
+
+// The causes with which a handler's context ends; see [context.Cause].
+var (
+	// ErrClaimLost says that the job was cancelled or taken away, or that the worker's session has expired.
+	ErrClaimLost = errors.New("jobboard: the job's claim has ended")
+	// ErrTimeLimit says that the handler has exceeded its [TimeLimit]. It matches [context.DeadlineExceeded].
+	ErrTimeLimit = fmt.Errorf("jobboard: the handler has exceeded its time limit: %w", context.DeadlineExceeded)
+	// ErrWorkerStopped says that the worker's grace period is over. The job returns to the board without a failure.
+	ErrWorkerStopped = errors.New("jobboard: the worker has stopped")
+)
+
+// HandlerOption is a rule that a worker applies to every job of a task.
+type HandlerOption struct{ apply func(*handler) }
+
+// TimeLimit ends the handler's context after this long, and fails the job. Default: none.
+func TimeLimit(d time.Duration) HandlerOption {
+	return HandlerOption{func(h *handler) { h.timeLimit = d }}
+}
+
+// Backoff sets the delay after a failure. It doubles from first up to longest, and is shortened by up to 25 % at random.
+// If the two are equal, it is exact. Default: the board's backoff.
+func Backoff(first, longest time.Duration) HandlerOption {
+	return HandlerOption{func(h *handler) { h.hasBackoff, h.first, h.longest = true, max(first, 0), max(first, longest, 0) }}
+}
+
+// RetryIf trashes the job after any error or panic for which the predicate is false. Default: all are retried.
+func RetryIf(predicate func(error) bool) HandlerOption {
+	return HandlerOption{func(h *handler) { h.retryIf = predicate }}
+}
+
+type handler struct {
+	call                      func(context.Context, *JobInfo) (any, error)
+	timeLimit, first, longest time.Duration
+	hasBackoff                bool
+	retryIf                   func(error) bool
+}
+
+// delay is for a failure that had this many before it.
+func (h *handler) delay(failures int) time.Duration {
+	if !h.hasBackoff {
+		return boardsDelay
+	}
+	if h.first == h.longest {
+		return h.first
+	}
+	doubled := min(float64(h.first)*float64(int64(1)<<min(failures, 62)), float64(h.longest))
+	return time.Duration(doubled * (0.75 + rand.Float64()/4))
+}
+
+// Worker claims jobs, and runs each in a goroutine with the handler that [Task.Handle] has set for its name.
+// A job without a handler goes back to the board for 10 s, since another worker may have newer code.
+type Worker struct {
+	client *Client
+	config WorkerConfig
+
+	mu       sync.RWMutex
+	handlers map[string]*handler
+}
+
+// NewWorker returns a worker without handlers. [Worker.Run] checks the configuration.
+func NewWorker(client *Client, config WorkerConfig) *Worker {
+	config.Concurrency = cmp.Or(config.Concurrency, 16)
+	config.TTL, config.Grace = cmp.Or(config.TTL, 30*time.Second), cmp.Or(config.Grace, 30*time.Second)
+	config.Middleware = slices.Clone(config.Middleware)
+	if config.Boards = maps.Clone(config.Boards); len(config.Boards) == 0 {
+		config.Boards = map[string]int{client.board: 1}
+	}
+	return &Worker{client: client, config: config, handlers: map[string]*handler{}}
+}
+
+func (w *Worker) register(name string, options []HandlerOption, call func(context.Context, *JobInfo) (any, error)) {
+	h := &handler{call: call}
+	for _, option := range options {
+		if option.apply != nil {
+			option.apply(h)
+		}
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.handlers[name] != nil {
+		panic(fmt.Sprintf("jobboard: the task %q already has a handler", name))
+	}
+	w.handlers[name] = h
+}
+
+func (w *Worker) handler(name string) *handler {
+	w.mu.RLock()
+	defer w.mu.RUnlock()
+	return w.handlers[name]
+}
+
+// Run works until ctx ends, and then stops gracefully and returns nil. Handlers get the values of ctx, but not its end:
+// they have the grace period to finish, and 5 s more to return once their own contexts have ended.
+//
+// Run outlasts any outage of the cluster. It returns an error if the configuration is invalid, the token is refused, the
+// cluster is too old or the client is closed.
+func (w *Worker) Run(ctx context.Context) error {
+	if err := w.check(); err != nil {
+		return err
+	}
+	if !w.client.cluster.enter() {
+		return interrupted(w.client.cluster.life)
+	}
+	defer w.client.cluster.work.Done()
+	return newShift(ctx, w).work(ctx)
+}
+
+func (w *Worker) check() error {
+	switch c := w.config; {
+	case c.Concurrency < 1 || c.Concurrency > 1000:
+		return invalid("a worker's concurrency must be between 1 and 1,000; got %d", c.Concurrency)
+	case c.TTL < time.Second || c.TTL > 24*time.Hour:
+		return invalid("a worker's TTL must be between 1 s and 24 h; got %v", c.TTL)
+	case len(c.Boards) > 16:
+		return invalid("a worker can serve at most 16 boards; got %d", len(c.Boards))
+	}
+	for board, weight := range w.config.Boards {
+		if err := checkBoard(board); err != nil {
+			return err
+		}
+		if weight < 1 || weight > 1000 {
+			return invalid("the weight of the board %s must be between 1 and 1,000; got %d", board, weight)
+		}
+	}
+	return nil
+}
