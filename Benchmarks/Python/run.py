@@ -95,7 +95,7 @@ def main() -> None:
             celery_rates[broker.title].append(rates)
             failovers[broker.failover_title].append(failover)
             print(f"Celery on {broker.title}: {rates[0]:,.0f} tasks/s, {failover}", file=sys.stderr)
-    versions = [f"{name} {version(name)}" for name in ("rq", "dramatiq", "celery", "taskflow")]
+    versions = [f"{name} {version(name)}" for name in ("rq", "dramatiq", "celery", "bullmq", "taskflow")]
     versions += [f"{name} {found}" for name in ("redis-server", "zookeeper", "rabbitmq-server") if (found := tools.version(name))]
     print(f"{host['cores']} cores of {host['processor']}; a sync takes {host['sync_p50_us']} µs on {host['file_system']}.")
     print(f"Python {platform.python_version()}, {', '.join(versions)}. Medians of {options.rounds} rounds.")

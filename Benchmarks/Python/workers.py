@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import sys
 from collections.abc import Callable
 from dataclasses import dataclass, field
@@ -46,6 +47,13 @@ def _fill_celery(count: int) -> Callable[[], int]:
     for number in range(count):
         nothing.delay(number=number)
     return lambda: int(_redis.llen("celery"))
+
+
+def _fill_bullmq(count: int) -> Callable[[], int]:
+    from tasks_bullmq import QUEUE, fill
+
+    asyncio.run(fill(count))
+    return lambda: count - int(_redis.zcard(f"bull:{QUEUE}:completed"))
 
 
 def _fill_list(count: int) -> Callable[[], int]:
@@ -96,6 +104,11 @@ _DRAMATIQ = ["-m", "dramatiq", "tasks_dramatiq", "--processes", "1", "--threads"
 CELERY = ["-m", "celery", "-A", "tasks_celery", "worker", "--concurrency", "8", "--without-mingle", "--without-gossip"]
 _RQ = ["--url", f"redis://127.0.0.1:{servers.REDIS_PORT}", "--worker-class", "rq.worker.SimpleWorker", "--quiet"]
 DEFAULT = Worker("jobboard, 8 threads (default)", "jobboard", _fill_jobboard, 20_000, _OURS)
+# The default worker runs 8 jobs and holds up to 128. BullMQ has one setting for both.
+BULLMQ = [
+    Worker(f"BullMQ, concurrency {number}", "redis", _fill_bullmq, 3000, ["-m", "tasks_bullmq", str(number)])
+    for number in (8, 128)
+]
 ALL = [
     DEFAULT,
     Worker("jobboard 0.2.0, 8 threads (default)", "released", _fill_jobboard, 8000, _OURS),
@@ -105,6 +118,7 @@ ALL = [
     Worker("jobboard, 8 threads, 64 claimed", "jobboard", _fill_jobboard, 30_000, [*_OURS, "--prefetch", "56"]),
     Worker("dramatiq, 8 threads, 16 fetched (default)", "redis", _fill_dramatiq, 8000, _DRAMATIQ),
     Worker("dramatiq, 8 threads, 64 fetched", "redis", _fill_dramatiq, 8000, _DRAMATIQ, prefetch=64),
+    *BULLMQ,
     Worker("rq, 1 process, no forks", "redis", _fill_rq, 600, ["-m", "rq.cli", "worker", *_RQ]),
     Worker("rq, 8 processes, no forks", "redis", _fill_rq, 1500, ["-m", "rq.cli", "worker-pool", "-n", "8", *_RQ]),
     Worker("a plain redis-py loop", "redis", _fill_list, 6000, ["-c", _LOOP]),
