@@ -14,6 +14,7 @@ from pathlib import Path
 
 from Comparison import builds, processes, tools
 from Comparison.systems import jobboard, redis, zookeeper
+from nodes import Failure
 
 RELEASE = "b73c27d2"
 REDIS_PORT = redis.PORT + 1
@@ -87,4 +88,6 @@ def measure(done: Callable[[], int], until: Callable[[], object], client_pids: l
     before = sample()
     until()
     jobs, seconds, client, servers = (new - old for old, new in zip(before, sample(), strict=True))
+    if jobs <= 0:
+        raise Failure("no job was finished during the measurement; make it longer")
     return Figures(jobs / seconds, client / jobs * 1e6, servers / jobs * 1e6)

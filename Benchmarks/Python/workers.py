@@ -80,12 +80,13 @@ class Worker:
     command: list[str]
     prefetch: int = 0
     variables: dict[str, str] = field(default_factory=dict)
+    program: str = sys.executable
 
     def run(self, stage: processes.Stage) -> servers.Figures:
         server_pids = stage.all_pids()
         left = self.fill(self.jobs)
         variables = servers.environment(self.server, stage) | {"dramatiq_queue_prefetch": str(self.prefetch)} | self.variables
-        worker = stage.spawn("worker", [sys.executable, *self.command], env=variables)
+        worker = stage.spawn("worker", [self.program, *self.command], env=variables)
 
         def until(share: float) -> None:
             def is_reached() -> bool:
