@@ -19,7 +19,7 @@ import type {
 import type { Handler, Middleware } from "./run.js";
 import { type Rules, Task } from "./task.js";
 import { toMilliseconds } from "./values/durations.js";
-import { invalid } from "./values/error.js";
+import { invalid, withFinalErrors } from "./values/error.js";
 import { members, type Wire } from "./values/json.js";
 import { checkedName, checkKeys, shown, uuidText } from "./values/text.js";
 import { abortable } from "./values/waiting.js";
@@ -99,12 +99,12 @@ export class App {
 
   /** Makes a job of any name without posting it. */
   job(name: string, details?: unknown, options: JobOptions = {}): NewJob {
-    return new NewJob(new Settings(checkedName(name, "a job's name"), options), details, this.options.board);
+    return withFinalErrors(() => this.#job(name, details, options));
   }
 
   /** Posts a job of any name. `Task.post` does the same with types. */
   async post(name: string, details?: unknown, { signal, ...options }: JobOptions & CallOptions = {}): Promise<JobHandle> {
-    return await this.link.post(this.job(name, details, options), signal);
+    return await this.link.post(this.#job(name, details, options), signal);
   }
 
   /** Posts up to 4,096 jobs of one board: all or none. To make one wait for another, give that one a `uuid`. */
@@ -184,6 +184,10 @@ export class App {
   /** Frees idle connections, and what a busy app holds at the cluster. It is optional, and a later call connects again. */
   async close(): Promise<void> {
     await this.#link?.close();
+  }
+
+  #job(name: string, details: unknown, options: JobOptions): NewJob {
+    return new NewJob(new Settings(checkedName(name, "a job's name"), options), details, this.options.board);
   }
 
   #path(board: string | undefined): string {

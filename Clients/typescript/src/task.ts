@@ -4,7 +4,7 @@ import { NewJob, Settings } from "./new-job.js";
 import type { CallOptions, JobOptions, StandardSchema, TaskOptions } from "./options.js";
 import type { Handler } from "./run.js";
 import { toMilliseconds } from "./values/durations.js";
-import { invalid } from "./values/error.js";
+import { invalid, withFinalErrors } from "./values/error.js";
 import { checkedName, shown } from "./values/text.js";
 
 /** The cluster refuses a `maxRun` of over 100 years. */
@@ -70,7 +70,7 @@ export class Task<Details = unknown, Result = unknown> {
 
   /** Makes a job without posting it: for `postAll`, a schedule, a follow-up or a child. */
   job(details: Details, options?: JobOptions): NewJob<Result> {
-    return this.#job(details, options, []);
+    return withFinalErrors(() => this.#job(details, options, []));
   }
 
   #job(details: Details, options: JobOptions | undefined, others: string[]): NewJob<Result> {

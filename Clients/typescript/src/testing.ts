@@ -62,7 +62,11 @@ export class TestNode {
   private constructor(program: string, [peer, client, http]: number[]) {
     const node = { id: 1, host: "127.0.0.1", peer_port: peer, client_port: client, http_port: http };
     // Small segments, since a node allocates two in advance.
-    writeFileSync(join(this.#folder, "cluster.json"), JSON.stringify({ nodes: [node], segment_bytes: 8 << 20 }), { mode: 0o600 });
+    writeFileSync(
+      join(this.#folder, "cluster.json"),
+      JSON.stringify({ cluster: "test", nodes: [node], segment_bytes: 8 << 20 }),
+      { mode: 0o600 },
+    );
     const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith("JOBBOARD_")));
     const command = ["serve", "--config", "cluster.json", "--node", "1", "--data", "data"];
     this.url = `http://127.0.0.1:${http}`;

@@ -92,6 +92,15 @@ export function final<E>(error: E): E {
   return error;
 }
 
+/** Marks whatever `action` throws as final. */
+export function withFinalErrors<T>(action: () => T): T {
+  try {
+    return action();
+  } catch (error) {
+    throw final(error);
+  }
+}
+
 export function isFinal(error: unknown): boolean {
   return error instanceof Error && finals.has(error);
 }

@@ -3,7 +3,7 @@ import { checkedJob, type NewJob } from "../new-job.js";
 import type { ChildOptions, Run, StepOptions, WaitOptions } from "../run.js";
 import { Task } from "../task.js";
 import type { Duration } from "../values/durations.js";
-import { final, invalid } from "../values/error.js";
+import { invalid, withFinalErrors } from "../values/error.js";
 import { encode, parseJson, type Wire } from "../values/json.js";
 import { checkedName, checkKeys, shown } from "../values/text.js";
 import { handled } from "../values/waiting.js";
@@ -63,11 +63,7 @@ export class Context implements Run {
   }
 
   followUp(job: NewJob): void {
-    try {
-      this.#execution.followUp(checkedJob(job));
-    } catch (error) {
-      throw final(error);
-    }
+    withFinalErrors(() => this.#execution.followUp(checkedJob(job)));
   }
 
   parents(): Promise<Job[]> {

@@ -10,7 +10,7 @@ import type { Link } from "../link.js";
 import type { NewJob } from "../new-job.js";
 import type { StepOptions, WaitOptions } from "../run.js";
 import { type Duration, timestamp, toMilliseconds } from "../values/durations.js";
-import { final, hasCode, invalid, JobboardError, jobFailed } from "../values/error.js";
+import { final, hasCode, invalid, JobboardError, jobFailed, withFinalErrors } from "../values/error.js";
 import { encode, members, parseJson, type Wire } from "../values/json.js";
 import { checkedName, checkKeys, failureText, messageOf, shown } from "../values/text.js";
 import { handled, ignore } from "../values/waiting.js";
@@ -220,11 +220,7 @@ export class Workflow {
   /** What `prepare` throws is a mistake that every run would make. */
   #begin<T>(prepare: () => T): T {
     if (this.#host.abortion) throw this.#host.abortion;
-    try {
-      return prepare();
-    } catch (error) {
-      throw final(error);
-    }
+    return withFinalErrors(prepare);
   }
 
   #beginWait<T>(prepare: () => T): T {

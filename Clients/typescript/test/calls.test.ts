@@ -1,0 +1,111 @@
+// Calls to a mock of a node, whose answers the test chooses.
+
+import assert from "node:assert/strict";
+import { createServer } from "node:http";
+import { text } from "node:stream/consumers";
+import { test } from "node:test";
+import { App } from "jobboard";
+import type { Wire } from "#internal/values/json.js";
+import { after, now } from "#internal/values/time.js";
+import { block, hasCode, latch, listen, quiet, shut } from "./support.js";
+
+/** An answer's status and body; undefined drops the connection. */
+type Answer = [number, object] | undefined;
+
+const posted = ({ operations }: Wire): Answer => [
+  200,
+  { outcomes: operations.map(({ job }: Wire) => ({ posted: [{ uuid: job?.uuid }] })) },
+];
+const refused = (status: number, code: string): Answer => [status, { error: { code, message: code, outcome: "not_applied" } }];
+
+async function withMock(answer: (body: Wire, path: string) => Answer | Promise<Answer>, use: (app: App) => Promise<void>) {
+  const server = createServer(async (request, response) => {
+    const body = JSON.parse((await text(request)) || "{}");
+    const given = await answer({ ...body, key: request.headers["idempotency-key"] }, request.url ?? "");
+    if (given) response.writeHead(given[0]).end(JSON.stringify(given[1]));
+    else response.destroy();
+  });
+  try {
+    await use(new App({ url: await listen(server), timeout: "2m", logger: quiet, tlsCa: "", tokenFile: "" }));
+  } finally {
+    shut(server);
+  }
+}
+
+test("time in which the event loop is blocked doesn't count towards a deadline", () => {
+  const cancel = after(60_000, assert.fail);
+  const before = now();
+  block(400);
+  assert.ok(now() - before < 200);
+  cancel();
+});
+
+test("concurrent posts share a request, and one that is aborted doesn't affect the others", async () => {
+  const [arrived, released, controller] = [latch<Wire>(), latch(), new AbortController()];
+  const answer = async (body: Wire) => {
+    arrived.open(body);
+    await released;
+    return posted(body);
+  };
+  await withMock(answer, async (app) => {
+    const early = assert.rejects(app.post("never", null, { signal: AbortSignal.abort("early") }), /early/);
+    const [leaving, staying] = [app.post("a", null, { signal: controller.signal }), app.post("b")];
+    const { operations } = await arrived;
+    assert.deepEqual(
+      operations.map(({ job }: Wire) => job.name),
+      ["a", "b"],
+    );
+    controller.abort("late");
+    await Promise.all([early, assert.rejects(leaving, /late/)]);
+    released.open();
+    assert.equal((await staying).uuid, operations[1].job.uuid);
+  });
+});
+
+test("an operation that spoils a whole exchange fails alone", async () => {
+  const answer = (body: Wire) => (JSON.stringify(body).includes("poison") ? refused(400, "invalid_argument") : posted(body));
+  await withMock(answer, async (app) => {
+    const outcomes = await Promise.allSettled([app.post("a"), app.post("poison"), app.post("b")]);
+    assert.deepEqual(
+      outcomes.map((outcome) => outcome.status),
+      ["fulfilled", "rejected", "fulfilled"],
+    );
+  });
+});
+
+test("if the session ends after an answer was lost, a post is sent again but a signal is not", async () => {
+  const numbered: Wire[] = [];
+  let script: Answer[] = [];
+  const answer = (body: Wire, path: string): Answer => {
+    if (path.endsWith("/sessions")) return [201, { session: "token", ttl_ms: 600_000 }];
+    if (!body.sequence || script.length === 0) return posted(body);
+    numbered.push(body.sequence);
+    return script.shift();
+  };
+  await withMock(answer, async (app) => {
+    let handle = await app.post("first");
+    for (let count = 0; count < 16; count++) handle = await app.post("busy");
+    script = [undefined, refused(410, "session_expired")];
+    await Promise.all([app.post("safe"), assert.rejects(handle.signal("once"), { code: "unavailable", outcome: "unknown" })]);
+    assert.deepEqual(
+      numbered.map(({ number, retry }) => [number, retry]),
+      [
+        [2, false],
+        [2, true],
+      ],
+    );
+  });
+});
+
+test("a post does without a key if the cluster has no room for one, but a signal doesn't", async () => {
+  let signals = 0;
+  const answer = (body: Wire) => {
+    if (body.operations[0].action === "post") return body.key ? refused(429, "overloaded") : posted(body);
+    return body.key && ++signals < 3
+      ? refused(429, "overloaded")
+      : refused(body.key ? 403 : 400, body.key ? "forbidden" : "too_large");
+  };
+  await withMock(answer, async (app) => {
+    await assert.rejects((await app.post("a")).signal("s"), hasCode("forbidden"));
+  });
+});

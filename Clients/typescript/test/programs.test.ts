@@ -1,0 +1,90 @@
+// Whole programs. TEST_RUNTIME is the command that runs them; by default, this Node.
+
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:https";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import process from "node:process";
+import { after, before, describe, test } from "node:test";
+import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
+import { TestNode } from "jobboard/testing";
+import { listen, shut } from "./support.js";
+
+const [runtime = process.execPath, ...runtimeOptions] = process.env.TEST_RUNTIME?.split(" ") ?? [];
+const inherited = Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(JOBBOARD_|NODE_TEST)/.test(name)));
+const built = (path: string) => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
+
+function execute(command: string, words: string[], variables: object = {}, cwd = built("")) {
+  return promisify(execFile)(command, words, {
+    cwd,
+    env: { ...inherited, ...variables },
+    timeout: 240_000,
+    killSignal: "SIGKILL",
+  });
+}
+
+function start(program: string, words: string[], variables: object) {
+  return execute(runtime, [...runtimeOptions, program, ...words], variables);
+}
+
+describe("programs", () => {
+  const folder = mkdtempSync(join(tmpdir(), "jobboard-programs-"));
+  let node: TestNode;
+  before(async () => {
+    node = await TestNode.start();
+  });
+  after(async () => {
+    await node.stop();
+    rmSync(folder, { recursive: true });
+  });
+
+  test("the example ships an order; its client ends without close, and its worker at SIGTERM", async () => {
+    const variables = { JOBBOARD_URL: node.url };
+    const worker = start(built("Examples/TypeScript/worker.js"), [], variables);
+    try {
+      const { stdout } = await start(built("Examples/TypeScript/order.js"), ["tea", "cups"], variables);
+      assert.equal(stdout, "shipped: box of tea, box of cups\n");
+    } finally {
+      worker.child.kill();
+    }
+    assert.match((await worker).stdout, /^charged \S+\n$/);
+  });
+
+  test("CommonJS can require the package", { skip: !("require_module" in process.features) }, async () => {
+    const program = 'console.log(typeof require("jobboard").App, typeof require("jobboard/testing").TestNode)';
+    assert.equal((await execute(process.execPath, ["--input-type=commonjs", "-e", program])).stdout, "function function\n");
+  });
+
+  test("while the event loop is blocked, heartbeats pass a silent and a failing node, and use a new token", async () => {
+    const file = (name: string) => join(folder, name);
+    const ports = { peer_port: 1, client_port: 2, http_port: 3 };
+    writeFileSync(file("cluster.json"), JSON.stringify({ cluster: "test", nodes: [{ id: 1, host: "127.0.0.1", ...ports }] }));
+    writeFileSync(file("token"), "old\n");
+    for (const words of [["ca"], ["node", "--config", "cluster.json"]]) {
+      await execute(process.env.JOBBOARD as string, ["certs", ...words, "--dir", "."], {}, folder);
+    }
+    const tls = { cert: readFileSync(file("node-1.pem")), key: readFileSync(file("node-1.key")) };
+    const healthy = createServer(tls, ({ method, url, headers }, response) => {
+      const isNew = `${method} ${url} ${headers.authorization}` === "PUT /v1/sessions/session Bearer new";
+      writeFileSync(file(isNew ? "done" : "next"), "new\n");
+      if (!isNew) renameSync(file("next"), file("token"));
+      response.end("{}");
+    });
+    const servers = [createServer(tls), createServer(tls, (_, response) => response.writeHead(503).end()), healthy];
+    try {
+      const urls = await Promise.all(servers.map(listen));
+      const variables = { JOBBOARD_URL: urls.join(), JOBBOARD_TLS_CA: file("ca.pem"), JOBBOARD_TOKEN_FILE: file("token") };
+      let program = built("Clients/typescript/test/programs/blocked.js");
+      if (runtime === "bun") {
+        await execute("bun", ["build", "--minify", "--target=node", "--format=cjs", `--outfile=${file("bundle.cjs")}`, program]);
+        program = file("bundle.cjs");
+      }
+      assert.equal((await start(program, [file("done")], variables)).stdout, "answered for session\n");
+    } finally {
+      servers.forEach(shut);
+    }
+  });
+});

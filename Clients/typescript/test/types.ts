@@ -1,0 +1,39 @@
+// What the compiler must infer and refuse. This is compiled, and never run.
+
+import { App, type JobHandle, type Run, type StandardSchema } from "jobboard";
+
+type Same<A, B> = (<T>() => T extends A ? 1 : 2) extends <T>() => T extends B ? 1 : 2 ? true : false;
+declare function is<Expected>(): <Actual>(value: Actual, ...proof: Same<Actual, Expected> extends true ? [] : [never]) => void;
+declare const Day: StandardSchema<{ day: string }, { day: Date }>;
+
+export async function check(run: Run): Promise<void> {
+  const app = new App();
+  const plain = app.task("plain", async ({ id }: { id: number }) => ({ id, at: new Date(), tags: ["a"] }));
+  const bare = app.task("bare", { maxFailures: 1 }, () => {});
+  const remote = app.task<{ url: string }, number>("remote");
+  const checked = app.task("checked", { schema: Day }, (details) => {
+    is<{ day: Date }>()(details);
+    return 1n;
+  });
+
+  is<{ id: number; at: string; tags: string[] }>()(await (await plain.post({ id: 1 })).result());
+  is<JobHandle<null>>()(await bare.post());
+  is<JobHandle<bigint>>()(await checked.post({ day: "2027-01-05" }));
+  is<[JobHandle<number>, JobHandle<null>]>()(await app.postAll([remote.job({ url: "" }), bare.job()]));
+  is<JobHandle<number>[]>()(await app.postAll([""].map((url) => remote.job({ url }))));
+  is<string>()(await run.step("now", async () => new Date()));
+  is<number>()(await run.call("a", remote, { url: "" }, { detach: true, priority: "HIGH" }));
+  is<number>()(await run.call("b", remote.job({ url: "" })));
+  is<[number, bigint]>()(await run.callAll("c", [remote.job({ url: "" }), checked.job({ day: "" })]));
+
+  // @ts-expect-error: the details are missing
+  await plain.post();
+  // @ts-expect-error: a post takes the schema's input
+  await checked.post({ day: new Date() });
+  // @ts-expect-error: the details are another task's
+  await run.call("d", remote, { id: 1 });
+  // @ts-expect-error: the handler doesn't take the schema's output
+  app.task("wrong", { schema: Day }, (details: { day: string }) => details.day);
+  // @ts-expect-error: there is no such option
+  await plain.post({ id: 1 }, { retries: 3 });
+}
