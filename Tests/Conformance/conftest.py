@@ -19,6 +19,11 @@ def node():
 
 
 @pytest.fixture(scope="package")
+def api(node):
+    return Board(node).ask("/openapi.json")
+
+
+@pytest.fixture(scope="package")
 def _shared(node):
     drivers = {}
     with ExitStack() as stack:

@@ -85,8 +85,8 @@ def samples(driver):
         yield "Job", true, read
 
 
-def test_every_field_is_mapped_or_listed(exhibit, language):
-    schemas = exhibit.ask("/openapi.json")["components"]["schemas"]
+def test_every_field_is_mapped_or_listed(api, exhibit, language):
+    schemas = api["components"]["schemas"]
     fields = {f"{schema}.{field}" for schema in SCHEMAS for field in schemas[schema]["properties"]}
     seen, wrong = set(), {}
     with Driver(language, exhibit) as driver:

@@ -31,6 +31,7 @@ def test_posts(start, proxy):
         assert not any(each["duplicate"] for each in posted)
 
 
+@pytest.mark.long
 @together
 def test_a_post_that_met_the_holder_of_its_key(start, proxy):
     client = start(proxy.cluster, **proxy.variables)
@@ -58,6 +59,7 @@ def test_signals(start, proxy):
     assert [each["value"] for each in board.get(uuid)["signals"]] == sent
 
 
+@pytest.mark.long
 @together
 def test_claims(start, proxy):
     # The library repeats the claim, or gives the job back after two heartbeats. Its session would hold it for ever.
@@ -103,6 +105,7 @@ def test_endings_and_records(start, proxy):
     assert sorted(board.posts()) == sorted([*consumed, uuid])
 
 
+@pytest.mark.long
 @together
 def test_a_post_without_any_answer_has_an_unknown_outcome(start, proxy):
     # On a slow machine, the first timeouts may be over before the post is sent.

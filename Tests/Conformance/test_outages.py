@@ -66,6 +66,7 @@ def test_a_frozen_leader(start, trio):
     yield from through_the_loss_of_a_leader(start, trio, freeze, thaw)
 
 
+@pytest.mark.long
 @together
 def test_an_expired_session_stops_its_handlers_and_is_replaced(start, node):
     worker = start(node).work(ttl_ms=2000)
@@ -131,6 +132,7 @@ def test_a_client_stays_with_its_cluster(start, rivals):
     assert foreign.posts() == [bait] and foreign.kinds(bait) == ["POSTED"]
 
 
+@pytest.mark.long
 @together
 def test_without_a_node_a_call_gives_up_and_has_no_effect(start, node):
     with Cluster(program()) as absent:

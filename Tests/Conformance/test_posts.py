@@ -105,8 +105,8 @@ OPTIONS = {field: comes_back(field, value) for field, value in PLAIN.items()} | 
 }
 
 
-def test_every_option_of_the_api_has_a_check(client):
-    assert OPTIONS.keys() == client.board.ask("/openapi.json")["components"]["schemas"]["NewJob"]["properties"].keys()
+def test_every_option_of_the_api_has_a_check(api):
+    assert OPTIONS.keys() == api["components"]["schemas"]["NewJob"]["properties"].keys()
 
 
 @pytest.mark.parametrize("option", OPTIONS)
@@ -165,12 +165,11 @@ def test_signals_by_id_and_by_key(client):
     assert agrees([{"name": "first", "value": {"by": "Ann"}}, {"name": "second", "value": 2}], client.board.get(uuid)["signals"])
 
 
-def test_schedules_are_set_replaced_and_deleted(client):
+def test_schedules_are_set_replaced_and_deleted(client, api):
     new = {"name": "idle", "details": {"n": 1}, "on_trash": HOOK, **PLAIN}
     cron = {"cron": "0 2 29 2 *", "tz": "Europe/Berlin", "overlap": "queue_one", "catch_up": "all", "jitter_ms": 1500}
     every = {"every_ms": 366 * 24 * HOUR_MS, "overlap": "skip", "catch_up": "none"}
-    paths = client.board.ask("/openapi.json")["paths"]
-    body = paths["/v1/boards/{board}/schedules/{schedule}/set"]["post"]["requestBody"]["content"]["application/json"]
+    body = api["paths"]["/v1/boards/{board}/schedules/{schedule}/set"]["post"]["requestBody"]["content"]["application/json"]
     assert body["schema"]["properties"].keys() == {*cron, *every, "job"}
     for options in (cron, every):
         client.ask("schedule", name="leap", job=new, **options)
@@ -227,8 +226,14 @@ def test_values_pass_unchanged_through_details_steps_signals_children_and_result
     assert board.suspended(uuid, "w")["details"] == worker.ask("get", uuid=uuid)["details"] == {"program": program}
     worker.ask("signal", uuid=uuid, name="w", value=values)
     assert board.result(uuid) == worker.ask("result", uuid=uuid, timeout_ms=PATIENCE * 1000) == [values] * 3
-    for value, alone in [(value, worker.post(job("echo", value=value))) for value in values]:
-        assert board.result(alone) == worker.ask("result", uuid=alone, timeout_ms=PATIENCE * 1000) == value
+
+
+@pytest.mark.long
+def test_values_pass_unchanged_as_whole_results(worker):
+    values = VECTORS["numbers"] + VECTORS["values"]
+    for value, posted in zip(values, worker.ask("post", jobs=[job("echo", value=value) for value in values]), strict=True):
+        uuid = posted["uuid"]
+        assert worker.ask("result", uuid=uuid, timeout_ms=PATIENCE * 1000) == worker.board.result(uuid) == value
 
 
 def test_awkward_names_of_jobs_keys_and_groups(client):

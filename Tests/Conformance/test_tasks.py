@@ -104,11 +104,13 @@ def test_on_trash_runs_with_the_trashed_job_as_its_parent(worker):
     assert worker.board.result(trashed["on_trash_job"]) == [None]
 
 
+@pytest.mark.long
 def test_a_result_that_is_too_large_trashes_the_job(worker):
     halves = [worker.post(job("echo", value="x" * 600_000)) for _ in range(2)]
     assert worker.board.trashed(worker.post(job("parents", {"after": halves})))["claims"] == 1
 
 
+@pytest.mark.long
 @together
 def test_a_schedule_posts_jobs(start, node):
     worker = start(node).work()
@@ -118,6 +120,7 @@ def test_a_schedule_posts_jobs(start, node):
     assert agrees({"result": "tock", "schedule": "tick"}, worker.board.complete(first))
 
 
+@pytest.mark.long
 @together
 def test_the_time_limit_stops_a_handler_and_fails_its_job(start, node):
     worker = start(node).work()
@@ -140,6 +143,7 @@ def test_progress_is_recorded_and_a_cancel_stops_the_handler(start, node):
     assert agrees({"state": "TRASHED", "last_failure": "cancelled", "failures": 0}, board.get(uuid))
 
 
+@pytest.mark.long
 @together
 def test_a_worker_runs_as_many_jobs_as_its_concurrency(start, node):
     worker = start(node)

@@ -170,7 +170,12 @@ def hand_over(node, poster, first, second):
         assert list(board.steps(uuid)) == STEPS and len(board.posts()) == 4
 
 
-@pytest.mark.parametrize(("first", "second"), list(itertools.permutations(LANGUAGES, 2)))
+#: In the short tier, each language begins one workflow and resumes another.
+RING = set(itertools.pairwise((*LANGUAGES, LANGUAGES[0])))
+PAIRS = [pytest.param(*pair, marks=() if pair in RING else pytest.mark.long) for pair in itertools.permutations(LANGUAGES, 2)]
+
+
+@pytest.mark.parametrize(("first", "second"), PAIRS)
 def test_mixed_pair(node, first, second):
     hand_over(node, second, first, second)
 
