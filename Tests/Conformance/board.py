@@ -18,7 +18,8 @@ def wait_for(condition, what):
     """Returns the first true result. It asks less and less often, since each question takes a busy node's time."""
     began = time.monotonic()
     while not (result := condition()):
-        assert (waited := time.monotonic() - began) < PATIENCE, f"timed out after {PATIENCE} s: {what}"
+        waited = time.monotonic() - began
+        assert waited < PATIENCE, f"timed out after {PATIENCE} s: {what}"
         time.sleep(min(0.02 + waited / 4, 0.25))
     return result
 
