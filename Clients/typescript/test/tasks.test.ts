@@ -90,6 +90,29 @@ describe("on a test node", () => {
     assert.deepEqual(seen, [true, true]);
   });
 
+  test("middleware can replace a failure, but can't hide one", async () => {
+    const { app, board } = setUp();
+    app.use((run, next) => next().catch(() => (run.job.details === "late" ? run.step("late", () => 1) : 0)));
+    const task = app.task("failing", { maxFailures: 1 }, (_: string) => assert.fail("boom"));
+    const [hidden, late] = await app.postAll([task.job("hidden"), task.job("late")]);
+    await board.runUntilIdle();
+    await assert.rejects(hidden.result({ timeout: 0 }), hasCode("job_failed", /boom/));
+    await assert.rejects(late.result({ timeout: 0 }), hasCode("job_failed", /after the handler has ended/));
+  });
+
+  test("a handler that ignores its signal is reported without it, and its job isn't started beside it", async () => {
+    const { app, board } = setUp();
+    let runs = 0;
+    const deaf = () => {
+      runs++;
+      return latch();
+    };
+    const job = await app.task("deaf", { timeout: 1, maxRun: "1h", maxFailures: 2, backoff: 0 }, deaf).post();
+    await board.runUntilIdle();
+    await assert.rejects(job.result({ timeout: 0 }), hasCode("job_failed", /an earlier run/));
+    assert.equal(runs, 1);
+  });
+
   test("a child starts while another step is still open", async () => {
     const { app, board } = setUp();
     const started = latch();

@@ -41,6 +41,8 @@ export interface Office extends Surroundings {
 /** One claim, from its arrival until the cluster has its ending. */
 export class Assignment implements Claim, Observer, Receiver {
   readonly job: Wire;
+  /** The same for all claims of the job. */
+  readonly key: string;
   isStuck = false;
   readonly #office: Office;
   readonly #session: Session;
@@ -53,6 +55,7 @@ export class Assignment implements Claim, Observer, Receiver {
 
   constructor(office: Office, session: Session, job: Wire) {
     this.job = job;
+    this.key = job.uuid + job.board;
     this.#office = office;
     this.#session = session;
     session.ledger.claims.set(job.fence, this);

@@ -46,10 +46,10 @@ export class Execution implements Host {
   #controller: AbortController | undefined;
   #steps: Workflow | undefined;
   #followUps: { job: NewJob; text: string }[] | undefined;
+  #isInMiddleware = false;
   #open = 0;
   #onCalm: (() => void) | undefined;
-  /** Ends the wait for the handler. */
-  #interrupt: (error: unknown) => void = ignore;
+  #toMiddleware: ((hasSucceeded: boolean, value: unknown) => void) | undefined;
   #cancelTimeout = ignore;
   #cancelGrace = ignore;
 
@@ -63,10 +63,13 @@ export class Execution implements Host {
   start(): void {
     const { timeout } = this.#rules;
     if (timeout) this.#cancelTimeout = afterRealTime(timeout, () => this.#timeOut(timeout));
-    const succeed = (result: unknown) => this.#conclude(true, result);
-    const fail = (error: unknown) => this.#conclude(false, error);
-    if (this.#around.middleware.length === 0) this.#invoke(succeed, fail);
-    else this.#throughMiddleware().then(succeed, fail);
+    if (this.#around.middleware.length === 0) this.#invoke();
+    else {
+      this.#throughMiddleware().then(
+        (result) => this.#conclude(true, result),
+        (error) => this.#conclude(false, error),
+      );
+    }
   }
 
   /** Tells the handler to end. */
@@ -137,10 +140,16 @@ export class Execution implements Host {
     return this.link.trace() ?? this.#run.traceparent;
   }
 
+  tooLate(): Promise<never> {
+    // A branch that the handler has left behind just stops. Middleware that did so would hold the job for ever.
+    if (!this.#isInMiddleware) return new Promise(ignore);
+    return Promise.reject(final(invalid("no step or wait can begin after the handler has ended")));
+  }
+
   suspend(): void {
     const reason = new Suspended();
     this.#signal(reason);
-    this.#interrupt(reason);
+    this.#leaveHandler(false, reason);
   }
 
   get workflow(): Workflow {
@@ -177,23 +186,30 @@ export class Execution implements Host {
     this.abort(invalid(messageOf(error)), trash(`a follow-up is invalid: ${messageOf(error)}`));
   }
 
-  /** Calls one of the two, once. */
-  #invoke(succeed: (result: unknown) => void, fail: (error: unknown) => void): void {
+  #invoke(): void {
     const { handler, schema } = this.#rules;
-    const once = (settle: (value: unknown) => void) => (value: unknown) => {
-      if (this.isPastHandler) return;
-      this.isPastHandler = true;
-      settle(value);
-    };
-    this.#interrupt = once(fail);
     try {
-      const result = schema
+      const result: Wire = schema
         ? this.#details().then((details) => handler?.(details, this.#run))
         : handler?.(this.claimed.details, this.#run);
-      Promise.resolve(result).then(once(succeed), this.#interrupt);
+      if (typeof result?.then !== "function") this.#leaveHandler(true, result);
+      else {
+        Promise.resolve(result).then(
+          (value) => this.#leaveHandler(true, value),
+          (error) => this.#leaveHandler(false, error),
+        );
+      }
     } catch (error) {
-      this.#interrupt(error);
+      this.#leaveHandler(false, error);
     }
+  }
+
+  /** Only the first call counts, since a handler may go on after its job was suspended. */
+  #leaveHandler(hasSucceeded: boolean, value: unknown): void {
+    if (this.isPastHandler) return;
+    this.isPastHandler = true;
+    if (this.#toMiddleware) this.#toMiddleware(hasSucceeded, value);
+    else this.#conclude(hasSucceeded, value);
   }
 
   async #details(): Promise<unknown> {
@@ -213,22 +229,30 @@ export class Execution implements Host {
 
   async #throughMiddleware(): Promise<unknown> {
     let handling: Promise<unknown> | undefined;
-    let result: unknown;
     const from = async (index: number): Promise<void> => {
       const middleware = this.#around.middleware[index];
       if (middleware) return void (await middleware(this.#run, () => handled(from(index + 1))));
       if (handling) throw final(invalid("a middleware has called next twice"));
-      handling = new Promise((resolve, reject) => this.#invoke(resolve, reject));
-      result = await handling;
+      // A middleware that has returned must not start a handler for a job that is over.
+      if (this.isPastHandler) return;
+      handling = new Promise((resolve, reject) => {
+        this.#toMiddleware = (hasSucceeded, value) => (hasSucceeded ? resolve(value) : reject(value));
+        this.#invoke();
+      });
+      await handling;
     };
     try {
+      this.#isInMiddleware = true;
       await from(0);
     } catch (error) {
       // The run isn't over while its handler goes on, as after a race with a timer.
-      if (!this.isPastHandler) await handling?.catch(ignore);
+      await handling?.catch(ignore);
       throw error;
+    } finally {
+      this.#isInMiddleware = false;
     }
-    return handling && !this.isPastHandler ? await handling : result;
+    // A middleware that catches an error to log it must not turn it into a success.
+    return await handling;
   }
 
   #conclude(hasSucceeded: boolean, value: unknown): void {

@@ -88,7 +88,7 @@ export class Worker implements Office {
   }
 
   returned(assignment: Assignment): void {
-    this.#running.delete(keyOf(assignment.job));
+    this.#running.delete(assignment.key);
     if (assignment.isStuck) this.#stuck.delete(assignment);
     this.#hasEndings = true;
     this.#schedule();
@@ -224,8 +224,8 @@ export class Worker implements Office {
   #take(session: Session, job: Wire): void {
     if (job.gone || !session.isLive || !session.ledger.admits(job.fence)) return;
     const assignment = new Assignment(this, session, job);
-    const [key, rules] = [keyOf(job), this.#app.tasks.get(job.name)?.rules];
-    const earlier = this.#running.get(key);
+    const rules = this.#app.tasks.get(job.name)?.rules;
+    const earlier = this.#running.get(assignment.key);
     this.#held++;
     let ending: Ending | undefined = this.#stopping.signal.aborted || job.partial ? abandon({ unstarted: true }) : undefined;
     // The run that has lost the earlier claim is still going. If it never ends, the job must not circle for ever.
@@ -235,7 +235,7 @@ export class Worker implements Office {
     ending ??= assignment.endingWithoutRun(rules);
     if (ending) assignment.send(ending);
     else {
-      this.#running.set(key, assignment);
+      this.#running.set(assignment.key, assignment);
       assignment.start(rules as Rules);
     }
   }
@@ -265,8 +265,4 @@ export class Worker implements Office {
       (assignment as Assignment).dismiss();
     }
   }
-}
-
-function keyOf(job: Wire): string {
-  return `${job.uuid}${job.board}`;
 }

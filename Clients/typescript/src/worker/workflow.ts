@@ -24,8 +24,6 @@ const EARLY = 50;
 /** The step whose function is running. It slows down promises, but only in a process that uses steps. */
 const runningStep = new AsyncLocalStorage<{ workflow: Workflow; name: string; isOpen: boolean }>();
 
-const never = () => new Promise<never>(ignore);
-
 /** The kinds of waits that a test lets end at once. */
 export interface Skipped {
   sleeps?: boolean | undefined;
@@ -48,6 +46,8 @@ export interface Host {
   write(action: string, members: string): Promise<unknown>;
   read(route: string, query: Record<string, unknown>): Promise<Wire>;
   trace(): string | undefined;
+  /** The outcome of a step or wait that begins after the handler is over. */
+  tooLate(): Promise<never>;
   suspend(): void;
 }
 
@@ -84,7 +84,7 @@ export class Workflow {
   }
 
   async step(name: string, work: () => unknown, options: StepOptions): Promise<unknown> {
-    if (this.#host.isPastHandler && this.enclosingStep === undefined) return never();
+    if (this.#host.isPastHandler && this.enclosingStep === undefined) return this.#host.tooLate();
     const recorded = this.#begin(() => {
       checkKeys(options, ["keepIf"]);
       if (typeof work !== "function")
@@ -114,7 +114,7 @@ export class Workflow {
   }
 
   async sleep(given: string, time: Duration | Date): Promise<void> {
-    if (this.#host.isPastHandler) return never();
+    if (this.#host.isPastHandler) return this.#host.tooLate();
     const wait = this.#beginWait(() => {
       const name = this.#numbered(given);
       return this.#waitOf("sleep", [name], () => {
@@ -127,7 +127,7 @@ export class Workflow {
   }
 
   async waitFor(given: string, options: WaitOptions): Promise<unknown> {
-    if (this.#host.isPastHandler) return never();
+    if (this.#host.isPastHandler) return this.#host.tooLate();
     let [name, signal] = [given, given];
     const wait = this.#beginWait(() => {
       checkKeys(options, ["timeout", "until", "signalName"]);
@@ -158,7 +158,7 @@ export class Workflow {
 
   /** `plan` gives each child's step name and job, and whether they are detached. */
   async call(plan: () => { names: string[]; jobs: NewJob[]; detach: boolean | undefined }): Promise<unknown[]> {
-    if (this.#host.isPastHandler) return never();
+    if (this.#host.isPastHandler) return this.#host.tooLate();
     const { link } = this.#host;
     const { names, jobs, detach } = this.#beginWait(plan);
     const checks: Promise<unknown>[] = [];
@@ -246,7 +246,7 @@ export class Workflow {
   #park(wait: Wait): Promise<never> {
     this.#parked.push(wait);
     this.consider();
-    return never();
+    return new Promise(ignore);
   }
 
   /** The ending has to deal with any refusal. */
