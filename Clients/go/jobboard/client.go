@@ -3,6 +3,7 @@ package jobboard
 import (
 	"cmp"
 	"context"
+	"log/slog"
 	"net/http"
 	"strings"
 	"time"
@@ -51,6 +52,9 @@ func (c *Client) Close() error {
 
 // Board returns the name of the client's board.
 func (c *Client) Board() string { return c.board }
+
+// Logger returns the client's logger.
+func (c *Client) Logger() *slog.Logger { return c.cluster.log }
 
 // WithBoard returns a client for another board. The two share their connections, so closing either closes both.
 func (c *Client) WithBoard(name string) *Client { return &Client{c.cluster, name} }

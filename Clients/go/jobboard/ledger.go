@@ -17,8 +17,8 @@ type ledger struct {
 	expires  time.Time
 	hasEnded bool
 	runs     map[int64]*run
-	// unknown fences were in the last heartbeat that was searched for strays, and no answer has brought them.
-	unknown map[int64]bool
+	// unknown says since when heartbeats have named each fence that no answer has brought.
+	unknown map[int64]time.Time
 	// disowned fences were abandoned for that reason. Their answer may still arrive.
 	disowned map[int64]bool
 	// lastDoubted is the highest fence whose ending has failed. A stray above it has never reached a handler.
@@ -69,6 +69,13 @@ func (l *ledger) remove(fence int64, wasRefused bool) {
 	}
 }
 
+// needsCheck reports whether a heartbeat could show a lost claim or a stray.
+func (l *ledger) needsCheck() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return len(l.runs) > 0 || len(l.unknown) > 0
+}
+
 func (l *ledger) known() map[int64]*run {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -81,19 +88,23 @@ func (l *ledger) renew(expires time.Time) {
 	l.expires = expires
 }
 
-// takeStrays returns the endings for claims whose answer was lost: those that two calls in a row don't know.
-func (l *ledger) takeStrays(beat *heartbeat) (strays []*ending) {
+// takeStrays returns the endings for claims whose answer was lost: those that have been unknown for `patience`.
+func (l *ledger) takeStrays(beat *heartbeat, now time.Time, patience time.Duration) (strays []*ending) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.disowned) > mostDisowned {
 		clear(l.disowned)
 	}
-	unknown := map[int64]bool{}
+	unknown := map[int64]time.Time{}
 	for _, claim := range beat.Claims {
 		if l.runs[claim.Fence] != nil {
 			continue
 		}
-		if unknown[claim.Fence] = true; l.unknown[claim.Fence] {
+		since, isOld := l.unknown[claim.Fence]
+		if !isOld {
+			since = now
+		}
+		if unknown[claim.Fence] = since; isOld && now.Sub(since) >= patience {
 			l.disowned[claim.Fence] = true
 			job := &JobInfo{Board: claim.Board, UUID: claim.UUID, Fence: claim.Fence}
 			strays = append(strays, giveBack(job, boardsDelay, claim.Fence > l.lastDoubted))

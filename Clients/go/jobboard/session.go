@@ -16,8 +16,12 @@ import (
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 )
 
-// longestBeat keeps a handler from running on for long after a cancel.
-const longestBeat = 2 * time.Second
+const (
+	// checkInterval is the pace of heartbeats while there are claims, so that a handler soon learns of a cancel.
+	checkInterval = time.Second
+	// strayTime is how long the answer to a claim may take before it counts as lost.
+	strayTime = 4 * time.Second
+)
 
 // session owns a worker's claims. When the cluster's session ends, the next claim opens another.
 type session struct {
@@ -132,38 +136,34 @@ func (s *session) end(l *ledger, reason string) {
 // keep sends heartbeats until ctx ends.
 func (s *session) keep(ctx context.Context) {
 	quarter := s.config.TTL / 4
-	var sent, searched time.Time
-	for sleep(ctx, max(min(quarter, longestBeat)-time.Since(sent), min(quarter, longestBeat)/10)) {
-		if sent = time.Now(); s.live() == nil {
-			s.closeUnclosed(ctx, quarter)
-			continue
-		}
-		l, beat := s.beat(ctx)
-		if beat == nil {
-			continue
-		}
-		// At a faster pace, a slow answer to a claim would look like a lost one.
-		if sent.Sub(searched) >= quarter {
-			searched = sent
-			var ops []*operation
-			for _, stray := range l.takeStrays(beat) {
-				ops = append(ops, &operation{body: stray.body})
+	interval := min(quarter, checkInterval)
+	var sent, woke time.Time
+	for sleep(ctx, max(interval-time.Since(woke), interval/10)) {
+		woke = time.Now()
+		if l := s.live(); l != nil && (l.needsCheck() || woke.Sub(sent)+interval > quarter) {
+			sent = woke
+			if beat := s.beat(ctx, l); beat != nil {
+				s.abandon(ctx, l.takeStrays(beat, sent, min(quarter, strayTime)))
 			}
-			// What there is no time for is named by a later heartbeat again.
-			limited, cancel := context.WithTimeout(ctx, quarter)
-			exchange{cluster: s.cluster, who: s.who, end: time.Now().Add(quarter)}.perform(limited, ops)
-			cancel()
 		}
 		s.closeUnclosed(ctx, quarter)
 	}
 }
 
-// beat sends a heartbeat, and stops the handlers whose claims it lacks. It returns the answer, if there is one.
-func (s *session) beat(ctx context.Context) (*ledger, *heartbeat) {
-	l := s.live()
-	if l == nil {
-		return nil, nil
+// abandon leaves what it has no time for to a later heartbeat.
+func (s *session) abandon(ctx context.Context, strays []*ending) {
+	var ops []*operation
+	for _, stray := range strays[:min(len(strays), mostOperations)] {
+		ops = append(ops, &operation{body: stray.body})
 	}
+	end := time.Now().Add(s.config.TTL / 4)
+	ctx, cancel := context.WithDeadline(ctx, end)
+	defer cancel()
+	exchange{cluster: s.cluster, who: s.who, end: end}.perform(ctx, ops)
+}
+
+// beat sends a heartbeat, and stops the handlers whose claims it lacks. It returns the answer, if there is one.
+func (s *session) beat(ctx context.Context, l *ledger) *heartbeat {
 	// The heartbeat may be older than any claim that is not known yet.
 	known, sent, ttl, answer := l.known(), time.Now(), s.config.TTL, &heartbeat{}
 	r := &request{method: http.MethodPut, path: "/v1/sessions/" + l.token, answer: answer, limit: min(ttl/4, 3*time.Second)}
@@ -174,7 +174,7 @@ func (s *session) beat(ctx context.Context) (*ledger, *heartbeat) {
 		s.end(l, err.Message)
 	}
 	if s.live() != l || err != nil {
-		return nil, nil
+		return nil
 	}
 	l.renew(sent.Add(ttl))
 	for _, fence := range answer.Fences {
@@ -183,7 +183,7 @@ func (s *session) beat(ctx context.Context) (*ledger, *heartbeat) {
 	for _, lost := range known {
 		lost.cancel(ErrClaimLost)
 	}
-	return l, answer
+	return answer
 }
 
 // close abandons all claims, which doesn't count as a failure. If no node answers, the session expires instead.

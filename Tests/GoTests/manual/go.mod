@@ -1,0 +1,3 @@
+module jobboard.example/manual
+
+go 1.23

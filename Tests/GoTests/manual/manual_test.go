@@ -1,0 +1,72 @@
+// Package manual tests the code of Docs/Go.md.
+package manual
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+const module = "jobboard.example/jobboard.git/Clients/go"
+
+// prelude has what the page's fragments take for granted.
+const prelude = `package main
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"log/slog"
+	"os"
+	"os/signal"
+	"syscall"
+	"testing"
+	"time"
+
+	"` + module + `/jobboard"
+	"` + module + `/jobboardtest"
+	"` + module + `/outbox"
+)
+
+type Receipt struct{}
+
+var (
+	Publish = jobboard.NewTask[string, any]("publish")
+	render  func(context.Context, Image, int) error
+	charge  func(context.Context, int) (Receipt, error)
+)
+
+func TestTheFirstProgram(t *testing.T) {
+	t.Setenv("JOBBOARD_URL", jobboardtest.Config(t).URLs[0])
+	main()
+}
+`
+
+func TestEveryBlockCompilesAndTheProgramAndTheTestRun(t *testing.T) {
+	root, _ := filepath.Abs("../../..")
+	page, err := os.ReadFile(filepath.Join(root, "Docs/Go.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var blocks []string
+	for _, match := range regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(string(page), -1) {
+		blocks = append(blocks, match[1])
+	}
+	folder := t.TempDir()
+	for name, text := range map[string]string{
+		"go.mod":       "module images\ngo 1.23\nrequire " + module + " v0.0.0\nreplace " + module + ` => "` + root + `/Clients/go"`,
+		"main.go":      blocks[0],
+		"page_test.go": prelude + strings.Join(blocks[1:], "\n"),
+	} {
+		if err := os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	output, err := exec.Command("go", "test", "-C", folder, "-v", "-vet=off", "-timeout=30m").CombinedOutput()
+	if text := string(output); err != nil || !strings.Contains(text, "\n640-cat.png\n") || !strings.Contains(text, "PASS: TestResize") {
+		t.Fatalf("%v\n%s", err, text)
+	}
+}
