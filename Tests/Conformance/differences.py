@@ -31,8 +31,6 @@ RELEASED = {
         "reads no durations": "it takes a Duration",
         "claims only known names": "its claims list the registered names",
         "passes no trace on": "it sends only the traceparent that a job is given",
-        "takes equivalent spellings for one step's name": "it compares them as Strings",
-        "watches a frozen node": "it relies on TCP's keep-alive, which the machine of a frozen process answers",
     },
 }
 

@@ -18,7 +18,7 @@ def trio():
         yield cluster.start()
 
 
-def through_the_loss_of_a_leader(start, cluster, lose, thaw=None):
+def through_the_loss_of_a_leader(start, cluster, lose):
     """Posts, a watch, a wait for a result, a running job and a workflow all carry on."""
     # So that the watch and the waits begin on the node that is lost.
     worker = start(cluster, **addresses(cluster, first=leader(cluster))).work()
@@ -40,8 +40,6 @@ def through_the_loss_of_a_leader(start, cluster, lose, thaw=None):
     assert result.result(PATIENCE) == [1, 2] and worker.steps_run(waiting) == ["a"]
     assert board.kinds(running) == ["POSTED", "CLAIMED"] and not worker.printed("stopped", running)
     assert sorted(board.posts()) == sorted([running, waiting, *echoes])
-    if thaw and differs(start.language, "watches a frozen node"):
-        yield thaw
     assert [each["position"] for each in watched.result(PATIENCE)] == [each["position"] for each in board.events()[:count]]
 
 
@@ -53,17 +51,8 @@ def test_a_killed_leader(start, trio):
 @pytest.mark.long
 @together
 def test_a_frozen_leader(start, trio):
-    processes = list(trio.running.values())
-
-    def freeze(node):
-        # The judge asks only the nodes that are listed as running.
-        trio.running.pop(node).send_signal(signal.SIGSTOP)
-
-    def thaw():
-        for process in processes:
-            process.send_signal(signal.SIGCONT)
-
-    yield from through_the_loss_of_a_leader(start, trio, freeze, thaw)
+    # The judge asks only the nodes that are listed as running.
+    yield from through_the_loss_of_a_leader(start, trio, lambda node: trio.running.pop(node).send_signal(signal.SIGSTOP))
 
 
 @pytest.mark.long

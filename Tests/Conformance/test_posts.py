@@ -1,7 +1,6 @@
 """Posts with every option, the client's other calls, and the shared vectors."""
 
 import json
-import unicodedata
 from pathlib import Path
 
 import pytest
@@ -247,10 +246,6 @@ def test_awkward_names_of_jobs_keys_and_groups(client):
 
 def test_awkward_names_of_steps(worker):
     names = VECTORS["names"]
-    if differs(worker.language, "takes equivalent spellings for one step's name"):
-        trashed = worker.board.trashed(worker.post(flow(*(do("step", name, value=1) for name in names))))
-        assert "used twice" in trashed["last_failure"]
-        names = [name for name in names if unicodedata.is_normalized("NFC", name)]
     uuid = worker.post(flow(*(do("step", name, value=index) for index, name in enumerate(names)), do("fail", times=1)))
     assert worker.board.result(uuid) == [*range(len(names)), None]
     assert list(worker.board.steps(uuid)) == worker.steps_run(uuid) == names

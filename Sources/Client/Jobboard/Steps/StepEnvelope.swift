@@ -69,7 +69,7 @@ struct StepEnvelope: Sendable {
     }
 
     func result(of step: String) -> [UInt8]? {
-        steps.last(where: { $0.name == step })?.json
+        steps.last(where: { $0.name.utf8.elementsEqual(step.utf8) })?.json
     }
 
     mutating func add(_ result: [UInt8], of step: String) {
@@ -80,7 +80,7 @@ struct StepEnvelope: Sendable {
         steps.removeAll { isRemoved($0.name) }
     }
 
-    func isUnstored(_ step: String) -> Bool { unstored.contains { $0.name == step } }
+    func isUnstored(_ step: String) -> Bool { unstored.contains { $0.name.utf8.elementsEqual(step.utf8) } }
 
     mutating func markUnstored(_ step: String) {
         unstored.append(Member(name: step, json: [UInt8(ascii: "1")]))

@@ -11,8 +11,8 @@ extension StepStore {
     /// The step name of the next sleep or wait with this name.
     func numbered(_ name: String) -> String {
         let number = state.withLockedValue { (state: inout State) -> Int in
-            state.repeats[name, default: 0] += 1
-            return state.repeats[name] ?? 1
+            state.repeats[Array(name.utf8), default: 0] += 1
+            return state.repeats[Array(name.utf8)] ?? 1
         }
         return number == 1 ? name : "\(name)#\(number)"
     }

@@ -4,10 +4,10 @@ import NIOConcurrencyHelpers
 /// The steps of a job during one run. They are recorded if the board can do that, and otherwise kept in the checkpoint.
 final class StepStore: Sendable {
     struct State: Sendable {
-        /// The steps that this run has begun, except for those that threw.
-        var names: Set<String> = []
+        /// The steps that this run has begun, except for those that threw. Names compare by bytes.
+        var names: Set<[UInt8]> = []
         /// How many sleeps and waits have had each name.
-        var repeats: [String: Int] = [:]
+        var repeats: [[UInt8]: Int] = [:]
         /// The signals that the claim has shown, and that no wait has taken.
         var inbox: [JobSignal] = []
         /// What counts towards the job's limits, with space for the steps that are running.
@@ -47,7 +47,7 @@ final class StepStore: Sendable {
 
     /// Takes the name for this run, and returns the step that an earlier run has recorded under it.
     func begin(_ name: String, _ kind: JobStep.Kind) throws -> JobStep? {
-        let isNew: Bool = state.withLockedValue { $0.names.insert(name).inserted }
+        let isNew: Bool = state.withLockedValue { $0.names.insert(Array(name.utf8)).inserted }
         guard isNew else { throw JobboardWorker.Reject("the step name '\(name)' is used twice in one run") }
         let step: JobStep? = offset(of: name).map { steps[$0] }
         let found: JobStep.Kind = step?.kind ?? (checkpoints.result(of: name) == nil ? kind : .value)
@@ -85,7 +85,7 @@ final class StepStore: Sendable {
             if let earlier { return (try Self.result(of: earlier), true) }
             isRecorded = try await prepare(name, keepsError: keepsError)
         } catch {
-            if !(error is JobboardWorker.StepFailed) { state.withLockedValue { _ = $0.names.remove(name) } }
+            if !(error is JobboardWorker.StepFailed) { state.withLockedValue { _ = $0.names.remove(Array(name.utf8)) } }
             throw error
         }
         let value: Value
@@ -97,7 +97,7 @@ final class StepStore: Sendable {
                 try await store(name, isRecorded: true) { NewStep(name, .error(try failure.json())) }
                 throw failure
             }
-            state.withLockedValue { _ = $0.names.remove(name) }
+            state.withLockedValue { _ = $0.names.remove(Array(name.utf8)) }
             if isRecorded { release(count: 1, bytes: Self.bytes(ofMark: name)) }
             throw error
         }
