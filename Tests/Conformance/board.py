@@ -5,9 +5,9 @@ import json
 import os
 import time
 from contextlib import closing
-from datetime import datetime
 from uuid import uuid4
 
+from Conformance.samples import instant
 from jobboard import _nodes
 
 PATIENCE = int(os.environ.get("CONFORMANCE_PATIENCE", _nodes.PATIENCE))
@@ -29,7 +29,7 @@ def new_uuid():
 
 
 def ms_between(start, end):
-    return round((datetime.fromisoformat(end) - datetime.fromisoformat(start)).total_seconds() * 1000)
+    return round((instant(end) - instant(start)).total_seconds() * 1000)
 
 
 def job(name, options=None, /, **details):

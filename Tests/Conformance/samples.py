@@ -20,6 +20,11 @@ HOOK = {"name": "echo", "details": {"value": "undo"}, **PLAIN}
 _TIME = re.compile(r"\d{4}-\d\d-\d\dT[\d:.]+(Z|[+-]\d\d:\d\d)")
 
 
+def instant(text):
+    """Python 3.10's `fromisoformat` reads neither a Z nor a fraction of one or two digits."""
+    return datetime.strptime(text, "%Y-%m-%dT%H:%M:%S.%f%z" if "." in text else "%Y-%m-%dT%H:%M:%S%z")
+
+
 def is_unset(value):
     return value is None or value is False or value in ([], {})
 
@@ -33,6 +38,6 @@ def agrees(expected, found):
     if isinstance(expected, list):
         return isinstance(found, list) and len(expected) == len(found) and all(map(agrees, expected, found))
     if all(isinstance(each, str) and _TIME.fullmatch(each) for each in (expected, found)):
-        return datetime.fromisoformat(expected) == datetime.fromisoformat(found)
+        return instant(expected) == instant(found)
     # Zero is a library's usual way to leave a count out.
     return expected == found or (expected == 0 and found is None)

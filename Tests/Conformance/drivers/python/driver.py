@@ -54,7 +54,7 @@ def described(error):
 
 
 def options(keys, known=jobboard.JobOptions):
-    readers = {"book": lambda book: jobboard.Book(**book), "on_trash": new_job, "not_before": datetime.fromisoformat}
+    readers = {"book": lambda book: jobboard.Book(**book), "on_trash": new_job, "not_before": instant}
     mapped = {}
     for key, value in keys.items():
         if key not in ("name", "details"):
@@ -62,6 +62,10 @@ def options(keys, known=jobboard.JobOptions):
                 raise Unmapped(key)
             mapped[name] = value / 1000 if name != key else readers.get(key, lambda same: same)(value)
     return mapped
+
+
+def instant(text):
+    return datetime.fromisoformat(text.replace("Z", "+00:00"))
 
 
 def new_job(job):
