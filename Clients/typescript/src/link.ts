@@ -13,9 +13,9 @@ import { boardName, checkedName, describe } from "./values/text.js";
 import { abortable, Gate } from "./values/waiting.js";
 
 const SIGNAL_BYTES = 64 << 10;
-/** For ordinary requests, and as many again for those that wait. */
-const MOST_CONNECTIONS = 256;
-/** While more calls want to wait than there are connections, they take turns of this length. */
+/** Ordinary requests, and those that wait. Bun queues all beyond 256 in a process, and heartbeats must not be among them. */
+const [MOST_CALLS, MOST_WAITS] = [64, 128];
+/** When many calls wait, they take turns of this length. */
 const CROWDED_SLICE = 250;
 
 function safeLogger(given: Logger | undefined): Logger {
@@ -43,8 +43,8 @@ export class Link {
   readonly #board: string;
   readonly #rename: ((board: string) => string) | undefined;
   readonly #traceparent: AppOptions["traceparent"];
-  readonly #calls = new Gate(MOST_CONNECTIONS);
-  readonly #waits = new Gate(MOST_CONNECTIONS);
+  readonly #calls = new Gate(MOST_CALLS);
+  readonly #waits = new Gate(MOST_WAITS);
 
   /** `rename` gives the board that stands in for each of the program's in a test. */
   constructor(options: AppOptions, rename?: (board: string) => string) {

@@ -55,15 +55,18 @@ export function pause(milliseconds: number, signal?: AbortSignal): Promise<void>
 
 /** Lets a limited number of calls run at once, and the others in their turn. */
 export class Gate {
+  readonly #places: number;
   #free: number;
   readonly #waiting = new Set<() => void>();
 
   constructor(places: number) {
+    this.#places = places;
     this.#free = places;
   }
 
+  /** Most places are taken, so a call should give its own up soon. */
   get isCrowded(): boolean {
-    return this.#waiting.size > 0;
+    return this.#free < this.#places / 4;
   }
 
   async pass<T>(signal: AbortSignal | undefined, call: () => Promise<T>): Promise<T> {

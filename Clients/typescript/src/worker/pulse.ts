@@ -43,7 +43,8 @@ Promise.all(["worker_threads", "http", "https", "fs"].map((name) => import("node
       if (isOver) return;
       isOver = true;
       clearTimeout(limit);
-      if (status === 200 && session === orders?.session) {
+      if (session !== orders?.session) return;
+      if (status === 200) {
         [url, isOwed, confirmed] = [asked, false, Math.max(confirmed, sent)];
         threads.parentPort.postMessage({ session, age: performance.now() - sent });
       } else if (status !== "silent" && isOwed && triesLeft > 0) beat(triesLeft - 1);
@@ -62,6 +63,7 @@ Promise.all(["worker_threads", "http", "https", "fs"].map((name) => import("node
     if (!isNew) return;
     clearInterval(timer);
     [url, isOwed, confirmed] = [undefined, false, performance.now()];
+    if (!orders) for (const agent of Object.values(agents)) agent.destroy();
     const check = () => performance.now() - confirmed >= orders.ttl / 4 && beat(orders.urls.length - 1);
     if (orders) timer = setInterval(check, Math.min(orders.ttl / 8, 1000));
   });
@@ -69,46 +71,58 @@ Promise.all(["worker_threads", "http", "https", "fs"].map((name) => import("node
 });
 `;
 
+/** The next worker uses one of these. Threads are never ended, since some builds of Bun crash at that. */
+const idle = new Set<Pulse>();
+
 /** Keeps one session alive at a time. It only extends the session; the main thread compares the claims. */
 export class Pulse {
   /** Settles when the thread runs, or has failed to. */
   readonly ready: Promise<void>;
   /** Called with a session, and how long ago a heartbeat for it was sent that has been answered. */
   onAnswer: (session: string, age: number) => void = ignore;
-  readonly #cluster: Cluster;
+  #log: Logger | undefined;
   #thread: Thread | undefined;
-  #stopWaiting = ignore;
 
-  constructor(cluster: Cluster, log: Logger) {
-    this.#cluster = cluster;
+  /** For the caller alone, until it calls `giveBack`. It doesn't keep the process alive. */
+  static take(log: Logger): Pulse {
+    const [pulse = new Pulse(log)] = idle;
+    idle.delete(pulse);
+    pulse.#log = log;
+    return pulse;
+  }
+
+  private constructor(log: Logger) {
+    this.#log = log;
     this.ready = new Promise((resolve) => {
-      const cancelTimer = after(LONGEST_START, resolve);
-      this.#stopWaiting = () => {
+      const stopWaiting = () => {
         cancelTimer();
         resolve();
       };
+      const cancelTimer = after(LONGEST_START, stopWaiting);
+      const fail = (error: unknown) => {
+        const risk = "a handler that blocks for the ttl will lose all claims";
+        this.#log?.warn(`there is no thread for heartbeats (${messageOf(error)}); ${risk}`);
+        this.#thread = undefined;
+        idle.delete(this);
+        stopWaiting();
+      };
+      try {
+        // Without the process's options, which may load hooks and instrumentation.
+        this.#thread = new Thread(PROGRAM, { eval: true, execArgv: [] });
+        this.#thread.on("error", fail);
+        this.#thread.on("message", (message) =>
+          message === "ready" ? stopWaiting() : this.onAnswer(message.session, message.age),
+        );
+        this.#thread.unref();
+      } catch (error) {
+        fail(error);
+      }
     });
-    const fail = (error: unknown) => {
-      log.warn(`there is no thread for heartbeats (${messageOf(error)}); a handler that blocks for the ttl will lose all claims`);
-      this.#thread = undefined;
-      this.#stopWaiting();
-    };
-    try {
-      // Without the process's options, which may load hooks and instrumentation.
-      this.#thread = new Thread(PROGRAM, { eval: true, execArgv: [] });
-      this.#thread.on("error", fail).on("exit", this.#stopWaiting);
-      this.#thread.on("message", (message) => {
-        if (message === "ready") this.#stopWaiting();
-        else this.onAnswer(message.session, message.age);
-      });
-    } catch (error) {
-      fail(error);
-    }
   }
 
   /** Call it again now and then, so that the thread learns what the client has. */
-  keep(session: string, ttl: number): void {
-    const { nodes, pin, credentials } = this.#cluster;
+  keep(cluster: Cluster, session: string, ttl: number): void {
+    const { nodes, pin, credentials } = cluster;
     const { token, tokenFile, caFile } = credentials;
     const urls = [...new Set([nodes.current, ...nodes.urls])];
     const files = { tokenFile: tokenFile?.lastingPath, caFile: caFile?.lastingPath };
@@ -119,11 +133,10 @@ export class Pulse {
     this.#thread?.postMessage(null);
   }
 
-  async close(): Promise<void> {
-    // Bun crashes if a thread is ended while it starts.
-    await this.ready;
-    const thread = this.#thread;
-    this.#thread = undefined;
-    await thread?.terminate();
+  giveBack(): void {
+    this.rest();
+    this.onAnswer = ignore;
+    this.#log = undefined;
+    if (this.#thread) idle.add(this);
   }
 }

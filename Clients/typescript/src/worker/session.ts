@@ -43,7 +43,7 @@ export class Session {
     this.#confirmed = sent;
     this.#ticker = setInterval(() => this.#tick(), Math.min(owner.ttl / 4, CHECK_INTERVAL));
     this.#watchExpiry();
-    owner.pulse.keep(token, owner.ttl);
+    owner.pulse.keep(owner.cluster, token, owner.ttl);
     owner.pulse.onAnswer = (session, age) => {
       if (session === token) this.#confirmed = Math.max(this.#confirmed, now() - age);
     };
@@ -95,7 +95,7 @@ export class Session {
       const answer = await cluster.send({ method: "PUT", path, timeout: Math.min(ttl * 0.75, 9000), signal: this.#over.signal });
       if (!this.isLive) return;
       this.#confirmed = Math.max(this.#confirmed, sent);
-      pulse.keep(this.token, ttl);
+      pulse.keep(cluster, this.token, ttl);
       for (const claim of this.ledger.takeLost(known, answer.fences)) claim.lose("it was cancelled, released or ran too long");
       for (const stray of this.ledger.takeStrays(answer.claims ?? [], now(), ttl / 5)) {
         // If this fails, the next heartbeat names it again.

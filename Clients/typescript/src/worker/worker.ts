@@ -68,7 +68,7 @@ export class Worker implements Office {
   async run(): Promise<void> {
     if (this.#settings.signal?.aborted) return;
     const stopListening = onAbort(this.#settings.signal, () => this.#stop());
-    const pulse = new Pulse(this.link.cluster, this.link.log);
+    const pulse = Pulse.take(this.link.log);
     await this.#serve(pulse);
     await this.#drain();
     stopListening();
@@ -77,7 +77,8 @@ export class Worker implements Office {
       this.exchange.abort(new JobboardError("worker_stopped", "the worker has stopped"));
       closing.push(this.exchange.close());
     }
-    await Promise.all([...closing, pulse.close()]);
+    pulse.giveBack();
+    await Promise.all(closing);
     if (this.#failure) throw this.#failure.error;
   }
 

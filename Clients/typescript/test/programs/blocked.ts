@@ -6,13 +6,16 @@ import { Cluster } from "#internal/net/cluster.js";
 import { Pulse } from "#internal/worker/pulse.js";
 import { block } from "../support.js";
 
-const pulse = new Pulse(new Cluster({}, console), console);
+// The thread must work for a second worker too.
+Pulse.take(console).giveBack();
+const pulse = Pulse.take(console);
+const keptAlive = setInterval(() => {}, 1000);
 void pulse.ready.then(() => {
-  pulse.keep("session", 1000);
+  pulse.keep(new Cluster({}, console), "session", 1000);
   while (!existsSync(process.argv[2] as string)) block(10);
   pulse.onAnswer = (session) => {
-    pulse.onAnswer = () => {};
     console.log(`answered for ${session}`);
-    void pulse.close();
+    pulse.giveBack();
+    clearInterval(keptAlive);
   };
 });
