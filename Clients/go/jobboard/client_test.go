@@ -234,10 +234,8 @@ func TestNoGoroutineOutlivesClose(t *testing.T) {
 		is(t, <-ended, jobboard.ErrClosed)
 	}
 	// Those that have done their last work may not have exited yet. An idle connection would last much longer than this.
-	for range 1000 {
-		if len(goroutines()) > 0 {
-			time.Sleep(10 * time.Millisecond)
-		}
+	for tries := 0; tries < 1000 && len(goroutines()) > 0; tries++ {
+		time.Sleep(10 * time.Millisecond)
 	}
 	equal(t, goroutines(), []string(nil))
 	_, err := echo.Post(ctx, client, nil)

@@ -28,7 +28,7 @@ func (s *shift) claim(count int) {
 		if failures > 0 {
 			sleep(s.claims, backoff(failures+2))
 		}
-		var answer struct{ Jobs []*JobInfo }
+		var answer outcome
 		l, err := s.session.open(s.claims)
 		if err == nil {
 			body := s.wanted(nil, l, count).String("who", s.session.who).Int("wait_ms", milliseconds(wait)).End()
@@ -118,6 +118,6 @@ func (s *shift) reported(endings []*ending, ops []operation) {
 	if problem != nil {
 		// Some errors come at once, not after the timeout.
 		s.log.Warn("can't report jobs yet", "error", problem)
-		s.reportAt = time.Now().Add(time.Second)
+		s.pausedUntil = time.Now().Add(time.Second)
 	}
 }

@@ -31,17 +31,6 @@ type operation struct {
 	outcome
 }
 
-type outcome struct {
-	Err    *Error `json:"error"`
-	Posted []struct {
-		UUID              string `json:"uuid"`
-		Duplicate         bool   `json:"duplicate"`
-		ParentGroup       string `json:"parent_group"`
-		AfterUnknownGroup bool   `json:"after_unknown_group"`
-	} `json:"posted"`
-	Jobs []*JobInfo `json:"jobs"`
-}
-
 func (op *operation) settle(result outcome) {
 	if op.outcome = result; result.Err != nil {
 		op.Err = result.Err.after(op.wasRepeated)
@@ -107,10 +96,7 @@ func (x exchange) send(ctx context.Context, ops []*operation) (outcomes []outcom
 	for i, op := range ops {
 		bodies[i], size = op.body, size+len(op.body)+1
 	}
-	var answer struct {
-		Outcomes []outcome `json:"outcomes"`
-	}
-	answer.Outcomes = make([]outcome, 0, len(ops))
+	answer := exchangeAnswer{make([]outcome, 0, len(ops))}
 	r := &request{method: http.MethodPost, path: exchangePath, key: x.key, answer: &answer, needsFormat4: true}
 	r.limit, r.stopsIfOverloaded = min(c.timeout/3, 3*time.Second), !x.shunsKey
 	var s *sequence

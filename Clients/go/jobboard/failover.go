@@ -7,16 +7,10 @@ import (
 	"net/http"
 	"strings"
 	"time"
-
-	"jobboard.example/jobboard.git/Clients/go/internal/history"
 )
 
-const (
-	// waitSlice is the longest wait at a node, so that a silent one is noticed.
-	waitSlice = 10 * time.Second
-	// surveyTime is how long the addresses get to say which cluster they belong to.
-	surveyTime = time.Second
-)
+// waitSlice is the longest wait at a node, so that a silent one is noticed.
+const waitSlice = 10 * time.Second
 
 // request is repeated until there is an answer, so it must be safe to repeat or have a key.
 type request struct {
@@ -77,6 +71,7 @@ func (c *cluster) tryNodes(ctx context.Context, r *request) *Error {
 		}
 		err := c.try(ctx, to, r, token, max(min(allowed, end.Sub(began)), 10*time.Millisecond))
 		if err == nil {
+			c.findLeader(token)
 			return nil
 		}
 		now := time.Now()
@@ -176,61 +171,6 @@ func (c *cluster) givenUp(errs map[*node]*Error, timeout time.Duration) *Error {
 		err.Message = strings.Join(reasons, "; ")
 	}
 	return err
-}
-
-// survey asks all addresses which cluster they belong to, and picks one. Calls that need it together share one survey.
-func (c *cluster) survey(ctx context.Context, isNeeded func() bool) {
-	if !isNeeded() {
-		return
-	}
-	select {
-	case c.surveying <- struct{}{}:
-		defer func() { <-c.surveying }()
-	case <-ctx.Done():
-		return
-	}
-	if !isNeeded() {
-		return
-	}
-	asking, cancel := context.WithCancel(ctx)
-	defer cancel()
-	type result struct {
-		index    int
-		sighting history.Sighting
-	}
-	all, token := c.nodes.all, c.credentials.token.get()
-	results := make(chan result)
-	for index, each := range all {
-		go func() {
-			sighting := history.Sighting{URL: each.url}
-			// A secure node names its history only to a caller that it knows, and every token may use this route.
-			whoami := &request{method: http.MethodGet, path: "/v1/whoami", isSurvey: true}
-			if answer, err := c.attempt(asking, each, whoami, token, surveyTime); err == nil {
-				sighting.History, _ = history.Parse(answer.history)
-				sighting.HasLeader = answer.leader != ""
-			}
-			results <- result{index, sighting}
-		}()
-	}
-	byIndex, began, isSettled := make([]history.Sighting, len(all)), time.Now(), false
-	var sightings []history.Sighting
-	for missing := len(all) - 1; missing >= 0; missing-- {
-		got := <-results
-		byIndex[got.index], sightings = got.sighting, nil
-		for _, each := range byIndex {
-			if each.History.Text != "" {
-				sightings = append(sightings, each)
-			}
-		}
-		if !isSettled && history.IsSettled(sightings, missing) {
-			// The others get as long again, so that a silent node doesn't use up a short deadline.
-			isSettled = true
-			defer time.AfterFunc(max(time.Since(began), 2*silentGivenUp), cancel).Stop()
-		}
-	}
-	if ctx.Err() == nil || isSettled {
-		c.nodes.decide(sightings)
-	}
 }
 
 // backoff is the pause between attempts: at most a second.

@@ -102,7 +102,7 @@ func (j *NewJob) object() (jsontext.Object, error) {
 	if !utf8.ValidString(f.Name) || !utf8.ValidString(f.Group) || (f.Key != nil && !utf8.ValidString(*f.Key)) {
 		return nil, invalid("the name, key and group of the job %q must be UTF-8", f.Name)
 	}
-	data, err := jsontext.Encode(f)
+	data, err := jsontext.EncodeWithRoom(f, len(j.details)+len(`,"details":`))
 	if err != nil {
 		return nil, invalid("the on_trash job of %q is invalid: %w", f.Name, err)
 	}
@@ -120,6 +120,9 @@ func (j NewJob) encode(trace string) ([]byte, error) {
 
 // encodeValue returns the JSON of a caller's value, or nil for null.
 func encodeValue(value any, what string) (json.RawMessage, error) {
+	if value == nil {
+		return nil, nil
+	}
 	data, err := jsontext.Encode(value)
 	switch {
 	case err != nil:

@@ -38,6 +38,8 @@ type nodes struct {
 	current *node
 	leader  string
 	pin     *history.Pin
+	// nextInquiry is when doubtful addresses may be asked again.
+	nextInquiry time.Time
 	// lacksHistory is set once a request was served without one, as by an early release.
 	lacksHistory bool
 }
@@ -75,6 +77,25 @@ func (n *nodes) first(prefersLeader bool, now time.Time) (chosen *node, isShortc
 		}
 	}
 	return chosen, false
+}
+
+// doubtful returns addresses to ask who they are, since one may be the leader's although it has not answered before.
+func (n *nodes) doubtful(now time.Time) (some []*node) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if now.Before(n.nextInquiry) || n.leader == "" {
+		return nil
+	}
+	for _, each := range n.all {
+		if each.id == n.leader && !each.isSilent(now) {
+			return nil
+		}
+		if each.id == "" || each.id == n.leader {
+			some = append(some, each)
+		}
+	}
+	n.nextInquiry = now.Add(leaderRest)
+	return some
 }
 
 // begin notes that an answer is owed, and returns the header that keeps other clusters from acting.

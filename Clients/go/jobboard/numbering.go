@@ -52,7 +52,6 @@ func (n *numbering) take(isUrgent bool, now time.Time) (s *sequence, shouldOpen 
 	if n.count++; (n.count <= busyExchanges && !isUrgent) || now.Before(n.refusedUntil) || n.open >= mostSequences {
 		return nil, false
 	}
-	n.count = 0
 	n.open++
 	return nil, true
 }

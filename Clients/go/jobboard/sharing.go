@@ -9,7 +9,7 @@ import (
 
 const (
 	// promptExchanges may be in flight before calls start to gather.
-	promptExchanges = 2
+	promptExchanges = 1
 	// Calls gather for at most this long, which doubles with each further exchange in flight.
 	shortestGathering, longestGathering = 10 * time.Millisecond, 250 * time.Millisecond
 	mostExchanges                       = 64

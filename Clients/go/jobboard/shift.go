@@ -33,6 +33,7 @@ type shift struct {
 	finished chan *run
 	answers  chan func()
 	errands  sync.WaitGroup
+	starts   chan *run
 
 	running map[JobLink]*run
 	// stuck counts the runs that were reported although their handlers have not returned.
@@ -43,8 +44,8 @@ type shift struct {
 	isClaiming                  bool
 	// isIdle is set while the claim in flight was sent without any job at hand, and so sees all follow-ups.
 	isIdle, isTest bool
-	// reportAt is when the outbox is due.
-	reportAt time.Time
+	// The outbox has had endings since gatheredSince, and rests until pausedUntil after an error.
+	gatheredSince, pausedUntil time.Time
 	// graceEnd is set once it is stopping, and drained once no handler is awaited either.
 	graceEnd, drained time.Time
 	err               error
@@ -55,7 +56,7 @@ func newShift(ctx context.Context, w *Worker) *shift {
 	return &shift{
 		worker: w, log: c.log, session: &session{cluster: c, config: &w.config}, base: context.WithoutCancel(ctx),
 		finished: make(chan *run, w.config.Concurrency), answers: make(chan func(), mostReports+1),
-		running: map[JobLink]*run{}, isTest: testmode.IsOn(ctx),
+		starts: make(chan *run), running: map[JobLink]*run{}, isTest: testmode.IsOn(ctx),
 	}
 }
 
@@ -72,8 +73,8 @@ func (s *shift) work(ctx context.Context) error {
 		s.stop(0, nil)
 	}
 	for now := time.Now(); !s.advance(now); now = time.Now() {
-		if len(s.outbox) > 0 && s.reportAt.After(now) {
-			due.Reset(s.reportAt.Sub(now))
+		if s.canReport() {
+			due.Reset(s.reportDue().Sub(now))
 		}
 		select {
 		case r := <-s.finished:
@@ -95,6 +96,7 @@ func (s *shift) work(ctx context.Context) error {
 		}
 	}
 	endIO()
+	close(s.starts)
 	s.errands.Wait()
 	s.session.close(life)
 	return s.err
@@ -130,18 +132,32 @@ func (s *shift) room() int {
 	return max(s.worker.config.Concurrency-len(s.running)-len(s.outbox)-s.reserved, 0)
 }
 
+func (s *shift) canReport() bool { return len(s.outbox) > 0 && s.reports < mostReports }
+
+// reportDue returns when to send the outbox. Waiting is of no use once it has half of the jobs.
+func (s *shift) reportDue() time.Time {
+	due := s.gatheredSince
+	if s.reports > 0 && 2*len(s.outbox) < s.worker.config.Concurrency {
+		due = due.Add(shortestGathering)
+	} else if len(s.outbox) < len(s.running)-s.stuck {
+		due = due.Add(gathering)
+	}
+	if due.Before(s.pausedUntil) {
+		return s.pausedUntil
+	}
+	return due
+}
+
 // advance does whatever has become possible, and reports whether the shift is over.
 func (s *shift) advance(now time.Time) bool {
 	isDrained := len(s.running) == s.stuck
-	if len(s.outbox) > 0 && s.reports < mostReports {
-		// Waiting is of no use once half of the jobs have ended.
-		if wait := s.reportAt.Sub(now); wait <= 0 || (wait <= gathering && len(s.outbox) >= len(s.running)-s.stuck) {
-			s.report()
-		}
+	for s.canReport() && !now.Before(s.reportDue()) {
+		s.report()
 	}
 	isEmpty := len(s.outbox) == 0 && s.reports == 0
 	if !s.isStopping() {
-		if count := s.room(); count > 0 && !s.isClaiming {
+		// Reports claim too, and the next decision is only a round trip away.
+		if count := s.room(); count > 0 && !s.isClaiming && (isEmpty || s.session.live() == nil) {
 			s.isIdle = isDrained && isEmpty
 			s.claim(count)
 		}
@@ -176,11 +192,24 @@ func (s *shift) take(l *ledger, jobs []*JobInfo) {
 			r.ending = giveBack(job, unknownDelay, false)
 		default:
 			s.running[key], s.isIdle = r, false
-			go r.execute()
+			s.start(r)
 			continue
 		}
 		r.cancel(nil)
 		s.send(r, r.ending)
+	}
+}
+
+// start prefers a goroutine that has run a job before, since a new one would have to grow its stack.
+func (s *shift) start(r *run) {
+	select {
+	case s.starts <- r:
+	default:
+		go func() {
+			for ; r != nil; r = <-s.starts {
+				r.execute()
+			}
+		}()
 	}
 }
 
@@ -199,7 +228,7 @@ func (s *shift) send(r *run, e *ending) {
 		return
 	}
 	if len(s.outbox) == 0 {
-		s.reportAt = time.Now().Add(gathering)
+		s.gatheredSince = time.Now()
 	}
 	e.ledger, s.isIdle = r.ledger, false
 	s.outbox = append(s.outbox, e)

@@ -179,7 +179,7 @@ func (r *reply) read(url string, target any) *Error {
 		if target == nil {
 			target = &struct{}{}
 		}
-		if json.Unmarshal(r.body, target) == nil {
+		if decodeAnswer(r.body, target) == nil {
 			return nil
 		}
 	case json.Unmarshal(r.body, &problem) == nil && problem.Error != nil && problem.Error.Code != "":

@@ -5,19 +5,39 @@ package jsontext
 import (
 	"bytes"
 	"encoding/json"
+	"reflect"
 	"slices"
 	"strconv"
+	"sync"
 )
 
+type encoder struct {
+	buffer bytes.Buffer
+	json   *json.Encoder
+}
+
+var encoders = sync.Pool{New: func() any {
+	e := &encoder{}
+	e.json = json.NewEncoder(&e.buffer)
+	e.json.SetEscapeHTML(false)
+	return e
+}}
+
 // Encode returns the JSON of a value.
-func Encode(value any) ([]byte, error) {
-	var buffer bytes.Buffer
-	encoder := json.NewEncoder(&buffer)
-	encoder.SetEscapeHTML(false)
-	if err := encoder.Encode(value); err != nil {
+func Encode(value any) ([]byte, error) { return EncodeWithRoom(value, 0) }
+
+// EncodeWithRoom is Encode for a caller that will append this many bytes.
+func EncodeWithRoom(value any, room int) ([]byte, error) {
+	e := encoders.Get().(*encoder)
+	if err := e.json.Encode(value); err != nil {
 		return nil, err
 	}
-	return buffer.Bytes()[:buffer.Len()-1], nil
+	size := e.buffer.Len() - 1
+	data := append(make([]byte, 0, size+room), e.buffer.Bytes()[:size]...)
+	if e.buffer.Reset(); size < 64<<10 {
+		encoders.Put(e)
+	}
+	return data, nil
 }
 
 // Must is Encode for types that always have a JSON form.
@@ -34,9 +54,41 @@ func Decode(data []byte, target any) error {
 	if len(data) == 0 {
 		data = []byte("null")
 	}
+	// A decoder costs far more memory.
+	if !hasInterface(reflect.TypeOf(target)) {
+		return json.Unmarshal(data, target)
+	}
 	decoder := json.NewDecoder(bytes.NewReader(data))
 	decoder.UseNumber()
 	return decoder.Decode(target)
+}
+
+var typesWithInterface sync.Map
+
+func hasInterface(t reflect.Type) bool {
+	has, isKnown := typesWithInterface.Load(t)
+	if !isKnown {
+		has = findInterface(t, map[reflect.Type]bool{})
+		typesWithInterface.Store(t, has)
+	}
+	return has.(bool)
+}
+
+func findInterface(t reflect.Type, seen map[reflect.Type]bool) bool {
+	if seen[t] {
+		return false
+	}
+	switch seen[t] = true; t.Kind() {
+	case reflect.Pointer, reflect.Slice, reflect.Array, reflect.Map:
+		return findInterface(t.Elem(), seen)
+	case reflect.Struct:
+		for i := range t.NumField() {
+			if findInterface(t.Field(i).Type, seen) {
+				return true
+			}
+		}
+	}
+	return t.Kind() == reflect.Interface
 }
 
 // IsNull reports whether the JSON is missing or null.

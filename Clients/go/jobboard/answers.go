@@ -1,0 +1,147 @@
+package jobboard
+
+import (
+	"bytes"
+	"encoding/json"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
+)
+
+// outcome is the answer to an operation, or to a claim that has waited.
+type outcome struct {
+	Err    *Error      `json:"error"`
+	Posted []postedJob `json:"posted"`
+	Jobs   []*JobInfo  `json:"jobs"`
+}
+
+type postedJob struct {
+	UUID              string `json:"uuid"`
+	Duplicate         bool   `json:"duplicate"`
+	ParentGroup       string `json:"parent_group"`
+	AfterUnknownGroup bool   `json:"after_unknown_group"`
+}
+
+type exchangeAnswer struct {
+	Outcomes []outcome `json:"outcomes"`
+}
+
+// decodeAnswer reads what every job causes by hand, since encoding/json would take a third of a busy client's time.
+// That still reads the rare members, and any answer that isn't written as the nodes do.
+func decodeAnswer(data []byte, target any) error {
+	r := jsontext.NewReader(data)
+	switch answer := target.(type) {
+	case *exchangeAnswer:
+		if answer.read(r); r.IsDone() {
+			return nil
+		}
+		*answer = exchangeAnswer{}
+	case *outcome:
+		if answer.read(r); r.IsDone() {
+			return nil
+		}
+		*answer = outcome{}
+	}
+	return json.Unmarshal(data, target)
+}
+
+func (a *exchangeAnswer) read(r *jsontext.Reader) {
+	r.Members(func(key []byte) {
+		if string(key) != "outcomes" {
+			r.Raw()
+			return
+		}
+		r.Items(func() {
+			a.Outcomes = append(a.Outcomes, outcome{})
+			a.Outcomes[len(a.Outcomes)-1].read(r)
+		})
+	})
+}
+
+func (o *outcome) read(r *jsontext.Reader) {
+	r.Members(func(key []byte) {
+		switch string(key) {
+		case "error":
+			r.Member(key, o)
+		case "posted":
+			r.Items(func() {
+				o.Posted = append(o.Posted, postedJob{})
+				o.Posted[len(o.Posted)-1].read(r)
+			})
+		case "jobs":
+			o.Jobs = []*JobInfo{}
+			r.Items(func() { o.Jobs = append(o.Jobs, readJob(r)) })
+		default:
+			r.Raw()
+		}
+	})
+}
+
+func (p *postedJob) read(r *jsontext.Reader) {
+	r.Members(func(key []byte) {
+		switch string(key) {
+		case "uuid":
+			p.UUID = r.String()
+		case "duplicate", "parent_group", "after_unknown_group":
+			r.Member(key, p)
+		default:
+			r.Raw()
+		}
+	})
+}
+
+func readJob(r *jsontext.Reader) *JobInfo {
+	job := &JobInfo{}
+	r.Members(func(key []byte) {
+		if r.Take("null") {
+			return
+		}
+		switch string(key) {
+		case "uuid":
+			job.UUID = r.String()
+		case "board":
+			job.Board = r.String()
+		case "name":
+			job.Name = r.String()
+		case "state":
+			job.State = State(r.String())
+		case "priority":
+			job.Priority = Priority(r.String())
+		case "details":
+			// A long run must not keep the whole answer in memory.
+			job.RawDetails = bytes.Clone(r.Raw())
+		case "owner":
+			job.Owner = r.String()
+		case "key":
+			job.Key = r.String()
+		case "group":
+			job.Group = r.String()
+		case "traceparent":
+			job.Traceparent = r.String()
+		case "created_on":
+			job.CreatedOn = r.Time()
+		case "last_modified":
+			job.LastModified = r.Time()
+		case "position":
+			job.Position = r.Int()
+		case "fence":
+			job.Fence = r.Int()
+		case "session":
+			job.Session = r.Int()
+		case "claims":
+			job.Claims = int(r.Int())
+		case "failures":
+			job.Failures = int(r.Int())
+		case "max_failures":
+			job.MaxFailures = int(r.Int())
+		case "lost_claims":
+			job.LostClaims = int(r.Int())
+		case "tags":
+			r.Items(func() { job.Tags = append(job.Tags, r.String()) })
+		case "follow_ups":
+			r.Items(func() { job.FollowUps = append(job.FollowUps, r.String()) })
+		default:
+			r.Member(key, job)
+		}
+	})
+	return job
+}
