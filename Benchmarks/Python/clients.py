@@ -72,7 +72,7 @@ def candidates(options: argparse.Namespace, folder: Path) -> tuple[list[Load], l
             (program, *rest), built_with = build(folder)
             versions.append(built_with)
             loads.append(Load(language, [program, *rest]))
-            emptying.append(replace(workers.DEFAULT, title=title, jobs=100_000, program=program, command=[*rest, str(IN_FLIGHT)]))
+            emptying.append(replace(workers.DEFAULT, title=title, jobs=60_000, program=program, command=[*rest, str(IN_FLIGHT)]))
     emptying += [replace(workers.DEFAULT, title="Python, 8 threads (default)"), *workers.BULLMQ]
     # Boards are filled a thousand jobs at a time.
     emptying = [replace(each, jobs=1000 * math.ceil(each.jobs * options.scale / 1000)) for each in emptying]
