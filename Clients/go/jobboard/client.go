@@ -135,7 +135,7 @@ func (c *Client) post(ctx context.Context, key string, jobs []NewJob) ([]Posted,
 		// What our own earlier attempt has posted is no duplicate to the caller.
 		posted[i] = Posted{each.UUID, board, each.Duplicate && each.UUID != posted[i].UUID}
 		if each.AfterUnknownGroup && !each.Duplicate {
-			c.cluster.log.Warn("no job of the group is known, so the job doesn't wait", "job", each.UUID, "group", each.ParentGroup)
+			c.Logger().Warn("a job doesn't wait, since its group is unknown", "job", each.UUID, "group", each.ParentGroup)
 		}
 	}
 	return posted, nil

@@ -184,7 +184,8 @@ func TestSchedulesComeBackAsTheyWereSet(t *testing.T) {
 	schedule := jobboard.Schedule{Job: echo.Job("<x>"), Every: 24 * time.Hour, Jitter: time.Minute, Overlap: jobboard.OverlapSkip}
 	must(client.SetSchedule(ctx, "nightly", schedule))
 	found := collect(client.Schedules(ctx))[0]
-	equal(t, []any{found.Name, found.Every, found.Jitter, found.Overlap}, []any{"nightly", 24 * time.Hour, time.Minute, schedule.Overlap})
+	equal(t, found.Name, "nightly")
+	equal(t, []any{found.Every, found.Jitter, found.Overlap}, []any{schedule.Every, schedule.Jitter, schedule.Overlap})
 	equal(t, string(must(client.SetSchedule(ctx, "nightly", found.Schedule)).Job.Details()), `"<x>"`)
 	is(t, client.DeleteSchedule(ctx, "nightly"), nil)
 	is(t, client.DeleteSchedule(ctx, "nightly"), jobboard.ErrNotFound)

@@ -41,7 +41,8 @@ type ending struct {
 
 // about begins an operation on a claim.
 func about(job *JobInfo, action string) jsontext.Object {
-	return jsontext.Object(nil).String("action", action).String("board", job.Board).String("uuid", job.UUID).Int("fence", job.Fence)
+	body := jsontext.Object(nil).String("action", action)
+	return body.String("board", job.Board).String("uuid", job.UUID).Int("fence", job.Fence)
 }
 
 // consume takes follow-ups that are known to be valid.
@@ -142,7 +143,8 @@ func (e *ending) halved() *ending {
 }
 
 func (e *ending) isPostponedBy(err *Error) bool {
-	return e.action == "record" && (err.has(ErrReadOnly) || (e.children() > 0 && err.has(ErrQuotaExceeded, ErrPaused, ErrOverloaded)))
+	refusesChildren := e.children() > 0 && err.has(ErrQuotaExceeded, ErrPaused, ErrOverloaded)
+	return refusesChildren || (e.action == "record" && err.has(ErrReadOnly))
 }
 
 // isRefusedBy reports whether its content is not acceptable, so that the claim still stands.

@@ -166,9 +166,10 @@ func (c *cluster) givenUp(errs map[*node]*Error, timeout time.Duration) *Error {
 			}
 		}
 	}
-	err := newError(ErrUnavailable, "no node answered within %v (%s)", timeout.Round(time.Millisecond), strings.Join(reasons, "; "))
+	text := strings.Join(reasons, "; ")
+	err := newError(ErrUnavailable, "no node answered within %v (%s)", timeout.Round(10*time.Millisecond), text)
 	if err.Reason = reason; reason == badCertificate {
-		err.Message = strings.Join(reasons, "; ")
+		err.Message = text
 	}
 	return err
 }

@@ -82,7 +82,8 @@ type journal struct {
 }
 
 func newJournal(job *JobInfo) *journal {
-	j := &journal{steps: map[string]StepInfo{}, inbox: slices.Clone(job.Signals), used: map[string]bool{}, repeats: map[string]int{}}
+	j := &journal{steps: map[string]StepInfo{}, used: map[string]bool{}, repeats: map[string]int{}}
+	j.inbox = slices.Clone(job.Signals)
 	for _, signal := range job.Signals {
 		j.count, j.bytes = j.count+1, j.bytes+stepOverhead+len(signal.Name)+len(signal.Value)
 	}

@@ -72,7 +72,8 @@ func (n *nodes) first(prefersLeader bool, now time.Time) (chosen *node, isShortc
 	}
 	chosen = n.current
 	for _, each := range n.all {
-		if chosen.isSilent(now) && !n.pin.IsStranger(each.url) && (!each.isSilent(now) || each.silentFrom.Before(chosen.silentFrom)) {
+		isBetter := !each.isSilent(now) || each.silentFrom.Before(chosen.silentFrom)
+		if chosen.isSilent(now) && isBetter && !n.pin.IsStranger(each.url) {
 			chosen = each
 		}
 	}

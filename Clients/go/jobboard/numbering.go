@@ -8,6 +8,7 @@ import (
 )
 
 const (
+	sequencesPath = exchangePath + "/sessions"
 	// A client is busy after this many exchanges without a session, within a minute. One that posts once opens none.
 	busyExchanges = 16
 	mostSequences = 8
@@ -81,7 +82,8 @@ func (c *cluster) sequence(ctx context.Context, isUrgent bool) *sequence {
 		return s
 	}
 	s = &sequence{usableUntil: now.Add(trialTime)}
-	if err := c.send(ctx, &request{method: http.MethodPost, path: exchangePath + "/sessions", answer: s, isOptional: true}); err != nil {
+	r := &request{method: http.MethodPost, path: sequencesPath, answer: s, isOptional: true}
+	if err := c.send(ctx, r); err != nil {
 		if !err.has(ErrUnavailable, ErrInterrupted) {
 			c.numbering.refused(now)
 		}
@@ -98,7 +100,7 @@ func (c *cluster) closeSequences() {
 	c.numbering.idle = nil
 	c.numbering.mu.Unlock()
 	for _, s := range idle {
-		r := &request{method: http.MethodDelete, path: exchangePath + "/sessions/" + s.Token, isOptional: true, limit: time.Second}
+		r := &request{method: http.MethodDelete, path: sequencesPath + "/" + s.Token, isOptional: true, limit: time.Second}
 		if c.send(c.life, r).isTransient() {
 			return
 		}

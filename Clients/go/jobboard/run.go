@@ -37,7 +37,9 @@ type run struct {
 	followUps   []NewJob
 	journal     *journal
 	hasReturned bool
-	openSteps   sync.WaitGroup
+	// openSteps counts the steps whose functions are running. stepsEnded, if set, is closed when there are none left.
+	openSteps  int
+	stepsEnded chan struct{}
 	// saving orders the writes of the checkpoint, each of which replaces all of it.
 	saving     sync.Mutex
 	checkpoint json.RawMessage
@@ -120,11 +122,13 @@ func (r *run) call(ctx context.Context, middleware []Middleware) error {
 func (r *run) awaitSteps() {
 	r.mu.Lock()
 	r.hasReturned = true
-	hasSteps := r.journal != nil
+	if r.openSteps > 0 {
+		r.stepsEnded = make(chan struct{})
+	}
 	r.mu.Unlock()
-	if hasSteps {
+	if r.stepsEnded != nil {
 		defer time.AfterFunc(stepGrace, func() { r.cancel(errLeftRunning) }).Stop()
-		r.openSteps.Wait()
+		<-r.stepsEnded
 	}
 }
 

@@ -58,7 +58,9 @@ func TestProxiesFromTheEnvironmentAreIgnored(t *testing.T) {
 		return
 	}
 	serve := func(name string) string {
-		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintf(w, `{"name": %q}`, name) }))
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			fmt.Fprintf(w, `{"name": %q}`, name)
+		}))
 		t.Cleanup(server.Close)
 		return server.URL
 	}

@@ -50,7 +50,8 @@ func (s *session) open(ctx context.Context) (*ledger, *Error) {
 	if l == nil {
 		var answer struct{ Token string }
 		sent, body := time.Now(), jsontext.Object{}.String("who", s.who).Int("ttl_ms", milliseconds(s.config.TTL)).End()
-		if err := s.cluster.send(ctx, &request{method: http.MethodPost, path: "/v1/sessions", body: body, answer: &answer}); err != nil {
+		r := &request{method: http.MethodPost, path: "/v1/sessions", body: body, answer: &answer}
+		if err := s.cluster.send(ctx, r); err != nil {
 			return nil, err
 		}
 		l, s.isRegistered = newLedger(answer.Token, sent.Add(s.config.TTL)), false
@@ -95,7 +96,8 @@ func (s *session) register(ctx context.Context, l *ledger) *Error {
 	if len(s.config.Boards) == 1 {
 		body = body.String("board", s.boards()[0])
 	}
-	return s.cluster.send(ctx, &request{method: http.MethodPut, path: "/v1/entities/worker/" + url.PathEscape(s.who), body: body.End()})
+	path := "/v1/entities/worker/" + url.PathEscape(s.who)
+	return s.cluster.send(ctx, &request{method: http.MethodPut, path: path, body: body.End()})
 }
 
 // live returns the current session, or nil.

@@ -55,7 +55,7 @@ func Step[T any](ctx context.Context, name string, function func(ctx context.Con
 		}
 		return result, Reject(failure)
 	case step.State == "unstored":
-		const text = "the step %q was not started: an earlier run has done it, but couldn't store its result; to repeat it, rename it"
+		const text = "the step %q has run before, but that run couldn't store its result; to repeat it, rename it"
 		return result, Reject(newError(ErrTooLarge, text, name))
 	}
 	return stepValue[T](ctx, step)
@@ -83,7 +83,7 @@ func (s *scope) admit(ctx context.Context) (*journal, error) {
 		return nil, interrupted(ctx)
 	case r.ctx.Err() != nil:
 		return nil, interrupted(r.ctx)
-	case r.hasReturned && s.step == "":
+	case r.hasReturned && (s.step == "" || r.openSteps == 0):
 		return nil, invalid("a step can't begin after the handler has returned")
 	case r.journal == nil:
 		r.journal = newJournal(r.job)
@@ -100,7 +100,7 @@ func (s *scope) beginStep(ctx context.Context, name string) (step StepInfo, isRe
 		return step, false, err
 	}
 	if isRecorded, err = j.take(name, "value", ""); err == nil && !isRecorded {
-		s.run.openSteps.Add(1)
+		s.run.openSteps++
 	}
 	return j.steps[name], isRecorded, Reject(err)
 }
@@ -115,7 +115,9 @@ func (s *scope) runStep(ctx context.Context, name string, function func(context.
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.journal.release(name)
-		r.openSteps.Done()
+		if r.openSteps--; r.openSteps == 0 && r.stepsEnded != nil {
+			close(r.stepsEnded)
+		}
 	}()
 	result, err := function(context.WithValue(ctx, scopeKey{}, &scope{run: r, step: name}))
 	kind, state := "value", "done"

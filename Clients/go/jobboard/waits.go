@@ -89,7 +89,8 @@ func (r *run) suspension() *ending {
 // A name that sleeps or waits have used in this run gets a number, as in "poll#2", so loops work.
 // Like [WaitFor] and [Call], it can't be used inside a step.
 func Sleep(ctx context.Context, name string, d time.Duration) error {
-	return sleepStep(ctx, name, func(body jsontext.Object) jsontext.Object { return body.Int("delay_ms", milliseconds(max(d, 0))) })
+	delay := milliseconds(max(d, 0))
+	return sleepStep(ctx, name, func(body jsontext.Object) jsontext.Object { return body.Int("delay_ms", delay) })
 }
 
 // SleepUntil is [Sleep] with a time.

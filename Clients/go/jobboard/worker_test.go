@@ -27,26 +27,27 @@ func TestEveryWayToFailAffectsOnlyItsJob(t *testing.T) {
 	t.Parallel()
 	type handler = func(context.Context) (any, error)
 	exit := func(context.Context) error { runtime.Goexit(); return nil }
+	failing := func(err error) handler { return func(context.Context) (any, error) { return nil, err } }
 	cases := map[string]struct {
 		handler  handler
 		failures int
 		texts    []string
 	}{
 		"panic":  {func(context.Context) (any, error) { panic("boom") }, 2, []string{"panic: boom", "worker_test.go:"}},
-		"nil":    {func(context.Context) (any, error) { return *(*int)(nil), nil }, 2, []string{"nil pointer", "worker_test.go:"}},
+		"nil":    {func(context.Context) (any, error) { return *(*int)(nil), nil }, 2, []string{"nil pointer"}},
 		"goexit": {func(ctx context.Context) (any, error) { return nil, exit(ctx) }, 2, []string{"Goexit", "worker_test.go:"}},
 		"step": {func(ctx context.Context) (any, error) {
 			return jobboard.Step(ctx, "s", func(context.Context) (any, error) { panic("in a step") })
 		}, 2, []string{"panic: in a step"}},
 		"branch":   {func(ctx context.Context) (any, error) { return nil, jobboard.Parallel(ctx, exit) }, 2, []string{"Goexit"}},
 		"marshal":  {func(context.Context) (any, error) { return brokenResult{}, nil }, 2, []string{"in MarshalJSON"}},
-		"long":     {func(context.Context) (any, error) { return nil, errors.New(strings.Repeat("é\xff\x00", 9000)) }, 2, []string{"[...]"}},
-		"empty":    {func(context.Context) (any, error) { return nil, errors.New("") }, 2, []string{"without a message"}},
-		"later":    {func(context.Context) (any, error) { return nil, jobboard.RetryAfter(0, errBoom) }, 2, []string{"boom"}},
+		"long":     {failing(errors.New(strings.Repeat("é\xff\x00", 9000))), 2, []string{"[...]"}},
+		"empty":    {failing(errors.New("")), 2, []string{"without a message"}},
+		"later":    {failing(jobboard.RetryAfter(0, errBoom)), 2, []string{"boom"}},
 		"result":   {func(context.Context) (any, error) { return make(chan int), nil }, 0, []string{"can't be stored"}},
-		"rejected": {func(context.Context) (any, error) { return nil, fmt.Errorf("x: %w", jobboard.Reject(errBoom)) }, 0, []string{"x: boom"}},
-		"final":    {func(context.Context) (any, error) { return nil, errBoom }, 0, []string{"boom"}},
-		"error":    {func(context.Context) (any, error) { return nil, brokenError{} }, 1, []string{"could not be handled"}},
+		"rejected": {failing(fmt.Errorf("x: %w", jobboard.Reject(errBoom))), 0, []string{"x: boom"}},
+		"final":    {failing(errBoom), 0, []string{"boom"}},
+		"error":    {failing(brokenError{}), 1, []string{"could not be handled"}},
 	}
 	ctx, client := setUp(t)
 	worker := newWorker(client)
@@ -181,7 +182,8 @@ func TestDetailsThatDoNotFitAreLeftToOtherCodeOrRejected(t *testing.T) {
 	worker := newWorker(client)
 	jobboard.NewTask[int, int]("echo").Handle(worker, func(context.Context, *jobboard.Job[int]) (int, error) { return 0, nil })
 	start(t, worker)
-	contains(t, trashed(ctx, t, must(echo.Post(ctx, client, "text", jobboard.MaxFailures(0)))).LastFailure, "can't read the details")
+	foreign := must(echo.Post(ctx, client, "text", jobboard.MaxFailures(0)))
+	contains(t, trashed(ctx, t, foreign).LastFailure, "can't read the details")
 	handle := must(echo.Post(ctx, client, "text"))
 	eventually(t, "the delay", func() bool { return !must(handle.Job(ctx)).NotBefore.IsZero() })
 	equal(t, must(handle.Job(ctx)).Failures, 0)

@@ -92,7 +92,10 @@ func TestConcurrentStepsRunOnceAcrossAFailure(t *testing.T) {
 			go func() {
 				done := sync.OnceFunc(begun.Done)
 				defer done()
-				_, _ = jobboard.Step(ctx, fmt.Sprint(i), func(context.Context) (int64, error) { done(); return count.Add(1), nil })
+				_, _ = jobboard.Step(ctx, fmt.Sprint(i), func(context.Context) (int64, error) {
+					done()
+					return count.Add(1), nil
+				})
 			}()
 		}
 		if begun.Wait(); job.Failures == 0 {
@@ -128,7 +131,9 @@ func TestMistakesTrashTheJobWithAnExplanation(t *testing.T) {
 			return jobboard.Step(ctx, "s", func(ctx context.Context) (any, error) { return nil, jobboard.Sleep(ctx, "nap", 0) })
 		},
 		"would be lost": func(ctx context.Context) (any, error) {
-			return jobboard.Step(ctx, "s", func(ctx context.Context) (any, error) { return nil, jobboard.FollowUp(ctx, echo.Job(1)) })
+			return jobboard.Step(ctx, "s", func(ctx context.Context) (any, error) {
+				return nil, jobboard.FollowUp(ctx, echo.Job(1))
+			})
 		},
 		"was recorded as a sleep": func(ctx context.Context) (any, error) {
 			if len(jobboard.CurrentJob(ctx).Steps) == 0 {

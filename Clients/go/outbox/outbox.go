@@ -42,6 +42,9 @@ type Outbox struct {
 	Dialect Dialect
 	// Table is the table's name, optionally with its schema. The second table has "_options" added. Default: "outbox".
 	Table string
+	// KeyFor is how long the cluster recognises a row that is posted again. It holds a million such keys, so shorten this
+	// if you post more jobs than that in this time. Default: 24 h.
+	KeyFor time.Duration
 	// Interval is how long Relay pauses when it has found nothing to post. Default: 250 ms.
 	Interval time.Duration
 }
@@ -54,6 +57,9 @@ type Execer interface {
 func (o Outbox) check() error {
 	if o.Dialect < PostgreSQL || o.Dialect > SQLite {
 		return fmt.Errorf("outbox: %w: set Dialect to PostgreSQL, MySQL or SQLite", jobboard.ErrInvalidArgument)
+	}
+	if o.KeyFor < 0 || o.Interval < 0 {
+		return fmt.Errorf("outbox: %w: KeyFor and Interval must not be negative", jobboard.ErrInvalidArgument)
 	}
 	if o.Table != "" && !tableName.MatchString(o.Table) {
 		return fmt.Errorf("outbox: %w: %q is not a table's name", jobboard.ErrInvalidArgument, o.Table)

@@ -26,7 +26,8 @@ func (s *statements) ExecContext(_ context.Context, query string, arguments ...a
 func TestEachDialectHasItsPlaceholders(t *testing.T) {
 	for dialect, want := range map[Dialect][2]string{PostgreSQL: {"$1, $2", "$3"}, MySQL: {"?, ?", "?"}, SQLite: {"?, ?", "?"}} {
 		var got statements
-		err := Outbox{Dialect: dialect, Table: "app.box"}.Post(context.Background(), &got, mail.Job("<?>"), mail.Job(nil, jobboard.Key("k")))
+		box := Outbox{Dialect: dialect, Table: "app.box"}
+		err := box.Post(context.Background(), &got, mail.Job("<?>"), mail.Job(nil, jobboard.Key("k")))
 		insert := "INSERT INTO app.box (id, task, arguments) VALUES (" + want[0] + ", " + want[1] + ") "
 		if err != nil || !slices.Equal(got, statements{
 			insert + `[mail "<?>"]`,
@@ -56,7 +57,7 @@ func TestARowKeepsEverythingOfItsJob(t *testing.T) {
 	job := mail.Job([]any{uint64(1<<64 - 1), "<&>"}, jobboard.Board("b"), jobboard.Key("k"), jobboard.KeyFor(time.Hour),
 		jobboard.MaxFailures(0), jobboard.MaxLostClaims(0), jobboard.OnTrash(mail.Job("<")))
 	r, _ := newRow(job)
-	e, err := r.entry()
+	e, err := r.entry(time.Hour)
 	want, _ := job.MarshalJSON()
 	if got, _ := e.job.MarshalJSON(); err != nil || string(got) != string(want) || !e.hasIdentity {
 		t.Errorf("got %s, %v; want %s", got, err, want)

@@ -26,8 +26,8 @@ const (
 
 // Flush posts the jobs that are in the outbox, deletes their rows, and returns how many there were.
 //
-// If it crashes before the delete, or several run at once, no second job is posted for about a day. A row that the cluster
-// refuses stays in the table and holds up no other; the error then names it.
+// If it crashes before the delete, or several run at once, no second job is posted within [Outbox.KeyFor]. A row that the
+// cluster refuses stays in the table and holds up no other; the error then names it.
 func (o Outbox) Flush(ctx context.Context, db *sql.DB, client *jobboard.Client) (int, error) {
 	if err := o.check(); err != nil {
 		return 0, err
@@ -52,7 +52,7 @@ func (o Outbox) Relay(ctx context.Context, db *sql.DB, client *jobboard.Client) 
 		for _, refusal := range p.refusals {
 			log.Error("a job stays in the outbox", "error", refusal)
 		}
-		pause := cmp.Or(max(o.Interval, 0), 250*time.Millisecond)
+		pause := cmp.Or(o.Interval, 250*time.Millisecond)
 		switch {
 		case ctx.Err() != nil:
 			return nil
@@ -95,6 +95,10 @@ type entry struct {
 	hasIdentity bool
 }
 
+func (e entry) mayShareWith(other entry) bool {
+	return !e.hasIdentity && !other.hasIdentity && e.board == other.board
+}
+
 func (p *pass) run(ctx context.Context) error {
 	for after := ""; ; {
 		rows, err := p.read(ctx, after)
@@ -106,7 +110,7 @@ func (p *pass) run(ctx context.Context) error {
 			if _, isResting := p.resting[r.id]; isResting {
 				continue
 			}
-			if e, err := r.entry(); err != nil {
+			if e, err := r.entry(cmp.Or(p.outbox.KeyFor, 24*time.Hour)); err != nil {
 				p.refuse(r.id, err)
 			} else {
 				entries = append(entries, e)
@@ -115,7 +119,7 @@ func (p *pass) run(ctx context.Context) error {
 		var posted []any
 		for len(entries) > 0 && err == nil {
 			count := 1
-			for !entries[0].hasIdentity && count < len(entries) && !entries[count].hasIdentity && entries[count].board == entries[0].board {
+			for count < len(entries) && entries[0].mayShareWith(entries[count]) {
 				count++
 			}
 			posted, err = p.post(ctx, entries[:count], posted)
@@ -146,7 +150,7 @@ func (p *pass) read(ctx context.Context, after string) (all []row, err error) {
 	return all, rows.Err()
 }
 
-func (r row) entry() (entry, error) {
+func (r row) entry(keyFor time.Duration) (entry, error) {
 	e, all := entry{id: r.id}, members{}
 	if err := json.Unmarshal([]byte(r.options), &all); err != nil || all == nil {
 		return e, errors.New("its options are not a JSON object")
@@ -164,7 +168,7 @@ func (r row) entry() (entry, error) {
 	}
 	if e.board, e.hasIdentity = string(all["board"]), all["key"] != nil || all["uuid"] != nil; !e.hasIdentity {
 		// Python's relay uses the same key, so a row is posted once even if both find it.
-		e.job = e.job.With(jobboard.Key("outbox:"+r.id), jobboard.KeyFor(24*time.Hour), jobboard.OnConflict(jobboard.ConflictSame))
+		e.job = e.job.With(jobboard.Key("outbox:"+r.id), jobboard.KeyFor(keyFor), jobboard.OnConflict(jobboard.ConflictSame))
 	}
 	return e, nil
 }

@@ -2,6 +2,7 @@
 package manual
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -57,7 +58,7 @@ func TestEveryBlockCompilesAndTheProgramAndTheTestRun(t *testing.T) {
 	}
 	folder := t.TempDir()
 	for name, text := range map[string]string{
-		"go.mod":       "module images\ngo 1.23\nrequire " + module + " v0.0.0\nreplace " + module + ` => "` + root + `/Clients/go"`,
+		"go.mod":       fmt.Sprintf("module images\ngo 1.23\nrequire %s v0.0.0\nreplace %[1]s => %q", module, root+"/Clients/go"),
 		"main.go":      blocks[0],
 		"page_test.go": prelude + strings.Join(blocks[1:], "\n"),
 	} {
@@ -66,7 +67,8 @@ func TestEveryBlockCompilesAndTheProgramAndTheTestRun(t *testing.T) {
 		}
 	}
 	output, err := exec.Command("go", "test", "-C", folder, "-v", "-vet=off", "-timeout=30m").CombinedOutput()
-	if text := string(output); err != nil || !strings.Contains(text, "\n640-cat.png\n") || !strings.Contains(text, "PASS: TestResize") {
+	text := string(output)
+	if err != nil || !strings.Contains(text, "\n640-cat.png\n") || !strings.Contains(text, "PASS: TestResize") {
 		t.Fatalf("%v\n%s", err, text)
 	}
 }

@@ -117,7 +117,8 @@ func TestBadRowsStayAndHoldUpNoOther(t *testing.T) {
 	db, client := setUp(t)
 	// More than a page of them come first.
 	must(db.Exec("INSERT INTO outbox SELECT '0 ' || i, 'mail', '{' FROM generate_series(1, 150) i"))
-	commit(db, mail.Job(1), mail.Job(2, jobboard.Tags("not a tag")), mail.Job(3), mail.Job(4, jobboard.Board("not a board")), mail.Job(5))
+	commit(db, mail.Job(1), mail.Job(2, jobboard.Tags("not a tag")), mail.Job(3),
+		mail.Job(4, jobboard.Board("not a board")), mail.Job(5))
 	count, err := box.Flush(ctx, db, client)
 	equal(t, []any{count, rows(db), posted(client)}, []any{3, 154, []string{"1", "3", "5"}})
 	equal(t, strings.Contains(err.Error(), `the row "0 1": its arguments are not JSON`), true)
@@ -142,7 +143,8 @@ func TestARelayOutlastsAFailingDatabaseAndEndsWithItsClient(t *testing.T) {
 func TestTheTablesOfBothManualsWork(t *testing.T) {
 	db, client := newDatabase(t), jobboardtest.NewClient(t)
 	for _, page := range []string{"PythonFrameworks.md", "Go.md"} {
-		statements := regexp.MustCompile(`CREATE TABLE IF NOT EXISTS outbox.*\)`).FindAllString(string(must(os.ReadFile("../../../Docs/"+page))), -1)
+		text := string(must(os.ReadFile("../../../Docs/" + page)))
+		statements := regexp.MustCompile(`CREATE TABLE IF NOT EXISTS outbox.*\)`).FindAllString(text, -1)
 		equal(t, len(statements) > 0, true)
 		must(db.Exec(strings.Join(statements, ";")))
 	}

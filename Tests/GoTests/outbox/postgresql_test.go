@@ -80,7 +80,8 @@ func TestMain(m *testing.M) {
 }
 
 func open(schema string) *sql.DB {
-	return must(sql.Open("postgres", "port=5432 user=test dbname=postgres sslmode=disable host="+socketFolder+" search_path="+schema))
+	const fixed = "port=5432 user=test dbname=postgres sslmode=disable"
+	return must(sql.Open("postgres", fixed+" host="+socketFolder+" search_path="+schema))
 }
 
 // newDatabase has no tables.

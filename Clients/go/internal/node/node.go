@@ -77,7 +77,8 @@ func freePorts(count int) (ports []any, err error) {
 }
 
 func (n *Node) launch(program string) error {
-	const cluster = `{"cluster": "test", "nodes": [{"id": 1, "host": "127.0.0.1", "http_port": %d, "peer_port": %d, "client_port": %d}]}`
+	const cluster = `{"cluster": "test", "nodes": [
+		{"id": 1, "host": "127.0.0.1", "http_port": %d, "peer_port": %d, "client_port": %d}]}`
 	ports, err := freePorts(3)
 	if err != nil {
 		return err

@@ -13,7 +13,6 @@ import (
 	"strconv"
 	"sync"
 	"syscall"
-	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/jobboard"
 )
@@ -74,7 +73,7 @@ func main() {
 	timeout, _ := strconv.Atoi(os.Getenv("DRIVER_TIMEOUT_MS"))
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	d := &driver{ctx: ctx}
-	d.client, d.problem = jobboard.NewClient(jobboard.Config{Board: os.Args[1], Timeout: time.Duration(timeout) * time.Millisecond})
+	d.client, d.problem = jobboard.NewClient(jobboard.Config{Board: os.Args[1], Timeout: ms(timeout).Duration()})
 	go func() {
 		var requests sync.WaitGroup
 		lines := bufio.NewScanner(os.Stdin)
