@@ -121,7 +121,8 @@ export class Link {
   }
 
   async signal(board: string, job: { uuid: string } | { key: string }, name: string, value: unknown, options: RepeatOptions) {
-    const fields = `"name":${JSON.stringify(checkedName(name, "a signal's name"))},"value":${encode(value, "the value", SIGNAL_BYTES)}`;
+    checkedName(name, "a signal's name");
+    const fields = `"name":${JSON.stringify(name)},"value":${encode(value, "the value", SIGNAL_BYTES)}`;
     if (options.idempotencyKey === undefined) {
       await this.exchange.perform(
         `{"action":"signal","board":"${board}",${fields}${members(job)}}`,

@@ -23,29 +23,39 @@ export type Stored<T> = unknown extends T
 
 /** A logbook that a job points to. */
 export interface Book {
+  /** The logbook's id. */
   uuid: string;
+  /** The logbook's name. */
   name: string;
 }
 
 /** Names a job on any board. */
 export interface JobLink {
+  /** The job's id. */
   uuid: string;
+  /** The job's board. */
   board: string;
 }
 
 /** A named entry of a job that is settled once. */
 export interface Step {
+  /** Unique within its job. */
   name: string;
+  /** Which call has made it: `step`, `sleep`, `waitFor` or `call`. */
   kind: "value" | "sleep" | "signal" | "child";
+  /** `unstored`: its work was done, but the result couldn't be stored. `reopened`: a failed child is to be called again. */
   state: "pending" | "done" | "failed" | "timed_out" | "unstored" | "reopened";
   /** The result, the signal's value, or the error of a failed step. */
   value: unknown;
+  /** When it was recorded. */
   startedOn: Date;
+  /** When it was settled. */
   endedOn?: Date;
   /** When a sleep ends, or a wait times out. */
   until?: Date;
   /** The name of the awaited signal. */
   signal?: string;
+  /** The job that it has called. */
   child?: JobLink;
   /** The child's result is too large for `value`. `JobHandle.steps` has it. */
   referenced?: boolean;
@@ -76,26 +86,41 @@ export interface JobTemplate {
 
 /** A job as it was when it was read or claimed. */
 export interface Job<Result = unknown> {
+  /** Its id. */
   uuid: string;
+  /** The board that it is on. */
   board: string;
+  /** The kind of work, which selects the task. */
   name: string;
+  /** Where it is. */
   state: JobState;
+  /** Jobs of a higher priority are claimed first. */
   priority: Priority;
   /** As JSON has them, without a task's schema. */
   details: unknown;
   /** Null until the job is complete. */
   result: Result | null;
+  /** The logbook that it points to. */
   book?: Book;
+  /** Its labels, for filters. */
   tags: string[];
+  /** When it was posted. */
   createdOn: Date;
+  /** When it last changed. */
   lastModified: Date;
   /** Where its post is in the cluster's log. */
   position: number;
+  /** When it can first be claimed. */
   notBefore?: Date;
+  /** When it goes to the trash if it is unfinished. */
   expiresOn?: Date;
+  /** Only one job can hold this at a time. */
   key?: string;
+  /** When the key becomes free. */
   keyUntil?: "claimed" | "ended" | Date;
+  /** Its W3C trace context. */
   traceparent?: string;
+  /** The group whose limits apply to it. */
   group?: string;
 
   /** The worker that has claimed it. */
@@ -104,30 +129,42 @@ export interface Job<Result = unknown> {
   fence?: number;
   /** The session that owns the claim, which then has no lease. */
   session?: number;
+  /** The lease of claims that name none. */
   leaseMs?: number;
+  /** When the current claim's lease ends. */
   leaseUntil?: Date;
+  /** A claim that has lasted this long ends as a failure. */
   maxRunMs?: number;
   /** When the current claim reaches `maxRunMs`. */
   runUntil?: Date;
   /** Its attempts, including the current one. Resuming after a suspension doesn't count. */
   claims: number;
+  /** How many attempts have failed. */
   failures: number;
+  /** It is trashed after this many failures. */
   maxFailures?: number;
+  /** Why it last failed, or was trashed. */
   lastFailure?: string;
+  /** How many of its leases or sessions have expired. */
   lostClaims: number;
+  /** It is trashed after this many lost claims. */
   maxLostClaims?: number;
-  /** What the owner has reported, and what an earlier one did. */
+  /** What the owner has reported last. */
   progress: unknown;
+  /** What an earlier owner reported last. */
   lastProgress: unknown;
   /** As it is stored. A handler reads its own value from `run.checkpoint`. */
   checkpoint?: unknown;
 
   /** The jobs that it still waits for. */
   after?: string[];
+  /** The group that it still waits for. */
   afterGroup?: string;
+  /** What happens to it if a job that it waits for is trashed. */
   afterFailed?: "trash" | "run" | "wait";
-  /** The jobs and the group that it was posted after. */
+  /** The jobs that it was posted after. */
   parents?: string[];
+  /** The group that it was posted after. */
   parentGroup?: string;
   /** No job of `parentGroup` was known, so it didn't wait. */
   afterUnknownGroup?: boolean;
@@ -135,10 +172,12 @@ export interface Job<Result = unknown> {
   followUps: string[];
   /** The job whose follow-up it is. */
   postedBy?: string;
-  /** The schedule that has posted it, and the time of that run. */
+  /** The schedule that has posted it. */
   schedule?: string;
+  /** The time of the schedule's run. */
   scheduledFor?: Date;
 
+  /** The job that is posted if this one is trashed. */
   onTrash?: JobTemplate;
   /** The job that `onTrash` has posted. */
   onTrashJob?: string;
@@ -146,8 +185,9 @@ export interface Job<Result = unknown> {
   calledBy?: JobLink;
   /** What it waits for: the first pending step, how many there are, and whether it needs all of them. */
   suspended?: { since: Date; step: string; count: number; all: boolean };
-  /** Lists have only their number, in `omittedSteps`. */
+  /** Its steps in order, except in a list. */
   steps?: Step[];
+  /** In a list, the number of its steps and signals. */
   omittedSteps?: number;
   /** The signals that no wait has taken yet. */
   signals?: { name: string; value: unknown; sentOn: Date }[];
@@ -178,21 +218,29 @@ export type EventKind =
 
 /** A change of a job or a board. */
 export interface BoardEvent {
+  /** What has happened. */
   event: EventKind;
   /** Pass it as `from` to continue after this event. */
   cursor: string;
+  /** Where it is in the cluster's log. */
   position: number;
+  /** When it happened. */
   at: Date;
+  /** Where it happened. */
   board: string;
-  /** The job's id and name. Events of a whole board have neither. */
+  /** The job's id. Events of a whole board have none. */
   uuid?: string;
+  /** The job's name. */
   name?: string;
+  /** The worker whose claim it concerns. */
   owner?: string;
+  /** The fence of that claim. */
   fence?: number;
   /** Why the job failed or was trashed; or the name of a signal. */
   failure?: string;
-  /** Whether a pause or resume affects posts, and claims. */
+  /** Whether a pause or resume affects posts. */
   in?: boolean;
+  /** Whether a pause or resume affects claims. */
   out?: boolean;
   /** The bulk operation that has caused it. */
   bulk?: number;
@@ -202,22 +250,35 @@ export interface BoardEvent {
 export interface Schedule {
   /** Its name. */
   schedule: string;
+  /** What it posts. */
   job: JobTemplate;
+  /** Its times, unless it has `everyMs`. */
   cron?: string;
+  /** The time zone of `cron`. */
   tz?: string;
+  /** Its interval. */
   everyMs?: number;
+  /** What it does if an earlier job has not ended. */
   overlap?: "allow" | "skip" | "queue_one";
+  /** What it does about late runs. */
   catchUp?: "once" | "none" | "all";
+  /** Each job is delayed by up to this long. */
   jitterMs?: number;
+  /** Whether its runs are dropped for now. */
   paused: boolean;
+  /** When it runs next. */
   next?: Date;
+  /** When it last ran. */
   lastRun?: Date;
+  /** When one of its jobs was last consumed. */
   lastSuccess?: Date;
   /** How an attempt at one of its jobs last ended. */
   lastOutcome?: { kind: "complete" | "failed" | "trashed"; job: string; time: Date };
-  /** How many runs were posted, were too late or refused, and were left out because an earlier one had not ended. */
+  /** How many jobs it has posted. */
   runs: number;
+  /** How many runs were too late or refused. */
   missed: number;
+  /** How many runs were left out because an earlier one had not ended. */
   skipped: number;
   /** Its unclaimed and claimed jobs. */
   live: number;

@@ -122,7 +122,8 @@ export class NewJob<Result = unknown> {
   encode(uuid: string | undefined, trace: string | undefined): string {
     const id = this.fields.uuid ?? uuid;
     const parent = this.fields.traceparent === undefined ? trace : this.fields.traceparent;
-    return `{${id ? `"uuid":"${id}",` : ""}${this.#text}${parent ? `,"traceparent":${JSON.stringify(parent)}` : ""}${this.#hook}}`;
+    const traced = parent ? `,"traceparent":${JSON.stringify(parent)}` : "";
+    return `{${id ? `"uuid":"${id}",` : ""}${this.#text}${traced}${this.#hook}}`;
   }
 }
 

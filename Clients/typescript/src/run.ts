@@ -50,7 +50,7 @@ export interface Run {
   readonly fence: number;
   /** The job's W3C trace context. Its follow-ups and children inherit it. */
   readonly traceparent: string | undefined;
-  /** Aborted when the handler should end. The reason is `Suspended`, or has the code `timeout`, `claim_lost` or `worker_stopped`. */
+  /** Tells the handler to end. The reason is `Suspended`, or has the code `timeout`, `claim_lost` or `worker_stopped`. */
   readonly signal: AbortSignal;
   /** What this or an earlier run has saved last, or undefined. */
   readonly checkpoint: unknown;
@@ -87,6 +87,6 @@ export interface Run {
   /** The same for a job from `Task.job` or `App.job`. */
   call<Result>(name: string, job: NewJob<Result>, options?: ChildOptions): Promise<Result>;
 
-  /** Calls children side by side, as the steps `NAME[0]`, `NAME[1]`…. When all have ended, it throws for the first that failed. */
+  /** Calls children side by side, as the steps `NAME[0]`, `NAME[1]`…. Once all have ended, throws for the first failure. */
   callAll<Jobs extends readonly NewJob[] | []>(name: string, jobs: Jobs, options?: ChildOptions): Promise<ResultsOf<Jobs>>;
 }

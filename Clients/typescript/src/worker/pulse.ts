@@ -15,7 +15,8 @@ const LONGEST_START = 30_000;
  * It doesn't wait for a node that is slow to answer, but asks the next one as well.
  */
 const PROGRAM = `
-Promise.all(["worker_threads", "http", "https", "fs"].map((name) => import("node:" + name))).then(([threads, http, https, fs]) => {
+const modules = ["worker_threads", "http", "https", "fs"].map((name) => import("node:" + name));
+Promise.all(modules).then(([threads, http, https, fs]) => {
   const agents = { "http:": new http.Agent({ keepAlive: true }), "https:": new https.Agent({ keepAlive: true }) };
   let orders, timer, url, confirmed, isOwed;
 
