@@ -25,6 +25,7 @@ export class Exchange {
   readonly #cluster: Cluster;
   /** The members that are the same in each request. */
   readonly #defaults: string;
+  readonly #isOfWorker: boolean;
   readonly #numbering = new Numbering();
   readonly #inFlight = new Set<AbortController>();
   #queue: Operation[] = [];
@@ -37,6 +38,7 @@ export class Exchange {
   constructor(cluster: Cluster, defaults: { board?: string; who?: string }) {
     this.#cluster = cluster;
     this.#defaults = JSON.stringify(defaults).slice(1, -1);
+    this.#isOfWorker = defaults.who !== undefined;
   }
 
   /** `text` is the operation as JSON. */
@@ -52,7 +54,11 @@ export class Exchange {
   }
 
   #schedule(): void {
-    this.#immediate ??= setImmediate(() => this.#flush());
+    this.#immediate ??= setImmediate(() => {
+      // A claim that follows the posts of the same turn can get their jobs, which saves a round trip.
+      if (this.#isOfWorker) this.#immediate = setImmediate(() => this.#flush());
+      else this.#flush();
+    });
   }
 
   /** Sends what is worth sending now, and the rest a little later. */

@@ -122,7 +122,6 @@ export class Assignment implements Claim, Observer, Receiver {
 
   finished(ending: Ending): void {
     this.#execution = undefined;
-    // In this order, the worker adds its next claim before the exchange is sent.
     this.#office.returned(this);
     if (this.isStuck) return;
     this.#cancelTimer();
