@@ -10,7 +10,7 @@ from uuid import uuid4
 from Conformance.samples import instant
 from jobboard import _nodes
 
-PATIENCE = int(os.environ.get("CONFORMANCE_PATIENCE", _nodes.PATIENCE))
+PATIENCE = int(os.environ.get("CONFORMANCE_TIMEOUT", _nodes.PATIENCE))
 HOUR_MS = 3_600_000
 
 
