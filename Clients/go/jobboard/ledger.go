@@ -88,8 +88,8 @@ func (l *ledger) renew(expires time.Time) {
 	l.expires = expires
 }
 
-// takeStrays returns the endings for claims whose answer was lost: those that have been unknown for `patience`.
-func (l *ledger) takeStrays(beat *heartbeat, now time.Time, patience time.Duration) (strays []*ending) {
+// takeStrays returns the endings for claims whose answer was lost: those that have been unknown for `timeout`.
+func (l *ledger) takeStrays(beat *heartbeat, now time.Time, timeout time.Duration) (strays []*ending) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.disowned) > mostDisowned {
@@ -104,7 +104,7 @@ func (l *ledger) takeStrays(beat *heartbeat, now time.Time, patience time.Durati
 		if !isOld {
 			since = now
 		}
-		if unknown[claim.Fence] = since; isOld && now.Sub(since) >= patience {
+		if unknown[claim.Fence] = since; isOld && now.Sub(since) >= timeout {
 			l.disowned[claim.Fence] = true
 			job := &JobInfo{Board: claim.Board, UUID: claim.UUID, Fence: claim.Fence}
 			strays = append(strays, giveBack(job, boardsDelay, claim.Fence > l.lastDoubted))

@@ -23,8 +23,8 @@ import (
 	"jobboard.example/jobboard.git/Clients/go/jobboard"
 )
 
-// patience is when anything that is awaited counts as stuck, even on an overloaded machine.
-const patience = 5 * time.Minute
+// timeout is when anything that is awaited counts as stuck, even on an overloaded machine.
+const timeout = 5 * time.Minute
 
 var (
 	nodeURL string
@@ -84,7 +84,7 @@ func contains(t *testing.T, text string, parts ...string) {
 
 func eventually(t *testing.T, what string, condition func() bool) {
 	t.Helper()
-	for end := time.Now().Add(patience); !condition(); time.Sleep(5 * time.Millisecond) {
+	for end := time.Now().Add(timeout); !condition(); time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(end) {
 			t.Fatal("timed out: ", what)
 		}
@@ -100,13 +100,13 @@ func collect[T any](items iter.Seq2[T, error]) (all []T) {
 
 // setUp returns a client for an empty board.
 func setUp(t *testing.T, changes ...func(*jobboard.Config)) (context.Context, *jobboard.Client) {
-	config := jobboard.Config{Board: fmt.Sprint("b", boards.Add(1)), Timeout: patience}
+	config := jobboard.Config{Board: fmt.Sprint("b", boards.Add(1)), Timeout: timeout}
 	config.Logger = slog.New(slog.NewTextHandler(io.Discard, nil))
 	for _, change := range changes {
 		change(&config)
 	}
 	client := must(jobboard.NewClient(config))
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	t.Cleanup(func() { cancel(); client.Close() })
 	return ctx, client
 }
@@ -127,7 +127,7 @@ func start(t *testing.T, worker *jobboard.Worker) (stop func()) {
 }
 
 func newWorker(client *jobboard.Client, middleware ...jobboard.Middleware) *jobboard.Worker {
-	return jobboard.NewWorker(client, jobboard.WorkerConfig{TTL: patience, Middleware: middleware})
+	return jobboard.NewWorker(client, jobboard.WorkerConfig{TTL: timeout, Middleware: middleware})
 }
 
 type job = jobboard.Job[any]

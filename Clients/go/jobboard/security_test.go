@@ -52,7 +52,7 @@ func TestProxiesFromTheEnvironmentAreIgnored(t *testing.T) {
 	if url := os.Getenv("URL_BESIDE_PROXY"); url != "" {
 		proxy, _ := http.ProxyFromEnvironment(must(http.NewRequest(http.MethodGet, url, nil)))
 		equal(t, proxy != nil, true)
-		client := must(jobboard.NewClient(jobboard.Config{URLs: []string{url}, Timeout: patience}))
+		client := must(jobboard.NewClient(jobboard.Config{URLs: []string{url}, Timeout: timeout}))
 		defer client.Close()
 		equal(t, must(client.Job(context.Background(), anyID)).Name, "direct")
 		return

@@ -72,7 +72,7 @@ func (c *cluster) share(ctx context.Context, op operation) outcome {
 	if !isLast {
 		return outcome{Err: interrupted(ctx).after(b != nil)}
 	}
-	// Nobody wants more retries, and the caller's next try should know if the node was silent.
+	// No caller wants more retries, and the caller's next try should know if the node was silent.
 	b.cancel()
 	if <-own.done; own.Err.has(ErrInterrupted) {
 		return outcome{Err: interrupted(ctx).after(own.Err.mayHaveActed())}

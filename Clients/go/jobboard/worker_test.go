@@ -116,7 +116,7 @@ func TestACancelEndsTheHandlersContext(t *testing.T) {
 func TestAfterTheGracePeriodJobsReturnWithoutAFailure(t *testing.T) {
 	t.Parallel()
 	ctx, client := setUp(t)
-	worker := jobboard.NewWorker(client, jobboard.WorkerConfig{TTL: patience, Grace: -1})
+	worker := jobboard.NewWorker(client, jobboard.WorkerConfig{TTL: timeout, Grace: -1})
 	started, causes := make(chan struct{}, 100), make(chan error, 100)
 	echo.Handle(worker, func(ctx context.Context, _ *job) (any, error) {
 		started <- struct{}{}
@@ -136,7 +136,7 @@ func TestAWorkerServesSeveralBoardsWithinItsConcurrency(t *testing.T) {
 	t.Parallel()
 	ctx, client := setUp(t)
 	other := client.Board() + "-other"
-	config := jobboard.WorkerConfig{TTL: patience, Concurrency: 3, Boards: map[string]int{client.Board(): 1, other: 5}}
+	config := jobboard.WorkerConfig{TTL: timeout, Concurrency: 3, Boards: map[string]int{client.Board(): 1, other: 5}}
 	worker, full := jobboard.NewWorker(client, config), make(chan struct{})
 	var running, started atomic.Int64
 	echo.Handle(worker, func(_ context.Context, job *job) (any, error) {

@@ -16,8 +16,8 @@ import (
 	"time"
 )
 
-// patience is when a node counts as stuck, even on an overloaded machine.
-const patience = 5 * time.Minute
+// timeout is when a node counts as stuck, even on an overloaded machine.
+const timeout = 5 * time.Minute
 
 var errExited = errors.New("the node has exited")
 
@@ -112,7 +112,7 @@ func (n *Node) launch(program string) error {
 
 func (n *Node) awaitReady() error {
 	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: 10 * time.Second}
-	for end := time.Now().Add(patience); time.Now().Before(end); {
+	for end := time.Now().Add(timeout); time.Now().Before(end); {
 		select {
 		case <-n.exited:
 			return errExited
