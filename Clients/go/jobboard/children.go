@@ -57,7 +57,7 @@ func awaitChildren(ctx context.Context, names []string, jobs []NewJob) ([]StepIn
 			board := cmp.Or(job.board, r.job.Board)
 			if err := w.add(r.journal, names[i], board, func(body jsontext.Object) (jsontext.Object, error) {
 				job.fields.UUID = cmp.Or(job.fields.UUID, newUUID())
-				encoded, err := job.encode(trace)
+				encoded, err := job.encode(board, trace)
 				if job.isDetached {
 					body = body.Raw("detach", []byte("true"))
 				}

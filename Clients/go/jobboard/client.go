@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 )
@@ -28,7 +29,7 @@ func NewClient(config Config) (*Client, error) {
 	if config.Timeout < 0 {
 		return nil, invalid("the timeout must not be negative; got %v", config.Timeout)
 	}
-	if err := checkBoard(config.Board); err != nil {
+	if err := cmp.Or(checkUnit("Timeout", config.Timeout), checkBoard(config.Board)); err != nil {
 		return nil, err
 	}
 	credentials, err := newCredentials(config)
@@ -105,7 +106,7 @@ func (c *Client) post(ctx context.Context, key string, jobs []NewJob) ([]Posted,
 			op.prefersKey, op.needsKey = true, op.needsKey || rule != ConflictSame
 		}
 		var err error
-		if items[i], err = job.encode(trace); err != nil {
+		if items[i], err = job.encode(board, trace); err != nil {
 			return nil, err
 		}
 	}
@@ -172,6 +173,9 @@ func (c *Client) Signal(ctx context.Context, uuid, name string, value any) error
 
 // SignalKey is Signal for the job that holds a [Key].
 func (c *Client) SignalKey(ctx context.Context, key, name string, value any) error {
+	if !utf8.ValidString(key) {
+		return invalid("a key must be UTF-8; got %.80q", key)
+	}
 	return c.signal(ctx, "key", key, name, value)
 }
 

@@ -54,6 +54,8 @@ func TestInvalidJobsAreRefusedWithoutAnEffect(t *testing.T) {
 		{echo.Job(1, jobboard.MaxRun(-time.Second)), jobboard.ErrInvalidArgument},
 		{echo.Job(1, jobboard.OnTrash(echo.Job(func() {}))), jobboard.ErrInvalidArgument},
 		{echo.Job(1, jobboard.Board("other")), jobboard.ErrInvalidArgument},
+		{echo.Job(1, jobboard.OnTrash(echo.Job(2, jobboard.Board("other")))), jobboard.ErrInvalidArgument},
+		{echo.Job(1, jobboard.ExpiresAfter(60)), jobboard.ErrInvalidArgument},
 		{jobboard.NewJob{}, jobboard.ErrInvalidArgument},
 	} {
 		_, err := client.Post(ctx, echo.Job("valid"), each.job)

@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -93,14 +94,20 @@ func nodeURL(text, scheme string) (string, error) {
 	}
 	parts, err := url.Parse(full)
 	isUnfit := func(r rune) bool { return r <= ' ' || r > '~' || r == '?' || r == '#' }
-	if err != nil || parts.Hostname() == "" || strings.ContainsFunc(text, isUnfit) ||
-		(parts.Scheme != "http" && parts.Scheme != "https") {
+	if err != nil || strings.ContainsFunc(text, isUnfit) || !isAddress(parts) {
 		return "", invalid("%q is not a node's URL; write it like %s://host:7301", text, scheme)
 	}
 	if isBare && parts.Port() == "" {
 		parts.Host = strings.TrimSuffix(parts.Host, ":") + ":7301"
 	}
 	return parts.Scheme + "://" + parts.Host + strings.TrimRight(parts.EscapedPath(), "/"), nil
+}
+
+// isAddress also refuses a port without a host, and a mistyped scheme that has become the host.
+func isAddress(parts *url.URL) bool {
+	port, err := strconv.ParseUint(cmp.Or(parts.Port(), "1"), 10, 16)
+	hasHost := strings.Trim(parts.Hostname(), "0123456789") != "" && !strings.HasPrefix(parts.Path, "//")
+	return hasHost && err == nil && port > 0 && (parts.Scheme == "http" || parts.Scheme == "https")
 }
 
 func checkBoard(name string) error {

@@ -6,8 +6,8 @@
 // In a handler, [Step], [Sleep], [WaitFor], [Call] and [Parallel] make a workflow that survives its worker.
 // [ReportProgress], [SaveCheckpoint], [FollowUp] and [Parents] also take the handler's context.
 //
-// Values travel as JSON, by the rules of [encoding/json], with two exceptions: HTML is not escaped, and a number that is
-// decoded into an interface becomes a [encoding/json.Number], so that large integers keep their digits.
+// Values travel as JSON, by the rules of [encoding/json], with three exceptions. HTML is not escaped, a string that is not
+// UTF-8 is refused, and a number in an interface is decoded as a [encoding/json.Number], so that it keeps its digits.
 //
 // The cluster must have format 4. An older one gives [ErrUnsupported].
 package jobboard

@@ -54,7 +54,7 @@ func consume(job *JobInfo, result json.RawMessage, followUps []NewJob) *ending {
 func withOutcome(body jsontext.Object, result json.RawMessage, followUps []NewJob) []byte {
 	items := make([][]byte, len(followUps))
 	for i, job := range followUps {
-		items[i], _ = job.encode("")
+		items[i], _ = job.encode("", "")
 	}
 	return body.Raw("result", result).Array("post", items).End()
 }

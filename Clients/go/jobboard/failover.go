@@ -133,10 +133,19 @@ func (c *cluster) try(ctx context.Context, to *node, r *request, token string, l
 		return err
 	}
 	err = answer.read(to.url, r.answer)
-	lacksRoute := err.has(ErrNotFound) && (answer.history == "" || r.path == exchangePath)
-	if r.needsFormat4 && (lacksRoute || err.has(ErrUnsupported)) {
+	const upgrade = "the Go library needs format 4: upgrade all nodes, then run 'jobboard upgrade finalize'"
+	switch {
+	case r.needsFormat4 && err.has(ErrUnsupported):
+		// No copy can have had an effect.
 		r.wasRepeated = false
-		return newError(ErrUnsupported, "the Go library needs format 4: upgrade all nodes, then run 'jobboard upgrade finalize'")
+		return newError(ErrUnsupported, upgrade)
+	case r.needsFormat4 && err.has(ErrNotFound) && (answer.history == "" || r.path == exchangePath):
+		hint := ""
+		if strings.Count(to.url, "/") > 2 {
+			hint = "is the path in " + to.url + " wrong? Otherwise, "
+		}
+		// An older gateway may stand beside the node that has got an earlier copy.
+		return newError(ErrUnsupported, "%s%s", hint, upgrade).after(r.wasRepeated)
 	}
 	return err
 }

@@ -49,7 +49,7 @@ func FollowUp(ctx context.Context, jobs ...NewJob) error {
 		if job.board != "" && job.board != r.job.Board {
 			return Reject(invalid("a follow-up must be on the board %s, but %s is on %s", r.job.Board, job.Name(), job.board))
 		}
-		if _, err := job.encode(trace); err != nil {
+		if _, err := job.encode(r.job.Board, trace); err != nil {
 			return Reject(err)
 		}
 		if traced[i] = job; !job.hasTrace {

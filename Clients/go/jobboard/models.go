@@ -45,7 +45,8 @@ const (
 	VeryLow  Priority = "VERY_LOW"
 )
 
-// JobInfo is a job as it was when it was read or claimed. What the job lacks has its zero value.
+// JobInfo is a job as it was when it was read or claimed. What the job lacks has its zero value, but missing JSON may be
+// either nil or null.
 type JobInfo struct {
 	UUID         string          `json:"uuid"`
 	Board        string          `json:"board"`

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 )
@@ -19,7 +18,8 @@ const mostValueBytes = 1 << 20
 type NewJob struct {
 	fields  jobFields
 	details json.RawMessage
-	board   string
+	// Each is empty unless an option has named it.
+	board, onTrashBoard string
 	// hasTrace is set if an option has decided the trace.
 	hasTrace, isDetached bool
 	err                  error
@@ -73,7 +73,7 @@ func (j *NewJob) apply(options []Option) {
 
 // MarshalJSON implements [json.Marshaler].
 func (j NewJob) MarshalJSON() ([]byte, error) {
-	object, err := j.object()
+	object, err := j.object(j.board)
 	return object.String("board", j.board).End(), err
 }
 
@@ -93,28 +93,31 @@ func (j *NewJob) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-func (j *NewJob) object() (jsontext.Object, error) {
+// object takes the board that the job goes to, if that is known.
+func (j *NewJob) object(board string) (jsontext.Object, error) {
 	f := &j.fields
 	if j.err != nil {
 		return nil, j.err
 	}
-	// The encoder would replace invalid bytes, and so make different keys equal.
-	if !utf8.ValidString(f.Name) || !utf8.ValidString(f.Group) || (f.Key != nil && !utf8.ValidString(*f.Key)) {
-		return nil, invalid("the name, key and group of the job %q must be UTF-8", f.Name)
+	if board != "" && j.onTrashBoard != "" && j.onTrashBoard != board {
+		return nil, invalid("the OnTrash job of %q must be on the board %s, not on %s", f.Name, board, j.onTrashBoard)
 	}
 	data, err := jsontext.EncodeWithRoom(f, len(j.details)+len(`,"details":`))
 	if err != nil {
-		return nil, invalid("the on_trash job of %q is invalid: %w", f.Name, err)
+		return nil, invalid("the OnTrash job of %q is invalid: %w", f.Name, err)
+	}
+	if !jsontext.KeepsText(f, data) {
+		return nil, invalid("the name and options of the job %q must be UTF-8", f.Name)
 	}
 	return jsontext.Object(data[:len(data)-1]).Raw("details", j.details), nil
 }
 
 // encode returns the job as it is posted, in the trace unless it has its own.
-func (j NewJob) encode(trace string) ([]byte, error) {
+func (j NewJob) encode(board, trace string) ([]byte, error) {
 	if !j.hasTrace {
 		j.fields.Traceparent = trace
 	}
-	object, err := j.object()
+	object, err := j.object(board)
 	return object.End(), err
 }
 
@@ -129,8 +132,8 @@ func encodeValue(value any, what string) (json.RawMessage, error) {
 		return nil, invalid("%s can't be written as JSON: %w", what, err)
 	case len(data) > mostValueBytes:
 		return nil, newError(ErrTooLarge, "%s would take %d bytes; the limit is %d", what, len(data), mostValueBytes)
-	case !utf8.Valid(data):
-		return nil, invalid("%s must be UTF-8", what)
+	case !jsontext.KeepsText(value, data):
+		return nil, invalid("the text in %s must be UTF-8; use []byte for other data", what)
 	case jsontext.IsNull(data):
 		return nil, nil
 	}

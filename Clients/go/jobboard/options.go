@@ -1,6 +1,7 @@
 package jobboard
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -31,6 +32,21 @@ const (
 )
 
 func set(apply func(*jobFields)) Option { return Option{func(j *NewJob) { apply(&j.fields) }} }
+
+// setLimit is set for a duration that is useless if it is very short.
+func setLimit(name string, d time.Duration, apply func(f *jobFields, ms *int64)) Option {
+	return Option{func(j *NewJob) {
+		apply(&j.fields, pointer(milliseconds(d)))
+		j.err = cmp.Or(j.err, checkUnit(name, d))
+	}}
+}
+
+func checkUnit(name string, d time.Duration) error {
+	if 0 < d && d < time.Millisecond {
+		return invalid("%s is only %v; is a unit such as time.Second missing?", name, d)
+	}
+	return nil
+}
 
 func pointer[T any](value T) *T { return &value }
 
@@ -75,17 +91,17 @@ func NotBefore(t time.Time) Option {
 
 // ExpiresAfter sets how long after the post an unfinished job goes to the trash.
 func ExpiresAfter(d time.Duration) Option {
-	return set(func(f *jobFields) { f.ExpiresAfter = pointer(milliseconds(d)) })
+	return setLimit("ExpiresAfter", d, func(f *jobFields, ms *int64) { f.ExpiresAfter = ms })
 }
 
 // Lease sets how long a claim without a session lasts. It has no effect on a [Worker].
 func Lease(d time.Duration) Option {
-	return set(func(f *jobFields) { f.Lease = pointer(milliseconds(d)) })
+	return setLimit("Lease", d, func(f *jobFields, ms *int64) { f.Lease = ms })
 }
 
 // MaxRun sets how long a claim may last before the cluster ends it as a failure, whatever its worker does.
 func MaxRun(d time.Duration) Option {
-	return set(func(f *jobFields) { f.MaxRun = pointer(milliseconds(d)) })
+	return setLimit("MaxRun", d, func(f *jobFields, ms *int64) { f.MaxRun = ms })
 }
 
 // MaxFailures trashes the job after this many failures; 0 is no limit. Default: 20.
@@ -110,7 +126,7 @@ func KeyUntil(t time.Time) Option { return keyUntil(timestamp(t)) }
 
 // KeyFor frees the key this long after the post, even if the job ends earlier.
 func KeyFor(d time.Duration) Option {
-	return set(func(f *jobFields) { f.KeyUntil, f.KeyFor = "", pointer(milliseconds(d)) })
+	return setLimit("KeyFor", d, func(f *jobFields, ms *int64) { f.KeyUntil, f.KeyFor = "", ms })
 }
 
 // OnConflict sets what the post does if another job holds the key.
@@ -118,7 +134,7 @@ func OnConflict(rule ConflictRule) Option { return set(func(f *jobFields) { f.On
 
 // MaxDelay limits how long after its first post [ConflictReplace] and [ConflictExtendDelay] can delay the job.
 func MaxDelay(d time.Duration) Option {
-	return set(func(f *jobFields) { f.MaxDelay = pointer(milliseconds(d)) })
+	return setLimit("MaxDelay", d, func(f *jobFields, ms *int64) { f.MaxDelay = ms })
 }
 
 // After names up to 64 jobs of the same board that must be complete first.
@@ -131,10 +147,11 @@ func AfterGroup(name string) Option { return set(func(f *jobFields) { f.AfterGro
 func AfterFailed(rule FailureRule) Option { return set(func(f *jobFields) { f.AfterFailed = rule }) }
 
 // OnTrash names a job that the cluster posts to the same board if this one is trashed, with this one as its parent.
-// That job's own board, trace and OnTrash are ignored.
+// That job must not name another board, and its own trace and OnTrash are ignored.
 func OnTrash(job NewJob) Option {
+	board := job.board
 	job.board, job.fields.Traceparent, job.fields.OnTrash = "", "", nil
-	return set(func(f *jobFields) { f.OnTrash = &job })
+	return Option{func(j *NewJob) { j.fields.OnTrash, j.onTrashBoard = &job, board }}
 }
 
 // Detach lets a child go on when the job that has called it is trashed. It has no effect on other jobs.

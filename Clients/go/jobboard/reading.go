@@ -3,6 +3,8 @@ package jobboard
 import (
 	"context"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"iter"
 	"maps"
 	"net/http"
@@ -90,9 +92,13 @@ func (c *Client) job(ctx context.Context, uuid string, wait time.Duration) (*Job
 // Result waits until a job has ended or ctx has, and returns the JSON of the job's result.
 // If the job is trashed, the error is a [*JobError].
 func (c *Client) Result(ctx context.Context, uuid string) (json.RawMessage, error) {
-	for {
+	for status := ""; ; {
 		job, err := c.job(ctx, uuid, waitWithin(ctx))
+		var problem *Error
 		switch {
+		case errors.As(err, &problem) && problem.has(ErrInterrupted) && status != "":
+			problem.Message += fmt.Sprintf("; the job %s %s", uuid, status)
+			return nil, problem
 		case err != nil:
 			return nil, err
 		case job.State == Complete:
@@ -100,7 +106,23 @@ func (c *Client) Result(ctx context.Context, uuid string) (json.RawMessage, erro
 		case job.State == Trashed:
 			return nil, &JobError{UUID: job.UUID, Failure: job.LastFailure}
 		}
+		status = job.status()
 	}
+}
+
+// status says why a job has not ended.
+func (j *JobInfo) status() string {
+	switch {
+	case j.State == Claimed:
+		return "is still running at " + j.Owner
+	case j.Suspended != nil:
+		return fmt.Sprintf("is still waiting for its step %q", j.Suspended.Step.Name)
+	case len(j.After) > 0 || j.AfterGroup != "":
+		return "is still waiting for other jobs"
+	case j.NotBefore.After(time.Now()):
+		return "is delayed until " + timestamp(j.NotBefore)
+	}
+	return fmt.Sprintf("is still unclaimed; is a worker running on the board %s?", j.Board)
 }
 
 // JobQuery selects jobs. Its zero value selects those that are unclaimed or claimed.

@@ -93,7 +93,7 @@ func (c *Client) SetSchedule(ctx context.Context, name string, s Schedule) (*Sch
 		return nil, invalid("the job of the schedule %q is for the board %s; use WithBoard", name, s.Job.board)
 	}
 	path, problem := c.schedulePath(name)
-	job, err := s.Job.encode("")
+	job, err := s.Job.encode(c.board, "")
 	if err = cmp.Or(problem, err); err != nil {
 		return nil, err
 	}

@@ -22,6 +22,16 @@ type queue struct {
 	inFlight int
 	// timer is set while calls wait, so that a slow exchange holds up no other for long.
 	timer *time.Timer
+	// answered is when an exchange last got an answer. Waiting behind such exchanges doesn't use up a call's timeout.
+	answered time.Time
+}
+
+// deadline is when a call stops trying.
+func (c *cluster) deadline(of *call) time.Time {
+	if c.queue.answered.After(of.began) {
+		return c.queue.answered.Add(c.timeout)
+	}
+	return of.began.Add(c.timeout)
 }
 
 type call struct {
@@ -30,10 +40,13 @@ type call struct {
 	done  chan struct{}
 	// batch is set when it is taken from the queue.
 	batch *batch
+	// isWithdrawn is set if its caller has given up before that.
+	isWithdrawn bool
 }
 
 type batch struct {
 	calls  []*call
+	end    time.Time
 	ctx    context.Context
 	cancel context.CancelFunc
 	// interested counts the callers that have not given up.
@@ -63,7 +76,7 @@ func (c *cluster) share(ctx context.Context, op operation) outcome {
 	q.mu.Lock()
 	b, isLast := own.batch, false
 	if b == nil {
-		q.waiting = slices.DeleteFunc(q.waiting, func(each *call) bool { return each == own })
+		own.isWithdrawn = true
 	} else {
 		b.interested--
 		isLast = b.interested == 0
@@ -84,9 +97,11 @@ func (c *cluster) share(ctx context.Context, op operation) outcome {
 func (c *cluster) dispatch(isOverdue bool) {
 	q := &c.queue
 	for len(q.waiting) > 0 && (q.inFlight < promptExchanges || (isOverdue && q.inFlight < mostExchanges)) {
-		isOverdue = false
+		if isOverdue = false; !c.prune() {
+			break
+		}
 		count := fitting(q.waiting, func(each *call) int { return len(each.body) })
-		b := &batch{calls: slices.Clone(q.waiting[:count]), interested: count}
+		b := &batch{calls: slices.Clone(q.waiting[:count]), end: c.deadline(q.waiting[0]), interested: count}
 		b.ctx, b.cancel = context.WithCancel(c.life)
 		for _, each := range b.calls {
 			each.batch = b
@@ -108,11 +123,30 @@ func (c *cluster) dispatch(isOverdue bool) {
 			defer q.mu.Unlock()
 			if q.timer == timer {
 				q.timer = nil
+				c.prune()
 				c.dispatch(true)
 			}
 		})
 		q.timer = timer
 	}
+}
+
+// prune drops the waiting calls that are withdrawn or out of time, and reports whether any are left.
+// The first one still gets its turn, and so an error that names the cause.
+func (c *cluster) prune() bool {
+	q, now, isFirst := &c.queue, time.Now(), true
+	q.waiting = slices.DeleteFunc(q.waiting, func(each *call) bool {
+		if each.isWithdrawn {
+			return true
+		}
+		if isFirst || now.Before(c.deadline(each)) {
+			isFirst = false
+			return false
+		}
+		each.settle(outcome{Err: newError(ErrUnavailable, "the call was not sent, since no node answered within %v", c.timeout)})
+		return true
+	})
+	return len(q.waiting) > 0
 }
 
 func (c *cluster) sendBatch(b *batch) {
@@ -122,9 +156,12 @@ func (c *cluster) sendBatch(b *batch) {
 	for i, each := range b.calls {
 		ops[i] = &each.operation
 	}
-	exchange{cluster: c, end: b.calls[0].began.Add(c.timeout)}.perform(b.ctx, ops)
+	exchange{cluster: c, end: b.end}.perform(b.ctx, ops)
 	c.queue.mu.Lock()
 	defer c.queue.mu.Unlock()
+	if slices.ContainsFunc(ops, func(op *operation) bool { return !op.Err.isTransient() && !op.Err.has(ErrInterrupted) }) {
+		c.queue.answered = time.Now()
+	}
 	c.queue.inFlight--
 	c.dispatch(false)
 }

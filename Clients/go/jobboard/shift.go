@@ -205,11 +205,11 @@ func (s *shift) start(r *run) {
 	select {
 	case s.starts <- r:
 	default:
-		go func() {
+		go func(r *run) {
 			for ; r != nil; r = <-s.starts {
 				r.execute()
 			}
-		}()
+		}(r)
 	}
 }
 

@@ -101,8 +101,8 @@ func (c *cluster) attempt(ctx context.Context, to *node, r *request, token strin
 	began := time.Now()
 	ctx, cancel := context.WithTimeout(ctx, r.wait+limit)
 	defer cancel()
-	var isConnected atomic.Bool
-	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { isConnected.Store(true) }})
+	var connections atomic.Int32
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connections.Add(1) }})
 	body := r.body
 	if r.makeBody != nil {
 		body = r.makeBody()
@@ -129,9 +129,11 @@ func (c *cluster) attempt(ctx context.Context, to *node, r *request, token strin
 		set("Jobboard-Cluster", pinned)
 	}
 	answer, err := c.roundTrip(outgoing)
+	// If a reused connection breaks, net/http sends a request with a key again, although the first copy may have arrived.
+	r.wasRepeated = r.wasRepeated || (r.key != "" && connections.Load() > 1)
 	if err != nil {
 		c.nodes.unanswered(to, began.Add(r.wait), time.Now())
-		return nil, noReply(err).after(isConnected.Load())
+		return nil, noReply(err).after(connections.Load() > 0)
 	}
 	c.nodes.identify(to, answer)
 	return answer, nil

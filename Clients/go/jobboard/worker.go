@@ -31,7 +31,8 @@ type WorkerConfig struct {
 }
 
 // Middleware runs around a handler, which it calls with next. What it returns counts as the handler's error.
-// A job that has to wait is no failure, but next returns [ErrSuspended] for it.
+// A job that has to wait is no failure, but next returns [ErrSuspended] for it. To run a job again, return [Retry]: a second
+// call of next would find its steps' names used.
 type Middleware func(ctx context.Context, job *JobInfo, next func(context.Context) error) error
 
 // The causes with which a handler's context ends; see [context.Cause].
@@ -127,8 +128,8 @@ func (w *Worker) handler(name string) *handler {
 // Run works until ctx ends, and then stops gracefully and returns nil. Handlers get the values of ctx, but not its end:
 // they have the grace period to finish, and 5 s more to return once their own contexts have ended.
 //
-// Run outlasts any outage of the cluster. It returns an error if the configuration is invalid, the token is refused, the
-// cluster is too old or the client is closed.
+// Run outlasts any outage of the cluster. It returns an error if the worker has no handler, the configuration is invalid,
+// the token is refused, the cluster is too old or the client is closed.
 func (w *Worker) Run(ctx context.Context) error {
 	if err := w.check(); err != nil {
 		return err
@@ -141,7 +142,11 @@ func (w *Worker) Run(ctx context.Context) error {
 }
 
 func (w *Worker) check() error {
+	w.mu.RLock()
+	defer w.mu.RUnlock()
 	switch c := w.config; {
+	case len(w.handlers) == 0:
+		return invalid("the worker has no handler; call a task's Handle before Run")
 	case c.Concurrency < 1 || c.Concurrency > 1000:
 		return invalid("a worker's concurrency must be between 1 and 1,000; got %d", c.Concurrency)
 	case c.TTL < time.Second || c.TTL > 24*time.Hour:
@@ -157,5 +162,5 @@ func (w *Worker) check() error {
 			return invalid("the weight of the board %s must be between 1 and 1,000; got %d", board, weight)
 		}
 	}
-	return nil
+	return checkUnit("Grace", w.config.Grace)
 }

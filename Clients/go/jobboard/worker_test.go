@@ -219,7 +219,11 @@ func TestAnInvalidWorkerDoesNotStart(t *testing.T) {
 	ctx, client := setUp(t)
 	for _, config := range []jobboard.WorkerConfig{
 		{Concurrency: -1}, {Concurrency: 1001}, {TTL: 30}, {Boards: map[string]int{"a": 0}}, {Who: "line\nbreak"},
+		{Grace: 30},
 	} {
-		is(t, jobboard.NewWorker(client, config).Run(ctx), jobboard.ErrInvalidArgument)
+		worker := jobboard.NewWorker(client, config)
+		echo.Handle(worker, func(context.Context, *job) (any, error) { return nil, nil })
+		is(t, worker.Run(ctx), jobboard.ErrInvalidArgument)
 	}
+	is(t, newWorker(client).Run(ctx), jobboard.ErrInvalidArgument)
 }
