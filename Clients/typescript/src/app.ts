@@ -78,6 +78,7 @@ export class App {
     options?: TaskOptions & { schema?: StandardSchema<Details, unknown> },
   ): Task<Details, Result>;
   task(name: string, second: Wire = {}, third?: Wire): Task<never> {
+    if (typeof second === "function" && third !== undefined) throw invalid("a task's options come before its handler");
     const [options, handler]: [TaskOptions, Rules["handler"]] = typeof second === "function" ? [{}, second] : [second, third];
     const task = new Task(this, name, options, handler);
     if (handler && this.tasks.has(name)) throw invalid(`the task ${shown(name)} is defined twice`);
@@ -103,8 +104,8 @@ export class App {
   }
 
   /** Posts a job of any name. `Task.post` does the same with types. */
-  async post(name: string, details?: unknown, { signal, ...options }: JobOptions & CallOptions = {}): Promise<JobHandle> {
-    return await this.link.post(this.#job(name, details, options), signal);
+  async post(name: string, details?: unknown, options: JobOptions & CallOptions = {}): Promise<JobHandle> {
+    return await this.link.post(this.#job(name, details, options, ["signal"]), options.signal);
   }
 
   /** Posts up to 4,096 jobs of one board: all or none. To make one wait for another, give that one a `uuid`. */
@@ -116,6 +117,7 @@ export class App {
 
   /** A handle for the job with this id. It makes no request. */
   handle<Result = unknown>(uuid: string, options: Pick<BoardOptions, "board"> = {}): JobHandle<Result> {
+    checkKeys(options, ["board"]);
     return new JobHandle(this.link, this.link.board(options.board), uuidText(uuid));
   }
 
@@ -167,17 +169,20 @@ export class App {
   }
 
   /** Reads a schedule. Throws `not_found` if there is none. */
-  async getSchedule(name: string, { board, signal }: BoardOptions = {}): Promise<Schedule> {
+  async getSchedule(name: string, options: BoardOptions = {}): Promise<Schedule> {
+    const { board, signal } = checkKeys(options, ["board", "signal"]);
     return modelOf(await this.link.send({ method: "GET", path: this.#schedulePath(name, board), signal }));
   }
 
   /** Lists a board's schedules. */
-  async *schedules({ board, signal }: BoardOptions = {}): AsyncIterable<Schedule> {
+  async *schedules(options: BoardOptions = {}): AsyncIterable<Schedule> {
+    const { board, signal } = checkKeys(options, ["board", "signal"]);
     yield* this.link.list<Schedule>(`${this.#path(board)}/schedules`, "schedules", {}, signal);
   }
 
   /** Deletes a schedule. The jobs that it has posted stay. Throws `not_found` if there is none. */
-  async deleteSchedule(name: string, { board, signal }: BoardOptions = {}): Promise<void> {
+  async deleteSchedule(name: string, options: BoardOptions = {}): Promise<void> {
+    const { board, signal } = checkKeys(options, ["board", "signal"]);
     await this.link.once(`${this.#schedulePath(name, board)}/delete`, "{}", { signal });
   }
 
@@ -186,8 +191,8 @@ export class App {
     await this.#link?.close();
   }
 
-  #job(name: string, details: unknown, options: JobOptions): NewJob {
-    return new NewJob(new Settings(checkedName(name, "a job's name"), options), details, this.options.board);
+  #job(name: string, details: unknown, options: JobOptions, others: string[] = []): NewJob {
+    return new NewJob(new Settings(checkedName(name, "a job's name"), options, others), details, this.options.board);
   }
 
   #path(board: string | undefined): string {

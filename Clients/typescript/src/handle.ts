@@ -30,7 +30,8 @@ export class JobHandle<Result = unknown> {
   }
 
   /** Reads the job. Throws `not_found` if it never existed or is no longer kept. */
-  async get({ signal }: CallOptions = {}): Promise<Job<Result>> {
+  async get(options: CallOptions = {}): Promise<Job<Result>> {
+    const { signal } = checkKeys(options, ["signal"]);
     return modelOf(await this.#link.send({ method: "GET", path: this.#path, signal }));
   }
 
@@ -48,7 +49,8 @@ export class JobHandle<Result = unknown> {
   }
 
   /** Moves the job to the trash, whether it is waiting or running. Throws `unclaimable` if it is complete. */
-  async cancel({ signal }: CallOptions = {}): Promise<void> {
+  async cancel(options: CallOptions = {}): Promise<void> {
+    const { signal } = checkKeys(options, ["signal"]);
     await this.#link.once(`${this.#path}/cancel`, "{}", { signal });
   }
 
@@ -59,18 +61,23 @@ export class JobHandle<Result = unknown> {
   }
 
   /** The job's steps in order, with the large results of its children. */
-  steps({ signal }: CallOptions = {}): AsyncIterable<Step> {
+  steps(options: CallOptions = {}): AsyncIterable<Step> {
+    const { signal } = checkKeys(options, ["signal"]);
     return this.#link.list(`${this.#path}/steps`, "steps", {}, signal);
   }
 
   /** The jobs that this one was posted after, or else the one that posted it. Throws `not_found` rather than leave one out. */
-  parents({ signal }: CallOptions = {}): AsyncIterable<Job> {
+  parents(options: CallOptions = {}): AsyncIterable<Job> {
+    const { signal } = checkKeys(options, ["signal"]);
     return this.#link.list(`${this.#path}/parents`, "jobs", {}, signal);
   }
 }
 
 function whyUnfinished(job: Wire): string {
-  if (job.suspended) return `is still waiting for its step ${JSON.stringify(job.suspended.step)}`;
+  if (job.suspended) return `is still waiting for its step ${JSON.stringify(job.suspended.step.name)}`;
   if (job.failures) return `is not finished (failures: ${job.failures})`;
-  return job.state === "CLAIMED" ? "is still running" : `is still unclaimed; is a worker running on the board ${job.board}?`;
+  if (Date.parse(job.not_before) > Date.now()) return `is delayed until ${job.not_before}`;
+  if (job.after?.length || job.after_group) return "is still waiting for the jobs that it was posted after";
+  if (job.state === "CLAIMED") return "is still running";
+  return `is still unclaimed; does a worker with this task serve the board ${job.board}, and does no pause or limit stop it?`;
 }

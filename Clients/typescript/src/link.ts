@@ -2,14 +2,15 @@ import { randomUUID } from "node:crypto";
 import { JobHandle } from "./handle.js";
 import { modelOf } from "./models.js";
 import { Cluster, type Request, WAIT_SLICE } from "./net/cluster.js";
-import { variable } from "./net/credentials.js";
+import { defaultBoard } from "./net/credentials.js";
 import { Exchange } from "./net/exchange.js";
 import { Repeat } from "./net/operation.js";
 import type { NewJob } from "./new-job.js";
 import type { AppOptions, Logger, RepeatOptions } from "./options.js";
-import { invalid } from "./values/error.js";
+import { invalid, JobboardError } from "./values/error.js";
 import { encode, members, type Wire } from "./values/json.js";
 import { boardName, checkedName, describe } from "./values/text.js";
+import { now } from "./values/time.js";
 import { abortable, Gate } from "./values/waiting.js";
 
 const SIGNAL_BYTES = 64 << 10;
@@ -19,6 +20,9 @@ const [MOST_CALLS, MOST_WAITS] = [64, 128];
 const CROWDED_SLICE = 250;
 
 function safeLogger(given: Logger | undefined): Logger {
+  if (given && (typeof given.warn !== "function" || typeof given.error !== "function")) {
+    throw invalid("a logger must have the methods warn and error");
+  }
   const at = (level: keyof Logger) => (message: string) => {
     try {
       if (given) given[level](message);
@@ -45,10 +49,12 @@ export class Link {
   readonly #traceparent: AppOptions["traceparent"];
   readonly #calls = new Gate(MOST_CALLS);
   readonly #waits = new Gate(MOST_WAITS);
+  /** The last call that has ended found no node. */
+  #isDown = false;
 
   /** `rename` gives the board that stands in for each of the program's in a test. */
   constructor(options: AppOptions, rename?: (board: string) => string) {
-    const board = boardName(options.board ?? variable("JOBBOARD_BOARD") ?? "default");
+    const board = boardName(options.board ?? defaultBoard());
     this.log = safeLogger(options.logger);
     this.cluster = new Cluster(options, this.log);
     this.#rename = rename;
@@ -76,10 +82,21 @@ export class Link {
   }
 
   send(request: Request): Promise<Wire> {
-    if (!request.wait) return this.#calls.pass(request.signal, () => this.cluster.send(request));
-    const { signal, wait } = request;
-    const slice = () => Math.min(wait, this.#waits.isCrowded ? CROWDED_SLICE : WAIT_SLICE);
-    return this.#waits.pass(signal, () => this.cluster.send({ ...request, wait: slice() }));
+    const [since, { signal, wait = 0 }] = [now(), request];
+    return (wait ? this.#waits : this.#calls).pass(signal, async () => {
+      const waited = now() - since;
+      // Time in a queue that moves doesn't count towards a timeout.
+      if (this.#isDown && waited > this.cluster.timeout) throw new JobboardError("unavailable", "no node answered in time");
+      const slice = Math.min(Math.max(wait - waited, 0), this.#waits.isCrowded ? CROWDED_SLICE : WAIT_SLICE);
+      try {
+        const answer = await this.cluster.send({ ...request, wait: slice });
+        this.#isDown = false;
+        return answer;
+      } catch (error) {
+        if (error instanceof JobboardError) this.#isDown = error.code === "unavailable" && error.details.reason !== "archive";
+        throw error;
+      }
+    });
   }
 
   /** The items under `name` in all pages of a list. */

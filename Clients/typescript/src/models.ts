@@ -184,7 +184,7 @@ export interface Job<Result = unknown> {
   /** The job whose child it is. */
   calledBy?: JobLink;
   /** What it waits for: the first pending step, how many there are, and whether it needs all of them. */
-  suspended?: { since: Date; step: string; count: number; all: boolean };
+  suspended?: { since: Date; step: Step; count: number; all: boolean };
   /** Its steps in order, except in a list. */
   steps?: Step[];
   /** In a list, the number of its steps and signals. */

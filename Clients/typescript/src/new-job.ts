@@ -1,3 +1,4 @@
+import { defaultBoard } from "./net/credentials.js";
 import type { JobOptions, StandardSchema, Validation } from "./options.js";
 import { timestamp, toMilliseconds } from "./values/durations.js";
 import { invalid } from "./values/error.js";
@@ -45,8 +46,13 @@ const FIELDS: Record<keyof JobOptions, [string, Conversion]> = {
   onTrash: ["on_trash", hook],
 };
 
-/** @internal */
-export const JOB_OPTIONS = Object.keys(FIELDS);
+/** Either of these overrides a default for the other. */
+const ALTERNATIVES = [
+  ["delay", "notBefore"],
+  ["keyUntil", "keyFor"],
+] as const;
+
+const JOB_OPTIONS = Object.keys(FIELDS);
 
 /** @internal Checked job options, which can be used for many jobs. */
 export class Settings {
@@ -64,6 +70,10 @@ export class Settings {
   ) {
     checkKeys(options, [...JOB_OPTIONS, ...others]);
     this.fields = { ...defaults };
+    for (const pair of ALTERNATIVES) {
+      if (pair.some((option) => options[option] !== undefined))
+        for (const option of pair) this.fields[FIELDS[option][0]] = undefined;
+    }
     for (const [option, value] of Object.entries(options)) {
       const field = FIELDS[option as keyof JobOptions];
       if (field && value !== undefined) this.fields[field[0]] = value === null ? null : field[1](value, option);
@@ -108,6 +118,12 @@ export class NewJob<Result = unknown> {
     const json = encode(details, "the details", VALUE_BYTES, !schema);
     const given = settings.fields.on_trash;
     const hook: NewJob | undefined = given instanceof NewJob ? given : given?.job(details);
+    if (hook?.fields.board) {
+      const board = settings.fields.board ?? home ?? defaultBoard();
+      if (hook.fields.board !== board) {
+        throw invalid(`onTrash is posted to the job's board ${board}, but ${hook.name} is on ${hook.fields.board}`);
+      }
+    }
     // The schema gets what the worker will get.
     const verdict = schema && validated(schema, parseJson(json), settings.name);
     this.name = settings.name;

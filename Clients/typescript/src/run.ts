@@ -18,7 +18,7 @@ export interface StepOptions {
 
 /** The options of `Run.waitFor`. */
 export interface WaitOptions {
-  /** How long to wait. Default: for ever. */
+  /** How long to wait. Default: forever. */
   timeout?: Duration | undefined;
   /** When to give up; instead of `timeout`. */
   until?: Date | undefined;
@@ -58,7 +58,7 @@ export interface Run {
   /** Stores up to 64 KiB of JSON with the job until it is complete. */
   saveCheckpoint(value: unknown): Promise<void>;
 
-  /** Reports up to 1 KiB of JSON. If this run ends early, the next one finds it in `job.lastProgress`. */
+  /** Reports up to 1 KiB of JSON; you needn't await it. If this run ends early, the next one finds it in `job.lastProgress`. */
   progress(value: unknown): Promise<void>;
 
   /** Adds a job that is posted to this job's board if this run succeeds, atomically with its result. */

@@ -5,7 +5,7 @@ import type { CallOptions, JobOptions, StandardSchema, TaskOptions } from "./opt
 import type { Handler } from "./run.js";
 import { toMilliseconds } from "./values/durations.js";
 import { invalid, withFinalErrors } from "./values/error.js";
-import { checkedName, shown } from "./values/text.js";
+import { checkedName, checkKeys, shown } from "./values/text.js";
 
 /** The cluster refuses a `maxRun` of over 100 years. */
 const LONGEST_RUN = 3e12;
@@ -25,6 +25,7 @@ function delays(backoff: TaskOptions["backoff"]): Rules["delay"] {
     const fixed = backoff === undefined ? undefined : toMilliseconds(backoff, "backoff");
     return () => fixed;
   }
+  checkKeys(backoff, ["first", "longest"]);
   const [first, longest] = [toMilliseconds(backoff.first, "backoff.first"), toMilliseconds(backoff.longest, "backoff.longest")];
   if (longest < first) throw invalid("backoff.longest must be at least backoff.first");
   return (failures) => Math.round(Math.min(first * 2 ** Math.min(failures, 64), longest) * (1 - Math.random() / 4));
@@ -51,7 +52,7 @@ export class Task<Details = unknown, Result = unknown> {
     for (const [what, given] of Object.entries({ "the handler": handler, retryIf })) {
       if (given !== undefined && typeof given !== "function") throw invalid(`${what} must be a function; got ${shown(given)}`);
     }
-    // The worker's limit comes first. The cluster's ends the claim of a handler that blocks for ever.
+    // The worker's limit comes first. The cluster's ends the claim of a handler that blocks forever.
     const defaults = { max_failures: 20, max_run_ms: timeout && Math.min(Math.round(1.05 * timeout) + 15_000, LONGEST_RUN) };
     this.name = checkedName(name, "a task's name");
     this.settings = new Settings(name, options, ["schema", "timeout", "backoff", "retryIf"], defaults);

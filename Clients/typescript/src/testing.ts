@@ -13,6 +13,7 @@ import { variable } from "./net/credentials.js";
 import { Connections } from "./net/http.js";
 import type { WorkOptions } from "./options.js";
 import { invalid, JobboardError } from "./values/error.js";
+import { checkKeys } from "./values/text.js";
 import { now } from "./values/time.js";
 import { pause } from "./values/waiting.js";
 import { Worker } from "./worker/worker.js";
@@ -114,7 +115,9 @@ export class TestNode {
     this.#links.get(app)?.cluster.close();
     this.#links.set(app, link);
     app.redirect(link);
-    const runUntilIdle = async ({ idle = 0, concurrency = 1, signal, skipSleeps, skipTimeouts }: IdleOptions = {}) => {
+    const runUntilIdle = async (given: IdleOptions = {}) => {
+      checkKeys(given, ["idle", "concurrency", "signal", "skipSleeps", "skipTimeouts"]);
+      const { idle = 0, concurrency = 1, signal, skipSleeps, skipTimeouts } = given;
       for (const task of app.tasks.values()) link.board(task.settings.fields.board);
       // A task may post to a board that was not known before.
       for (let served = 0; served < boards.size; ) {

@@ -1,12 +1,14 @@
 // Calls to a mock of a node, whose answers the test chooses.
 
 import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
 import { createServer } from "node:http";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import { App } from "jobboard";
 import type { Wire } from "#internal/values/json.js";
 import { after, now } from "#internal/values/time.js";
+import { pause } from "#internal/values/waiting.js";
 import { block, hasCode, latch, listen, quiet, shut } from "./support.js";
 
 /** An answer's status and body; undefined drops the connection. */
@@ -18,7 +20,11 @@ const posted = ({ operations }: Wire): Answer => [
 ];
 const refused = (status: number, code: string): Answer => [status, { error: { code, message: code, outcome: "not_applied" } }];
 
-async function withMock(answer: (body: Wire, path: string) => Answer | Promise<Answer>, use: (app: App) => Promise<void>) {
+async function withMock(
+  answer: (body: Wire, path: string) => Answer | Promise<Answer>,
+  use: (app: App) => Promise<void>,
+  timeout = "2m",
+) {
   const server = createServer(async (request, response) => {
     const body = JSON.parse((await text(request)) || "{}");
     const given = await answer({ ...body, key: request.headers["idempotency-key"] }, request.url ?? "");
@@ -26,7 +32,7 @@ async function withMock(answer: (body: Wire, path: string) => Answer | Promise<A
     else response.destroy();
   });
   try {
-    await use(new App({ url: await listen(server), timeout: "2m", logger: quiet, tlsCa: "", tokenFile: "" }));
+    await use(new App({ url: await listen(server), timeout, logger: quiet, tlsCa: "", tokenFile: "" }));
   } finally {
     shut(server);
   }
@@ -73,29 +79,32 @@ test("an operation that spoils a whole exchange fails alone", async () => {
   });
 });
 
-test("if the session ends after an answer was lost, a post is sent again but a signal is not", async () => {
-  const numbered: Wire[] = [];
-  let script: Answer[] = [];
-  const answer = (body: Wire, path: string): Answer => {
-    if (path.endsWith("/sessions")) return [201, { session: "token", ttl_ms: 600_000 }];
-    if (!body.sequence || script.length === 0) return posted(body);
-    numbered.push(body.sequence);
-    return script.shift();
-  };
-  await withMock(answer, async (app) => {
-    let handle = await app.post("first");
-    for (let count = 0; count < 16; count++) handle = await app.post("busy");
-    script = [undefined, refused(410, "session_expired")];
-    await Promise.all([app.post("safe"), assert.rejects(handle.signal("once"), { code: "unavailable", outcome: "unknown" })]);
-    assert.deepEqual(
-      numbered.map(({ number, retry }) => [number, retry]),
-      [
-        [2, false],
-        [2, true],
-      ],
-    );
+// The session has ended, or has had to drop the answer.
+for (const [code, status] of Object.entries({ session_expired: 410, invalid_argument: 400 })) {
+  test(`if the retry of a lost answer gets ${code}, a post is sent again but a signal is not`, async () => {
+    const numbered: Wire[] = [];
+    let script: Answer[] = [];
+    const answer = (body: Wire, path: string): Answer => {
+      if (path.endsWith("/sessions")) return [201, { session: "token", ttl_ms: 600_000 }];
+      if (!body.sequence || script.length === 0) return posted(body);
+      numbered.push(body.sequence);
+      return script.shift();
+    };
+    await withMock(answer, async (app) => {
+      let handle = await app.post("first");
+      for (let count = 0; count < 16; count++) handle = await app.post("busy");
+      script = [undefined, [status, { error: { code, outcome: "unknown" } }]];
+      await Promise.all([app.post("safe"), assert.rejects(handle.signal("once"), { code: "unavailable", outcome: "unknown" })]);
+      assert.deepEqual(
+        numbered.map(({ number, retry }) => [number, retry]),
+        [
+          [2, false],
+          [2, true],
+        ],
+      );
+    });
   });
-});
+}
 
 test("a post does without a key if the cluster has no room for one, but a signal doesn't", async () => {
   let signals = 0;
@@ -107,5 +116,33 @@ test("a post does without a key if the cluster has no room for one, but a signal
   };
   await withMock(answer, async (app) => {
     await assert.rejects((await app.post("a")).signal("s"), hasCode("forbidden"));
+  });
+});
+
+test("in an outage, calls that wait for their turn don't each get a whole timeout", async () => {
+  const use = async (app: App) => {
+    const calls = Array.from({ length: 640 }, () => app.handle(randomUUID()).cancel());
+    for (const outcome of await Promise.allSettled(calls)) hasCode("unavailable")((outcome as PromiseRejectedResult).reason);
+    await assert.rejects(calls[639] as Promise<void>, { message: "no node answered in time", outcome: "not_applied" });
+  };
+  await withMock(() => refused(503, "unavailable"), use, "50ms");
+});
+
+test("a wait for a result whose time ran out before its turn doesn't wait again", async () => {
+  const [crowded, released] = [latch(), latch()];
+  const paths: string[] = [];
+  const answer = async (_: Wire, path: string): Promise<Answer> => {
+    if (paths.push(path) === 128) crowded.open();
+    await released;
+    return [200, { state: "COMPLETE" }];
+  };
+  await withMock(answer, async (app) => {
+    const others = Array.from({ length: 128 }, () => app.handle(randomUUID()).result());
+    const last = app.handle(randomUUID());
+    const result = last.result({ timeout: 50 });
+    await Promise.all([crowded, pause(51)]);
+    released.open();
+    await Promise.all([...others, result]);
+    assert.doesNotMatch(paths.find((path) => path.includes(last.uuid)) as string, /wait_ms/);
   });
 });

@@ -23,6 +23,9 @@ test("addresses get the default port and the scheme that the credentials need", 
     "http://c/base",
   ]);
   assert.deepEqual(parseUrls(["a:1"], "a token"), ["https://a:1"]);
+  for (const text of ["7301", "http://7301", "http//a:7301", "http:/a"]) {
+    assert.throws(() => parseUrls(text, undefined), hasCode("invalid_argument", /not a node's URL/));
+  }
   for (const url of ["", "ftp://a", "a b", "a?x", "a:port"])
     assert.throws(() => parseUrls(url, undefined), hasCode("invalid_argument"));
 });

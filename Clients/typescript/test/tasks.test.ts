@@ -1,6 +1,7 @@
 // What only this library has, on a real node. The conformance suite covers the rest.
 
 import assert from "node:assert/strict";
+import { AsyncLocalStorage } from "node:async_hooks";
 import { once } from "node:events";
 import { after, before, describe, test } from "node:test";
 import { App, type AppOptions, type StandardSchema, Suspended } from "jobboard";
@@ -40,8 +41,8 @@ describe("on a test node", () => {
       await board.runUntilIdle();
       assert.equal(await good.result({ timeout: 0 }), 2027);
       for (const job of trashed) await assert.rejects(job.result({ timeout: 0 }), hasCode("job_failed", /not a day/));
-      const { state, failures, notBefore } = await ofOtherCode.get();
-      assert.deepEqual([state, failures, notBefore instanceof Date], ["UNCLAIMED", 0, true]);
+      const { state, failures, claims } = await ofOtherCode.get();
+      assert.deepEqual([state, failures, claims > 0], ["UNCLAIMED", 0, true]);
     });
   }
 
@@ -182,6 +183,73 @@ describe("on a test node", () => {
       .post();
     await board.runUntilIdle();
     await assert.rejects(job.result({ timeout: 0 }), hasCode("job_failed", /exceeded its timeout/));
+  });
+
+  test("a handler has the asynchronous context of its worker, never that of another job", async () => {
+    const { app, board } = setUp();
+    const tenant = new AsyncLocalStorage<string>();
+    const task = app.task("tenant", (name: string) => {
+      const found = tenant.getStore();
+      tenant.enterWith(name);
+      return found;
+    });
+    const jobs = await app.postAll(["a", "b", "c", "d"].map((name) => task.job(name)));
+    await tenant.run("worker", () => board.runUntilIdle({ concurrency: 2 }));
+    for (const job of jobs) assert.equal(await job.result({ timeout: 0 }), "worker");
+  });
+
+  test("of the reports of progress that wait for their turn, only the last is sent", async () => {
+    const { app, board } = setUp();
+    const task = app.task("count", async (_, run) => {
+      await Promise.all(Array.from({ length: 2000 }, (_, index) => run.progress(index)));
+      return (await app.handle(run.job.uuid).get()).progress;
+    });
+    const job = await task.post();
+    await board.runUntilIdle();
+    assert.equal(await job.result({ timeout: 0 }), 1999);
+    let reports = 0;
+    for await (const { event } of app.watch({ from: "0" })) {
+      if (event === "CONSUMED") break;
+      if (event === "EXTENDED") reports++;
+    }
+    assert.ok(reports <= 2, `${reports} reports`);
+  });
+
+  test("a post's option replaces the task's default that it excludes", async () => {
+    const { app } = setUp();
+    const [notBefore, task] = [new Date("2099-01-05"), app.task("later", { delay: "1m", keyUntil: "claimed" })];
+    const job = await (await task.post(null, { notBefore, key: "k", keyFor: "1h" })).get();
+    assert.deepEqual([job.notBefore, job.keyUntil instanceof Date], [notBefore, true]);
+    await assert.rejects(task.post(null, { notBefore, delay: 1 }), hasCode("invalid_argument"));
+  });
+
+  test("a missing await is reported", async () => {
+    const warnings: string[] = [];
+    const { app, board } = setUp({ logger: { ...quiet, warn: (text) => warnings.push(text) } });
+    const task = app.task("hasty", (_, run) => {
+      void run.step("failing", () => run.progress(1).then(() => assert.fail("boom")));
+      void run.step("first", () => 1).then(() => run.step("second", () => 2));
+      void run.waitFor("approval");
+    });
+    await task.post();
+    await board.runUntilIdle();
+    for (const text of [/"failing", which has failed: boom/, /steps are left out/, /a sleep, wait/])
+      assert.match(warnings.join(), text);
+  });
+
+  test("a result's timeout says what the job waits for", async () => {
+    const { app, board } = setUp();
+    const task = app.task("patient", (_, run) => run.waitFor("approval"));
+    const [waiting, delayed] = await app.postAll([task.job(), task.job(undefined, { delay: "1d" })]);
+    await board.runUntilIdle();
+    assert.equal((await waiting.get()).suspended?.step.name, "approval");
+    await assert.rejects(waiting.result({ timeout: 0 }), hasCode("timeout", /its step "approval"$/));
+    await assert.rejects(delayed.result({ timeout: 0 }), hasCode("timeout", /delayed until/));
+  });
+
+  test("a URL with a wrong path is named", async () => {
+    const app = new App({ url: `${node.url}/v1`, timeout: "2m", tlsCa: "", tokenFile: "" });
+    await assert.rejects(app.post("a"), hasCode("unsupported", /\/v1 has no route/));
   });
 
   test("lists have all pages, and a caller's idempotency key makes a repeat harmless", async () => {

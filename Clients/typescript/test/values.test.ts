@@ -4,9 +4,10 @@ import { test } from "node:test";
 import { inspect } from "node:util";
 import { runInNewContext } from "node:vm";
 import { App, parseJson, stringifyJson, toMilliseconds } from "jobboard";
+import type { Wire } from "#internal/values/json.js";
 import { describe, failureText } from "#internal/values/text.js";
 import { Gate } from "#internal/values/waiting.js";
-import { hasCode, latch } from "./support.js";
+import { all, hasCode, latch } from "./support.js";
 
 test("integers beyond 2^53 are read exactly, and only those", () => {
   assert.equal(parseJson("9007199254740993"), 9007199254740993n);
@@ -41,6 +42,43 @@ test("what JSON would mangle is refused, with its place", () => {
   const circle: unknown[] = [];
   circle.push(circle);
   assert.throws(() => stringifyJson(circle), hasCode("invalid_argument", /circular/));
+});
+
+test("half of a surrogate pair is refused before it spoils a shared request", () => {
+  for (const half of ["😀".slice(0, 1), `\\${"😀".slice(1)}`]) {
+    assert.throws(() => stringifyJson({ list: [1, half] }), hasCode("invalid_argument", /list\.1 is text with half/));
+    assert.throws(() => stringifyJson({ [half]: 1 }), hasCode("invalid_argument", /half/));
+  }
+  assert.equal(parseJson(stringifyJson("😀 \\ud83d")), "😀 \\ud83d");
+});
+
+test("a misspelled option is refused, since the call might go to the wrong board", async () => {
+  const [app, options] = [new App({ url: "not a URL" }), { bord: "other" } as object];
+  const calls = [
+    async () => app.handle("", options),
+    () => app.getSchedule("a", options),
+    () => app.deleteSchedule("a", options),
+    () => all(app.schedules(options)),
+  ];
+  for (const call of calls) await assert.rejects(call, hasCode("invalid_argument", /unknown option "bord"/));
+});
+
+test("what a compiler would have caught is refused too", async () => {
+  const app: Wire = new App({ url: "not a URL" });
+  const mistakes: [() => unknown, RegExp][] = [
+    [() => app.task("a", () => 1, { maxFailures: 1 }), /before its handler/],
+    [() => app.task("a", { backoff: { type: "exponential" } }), /unknown option "type"/],
+    [() => app.work({ signal: new AbortController() }), /must be an AbortSignal/],
+    [() => new App({ logger: {} as Wire }).handle(""), /warn and error/],
+  ];
+  for (const [call, text] of mistakes) await assert.rejects(async () => call(), hasCode("invalid_argument", text));
+});
+
+test("onTrash is refused if its task belongs to another board", () => {
+  const app = new App({ board: "own" });
+  const onTrash = app.task("undo", { board: "other" });
+  assert.throws(() => app.job("do", null, { onTrash }), hasCode("invalid_argument", /own, but undo is on other/));
+  assert.equal(app.job("do", null, { onTrash, board: "other" }).name, "do");
 });
 
 test("undefined, dates and the objects of other realms are written as JSON has them", () => {

@@ -17,6 +17,8 @@ export function variable(name: string): string | undefined {
   }
 }
 
+export const defaultBoard = (): string => variable("JOBBOARD_BOARD") ?? "default";
+
 /** Changes when the file does. Undefined if it is gone, or can be read only once, like a pipe. */
 function stampOf(path: string): string | undefined {
   try {

@@ -157,7 +157,9 @@ export class Exchange {
         this.#numbering.drop();
         sequence = undefined;
       }
-      this.#refused(batch, error, request);
+      // A session that has had to drop an answer refuses the retry as invalid.
+      const isDropped = sequence !== undefined && request.wasRepeated === true && hasCode(error, "invalid_argument");
+      this.#refused(batch, error, request, isDropped || hasCode(error, "session_expired"));
     }
     if (sequence) this.#numbering.giveBack(sequence);
     this.#inFlight.delete(controller);
@@ -213,21 +215,20 @@ export class Exchange {
     if (refused[0]) after(backoff(refused[0].refusals), () => this.#again(refused));
   }
 
-  #refused(batch: Operation[], error: unknown, request: Request): void {
-    const hasEnded = hasCode(error, "session_expired");
+  #refused(batch: Operation[], error: unknown, request: Request, isForgotten: boolean): void {
     // Every copy was refused, perhaps for a single operation.
-    const isMalformed = hasCode(error, "invalid_argument", "too_large");
+    const isMalformed = !isForgotten && hasCode(error, "invalid_argument", "too_large");
     const isTooOld = hasCode(error, "unsupported", "not_found");
     const again: Operation[] = [];
     for (const operation of batch) {
       operation.wasRepeated ||= request.wasRepeated === true && !isMalformed;
       operation.isAlone ||= isMalformed;
-      if (isTooOld) operation.fail(tooOld());
-      else if (hasEnded ? operation.mayRepeat : isMalformed && batch.length > 1) again.push(operation);
-      else if (!hasEnded) operation.fail(error);
+      if (isTooOld) operation.fail(tooOld(request));
+      else if (isForgotten ? operation.mayRepeat : isMalformed && batch.length > 1) again.push(operation);
+      else if (!isForgotten) operation.fail(error);
       else operation.fail(new JobboardError("unavailable", "the answer was lost, and the cluster can no longer repeat it"));
     }
-    if (hasEnded || isMalformed) this.#answeredAt = now();
+    if (isForgotten || isMalformed) this.#answeredAt = now();
     this.#again(again);
   }
 
@@ -239,9 +240,13 @@ export class Exchange {
   }
 }
 
-function tooOld(): JobboardError {
+function tooOld({ url = "", status }: Request): JobboardError {
+  const doubt =
+    status === 404 && new URL(url).pathname !== "/"
+      ? `${url} has no route ${PATH}, so check the URL's path. If it is right, `
+      : "";
   const advice = "upgrade all nodes, then run 'jobboard upgrade finalize'";
-  return new JobboardError("unsupported", `this library needs a cluster of format 4: ${advice}`);
+  return new JobboardError("unsupported", `${doubt}this library needs a cluster of format 4: ${advice}`);
 }
 
 /** A number whose copy was refused for certain may stay refused, so only a true retry keeps it. */

@@ -40,14 +40,14 @@ export interface NoReply {
 
 export const isReply = (reply: Reply | NoReply): reply is Reply => reply.status !== 0;
 
-function noReply(error: Error & { code?: unknown }): NoReply {
+function noReply(error: Error & { code?: unknown; syscall?: unknown }): NoReply {
   const code = String(error.code ?? "");
   if (BAD_CERTIFICATE.test(code)) {
     const reason = `bad certificate: ${error.message}; is the CA file missing or wrong?`;
     return { status: 0, reason, wasSent: false, isBadCertificate: true };
   }
   const reason = NOT_TLS.includes(code) ? "TLS failed; is it turned on at this port?" : error.message.trim() || code;
-  return { status: 0, reason, wasSent: !NOT_CONNECTED.includes(code) };
+  return { status: 0, reason, wasSent: error.syscall !== "connect" && !NOT_CONNECTED.includes(code) };
 }
 
 /** Single HTTP requests, on connections that are kept but don't keep the process alive. */

@@ -20,7 +20,9 @@ function parseUrl(text: string, needForTls: string | undefined): string {
   } catch {
     // Refused below.
   }
-  if (!url || !/^https?:$/.test(url.protocol) || !/^[!-~]+$/.test(text) || /[?#]|jbt_/.test(text)) {
+  // `URL` would take a port alone for an IP address, and the scheme in "http//host" for a host.
+  const lacksHost = /^(\w+:\/\/)?\d+(\/|$)|^https?:?\/(?!\/)|^https?\/\//i.test(text);
+  if (!url || lacksHost || !/^https?:$/.test(url.protocol) || !/^[!-~]+$/.test(text) || /[?#]|jbt_/.test(text)) {
     throw invalid(`${shown(text)} is not a node's URL; write it like ${scheme}://host:${DEFAULT_PORT}`);
   }
   if (!hasScheme && !/^[^/]*:\d+(\/|$)/.test(text)) url.port = String(DEFAULT_PORT);

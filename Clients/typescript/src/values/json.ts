@@ -13,6 +13,7 @@ export const VALUE_BYTES = 1 << 20;
 const MOST_DEPTH = 128;
 /** It may also match inside a string, which only costs time. */
 const LONG_INTEGER = /(?:^|[\s:,[-])\d{16}/;
+const HALF_PAIR = /\p{Cs}/u;
 const NUMBER = /-?\d+(\.\d+)?([eE][+-]?\d+)?/y;
 
 /** Like `JSON.parse`, but an integer beyond `Number.MAX_SAFE_INTEGER` becomes a `bigint`. */
@@ -59,7 +60,9 @@ export function stringifyJson(value: unknown): string {
 export function encode(value: unknown, what: string, limit = VALUE_BYTES, isExact = false): string {
   let text: string;
   try {
-    text = isPlain(value, 0) ? (JSON.stringify(value) ?? "null") : write(value, [], isExact);
+    const plain = isPlain(value, 0) ? (JSON.stringify(value) ?? "null") : undefined;
+    // The engine escapes half of a surrogate pair, for which the cluster would refuse a whole request.
+    text = plain === undefined || plain.includes("\\ud") ? write(value, [], isExact) : plain;
   } catch (error) {
     throw invalid(`${what} can't be stored as JSON: ${messageOf(error)}`);
   }
@@ -94,6 +97,9 @@ function isPlain(value: unknown, depth: number): boolean {
 function write(value: unknown, path: (string | number)[], isExact: boolean): string {
   const refusal = (kind: string, advice = "") => new Error(`${path.length ? path.join(".") : "it"} is ${kind}${advice}`);
   if (typeof value === "bigint") return String(value);
+  if (typeof value === "string" && HALF_PAIR.test(value)) {
+    throw refusal("text with half of a surrogate pair", ", as after a slice through an emoji; use toWellFormed()");
+  }
   if (typeof value === "function" || typeof value === "symbol") throw refusal(`a ${typeof value}`);
   if (typeof value === "number" && !Number.isSafeInteger(value)) {
     if (!Number.isFinite(value)) throw refusal(String(value));
@@ -118,7 +124,7 @@ function write(value: unknown, path: (string | number)[], isExact: boolean): str
   }
   if (!isRecord(value)) throw refusal(kind, "; convert it to plain objects, arrays or text");
   const members = Object.entries(value).filter(([, item]) => item !== undefined);
-  return `{${members.map(([key, item]) => `${JSON.stringify(key)}:${inner(key, item)}`).join(",")}}`;
+  return `{${members.map(([key, item]) => `${inner("a key", key)}:${inner(key, item)}`).join(",")}}`;
 }
 
 /** The members of an object, each after a comma, without those that are undefined. */

@@ -62,10 +62,14 @@ export function checkedName(name: string, what: string): string {
   throw invalid(`${what} must be a string of 1 to 255 bytes without control characters; got ${shown(name)}`);
 }
 
-/** A misspelled option would otherwise be ignored. */
-export function checkKeys(options: object, known: readonly string[]): void {
+/** A misspelled option would otherwise be ignored. It also checks `signal`, which all calls take. */
+export function checkKeys<Options extends object>(options: Options, known: readonly string[]): Options {
   if (typeof options !== "object" || options === null) throw invalid(`options must be an object; got ${shown(options)}`);
   for (const key in options) {
     if (!known.includes(key)) throw invalid(`unknown option ${shown(key)}; the options are ${known.join(", ")}`);
   }
+  const { signal } = options as { signal?: AbortSignal };
+  if (signal && typeof signal.addEventListener !== "function")
+    throw invalid(`signal must be an AbortSignal; got ${shown(signal)}`);
+  return options;
 }

@@ -58,6 +58,8 @@ export class Gate {
   readonly #places: number;
   #free: number;
   readonly #waiting = new Set<() => void>();
+  /** A new iterator for each turn would pass all the deleted entries again, which takes quadratic time. */
+  readonly #turns = this.#waiting.values();
 
   constructor(places: number) {
     this.#places = places;
@@ -76,8 +78,7 @@ export class Gate {
     try {
       return await call();
     } finally {
-      const [next] = this.#waiting;
-      if (next) next();
+      if (this.#waiting.size > 0) this.#turns.next().value?.();
       else this.#free++;
     }
   }

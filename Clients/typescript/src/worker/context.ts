@@ -18,6 +18,8 @@ export class Context implements Run {
   #job: Job | undefined;
   #saved: { value: unknown } | undefined;
   #saving: Promise<unknown> | undefined;
+  #unreported: string | undefined;
+  #reporting: Promise<unknown> | undefined;
 
   constructor(execution: Execution) {
     this.#execution = execution;
@@ -58,7 +60,16 @@ export class Context implements Run {
 
   progress(value: unknown): Promise<void> {
     return this.#execution.busy(async () => {
-      await this.#execution.write("extend", `,"progress":${encode(value, "the progress", PROGRESS_BYTES)}`);
+      const isQueued = this.#unreported !== undefined;
+      const report = () => {
+        const text = this.#unreported;
+        this.#unreported = undefined;
+        return this.#execution.write("extend", `,"progress":${text}`);
+      };
+      this.#unreported = encode(value, "the progress", PROGRESS_BYTES);
+      // One at a time, and then only the latest, since a loop may not await them.
+      if (!isQueued) this.#reporting = this.#reporting ? this.#reporting.then(report, report) : report();
+      await this.#reporting;
     });
   }
 

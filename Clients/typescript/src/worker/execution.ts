@@ -47,6 +47,7 @@ export class Execution implements Host {
   #steps: Workflow | undefined;
   #followUps: { job: NewJob; text: string }[] | undefined;
   #isInMiddleware = false;
+  #hasReturned = false;
   #open = 0;
   #onCalm: (() => void) | undefined;
   #toMiddleware: ((hasSucceeded: boolean, value: unknown) => void) | undefined;
@@ -140,8 +141,13 @@ export class Execution implements Host {
     return this.link.trace() ?? this.#run.traceparent;
   }
 
+  unawaited(what: string): void {
+    if (this.#hasReturned) this.link.log.warn(`${this.claimed.name} ${this.claimed.uuid} has returned without awaiting ${what}`);
+  }
+
   tooLate(): Promise<never> {
-    // A branch that the handler has left behind just stops. Middleware that did so would hold the job for ever.
+    this.unawaited("a branch, whose further steps are left out");
+    // A branch that the handler has left behind just stops. Middleware that did so would hold the job forever.
     if (!this.#isInMiddleware) return new Promise(ignore);
     return Promise.reject(final(invalid("no step or wait can begin after the handler has ended")));
   }
@@ -208,6 +214,7 @@ export class Execution implements Host {
   #leaveHandler(hasSucceeded: boolean, value: unknown): void {
     if (this.isPastHandler) return;
     this.isPastHandler = true;
+    this.#hasReturned = hasSucceeded;
     if (this.#toMiddleware) this.#toMiddleware(hasSucceeded, value);
     else this.#conclude(hasSucceeded, value);
   }
@@ -278,9 +285,8 @@ export class Execution implements Host {
   }
 
   #endingOf(hasSucceeded: boolean, value: unknown): Ending {
-    const { name, uuid, failures } = this.claimed;
-    if (!hasSucceeded) return endingFor(value, this.#rules, failures);
-    if (this.#steps?.hasWaits) this.link.log.warn(`${name} ${uuid} has returned without awaiting a sleep, wait or call`);
+    if (!hasSucceeded) return endingFor(value, this.#rules, this.claimed.failures);
+    if (this.#steps?.hasWaits) this.unawaited("a sleep, wait or call");
     try {
       const [result, jobs] = [encode(value, "the result"), this.#followUps];
       if (!jobs) return consume(result, [], "");

@@ -1,3 +1,4 @@
+import { AsyncResource } from "node:async_hooks";
 import { setImmediate } from "node:timers";
 import type { App } from "../app.js";
 import type { Link } from "../link.js";
@@ -34,6 +35,8 @@ export class Worker implements Office {
   readonly #app: App;
   readonly #settings: WorkerSettings;
   readonly #stopping = new AbortController();
+  /** The asynchronous context of the call of `work`. A claim's answer may arrive in the context of any other job. */
+  readonly #scope = new AsyncResource("jobboard.Worker");
   #session: Session | undefined;
   /** By board and uuid: the jobs whose handlers have not returned. */
   readonly #running = new Map<string, Assignment>();
@@ -206,7 +209,9 @@ export class Worker implements Office {
         this.#isDry = jobs.length < count;
         if (jobs.length > 0) this.#idleSince = undefined;
         else if (isIdle && idleLeft <= 0 && this.#held === 0) this.#stop();
-        for (const job of jobs) this.#take(session, job);
+        this.#scope.runInAsyncScope(() => {
+          for (const job of jobs) new AsyncResource("jobboard.Run").runInAsyncScope(this.#take, this, session, job);
+        });
       }
       this.#schedule();
     };
@@ -229,7 +234,7 @@ export class Worker implements Office {
     const earlier = this.#running.get(assignment.key);
     this.#held++;
     let ending: Ending | undefined = this.#stopping.signal.aborted || job.partial ? abandon({ unstarted: true }) : undefined;
-    // The run that has lost the earlier claim is still going. If it never ends, the job must not circle for ever.
+    // The run that has lost the earlier claim is still going. If it never ends, the job must not circle forever.
     if (earlier?.isStuck)
       ending ??= abandon({ delay_ms: UNKNOWN_DELAY, failure: "an earlier run in this worker has not returned" });
     else if (earlier) ending ??= abandon({ delay_ms: 1000, unstarted: true });

@@ -46,6 +46,8 @@ export interface Host {
   write(action: string, members: string): Promise<unknown>;
   read(route: string, query: Record<string, unknown>): Promise<Wire>;
   trace(): string | undefined;
+  /** Warns of a missing `await`, if the handler has returned. */
+  unawaited(what: string): void;
   /** The outcome of a step or wait that begins after the handler is over. */
   tooLate(): Promise<never>;
   suspend(): void;
@@ -99,6 +101,7 @@ export class Workflow {
       try {
         result = await runningStep.run(running, work);
       } catch (error) {
+        this.#host.unawaited(`the step ${shown(name)}, which has failed: ${messageOf(error)}`);
         // An error that comes from the end of the run says nothing about the step.
         if (this.#host.abortion || !options.keepIf?.(error)) {
           this.#journal.release(name);
