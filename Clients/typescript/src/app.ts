@@ -98,12 +98,12 @@ export class App {
     await new Worker(this, options).run();
   }
 
-  /** Makes a job of any name without posting it. */
+  /** Makes the job that `post` would post. */
   job(name: string, details?: unknown, options: JobOptions = {}): NewJob {
     return withFinalErrors(() => this.#job(name, details, options));
   }
 
-  /** Posts a job of any name. `Task.post` does the same with types. */
+  /** Posts a job of any name, with only these options. A task's defaults and schema apply only to `Task.post`. */
   async post(name: string, details?: unknown, options: JobOptions & CallOptions = {}): Promise<JobHandle> {
     return await this.link.post(this.#job(name, details, options, ["signal"]), options.signal);
   }

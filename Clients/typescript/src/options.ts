@@ -94,7 +94,7 @@ export interface JobOptions {
   afterGroup?: string | undefined;
   /** What happens to the job if one that it waits for is trashed. Default: `trash`. */
   afterFailed?: "trash" | "run" | "wait" | undefined;
-  /** A job that the cluster posts to the same board if this one is trashed. A task gets the same details. */
+  /** A job that the cluster posts to the same board if this one is trashed. A task gets the same details, whatever its type. */
   onTrash?: NewJob | { job(details: never): NewJob } | undefined;
 }
 

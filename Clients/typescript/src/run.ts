@@ -84,6 +84,8 @@ export interface Run {
     details: [Details][Details extends unknown ? 0 : never],
     options?: JobOptions & ChildOptions,
   ): Promise<Result>;
+  /** The same for a task without details. */
+  call<Result>(name: string, task: Task<void, Result>): Promise<Result>;
   /** The same for a job from `Task.job` or `App.job`. */
   call<Result>(name: string, job: NewJob<Result>, options?: ChildOptions): Promise<Result>;
 

@@ -158,7 +158,7 @@ describe("on a test node", () => {
     const far = app.task("far", { board: "elsewhere" }, (_, run) => run.job.board);
     const task = app.task("patient", async (_, run) => {
       await run.sleep("nap", "30d");
-      return [await run.waitFor("answer", { timeout: "3d" }).catch((error) => error.code), await run.call("far", far.job())];
+      return [await run.waitFor("answer", { timeout: "3d" }).catch((error) => error.code), await run.call("far", far)];
     });
     const job = await task.post();
     await board.runUntilIdle({ skipSleeps: true, skipTimeouts: true });

@@ -37,3 +37,9 @@ export async function check(run: Run): Promise<void> {
   // @ts-expect-error: there is no such option
   await plain.post({ id: 1 }, { retries: 3 });
 }
+
+app.task("hasty", (_, run) => {
+  const needy = app.task<{ id: number }>("needy");
+  // @ts-expect-error: only a task without details can do without them
+  return run.call("needy", needy);
+});
