@@ -203,6 +203,21 @@ def test_if_the_session_ends_before_a_retry_only_what_is_safe_is_repeated(client
     assert (raised.value.outcome, direct.count("claimed")) == ("unknown", 1)
 
 
+def test_a_signal_is_not_doubled_if_its_session_has_dropped_the_answer(client, proxy, direct):
+    def drop_answers():
+        sequence = {"session": tokens(proxy)[-1], "number": 9, "acknowledged": 8, "retry": False}
+        body = json.dumps({"sequence": sequence, "operations": [{"action": "post", "board": direct.board, "job": {"name": "y"}}]})
+        request = urllib.request.Request(f"{direct.urls[0]}/v1/exchange", body.encode(), {"Content-Type": "application/json"})
+        urllib.request.urlopen(request).close()
+
+    job = direct.post("x")
+    make_busy(client)
+    lose_one_answer(proxy, drop_answers)
+    with pytest.raises(errors.Unavailable) as raised:
+        client.signal(job, "paid")
+    assert (raised.value.outcome, len(direct.get(job).signals)) == ("unknown", 1)
+
+
 def test_cancelled_calls_do_not_use_up_sessions(proxy, direct):
     async def main():
         client = jobboard.AsyncClient(proxy.url, direct.board, timeout=PATIENCE)

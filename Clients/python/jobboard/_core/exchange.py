@@ -287,8 +287,8 @@ class _Exchange(Request):
             nodes.lack_exchanges_until = time.monotonic() + RECHECK
             self.was_repeated &= nodes.has_exchanges and not isinstance(self.error, Unsupported)
         elif isinstance(self.error, InvalidArgument | TooLarge):
-            # Every copy was refused, perhaps for a single operation.
-            self.was_repeated = False
+            # Every copy was refused, perhaps for a single operation. But a session that has dropped an answer says the same.
+            self.was_repeated &= self.number > 0 and isinstance(self.error, InvalidArgument)
         else:
             self.was_repeated |= not 400 <= self.status < 500
 
