@@ -14,6 +14,7 @@ import (
 
 // Call posts a child of the handler's job, and returns its result, or [ErrSuspended] until it has ended.
 // If the child is trashed, the error is a [*JobError], which trashes this job if the handler returns it.
+// If its result doesn't fit R, returning the error leaves this job to a worker with other code, for up to an hour.
 // Trashing this job cancels the child, unless that has the option [Detach].
 func Call[R any](ctx context.Context, name string, job NewJob) (result R, err error) {
 	results, err := callChildren[R](ctx, []string{name}, []NewJob{job})

@@ -11,7 +11,7 @@ import (
 // wanted adds the members that every claim has.
 func (s *shift) wanted(body jsontext.Object, l *ledger, count int) jsontext.Object {
 	var boards [][]byte
-	for board, weight := range s.worker.config.Boards {
+	for board, weight := range s.config.Boards {
 		boards = append(boards, jsontext.Object{}.String("board", board).Int("weight", int64(weight)).End())
 	}
 	return body.String("session", l.token).Int("count", int64(count)).Array("boards", boards)
@@ -59,10 +59,12 @@ func (s *shift) claimFailed(err *Error) {
 		mayPass = s.session.hasStarted
 	}
 	if !mayPass {
-		s.stop(s.worker.config.Grace, err)
+		s.stop(s.config.Grace, err)
 	} else if !s.isStopping() {
-		s.log.Warn("can't claim jobs; retrying", "error", err)
-		s.failures++
+		// The end of a session has been logged.
+		if s.failures++; !err.has(ErrSessionExpired) {
+			s.log.Warn("can't claim jobs; retrying", "error", err)
+		}
 	}
 }
 
@@ -112,7 +114,7 @@ func (s *shift) reported(endings []*ending, ops []operation) {
 			problem = err
 		}
 		if err.has(ErrUnauthorized) {
-			s.stop(s.worker.config.Grace, err)
+			s.stop(s.config.Grace, err)
 		}
 	}
 	if problem != nil {

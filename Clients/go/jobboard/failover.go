@@ -80,6 +80,10 @@ func (c *cluster) tryNodes(ctx context.Context, r *request) *Error {
 			r.wasRepeated, end = r.wasRepeated || err.mayHaveActed(), end.Add(min(now.Sub(began), r.wait))
 			continue
 		}
+		if err.has(ErrBadAnswer) {
+			// The next call begins at another address.
+			c.nodes.failed(to, now)
+		}
 		if !err.isTransient() && !(isShortcut && err.has(ErrUnauthorized)) {
 			return err
 		}

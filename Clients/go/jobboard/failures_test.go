@@ -1,6 +1,7 @@
 package jobboard_test
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -138,4 +139,36 @@ func TestAnInterruptedResultSaysWhatItsJobIsDoing(t *testing.T) {
 	_, err := client.Result(ctx, handle.UUID)
 	is(t, err, context.Canceled)
 	contains(t, err.Error(), handle.UUID, "is delayed until")
+}
+
+func TestAStepOutlastsAProxyWithoutItsNodes(t *testing.T) {
+	t.Parallel()
+	var runs, refusals atomic.Int64
+	ctx, client := setUp(t, through(t, func(w http.ResponseWriter, r *http.Request, node http.Handler) {
+		body := must(io.ReadAll(r.Body))
+		if r.Body = io.NopCloser(bytes.NewReader(body)); bytes.Contains(body, []byte(`"record"`)) && refusals.Add(1) == 1 {
+			http.NotFound(w, r)
+		} else {
+			node.ServeHTTP(w, r)
+		}
+	}))
+	worker := newWorker(client)
+	echo.Handle(worker, func(ctx context.Context, _ *job) (any, error) { return jobboard.Step(ctx, "s", counting(&runs)) })
+	start(t, worker)
+	equal(t, must(must(echo.Post(ctx, client, nil)).Result(ctx)), json.Number("1"))
+}
+
+func TestAnAddressThatNoLongerLeadsToANodeIsLeft(t *testing.T) {
+	t.Parallel()
+	var isBroken atomic.Bool
+	ctx, client := setUp(t, through(t, func(w http.ResponseWriter, r *http.Request, node http.Handler) {
+		if isBroken.Load() {
+			http.NotFound(w, r)
+		} else {
+			node.ServeHTTP(w, r)
+		}
+	}), func(c *jobboard.Config) { c.URLs = append(c.URLs, nodeURL) })
+	handle := must(echo.Post(ctx, client, nil))
+	isBroken.Store(true)
+	eventually(t, "a read at the other address", func() bool { _, err := handle.Job(ctx); return err == nil })
 }

@@ -33,7 +33,13 @@ func (e *retryError) Unwrap() error { return e.cause }
 func Retry(delay time.Duration) error { return &retryError{delay: max(delay, 0)} }
 
 // RetryAfter wraps a handler's error, so that the failure is followed by this delay instead of the backoff.
-func RetryAfter(delay time.Duration, err error) error { return &retryError{max(delay, 0), err} }
+// If err is nil, so is the result.
+func RetryAfter(delay time.Duration, err error) error {
+	if err == nil {
+		return nil
+	}
+	return &retryError{max(delay, 0), err}
+}
 
 type rejection struct{ error }
 

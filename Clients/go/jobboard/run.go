@@ -81,7 +81,7 @@ func (r *run) execute() {
 		stop := context.AfterFunc(limited, func() { r.cancel(context.Cause(limited)) })
 		ctx, release = limited, func() { stop(); cancel() }
 	}
-	protect(func() error { return r.call(ctx, r.shift.worker.config.Middleware) }, func(err error) {
+	protect(func() error { return r.call(ctx, r.shift.config.Middleware) }, func(err error) {
 		cause := context.Cause(ctx)
 		r.awaitSteps()
 		release()
@@ -195,7 +195,7 @@ func (r *run) insist(ctx context.Context, call func() *Error) error {
 			r.cancel(ErrClaimLost)
 			return fmt.Errorf("%w: %w", ErrClaimLost, err)
 		}
-		if !err.isTransient() && !err.has(ErrReadOnly) {
+		if !err.isTransient() && !err.has(ErrReadOnly, ErrBadAnswer) {
 			return err.orNil()
 		}
 		if r.ctx.Err() != nil || !sleep(ctx, backoff(5)) {

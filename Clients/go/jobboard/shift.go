@@ -24,6 +24,7 @@ const (
 // A job has a slot from the request that may claim it until its ending is sent and its handler has returned.
 type shift struct {
 	worker  *Worker
+	config  *WorkerConfig
 	log     *slog.Logger
 	session *session
 	// base has the values of Run's context. Requests use io, and the waiting claim uses claims, which ends at the stop.
@@ -51,11 +52,11 @@ type shift struct {
 	err               error
 }
 
-func newShift(ctx context.Context, w *Worker) *shift {
+func newShift(ctx context.Context, w *Worker, config *WorkerConfig) *shift {
 	c := w.client.cluster
 	return &shift{
-		worker: w, log: c.log, session: &session{cluster: c, config: &w.config}, base: context.WithoutCancel(ctx),
-		finished: make(chan *run, w.config.Concurrency), answers: make(chan func(), mostReports+1),
+		worker: w, config: config, log: c.log, session: &session{cluster: c, config: config}, base: context.WithoutCancel(ctx),
+		finished: make(chan *run, config.Concurrency), answers: make(chan func(), mostReports+1),
 		starts: make(chan *run), running: map[JobLink]*run{}, isTest: testmode.IsOn(ctx),
 	}
 }
@@ -88,7 +89,7 @@ func (s *shift) work(ctx context.Context) error {
 			s.watch(time.Now())
 		case <-stop:
 			stop = nil
-			s.stop(s.worker.config.Grace, nil)
+			s.stop(s.config.Grace, nil)
 		case <-closed:
 			closed = nil
 			s.stop(0, interrupted(life))
@@ -129,7 +130,7 @@ func (s *shift) room() int {
 	if s.isStopping() {
 		return 0
 	}
-	return max(s.worker.config.Concurrency-len(s.running)-len(s.outbox)-s.reserved, 0)
+	return max(s.config.Concurrency-len(s.running)-len(s.outbox)-s.reserved, 0)
 }
 
 func (s *shift) canReport() bool { return len(s.outbox) > 0 && s.reports < mostReports }
@@ -137,7 +138,7 @@ func (s *shift) canReport() bool { return len(s.outbox) > 0 && s.reports < mostR
 // reportDue returns when to send the outbox. Waiting is of no use once it has half of the jobs.
 func (s *shift) reportDue() time.Time {
 	due := s.gatheredSince
-	if s.reports > 0 && 2*len(s.outbox) < s.worker.config.Concurrency {
+	if s.reports > 0 && 2*len(s.outbox) < s.config.Concurrency {
 		due = due.Add(shortestGathering)
 	} else if len(s.outbox) < len(s.running)-s.stuck {
 		due = due.Add(gathering)
@@ -246,7 +247,7 @@ func (s *shift) watch(now time.Time) {
 		case r.toldAt.IsZero():
 			r.toldAt = now
 		case now.Sub(r.toldAt) >= cleanUp:
-			r.logger().Warn("the handler ignores the end of its context, and keeps its slot until it returns", "cause", cause)
+			r.logger().Warn("a handler has not returned since its context ended, and keeps its slot", "cause", cause)
 			r.isStuck = true
 			s.stuck++
 			s.send(r, r.verdict(cause))

@@ -44,7 +44,11 @@ func (t Task[D, R]) Post(ctx context.Context, client *Client, details D, options
 
 // Lookup returns a handle for a job of the task that was posted earlier. It sends no request.
 func (t Task[D, R]) Lookup(client *Client, uuid string) JobHandle[R] {
-	return JobHandle[R]{Posted{UUID: uuid, Board: cmp.Or(NewJob{}.With(t.options...).board, client.board)}, client}
+	return JobHandle[R]{Posted{UUID: uuid, Board: t.board(client)}, client}
+}
+
+func (t Task[D, R]) board(client *Client) string {
+	return cmp.Or(NewJob{}.With(t.options...).board, client.board)
 }
 
 // Call runs a job of the task as a child of the handler's job; see [Call].
@@ -64,7 +68,7 @@ type Job[D any] struct {
 // [ErrWorkerStopped]. What it returns after that is ignored. Otherwise an error or a panic fails the job, which runs again
 // after a backoff; see also [Retry] and [Reject].
 func (t Task[D, R]) Handle(worker *Worker, handler func(ctx context.Context, job *Job[D]) (R, error), options ...HandlerOption) {
-	worker.register(t.name, options, func(ctx context.Context, info *JobInfo) (any, error) {
+	worker.register(t.name, t.board(worker.client), options, func(ctx context.Context, info *JobInfo) (any, error) {
 		details, err := decodeValue[D](info.RawDetails, "the details")
 		if err != nil {
 			// A task's post sets MaxFailures, and its details fit some version of the code.

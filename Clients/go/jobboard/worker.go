@@ -17,7 +17,7 @@ type WorkerConfig struct {
 	// Concurrency is how many jobs run at once, up to 1,000. Default: 16.
 	Concurrency int
 	// Boards maps up to 16 boards to their weights, from 1 to 1,000: the relative chance that each is tried first.
-	// Default: the client's board.
+	// Default: the boards of the tasks that have handlers when it starts. A task without a [Board] is on the client's.
 	Boards map[string]int
 	// Who is the worker's name. Default: host name and process id, after the prefix that its token requires.
 	Who string
@@ -66,6 +66,7 @@ func RetryIf(predicate func(error) bool) HandlerOption {
 
 type handler struct {
 	call                      func(context.Context, *JobInfo) (any, error)
+	board                     string
 	timeLimit, first, longest time.Duration
 	hasBackoff                bool
 	retryIf                   func(error) bool
@@ -97,15 +98,12 @@ type Worker struct {
 func NewWorker(client *Client, config WorkerConfig) *Worker {
 	config.Concurrency = cmp.Or(config.Concurrency, 16)
 	config.TTL, config.Grace = cmp.Or(config.TTL, 30*time.Second), cmp.Or(config.Grace, 30*time.Second)
-	config.Middleware = slices.Clone(config.Middleware)
-	if config.Boards = maps.Clone(config.Boards); len(config.Boards) == 0 {
-		config.Boards = map[string]int{client.board: 1}
-	}
+	config.Middleware, config.Boards = slices.Clone(config.Middleware), maps.Clone(config.Boards)
 	return &Worker{client: client, config: config, handlers: map[string]*handler{}}
 }
 
-func (w *Worker) register(name string, options []HandlerOption, call func(context.Context, *JobInfo) (any, error)) {
-	h := &handler{call: call}
+func (w *Worker) register(name, board string, options []HandlerOption, call func(context.Context, *JobInfo) (any, error)) {
+	h := &handler{call: call, board: board}
 	for _, option := range options {
 		if option.apply != nil {
 			option.apply(h)
@@ -129,24 +127,38 @@ func (w *Worker) handler(name string) *handler {
 // they have the grace period to finish, and 5 s more to return once their own contexts have ended.
 //
 // Run outlasts any outage of the cluster. It returns an error if the worker has no handler, the configuration is invalid,
-// the token is refused, the cluster is too old or the client is closed.
+// the token is refused, the cluster is too old or the client is closed. At the start, a bad certificate or an answer that
+// isn't a node's is an error too.
 func (w *Worker) Run(ctx context.Context) error {
-	if err := w.check(); err != nil {
+	config, err := w.completeConfig()
+	if err != nil {
 		return err
 	}
 	if !w.client.cluster.enter() {
 		return interrupted(w.client.cluster.life)
 	}
 	defer w.client.cluster.work.Done()
-	return newShift(ctx, w).work(ctx)
+	return newShift(ctx, w, &config).work(ctx)
 }
 
-func (w *Worker) check() error {
+func (w *Worker) completeConfig() (WorkerConfig, error) {
 	w.mu.RLock()
 	defer w.mu.RUnlock()
-	switch c := w.config; {
-	case len(w.handlers) == 0:
-		return invalid("the worker has no handler; call a task's Handle before Run")
+	config := w.config
+	if len(w.handlers) == 0 {
+		return config, invalid("the worker has no handler; call a task's Handle before Run")
+	}
+	if len(config.Boards) == 0 {
+		config.Boards = map[string]int{}
+		for _, h := range w.handlers {
+			config.Boards[h.board] = 1
+		}
+	}
+	return config, config.check()
+}
+
+func (c WorkerConfig) check() error {
+	switch {
 	case c.Concurrency < 1 || c.Concurrency > 1000:
 		return invalid("a worker's concurrency must be between 1 and 1,000; got %d", c.Concurrency)
 	case c.TTL < time.Second || c.TTL > 24*time.Hour:
@@ -154,7 +166,7 @@ func (w *Worker) check() error {
 	case len(c.Boards) > 16:
 		return invalid("a worker can serve at most 16 boards; got %d", len(c.Boards))
 	}
-	for board, weight := range w.config.Boards {
+	for board, weight := range c.Boards {
 		if err := checkBoard(board); err != nil {
 			return err
 		}
@@ -162,5 +174,5 @@ func (w *Worker) check() error {
 			return invalid("the weight of the board %s must be between 1 and 1,000; got %d", board, weight)
 		}
 	}
-	return checkUnit("Grace", w.config.Grace)
+	return checkUnit("Grace", c.Grace)
 }

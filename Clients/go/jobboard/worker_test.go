@@ -227,3 +227,19 @@ func TestAnInvalidWorkerDoesNotStart(t *testing.T) {
 	}
 	is(t, newWorker(client).Run(ctx), jobboard.ErrInvalidArgument)
 }
+
+func TestAWorkerServesTheBoardsOfItsTasks(t *testing.T) {
+	t.Parallel()
+	ctx, client := setUp(t)
+	worker, elsewhere := newWorker(client), jobboard.NewTask[any, any]("elsewhere", jobboard.Board(client.Board()+"-other"))
+	for _, task := range []jobboard.Task[any, any]{echo, elsewhere} {
+		task.Handle(worker, func(_ context.Context, job *job) (any, error) { return job.Board, nil })
+	}
+	start(t, worker)
+	equal(t, must(must(echo.Post(ctx, client, nil)).Result(ctx)), client.Board())
+	equal(t, must(must(elsewhere.Post(ctx, client, nil)).Result(ctx)), client.Board()+"-other")
+}
+
+func TestWrappingNoErrorGivesNone(t *testing.T) {
+	is(t, errors.Join(jobboard.RetryAfter(time.Second, nil), jobboard.Reject(nil), jobboard.Keep(nil)), nil)
+}

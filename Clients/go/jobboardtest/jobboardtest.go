@@ -2,6 +2,8 @@
 //
 // It starts the program that JOBBOARD_PROGRAM or JOBBOARD names, or else the jobboard on the PATH. Tests that run at the
 // same time share a node. With [Main], all tests of a package do, which is faster.
+//
+// A board that a task or option names is not emptied. Tests that use one need a node each: leave out Main and t.Parallel.
 package jobboardtest
 
 import (

@@ -123,7 +123,7 @@ func (d *driver) watch(ctx context.Context, r *request) (any, error) {
 func (d *driver) work(r *request) {
 	config := jobboard.WorkerConfig{Who: r.Who, Concurrency: r.Concurrency, TTL: r.TTL.Duration()}
 	if r.Grace != nil {
-		config.Grace = max(r.Grace.Duration(), 1)
+		config.Grace = max(r.Grace.Duration(), time.Millisecond)
 	}
 	if !r.Quiet {
 		config.Middleware = append(config.Middleware, announce)
