@@ -133,6 +133,10 @@ func (x exchange) send(ctx context.Context, ops []*operation) (outcomes []outcom
 		} else {
 			c.numbering.giveBack(s)
 		}
+		if r.wasRepeated && err.has(ErrInvalidArgument) {
+			// A session that has dropped the first copy's answer says this too, which is as bad as its end.
+			err = newError(ErrSessionExpired, "%s", err.Message).after(true)
+		}
 	}
 	if err != nil {
 		return nil, err.mayHaveActed(), err

@@ -172,3 +172,37 @@ func TestAnAddressThatNoLongerLeadsToANodeIsLeft(t *testing.T) {
 	isBroken.Store(true)
 	eventually(t, "a read at the other address", func() bool { _, err := handle.Job(ctx); return err == nil })
 }
+
+func TestSignalsAreNotRepeatedIfTheirSessionHasDroppedTheAnswer(t *testing.T) {
+	t.Parallel()
+	var isLost atomic.Bool
+	ctx, client := setUp(t, through(t, func(w http.ResponseWriter, r *http.Request, node http.Handler) {
+		body := must(io.ReadAll(r.Body))
+		r.Body = io.NopCloser(bytes.NewReader(body))
+		isShared := bytes.Contains(body, []byte(`"sequence"`)) && bytes.Count(body, []byte(`"signal"`)) > 1
+		switch {
+		case bytes.Contains(body, []byte(`"retry":true`)):
+			w.WriteHeader(http.StatusBadRequest)
+			fmt.Fprint(w, `{"error": {"code": "invalid_argument", "outcome": "unknown", "message": "already acknowledged"}}`)
+		case isShared && !isLost.Swap(true):
+			node.ServeHTTP(httptest.NewRecorder(), r)
+			panic(http.ErrAbortHandler)
+		default:
+			node.ServeHTTP(w, r)
+		}
+	}))
+	eventually(t, "a lost answer", func() bool {
+		const count = 8
+		handle, errs := must(echo.Post(ctx, client, nil)), make(chan error, count)
+		for range count {
+			go func() { errs <- handle.Signal(ctx, "tick", nil) }()
+		}
+		for range count {
+			if err := <-errs; err != nil {
+				failedWith(t, err, jobboard.ErrUnavailable, jobboard.OutcomeUnknown)
+			}
+		}
+		equal(t, max(len(must(handle.Job(ctx)).Signals), count), count)
+		return isLost.Load()
+	})
+}
