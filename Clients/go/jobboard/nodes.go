@@ -188,5 +188,7 @@ func (n *nodes) decide(sightings []history.Sighting) {
 }
 
 func (n *nodes) warnOf(url string, other history.History) {
-	n.log.Warn("an address belongs to another cluster", "url", url, "theirs", other.Text, "ours", n.pin.History.Text)
+	if !n.pin.IsNewNode(url, other, time.Now()) {
+		n.log.Warn("an address belongs to another cluster", "url", url, "theirs", other.Text, "ours", n.pin.History.Text)
+	}
 }

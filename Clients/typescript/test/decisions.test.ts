@@ -60,6 +60,17 @@ test("a client follows a restore of its cluster only once the cluster itself is 
   assert.equal(pin.history?.text, restored);
 });
 
+test("a node without a history is not reported as another cluster", () => {
+  const warnings: string[] = [];
+  const meet = (began: number, url: string) => {
+    const pin = new Pin({ ...quiet, warn: (text: string) => warnings.push(text) });
+    pin.meet("a", `1.${began}.77.0.9.3`);
+    pin.meet(url, "1.0.0.0.0.3");
+    return warnings.length;
+  };
+  assert.deepEqual([meet(Date.now() + 3_600_000, "b"), meet(5, "a"), meet(5, "b")], [0, 0, 1]);
+});
+
 test("only a busy client opens a session for exchanges, and rests after a refusal", () => {
   const numbering = new Numbering();
   numbering.hadEffect(undefined, 0);

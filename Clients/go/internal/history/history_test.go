@@ -1,6 +1,9 @@
 package history
 
-import "testing"
+import (
+	"testing"
+	"time"
+)
 
 // name.began.mark.generation.configuration.voters
 const ours, grown, restored, other, alone = "1.9.7.0.5.3", "1.9.7.0.8.5", "1.9.7.1.5.3", "1.10.8.0.5.3", "1.10.8.0.1.1"
@@ -33,6 +36,17 @@ func TestWhichClusterAClientUses(t *testing.T) {
 		if pin.Decide(each.now); pin.History.Text != each.want {
 			t.Errorf("%s: got %s", name, pin.History.Text)
 		}
+	}
+}
+
+func TestANodeWithoutAHistoryIsNoOtherCluster(t *testing.T) {
+	pin, blank, young, old := NewPin(), sightings("1.0.0.0.0.3")[0].History, time.UnixMilli(10), time.UnixMilli(5000)
+	pin.Decide(sightings(ours))
+	if !pin.IsNewNode("b", blank, young) || !pin.IsNewNode("a", blank, old) {
+		t.Error("a node of a new cluster, or an emptied one, is taken for another cluster")
+	}
+	if pin.IsNewNode("b", blank, old) || pin.IsNewNode("a", sightings(other)[0].History, young) {
+		t.Error("another cluster is taken for a new node")
 	}
 }
 

@@ -1,5 +1,7 @@
 package history
 
+import "time"
+
 // Pin is the cluster that a client stays with. It is not safe for concurrent use.
 type Pin struct {
 	History History
@@ -32,6 +34,14 @@ func (p *Pin) Meet(url string, h History) bool {
 	p.members[url] = true
 	delete(p.strangers, url)
 	return true
+}
+
+// IsNewNode reports whether a stranger is probably a node of the pinned cluster that has no history yet: the cluster has just
+// been created, or the node was emptied.
+func (p *Pin) IsNewNode(url string, h History, now time.Time) bool {
+	isYoung := uint64(now.UnixMilli()) < p.History.began+1000
+	isEmptied := p.members[url] && h.name == p.History.name && h.birth() == 0 && h.configuration == 0
+	return isEmptied || (isYoung && h.mark == 0 && h.admits(p.History))
 }
 
 // MayFollow reports whether the client would move to this other cluster if its own no longer answered.

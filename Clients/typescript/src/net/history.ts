@@ -82,6 +82,12 @@ export function isSettled(side: Side, missing: number): boolean {
   return missing === 0 || (hasMajority(side) && 2 * missing <= history.voters);
 }
 
+/** Whether `other` is probably a node without a history yet: the cluster has just been created, or the node was emptied. */
+function isNewNode(own: History, other: History, wasMember: boolean): boolean {
+  const isEmptied = wasMember && other.name === own.name && birth(other) === 0 && other.configuration === 0n;
+  return isEmptied || (Date.now() < Number(own.began) + 1000 && other.mark === 0n && admits(other, own));
+}
+
 /** The cluster that a client stays with. */
 export class Pin {
   history: History | undefined;
@@ -102,7 +108,9 @@ export class Pin {
     if (!history) return undefined;
     const pinned = this.history ?? history;
     if (history !== pinned && !admits(pinned, history)) {
-      if (!this.strangers.has(url)) this.#log.warn(`${url} belongs to another cluster (${text}; ours is ${pinned.text})`);
+      if (!this.strangers.has(url) && !isNewNode(pinned, history, this.members.has(url))) {
+        this.#log.warn(`${url} belongs to another cluster (${text}; ours is ${pinned.text})`);
+      }
       this.strangers.add(url);
       return history;
     }
