@@ -21,6 +21,7 @@ LANGUAGES = ("python", "swift", "typescript", "go")
 ROOT = Path(__file__).parents[2]
 BUILT = ROOT / ".build-clients"
 RUNTIMES = {"node": [], "bun": ["run"], "deno": ["run", "--allow-all"]}
+RUNTIME = os.environ.get("CONFORMANCE_RUNTIME", "node")
 #: Outlasts the stalls of an overloaded machine, yet two heartbeats come within a test's patience.
 TTL_MS = 60_000
 
@@ -53,10 +54,9 @@ def command(language):
     _build(language)
     if language == "go":
         return [BUILT / "go/driver"]
-    runtime = os.environ.get("CONFORMANCE_RUNTIME", "node")
-    tools = _output(ROOT / "Scripts/toolchain", "typescript" if runtime == "node" else "runtimes")
-    program = shutil.which(runtime, path=f"{tools}:{os.environ['PATH']}")
-    return [program or runtime, *RUNTIMES[runtime], BUILT / "typescript/driver.js"]
+    tools = _output(ROOT / "Scripts/toolchain", "typescript" if RUNTIME == "node" else "runtimes")
+    program = shutil.which(RUNTIME, path=f"{tools}:{os.environ['PATH']}")
+    return [program or RUNTIME, *RUNTIMES[RUNTIME], BUILT / "typescript/driver.js"]
 
 
 def addresses(*clusters, host="127.0.0.1", first=None):

@@ -2,6 +2,7 @@
 
 import pytest
 from Conformance.board import job, new_uuid, wait_for
+from Conformance.driver import RUNTIME
 from Conformance.together import together
 from SecurityTests.secure import Cluster
 
@@ -51,7 +52,9 @@ def test_a_node_of_another_authority_gets_nothing(start, secure):
 @together
 def test_a_token_is_not_sent_without_tls(start, secure, node):
     client = start(node, timeout_ms=1000, **files(secure, secure.tokens["user"]))
-    assert client.refusal("post", jobs=[job("echo")]).outcome == "not_applied"
+    # If an attempt times out, Bun can't tell whether its handshake had ended.
+    outcomes = ("not_applied", "unknown") if (start.language, RUNTIME) == ("typescript", "bun") else ("not_applied",)
+    assert client.refusal("post", jobs=[job("echo")]).outcome in outcomes
     assert client.board.posts() == []
 
 
