@@ -1,0 +1,5 @@
+apiVersion: v2
+name: jobboard
+description: A replicated job queue, with TLS and tokens
+type: application
+version: 0.4.0

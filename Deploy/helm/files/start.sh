@@ -1,0 +1,17 @@
+#!/bin/sh
+# Becomes `jobboard ARGUMENTS`, with the same process id, and sends it SIGHUP whenever its cluster file has changed.
+set -eu
+node=$$
+loaded=$(cksum <"$JOBBOARD_CONFIG")
+
+# A signal is lost until the node has installed its handler. SIGHUP is the lowest bit of the mask.
+handles_hangup() { grep -q '^SigCgt:.*[13579bdf]$' "/proc/$node/status"; }
+
+while sleep 2 && kill -0 "$node" 2>/dev/null; do
+    current=$(cksum <"$JOBBOARD_CONFIG") || continue
+    if [ "$current" != "$loaded" ] && handles_hangup; then
+        kill -HUP "$node"
+        loaded=$current
+    fi
+done &
+exec jobboard "$@"

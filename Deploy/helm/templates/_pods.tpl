@@ -1,0 +1,80 @@
+{{/* What all pods share, for the Pod Security level "restricted". Takes the context and the user's id. */}}
+{{- define "jobboard.pod" -}}
+# Service links would add variables named JOBBOARD_*.
+enableServiceLinks: false
+automountServiceAccountToken: false
+securityContext:
+  runAsNonRoot: true
+  runAsUser: {{ int64 (last .) }}
+  runAsGroup: {{ int64 (last .) }}
+  fsGroup: {{ int64 (last .) }}
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+{{- with (first .).Values.imagePullSecrets }}
+imagePullSecrets: {{ toJson . }}
+{{- end }}
+{{- end -}}
+
+{{/* What all containers share. Takes the context and the image. */}}
+{{- define "jobboard.container" -}}
+image: {{ last . | quote }}
+{{- with (first .).Values.imagePullPolicy }}
+imagePullPolicy: {{ . }}
+{{- end }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+{{- end -}}
+
+{{/* Takes the values that have nodeSelector and tolerations. */}}
+{{- define "jobboard.placement" -}}
+{{- with .nodeSelector }}
+      nodeSelector: {{ toJson . }}
+{{- end }}
+{{- with .tolerations }}
+      tolerations: {{ toJson . }}
+{{- end }}
+{{- end -}}
+
+{{/* The Secret and key with the trusted authorities, as JSON. */}}
+{{- define "jobboard.ca" -}}
+{{- if and .Values.certManager.enabled (not .Values.certManager.ownCA) -}}
+{{- dict "name" (printf "%s-tls" (include "jobboard.name" .)) "key" "ca.crt" | toJson -}}
+{{- else -}}
+{{- dict "name" (include "jobboard.secret" .) "key" "ca.pem" | toJson -}}
+{{- end -}}
+{{- end -}}
+
+{{/* The same as a source of a projected volume, which exposes no other key of that Secret. */}}
+{{- define "jobboard.caSource" -}}
+{{- $ca := include "jobboard.ca" . | fromJson -}}
+secret: {name: {{ quote $ca.name }}, items: [{key: {{ $ca.key }}, path: ca.pem}]}
+{{- end -}}
+
+{{/* A client's volume. Takes the context and the Secret with its token. */}}
+{{- define "jobboard.clientVolume" -}}
+- name: client
+  projected:
+    # Mode 0440.
+    defaultMode: 288
+    sources:
+      - {{ include "jobboard.caSource" (first .) }}
+      - secret: {name: {{ last . | quote }}, items: [{key: token, path: token}]}
+{{- end -}}
+
+{{- define "jobboard.clientVariables" -}}
+- {name: JOBBOARD_NODES, value: "{{ include "jobboard.service" . }}:7201"}
+- {name: JOBBOARD_TLS_CA, value: /etc/jobboard-client/ca.pem}
+- {name: JOBBOARD_TOKEN_FILE, value: /etc/jobboard-client/token}
+{{- end -}}
+
+{{/* The spec of a volume's claim. Takes the values that have size and className. */}}
+{{- define "jobboard.claim" -}}
+accessModes: [ReadWriteOnce]
+{{- with .className }}
+storageClassName: {{ quote . }}
+{{- end }}
+resources:
+  requests: {storage: {{ .size }}}
+{{- end -}}

@@ -1,0 +1,37 @@
+{{- $selector := include "jobboard.selector" (list . "") -}}
+# The nodes' names. They must find each other before any of them is ready.
+apiVersion: v1
+kind: Service
+metadata:
+  {{- include "jobboard.metadata" (list . "-nodes") | nindent 2 }}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: {{ $selector }}
+  ports:
+    - {name: peer, port: 7101}
+    - {name: peer-udp, port: 7101, protocol: UDP}
+    - {name: client, port: 7201}
+    - {name: http, port: 7301}
+---
+# For clients: the nodes that are ready.
+apiVersion: v1
+kind: Service
+metadata:
+  {{- include "jobboard.metadata" (list . "") | nindent 2 }}
+spec:
+  selector: {{ $selector }}
+  ports:
+    - {name: client, port: 7201}
+    - {name: http, port: 7301}
+---
+# For the console, which is needed most when there is no quorum and so no node is ready.
+apiVersion: v1
+kind: Service
+metadata:
+  {{- include "jobboard.metadata" (list . "-console") | nindent 2 }}
+spec:
+  publishNotReadyAddresses: true
+  selector: {{ $selector }}
+  ports:
+    - {name: http, port: 7301}
