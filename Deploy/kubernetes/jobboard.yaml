@@ -1,10 +1,22 @@
-# Three nodes in the namespace jobboard, with TLS and tokens. Docs/Install.md says how to create their image, and the Secret
-# with their certificates and access file. The certificates name each "host" and all "http_hosts".
+# Three nodes in the namespace jobboard, with TLS and tokens. Docs/Install.md says how to create their image and Secret.
+# Scripts/render-manifest generates this file from Deploy/helm. Use that chart for another name or namespace.
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: jobboard
+  namespace: "jobboard"
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app.kubernetes.io/name: jobboard}
+---
+# The certificates name each "host" and all "http_hosts".
 apiVersion: v1
 kind: ConfigMap
 metadata:
   name: jobboard
-  namespace: jobboard
+  namespace: "jobboard"
 data:
   cluster.json: |
     {
@@ -18,8 +30,13 @@ data:
          "peer_port": 7101, "client_port": 7201, "http_port": 7301}
       ],
       "http_hosts": [
-        "jobboard", "jobboard.jobboard", "jobboard.jobboard.svc", "jobboard.jobboard.svc.cluster.local",
-        "jobboard-console", "jobboard-console.jobboard", "jobboard-console.jobboard.svc",
+        "jobboard",
+        "jobboard.jobboard",
+        "jobboard.jobboard.svc",
+        "jobboard.jobboard.svc.cluster.local",
+        "jobboard-console",
+        "jobboard-console.jobboard",
+        "jobboard-console.jobboard.svc",
         "jobboard-console.jobboard.svc.cluster.local"
       ],
       "tls": {
@@ -30,12 +47,35 @@ data:
       "access_file": "/etc/jobboard-secret/access.json"
     }
 ---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: jobboard-scripts
+  namespace: "jobboard"
+data:
+  start.sh: |
+    #!/bin/sh
+    # Becomes `jobboard ARGUMENTS`, with the same process id, and sends it SIGHUP whenever its cluster file has changed.
+    set -eu
+    node=$$
+    loaded=$(cksum <"$JOBBOARD_CONFIG")
+    # A signal is lost until the node has installed its handler. SIGHUP is the lowest bit of the mask.
+    handles_hangup() { grep -q '^SigCgt:.*[13579bdf]$' "/proc/$node/status"; }
+    while sleep 2 && kill -0 "$node" 2>/dev/null; do
+        current=$(cksum <"$JOBBOARD_CONFIG") || continue
+        if [ "$current" != "$loaded" ] && handles_hangup; then
+            kill -HUP "$node"
+            loaded=$current
+        fi
+    done &
+    exec jobboard "$@"
+---
 # The nodes' names. They must find each other before any of them is ready.
 apiVersion: v1
 kind: Service
 metadata:
   name: jobboard-nodes
-  namespace: jobboard
+  namespace: "jobboard"
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -51,7 +91,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: jobboard
-  namespace: jobboard
+  namespace: "jobboard"
 spec:
   selector: {app.kubernetes.io/name: jobboard}
   ports:
@@ -63,28 +103,18 @@ apiVersion: v1
 kind: Service
 metadata:
   name: jobboard-console
-  namespace: jobboard
+  namespace: "jobboard"
 spec:
   publishNotReadyAddresses: true
   selector: {app.kubernetes.io/name: jobboard}
   ports:
     - {name: http, port: 7301}
 ---
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: jobboard
-  namespace: jobboard
-spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels: {app.kubernetes.io/name: jobboard}
----
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: jobboard
-  namespace: jobboard
+  namespace: "jobboard"
 spec:
   serviceName: jobboard-nodes
   replicas: 3
@@ -98,18 +128,15 @@ spec:
   template:
     metadata:
       labels: {app.kubernetes.io/name: jobboard}
+      annotations:
+        # A digest of the cluster file's keys that are read only at the start. Changing it restarts the nodes.
+        jobboard/settings: "2827987c9e985714"
     spec:
       # A node waits up to 60 s for its disk when it stops.
       terminationGracePeriodSeconds: 90
       # Service links would add variables named JOBBOARD_*.
       enableServiceLinks: false
       automountServiceAccountToken: false
-      affinity:
-        podAntiAffinity:
-          requiredDuringSchedulingIgnoredDuringExecution:
-            - topologyKey: kubernetes.io/hostname
-              labelSelector:
-                matchLabels: {app.kubernetes.io/name: jobboard}
       securityContext:
         runAsNonRoot: true
         runAsUser: 10001
@@ -117,9 +144,26 @@ spec:
         fsGroup: 10001
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: {app.kubernetes.io/name: jobboard}
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {app.kubernetes.io/name: jobboard}
       containers:
         - name: jobboard
-          image: jobboard:local
+          image: "jobboard:local"
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          command: [sh, /etc/jobboard-scripts/start.sh]
           args: [serve]
           env:
             - {name: JOBBOARD_CONFIG, value: /etc/jobboard/cluster.json}
@@ -146,23 +190,25 @@ spec:
             periodSeconds: 5
           # A node keeps jobs in up to 40 % of the memory limit.
           resources:
-            requests: {cpu: 500m, memory: 1Gi}
-            limits: {memory: 1Gi}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
+            limits:
+              memory: 1Gi
+            requests:
+              cpu: 500m
+              memory: 1Gi
+          # Without subPath, so that changes reach the running node.
           volumeMounts:
             - {name: config, mountPath: /etc/jobboard, readOnly: true}
-            # Without subPath, so that changes of the Secret reach the running node.
             - {name: secret, mountPath: /etc/jobboard-secret, readOnly: true}
             - {name: data, mountPath: /var/lib/jobboard}
+            - {name: scripts, mountPath: /etc/jobboard-scripts, readOnly: true}
       volumes:
         - name: config
           configMap: {name: jobboard}
         - name: secret
           # Mode 0440.
-          secret: {secretName: jobboard, defaultMode: 288}
+          secret: {secretName: "jobboard", defaultMode: 288}
+        - name: scripts
+          configMap: {name: jobboard-scripts}
   volumeClaimTemplates:
     - metadata: {name: data}
       spec:

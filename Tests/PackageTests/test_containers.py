@@ -84,7 +84,8 @@ class ContainerTests(unittest.TestCase):
                 machine.run("tar -xf given.tar" + MOUNT)
                 machine.variables = {"JOBBOARD_CONFIG": "/etc/jobboard/cluster.json", "JOBBOARD_TOKEN_FILE": "/srv/ops.token"}
 
-        config = next(yaml.safe_load_all((ROOT / "Deploy/kubernetes/jobboard.yaml").read_text()))
+        manifests = yaml.safe_load_all((ROOT / "Deploy/kubernetes/jobboard.yaml").read_text())
+        config = next(each for each in manifests if "cluster.json" in each.get("data", {}))
         first = self.run_cluster(config["data"]["cluster.json"], give_secrets)[0]
         first.run("""echo 10.0.0.2 jobboard.jobboard >>/etc/hosts
             jobboard post by-service --nodes jobboard.jobboard:7201 --tls-ca secret/ca.pem""")
