@@ -1,50 +1,33 @@
 """The Dockerfile, the compose file and the manifests are valid, and agree with their cluster files."""
 
 import json
-import os
 import re
 import subprocess
 import sys
 import tempfile
 import unittest
+from itertools import repeat
 from pathlib import Path
 
 import kubernetes_validate
 import yaml
+from chart import ROOT, find, node_of, nodes_of, type_commands
 
-ROOT = Path(__file__).resolve().parents[2]
 DOCKERFILE = (ROOT / "Dockerfile").read_text()
 COMPOSE = ROOT / "Deploy/docker/compose.yaml"
 MANIFESTS = list(yaml.safe_load_all((ROOT / "Deploy/kubernetes/jobboard.yaml").read_text()))
 
 
 def manifest(kind, name="jobboard"):
-    return next(each for each in MANIFESTS if (each["kind"], each["metadata"]["name"]) == (kind, name))
+    return find(MANIFESTS, kind, name)
 
 
 def create_secret(folder):
     """Types the commands of Install.md for Kubernetes, and returns the folder with the files of their Secret."""
-    section = re.search(r"^### Kubernetes\n(.*?)^## ", (ROOT / "Docs/Install.md").read_text(), re.M | re.S)[1]
+    section = re.search(r"^### Kubernetes\n(.*?)^##+ ", (ROOT / "Docs/Install.md").read_text(), re.M | re.S)[1]
     commands = "".join(re.findall(r"^```sh\n(.*?)^```", section, re.M | re.S))
-    (folder / "configmap").write_text(manifest("ConfigMap")["data"]["cluster.json"])
-    (folder / "jobboard").symlink_to(Path(os.environ["JOBBOARD"]).resolve())
-    path = f"{Path(__file__).resolve().parent}:{folder}:{os.environ['PATH']}"
-    subprocess.run(["bash", "-eo", "pipefail", "-c", commands], cwd=folder, env={**os.environ, "PATH": path}, check=True,
-                   stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
+    type_commands(commands, folder, MANIFESTS)
     return folder / "secret"
-
-
-def node_of(cluster, hostname):
-    """The node that `serve` would run on a machine of this name. There is no network, so no name resolves."""
-    with tempfile.TemporaryDirectory() as folder:
-        program, file = os.environ["JOBBOARD"], Path(folder, "cluster.json")
-        subprocess.run([program, "secret", "new", "--file", f"{folder}/secret"], check=True)
-        file.write_text(json.dumps({**cluster, "secret_file": "secret"} if "secret_file" in cluster else cluster))
-        output = subprocess.check_output(
-            ["unshare", "--map-root-user", "--net", "--uts", "sh", "-c", 'hostname "$0" && exec "$@"', hostname,
-             program, "serve", "--check", "--config", file, "--node", "auto", "--data", f"{folder}/data"], text=True)
-    number = int(re.search(r"valid for node (\d+)", output)[1])
-    return next(node for node in cluster["nodes"] if node["id"] == number)
 
 
 class DockerTests(unittest.TestCase):
@@ -62,8 +45,8 @@ class DockerTests(unittest.TestCase):
         services = yaml.safe_load(COMPOSE.read_text())["services"]
         self.assertIn(f"--file {cluster['secret_file']}", services.pop("secret")["entrypoint"][-1])
         self.assertEqual(len(services), len(cluster["nodes"]))
-        for name, service in services.items():
-            node = node_of(cluster, service["hostname"])
+        nodes = nodes_of(repeat(cluster), [service["hostname"] for service in services.values()])
+        for (name, service), node in zip(services.items(), nodes, strict=True):
             self.assertEqual(node["host"], name)
             self.assertEqual([int(port.split(":")[2]) for port in service["ports"]], [node["client_port"], node["http_port"]])
             self.assertIn(f"secret:{Path(cluster['secret_file']).parent}:ro", service["volumes"])
@@ -86,12 +69,49 @@ class KubernetesTests(unittest.TestCase):
         for each in MANIFESTS:
             kubernetes_validate.validate(each, kubernetes_validate.utils.latest_version(), strict=True)
 
+    def test_manifests_are_what_the_chart_renders(self):
+        with tempfile.NamedTemporaryFile("r") as file:
+            subprocess.run([ROOT / "Scripts/render-manifest", file.name], check=True)
+            self.assertEqual((ROOT / "Deploy/kubernetes/jobboard.yaml").read_text(), file.read(), "run Scripts/render-manifest")
+
+    def test_manifests_can_be_applied_over_the_released_ones(self):
+        released = list(yaml.safe_load_all(Path(__file__).with_name("manifest-0.3.0.yaml").read_text()))
+        changeable = {"replicas", "ordinals", "template", "updateStrategy", "minReadySeconds", "revisionHistoryLimit",
+                      "persistentVolumeClaimRetentionPolicy"}
+        for old in released:
+            new = manifest(old["kind"], old["metadata"]["name"])
+            self.assertEqual(new["metadata"]["namespace"], old["metadata"]["namespace"])
+            if old["kind"] == "ConfigMap":
+                self.assertEqual(self.cluster, json.loads(old["data"]["cluster.json"]))
+            elif old["kind"] == "StatefulSet":
+                for key in {*old["spec"], *new["spec"]} - changeable:
+                    self.assertEqual(new["spec"].get(key), old["spec"].get(key), key)
+                before = old["spec"]["template"]
+                self.assertEqual(new["spec"]["template"]["metadata"]["labels"], before["metadata"]["labels"])
+                for volume in before["spec"]["volumes"]:
+                    self.assertIn(volume, self.pod["volumes"])
+                for key in ("env", "volumeMounts"):
+                    for entry in before["spec"]["containers"][0][key]:
+                        self.assertIn(entry, self.pod["containers"][0][key])
+            else:
+                self.assertEqual(new["spec"], old["spec"])
+
+    def test_the_runbook_for_a_restore_patches_fields_that_exist(self):
+        patch = re.search(r"patch statefulset jobboard --type json -p '(.*?)'", (ROOT / "Docs/Kubernetes.md").read_text(), re.S)
+        self.assertEqual(len(self.pod["containers"]), 1)
+        for change in json.loads(patch[1]):
+            *parents, last = change["path"].split("/")[1:]
+            value = manifest("StatefulSet")
+            for key in parents:
+                value = value[int(key) if key.isdigit() else key]
+            self.assertIn(last, value)
+
     def test_each_pod_runs_its_own_node(self):
         service = manifest("Service", self.nodes["serviceName"])
         self.assertEqual(self.nodes["replicas"], len(self.cluster["nodes"]))
         mounted = json.loads(json.dumps(self.cluster).replace(self.mounts["secret"], str(self.secret)))
-        for ordinal in range(self.nodes["replicas"]):
-            node = node_of(mounted, f"jobboard-{ordinal}")
+        pods = [f"jobboard-{ordinal}" for ordinal in range(self.nodes["replicas"])]
+        for ordinal, node in enumerate(nodes_of(repeat(mounted), pods)):
             self.assertEqual(node["host"], "jobboard-{}.{name}.{namespace}.svc".format(ordinal, **service["metadata"]))
             ports = [node[key] for key in ("peer_port", "peer_port", "client_port", "http_port")]
             self.assertEqual([port["port"] for port in service["spec"]["ports"]], ports)

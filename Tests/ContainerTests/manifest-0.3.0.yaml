@@ -1,0 +1,171 @@
+# Three nodes in the namespace jobboard, with TLS and tokens. Docs/Install.md says how to create their image, and the Secret
+# with their certificates and access file. The certificates name each "host" and all "http_hosts".
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: jobboard
+  namespace: jobboard
+data:
+  cluster.json: |
+    {
+      "cluster": "jobboard",
+      "nodes": [
+        {"id": 1, "host": "jobboard-0.jobboard-nodes.jobboard.svc", "listen": "0.0.0.0",
+         "peer_port": 7101, "client_port": 7201, "http_port": 7301},
+        {"id": 2, "host": "jobboard-1.jobboard-nodes.jobboard.svc", "listen": "0.0.0.0",
+         "peer_port": 7101, "client_port": 7201, "http_port": 7301},
+        {"id": 3, "host": "jobboard-2.jobboard-nodes.jobboard.svc", "listen": "0.0.0.0",
+         "peer_port": 7101, "client_port": 7201, "http_port": 7301}
+      ],
+      "http_hosts": [
+        "jobboard", "jobboard.jobboard", "jobboard.jobboard.svc", "jobboard.jobboard.svc.cluster.local",
+        "jobboard-console", "jobboard-console.jobboard", "jobboard-console.jobboard.svc",
+        "jobboard-console.jobboard.svc.cluster.local"
+      ],
+      "tls": {
+        "ca_file": "/etc/jobboard-secret/ca.pem",
+        "cert_file": "/etc/jobboard-secret/node-{node}.pem",
+        "key_file": "/etc/jobboard-secret/node-{node}.key"
+      },
+      "access_file": "/etc/jobboard-secret/access.json"
+    }
+---
+# The nodes' names. They must find each other before any of them is ready.
+apiVersion: v1
+kind: Service
+metadata:
+  name: jobboard-nodes
+  namespace: jobboard
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: {app.kubernetes.io/name: jobboard}
+  ports:
+    - {name: peer, port: 7101}
+    - {name: peer-udp, port: 7101, protocol: UDP}
+    - {name: client, port: 7201}
+    - {name: http, port: 7301}
+---
+# For clients: the nodes that are ready.
+apiVersion: v1
+kind: Service
+metadata:
+  name: jobboard
+  namespace: jobboard
+spec:
+  selector: {app.kubernetes.io/name: jobboard}
+  ports:
+    - {name: client, port: 7201}
+    - {name: http, port: 7301}
+---
+# For the console, which is needed most when there is no quorum and so no node is ready.
+apiVersion: v1
+kind: Service
+metadata:
+  name: jobboard-console
+  namespace: jobboard
+spec:
+  publishNotReadyAddresses: true
+  selector: {app.kubernetes.io/name: jobboard}
+  ports:
+    - {name: http, port: 7301}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: jobboard
+  namespace: jobboard
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app.kubernetes.io/name: jobboard}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: jobboard
+  namespace: jobboard
+spec:
+  serviceName: jobboard-nodes
+  replicas: 3
+  # A new cluster starts only when all its nodes are there.
+  podManagementPolicy: Parallel
+  # A replaced pod has a new address, which a peer may not learn until its DNS cache expires, commonly after 30 s. Stopping
+  # the next pod before then can lose the quorum.
+  minReadySeconds: 45
+  selector:
+    matchLabels: {app.kubernetes.io/name: jobboard}
+  template:
+    metadata:
+      labels: {app.kubernetes.io/name: jobboard}
+    spec:
+      # A node waits up to 60 s for its disk when it stops.
+      terminationGracePeriodSeconds: 90
+      # Service links would add variables named JOBBOARD_*.
+      enableServiceLinks: false
+      automountServiceAccountToken: false
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: {app.kubernetes.io/name: jobboard}
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 10001
+        runAsGroup: 10001
+        fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      containers:
+        - name: jobboard
+          image: jobboard:local
+          args: [serve]
+          env:
+            - {name: JOBBOARD_CONFIG, value: /etc/jobboard/cluster.json}
+            - {name: JOBBOARD_NODE, value: auto}
+            - {name: JOBBOARD_DATA, value: /var/lib/jobboard/data}
+            - {name: JOBBOARD_LOG_FORMAT, value: json}
+          ports:
+            - {name: peer, containerPort: 7101}
+            - {name: peer-udp, containerPort: 7101, protocol: UDP}
+            - {name: client, containerPort: 7201}
+            - {name: http, containerPort: 7301}
+          # The health routes need neither TLS nor a token.
+          # /livez also answers while the node reads its log, however long that takes.
+          livenessProbe:
+            httpGet: {path: /livez, port: http}
+            timeoutSeconds: 8
+            periodSeconds: 10
+            failureThreshold: 12
+          readinessProbe:
+            httpGet: {path: /readyz, port: http}
+            # The same wait for DNS as minReadySeconds, which evictions ignore.
+            initialDelaySeconds: 35
+            timeoutSeconds: 3
+            periodSeconds: 5
+          # A node keeps jobs in up to 40 % of the memory limit.
+          resources:
+            requests: {cpu: 500m, memory: 1Gi}
+            limits: {memory: 1Gi}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: config, mountPath: /etc/jobboard, readOnly: true}
+            # Without subPath, so that changes of the Secret reach the running node.
+            - {name: secret, mountPath: /etc/jobboard-secret, readOnly: true}
+            - {name: data, mountPath: /var/lib/jobboard}
+      volumes:
+        - name: config
+          configMap: {name: jobboard}
+        - name: secret
+          # Mode 0440.
+          secret: {secretName: jobboard, defaultMode: 288}
+  volumeClaimTemplates:
+    - metadata: {name: data}
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: {storage: 10Gi}
