@@ -29,6 +29,7 @@ def restore_all(board, file, *options):
     return done
 
 
+@pytest.mark.proof
 def test_restores_after_one_with_a_clock_that_was_ahead():
     with Board(3) as board:
         board.start().post(1)

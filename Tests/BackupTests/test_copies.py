@@ -38,6 +38,7 @@ def test_a_listing_can_be_posted_whatever_its_order(options):
 
 
 @pytest.mark.parametrize("purged", ["state=trashed", "name=broken state=trashed"])
+@pytest.mark.proof
 def test_undoing_a_purge_links_the_dependants_again(purged):
     with Board() as board, Board() as spare:
         flows.fill(board.start())

@@ -71,6 +71,7 @@ class Runbooks(unittest.TestCase):
                 new.kill()
 
     @pytest.mark.long
+    @pytest.mark.proof
     def test_a_second_restore_of_one_file_and_a_backup_of_a_restored_cluster(self):
         with Board() as board:
             board.start().fill()
@@ -129,6 +130,7 @@ class Runbooks(unittest.TestCase):
             self.assertEqual(board.start().jobs(), jobs)
 
     @pytest.mark.long
+    @pytest.mark.proof
     def test_two_of_three_disks_are_emptied(self):
         with Board(3) as board:
             flows.fill(board.start())

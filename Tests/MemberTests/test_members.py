@@ -14,6 +14,7 @@ from jobboard._nodes import wait_for
 
 class Growing(unittest.TestCase):
     @pytest.mark.long
+    @pytest.mark.proof
     def test_from_one_node_to_three_and_back_to_another_one(self):
         with Changing(1, snapshot_bytes=1 << 16) as cluster:
             cluster.start().fill()
