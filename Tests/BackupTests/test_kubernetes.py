@@ -22,7 +22,7 @@ kubectl() {
 
 
 def test_restoring_a_cluster():
-    blocks = re.findall(r"```sh\n(.*?) *```", PAGE.partition("## Restoring a cluster")[2], re.S)
+    blocks = re.findall(r"```sh\n(.*?) *```", PAGE.partition("## Restoring a cluster")[2].partition("\n## ")[0], re.S)
     with Board(3) as board:
         board.start().post(3)
         jobs = board.jobs()
