@@ -14,7 +14,7 @@ import WireFormat
             status.members = [1, 2, 3].map {
                 .init(node: $0, clientAddress: "h:\($0)", reachable: true, datagrams: true, durable: 0)
             }
-            (status.commit, status.applied) = (100, 100)
+            (status.leader, status.commit, status.applied) = (1, 100, 100)
             return status
         }
         change(&nodes)
@@ -47,6 +47,34 @@ import WireFormat
         let one = check.result(for: Self.reports { $0[2] = nil })
         #expect(one.state == .warning && one.summary == "2 of 3 nodes serve, lag 0; node 3: unreachable")
         #expect(check.result(for: Self.reports { ($0[1], $0[2]) = (nil, nil) }).state == .critical)
+    }
+
+    @Test func `a node may stop only if the other two can serve together`() {
+        func result(_ change: (inout [NodeStatus?]) -> Void) -> CheckResult {
+            QuorumCheck.result(stopping: 1, Self.reports(change))
+        }
+        #expect(result { _ in }.state == .ok)
+        #expect(result { $0[2] = nil } == CheckResult(.critical, "without node 1, 1 of 3 voters would serve; wait for node 3"))
+        #expect(result { $0[2]?.role = .repairing }.state == .critical)
+        #expect(result { $0[2]?.headroom = .exhausted }.state == .critical)
+        #expect(result { $0[2]?.members[0].reachable = false }.state == .critical)
+        #expect(result { $0[0]?.commit = 20_000 }.state == .critical)
+        #expect(result { $0[0]?.membership = MembershipStatus(index: 9, phase: .switching, nodes: []) }.state == .critical)
+        // Only the check has lost its way to the peers.
+        #expect(result { ($0[1], $0[2]) = (nil, nil) }.state == .critical)
+    }
+
+    @Test func `a node that the quorum doesn't depend on is never held back`() {
+        #expect(QuorumCheck.result(stopping: 4, Self.reports { $0[2] = nil }).state == .ok)
+        #expect(QuorumCheck.result(stopping: 3, Self.reports { $0[2]?.role = .repairing }).state == .ok)
+        #expect(QuorumCheck.result(stopping: 1, Self.reports { $0[0]?.members.removeLast(2) }).state == .warning)
+        let lost = Self.reports { nodes in
+            nodes[1] = nil
+            nodes[0]?.leader = nil
+            nodes[2]?.role = .repairing
+        }
+        #expect(QuorumCheck.result(stopping: 1, lost) == CheckResult(.warning, "the quorum is already lost"))
+        #expect(QuorumCheck.result(stopping: 1, Self.reports { $0 = [nil] }).state == .unknown)
     }
 
     @Test func `the fullest disk decides`() {

@@ -15,10 +15,10 @@ struct CheckCommand: ParsableCommand, FailureReporting {
               jobboard check backlog --board mail --warning 1000 --critical-age 1h
               jobboard check disk --format json
             """,
-        subcommands: [LiveCheck.self, ReadyCheck.self, BacklogCheck.self, LagCheck.self, DiskCheck.self])
+        subcommands: [LiveCheck.self, ReadyCheck.self, BacklogCheck.self, LagCheck.self, DiskCheck.self, QuorumCheck.self])
 
     /// Printing the help would exit with 0, which means OK.
-    func run() throws { throw CommandFailure.usage("specify a check: livez, readyz, backlog, lag or disk") }
+    func run() throws { throw CommandFailure.usage("specify a check: livez, readyz, backlog, lag, disk or quorum") }
 
     static func report(_ failure: CommandFailure) -> CommandFailure {
         try? Console.write(CheckResult(.unknown, failure.line).text(of: "check", as: .nagios))

@@ -9,27 +9,13 @@ struct ProbeOptions: ParsableArguments {
     @Option(help: ArgumentHelp("The HTTP address of a node or gateway. Overrides --node.", valueName: "host:port"))
     var http: String?
 
-    @Option(
-        help: ArgumentHelp(
-            "The cluster file. Default: \(InstalledCluster.file) if it exists, else the settings of a plain 'jobboard serve'.",
-            valueName: "file", variable: "JOBBOARD_CONFIG"), completion: .file())
-    var config: String?
-
-    @Option(help: ArgumentHelp("The node to check.", valueName: "id|auto", variable: "JOBBOARD_NODE"))
-    var node = NodeChoice.auto
-
-    @Option(help: ArgumentHelp("How long to wait for the answer.", valueName: "duration", variable: "JOBBOARD_TIMEOUT"))
-    var timeout: Duration = .seconds(10)
-
-    func validate() throws {
-        if timeout <= .zero { throw ValidationError("--timeout must be greater than 0") }
-    }
+    @OptionGroup var target: CheckedNode
 
     /// `state`: what the node is if the route answers with 200.
     func ask(_ path: String, state: String) async throws -> CheckResult {
         let endpoint = try JobboardClient.Endpoint(parsing: try address())
         do {
-            let answer = try await HealthProbe.ask(path, host: endpoint.host, port: endpoint.port, timeout: timeout)
+            let answer = try await HealthProbe.ask(path, host: endpoint.host, port: endpoint.port, timeout: target.timeout)
             guard answer.status != 200 else { return CheckResult(.ok, "\(endpoint) is \(state)") }
             return CheckResult(.critical, "\(endpoint) is not \(state): \(answer.problem ?? "HTTP status \(answer.status)")")
         } catch {
@@ -40,13 +26,10 @@ struct ProbeOptions: ParsableArguments {
     private func address() throws -> String {
         // Health routes answer in plain text even on a port that requires TLS.
         if let http { return String(http.trimmingPrefix("http://").trimmingPrefix("https://").prefix { $0 != "/" }) }
-        let configuration = try config.map(ClusterConfiguration.load) ?? InstalledCluster.load() ?? .singleNode()
-        var chosen = try node.node(in: configuration)
+        let chosen = try target.node(in: try target.clusterFile())
         guard let port = chosen.httpPort else {
             throw CommandFailure.usage("node \(chosen.id) has no \"http_port\", which this check needs")
         }
-        // The address that another machine's node listens on, such as 0.0.0.0, does not lead there.
-        if chosen.listen != nil, !ThisMachine.current.nodes(in: configuration).contains(chosen) { chosen.listen = nil }
         return chosen.localAddress(port: port)
     }
 }
