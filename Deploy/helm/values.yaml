@@ -9,7 +9,7 @@ imagePullPolicy: ""
 # Such as [{name: registry}].
 imagePullSecrets: []
 
-# 1, 3, 5 or 7 nodes. Changing it changes no members: follow "Changing members" in Docs/Kubernetes.md.
+# 1, 3, 5 or 7 nodes. Changing it changes no members: follow "Growing" or "Shrinking" in Docs/Kubernetes.md.
 size: 3
 # The node of each pod, in order. Default: 1 to size. An id can't be reused, so growing again after shrinking needs new ones,
 # such as [1, 2, 3, 6, 7].
@@ -50,6 +50,8 @@ priorityClassName: ""
 podAnnotations: {}
 # How long Kubernetes caches DNS answers. Updates and evictions wait longer than this between two pods.
 dnsCacheSeconds: 30
+# How long a deleted pod keeps running while the quorum needs it, as in a rollout beside a dead machine. Default: a week.
+quorumWaitSeconds: 604800
 
 # cert-manager issues and renews the nodes' certificate. The Secret above then needs only access.json.
 certManager:

@@ -57,6 +57,13 @@ data:
     #!/bin/sh
     # Becomes `jobboard ARGUMENTS`, with the same process id, and sends it SIGHUP whenever its cluster file has changed.
     set -eu
+    # A copy of the manifest in another namespace would dial the original's nodes.
+    namespaces=$(grep -o "\"$(hostname)\.[^.\"]*\.[^.\"]*\.svc" "$JOBBOARD_CONFIG" | cut -d. -f3)
+    if [ -n "$namespaces" ] && ! echo "$namespaces" | grep -qx "$POD_NAMESPACE"; then
+        echo "jobboard: the cluster file names the pods of another namespace;" \
+            "generate the manifest with 'helm template jobboard Deploy/helm --namespace $POD_NAMESPACE'" >&2
+        exit 2
+    fi
     node=$$
     loaded=$(cksum <"$JOBBOARD_CONFIG")
     # A signal is lost until the node has installed its handler. SIGHUP is the lowest bit of the mask.
@@ -69,6 +76,33 @@ data:
         fi
     done &
     exec jobboard "$@"
+  stop.sh: |
+    #!/bin/sh
+    # The preStop hook: keeps the node running for as long as the quorum needs it. A rollout ignores disruption budgets, and
+    # doesn't look at pods that come later in its order.
+    #
+    #   stop.sh HOST SECONDS    HOST resolves while some pod is ready and not being deleted; SECONDS is how long DNS is cached
+    set -u
+    # Until every machine has taken this pod out of the Service, new connections still arrive.
+    sleep 5
+    reported='' alone=0
+    # If all pods are being deleted, they must not wait for each other.
+    while [ $alone -lt 5 ]; do
+        result=$(jobboard check quorum --format json)
+        if [ $? -ne 2 ]; then
+            [ -n "$reported" ] || break
+            # The node that has returned has a new address, which the others may not know yet.
+            reported=''
+            sleep "$2"
+            continue
+        fi
+        # Kubernetes drops a hook's output, so this goes to the node's log.
+        [ "$result" = "$reported" ] || echo "$result" >>/proc/1/fd/2
+        reported=$result
+        # The second name tells an empty Service from a failure of DNS.
+        if ! getent hosts "$1" && getent hosts kubernetes.default.svc; then alone=$((alone + 1)); else alone=0; fi >/dev/null
+        sleep 2
+    done
 ---
 # The nodes' names. They must find each other before any of them is ready.
 apiVersion: v1
@@ -97,6 +131,18 @@ spec:
   ports:
     - {name: client, port: 7201}
     - {name: http, port: 7301}
+---
+# For stop.sh: this name resolves while some pod is ready and not being deleted.
+apiVersion: v1
+kind: Service
+metadata:
+  name: jobboard-ready
+  namespace: "jobboard"
+spec:
+  clusterIP: None
+  selector: {app.kubernetes.io/name: jobboard}
+  ports:
+    - {name: client, port: 7201}
 ---
 # For the console, which is needed most when there is no quorum and so no node is ready.
 apiVersion: v1
@@ -132,8 +178,8 @@ spec:
         # A digest of the cluster file's keys that are read only at the start. Changing it restarts the nodes.
         jobboard/settings: "2827987c9e985714"
     spec:
-      # A node waits up to 60 s for its disk when it stops.
-      terminationGracePeriodSeconds: 90
+      # The longest wait in stop.sh, and 90 s for the node, which waits up to 60 s for its disk.
+      terminationGracePeriodSeconds: 604890
       # Service links would add variables named JOBBOARD_*.
       enableServiceLinks: false
       automountServiceAccountToken: false
@@ -165,11 +211,17 @@ spec:
             capabilities: {drop: [ALL]}
           command: [sh, /etc/jobboard-scripts/start.sh]
           args: [serve]
+          lifecycle:
+            preStop:
+              exec:
+                command: [timeout, "604805", sh, /etc/jobboard-scripts/stop.sh,
+                          jobboard-ready, "30"]
           env:
             - {name: JOBBOARD_CONFIG, value: /etc/jobboard/cluster.json}
             - {name: JOBBOARD_NODE, value: auto}
             - {name: JOBBOARD_DATA, value: /var/lib/jobboard/data}
             - {name: JOBBOARD_LOG_FORMAT, value: json}
+            - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
           ports:
             - {name: peer, containerPort: 7101}
             - {name: peer-udp, containerPort: 7101, protocol: UDP}
@@ -182,6 +234,7 @@ spec:
             timeoutSeconds: 8
             periodSeconds: 10
             failureThreshold: 12
+            terminationGracePeriodSeconds: 90
           readinessProbe:
             httpGet: {path: /readyz, port: http}
             # The same wait for DNS as minReadySeconds, which evictions ignore.

@@ -11,7 +11,9 @@ pytestmark = pytest.mark.long
 
 PAGE = (Path(__file__).resolve().parents[2] / "Docs/Kubernetes.md").read_text()
 KUBECTL = r"""
+ns=jobboard name=jobboard pod=jobboard-0
 kubectl() {
+    [[ $* != *"get statefulset"* ]] || echo 3
     [[ $* =~ \ exec\ (-i\ )?jobboard-([0-9]) ]] || return 0
     local node=$((BASH_REMATCH[2] + 1))
     while [ "$1" != -- ]; do shift; done

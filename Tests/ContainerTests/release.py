@@ -119,13 +119,15 @@ class Release(ExitStack):
         self.callback(lambda: process.poll() is None and os.killpg(process.pid, signal.SIGKILL))
         return process
 
-    def start(self, kind, pod, **options):
-        """Starts a pod's container, with the image's variables and then its own."""
+    def start(self, kind, pod, command=None, **options):
+        """Starts a pod's container, or another command in it, with the image's variables and then its own."""
         self.mount(kind, pod)
         container = template(find(self.objects, kind))["spec"]["containers"][0]
         variables = {"JOBBOARD_CONFIG": "/etc/jobboard/cluster.json", "JOBBOARD_NODE": "auto"}
         variables |= {"JOBBOARD_DATA": "/var/lib/jobboard"} | {each["name"]: each.get("value", pod) for each in container["env"]}
-        command = [self.relocate(word.replace("$$", "$"), pod) for word in container["command"] + container.get("args", [])]
+        variables["POD_NAMESPACE"] = self.names[1]
+        words = command or container["command"] + container.get("args", [])
+        command = [self.relocate(word.replace("$$", "$"), pod) for word in words]
         return self.spawn(pod, command, {name: self.relocate(value, pod) for name, value in variables.items()}, **options)
 
     def ask(self, *arguments):

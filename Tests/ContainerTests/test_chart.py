@@ -99,7 +99,7 @@ def test_only_nodes_get_a_key_or_the_nodes_label(release):
     for each in release.objects:
         if each["kind"] in ("CronJob", "Deployment"):
             files = {name for volume in template(each)["spec"]["volumes"] for name in release.files(volume)}
-            assert files - {"start.sh", "backup.sh"} == {"ca.pem", "token"}
+            assert files - {"start.sh", "stop.sh", "backup.sh"} == {"ca.pem", "token"}
             assert template(each)["metadata"]["labels"] != find(release.objects, "Service")["spec"]["selector"]
 
 

@@ -37,17 +37,16 @@ def release():
 def test_a_node_reloads_its_files_and_grows_to_three_without_a_restart(release):
     assert release.ask("post", "resize")
     release.upgrade(size=3)
-    for pod in ("jobboard-1", "jobboard-2"):
-        release.start("StatefulSet", pod)
+    others = [release.start("StatefulSet", pod) for pod in ("jobboard-1", "jobboard-2")]
     release.mount("StatefulSet", "jobboard-0")
-    until(lambda: "SIGHUP: reloaded the nodes" in release.log.read_text())
+    assert release.ask("members", "add", "2", "3", "--yes") is not None
 
-    def has_grown():
-        return '"cluster.voters":"1,2,3"' in release.log.read_text()
+    def check_quorum():
+        return release.start("StatefulSet", "jobboard-0", ["jobboard", "check", "quorum"]).wait()
 
-    # This is refused until the new nodes are connected.
-    until(lambda: has_grown() or release.ask("members", "add", "2", "3", "--yes") is not None)
-    until(has_grown)
+    until(lambda: check_quorum() == 0)
+    others[0].kill()
+    until(lambda: check_quorum() == 2)
     assert release.log.read_text().count("SIGHUP: reloaded the log level") == 1
     release.first.terminate()
     assert release.first.wait() == 0

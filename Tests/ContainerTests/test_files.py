@@ -97,7 +97,7 @@ class KubernetesTests(unittest.TestCase):
                 self.assertEqual(new["spec"], old["spec"])
 
     def test_the_runbook_for_a_restore_patches_fields_that_exist(self):
-        patch = re.search(r"patch statefulset jobboard --type json -p '(.*?)'", (ROOT / "Docs/Kubernetes.md").read_text(), re.S)
+        patch = re.search(r"patch statefulset \$name --type json -p '(.*?)'", (ROOT / "Docs/Kubernetes.md").read_text(), re.S)
         self.assertEqual(len(self.pod["containers"]), 1)
         for change in json.loads(patch[1]):
             *parents, last = change["path"].split("/")[1:]
@@ -105,6 +105,12 @@ class KubernetesTests(unittest.TestCase):
             for key in parents:
                 value = value[int(key) if key.isdigit() else key]
             self.assertIn(last, value)
+
+    def test_the_proof_types_every_runbook(self):
+        proof = "".join(file.read_text() for file in (ROOT / "Tests/ContainerLab").glob("*.py"))
+        sections = re.split(r"^#+ ", (ROOT / "Docs/Kubernetes.md").read_text(), flags=re.M)
+        runbooks = {section.partition("\n")[0] for section in sections if "```sh" in section}
+        self.assertEqual(set(re.findall(r'runbook\("(.*?)"\)', proof)), runbooks)
 
     def test_each_pod_runs_its_own_node(self):
         service = manifest("Service", self.nodes["serviceName"])
@@ -120,7 +126,7 @@ class KubernetesTests(unittest.TestCase):
     def test_a_pod_can_read_its_files(self):
         container = self.pod["containers"][0]
         mounts = {name: Path(path) for name, path in self.mounts.items()}
-        variables = {variable["name"]: variable["value"] for variable in container["env"]}
+        variables = {variable["name"]: variable.get("value") for variable in container["env"]}
         self.assertEqual(Path(variables["JOBBOARD_CONFIG"]), mounts["config"] / "cluster.json")
         self.assertEqual(Path(variables["JOBBOARD_DATA"]).parent, mounts["data"])
         self.assertEqual(self.pod["volumes"][1]["secret"]["defaultMode"], 0o440)

@@ -1,6 +1,15 @@
 #!/bin/sh
 # Becomes `jobboard ARGUMENTS`, with the same process id, and sends it SIGHUP whenever its cluster file has changed.
 set -eu
+
+# A copy of the manifest in another namespace would dial the original's nodes.
+namespaces=$(grep -o "\"$(hostname)\.[^.\"]*\.[^.\"]*\.svc" "$JOBBOARD_CONFIG" | cut -d. -f3)
+if [ -n "$namespaces" ] && ! echo "$namespaces" | grep -qx "$POD_NAMESPACE"; then
+    echo "jobboard: the cluster file names the pods of another namespace;" \
+        "generate the manifest with 'helm template jobboard Deploy/helm --namespace $POD_NAMESPACE'" >&2
+    exit 2
+fi
+
 node=$$
 loaded=$(cksum <"$JOBBOARD_CONFIG")
 

@@ -38,6 +38,8 @@ metadata:
 data:
   start.sh: |
     {{- .Files.Get "files/start.sh" | trim | nindent 4 }}
+  stop.sh: |
+    {{- .Files.Get "files/stop.sh" | trim | nindent 4 }}
   {{- if .Values.backup.enabled }}
   backup.sh: |
     {{- .Files.Get "files/backup.sh" | trim | nindent 4 }}

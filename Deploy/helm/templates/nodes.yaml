@@ -34,8 +34,8 @@ spec:
         {{ toJson $key }}: {{ toJson $value }}
         {{- end }}
     spec:
-      # A node waits up to 60 s for its disk when it stops.
-      terminationGracePeriodSeconds: 90
+      # The longest wait in stop.sh, and 90 s for the node, which waits up to 60 s for its disk.
+      terminationGracePeriodSeconds: {{ add .Values.quorumWaitSeconds 90 }}
       {{- include "jobboard.pod" (list . 10001) | nindent 6 }}
       {{- include "jobboard.placement" .Values }}
       {{- with .Values.priorityClassName }}
@@ -60,11 +60,17 @@ spec:
           {{- include "jobboard.container" (list . .Values.image) | nindent 10 }}
           command: [sh, /etc/jobboard-scripts/start.sh]
           args: [serve]
+          lifecycle:
+            preStop:
+              exec:
+                command: [timeout, "{{ add .Values.quorumWaitSeconds 5 }}", sh, /etc/jobboard-scripts/stop.sh,
+                          {{ $name }}-ready, "{{ int64 .Values.dnsCacheSeconds }}"]
           env:
             - {name: JOBBOARD_CONFIG, value: /etc/jobboard/cluster.json}
             - {name: JOBBOARD_NODE, value: auto}
             - {name: JOBBOARD_DATA, value: /var/lib/jobboard/data}
             - {name: JOBBOARD_LOG_FORMAT, value: json}
+            - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
           ports:
             - {name: peer, containerPort: 7101}
             - {name: peer-udp, containerPort: 7101, protocol: UDP}
@@ -77,6 +83,7 @@ spec:
             timeoutSeconds: 8
             periodSeconds: 10
             failureThreshold: 12
+            terminationGracePeriodSeconds: 90
           readinessProbe:
             httpGet: {path: /readyz, port: http}
             # The same wait for DNS as minReadySeconds, which evictions ignore.

@@ -25,6 +25,17 @@ spec:
     - {name: client, port: 7201}
     - {name: http, port: 7301}
 ---
+# For stop.sh: this name resolves while some pod is ready and not being deleted.
+apiVersion: v1
+kind: Service
+metadata:
+  {{- include "jobboard.metadata" (list . "-ready") | nindent 2 }}
+spec:
+  clusterIP: None
+  selector: {{ $selector }}
+  ports:
+    - {name: client, port: 7201}
+---
 # For the console, which is needed most when there is no quorum and so no node is ready.
 apiVersion: v1
 kind: Service
