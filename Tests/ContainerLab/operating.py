@@ -1,0 +1,99 @@
+"""An operator's terminal outside Kubernetes, and the steps that the manifest and the chart share."""
+
+import re
+import subprocess
+import time
+
+import images
+from kubernetes import Kubernetes, get
+from machines import LAB, PROJECT, make_bridge, run, until
+from manual import runbook
+from measuring import Load
+
+HOME = LAB / "operator"
+BOTH = ("library", "bare")
+
+
+class Operator:
+    def __init__(self, names):
+        """`names`: the manual's line that sets its variables."""
+        make_bridge()
+        images.build().power_off()
+        self.kubernetes = Kubernetes()
+        run(f"""tar -C /usr/local --strip-components=1 -xzf {PROJECT}/program.tar.gz
+                mkdir {HOME}; ln -s {PROJECT}/Deploy {HOME}""")
+        self._profile = f"cd {HOME}\n{names}"
+        self.namespace, self.name = self.type("echo $ns $name").split()
+
+    def type(self, *blocks, check=True, **variables):
+        script = "".join(f"{name}={value}\n" for name, value in variables.items()) + "\n".join(blocks)
+        with (LAB / "logs/terminal.log").open("a") as log:
+            print(f"\n{time.strftime('%T')} $ {script}", file=log)
+        return run(f"{self._profile}{{ {script}\n}} 2>&1 | tee -a {log.name}", check=check)
+
+    def connect(self):
+        """Waits for the new cluster, and then starts the load and the port forward."""
+        self.type("kubectl -n $ns rollout status statefulset/$name")
+        self.load = Load(self.kubernetes.clients, url=f"https://{self.name}.{self.namespace}:7301", tls_ca=HOME / "pki/ca.pem",
+                         token_file=HOME / "ops.token")
+        forward, commands = runbook("From outside")
+        with (LAB / "logs/forward.log").open("w") as log:
+            subprocess.Popen(["bash", "-c", self._profile + forward], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        self._profile += commands.splitlines()[0] + "\n"
+        with self.load.step("after the installation"):
+            self.await_health()
+            self.type(commands)
+            until(lambda: get(f"-n {self.namespace} sts {self.name}")["status"]["availableReplicas"] == 3, "available pods")
+
+    def restrict(self):
+        self.type("kubectl label namespace $ns pod-security.kubernetes.io/enforce=restricted")
+
+    def await_health(self):
+        return until(lambda: self.type("jobboard check lag", check=False), "all nodes to serve")
+
+    def pod(self, ordinal):
+        return get(f"-n {self.namespace} pod {self.name}-{ordinal}")
+
+    def machine(self, ordinal):
+        return self.kubernetes.machines[self.pod(ordinal)["spec"]["nodeName"]]
+
+    def lead_from(self, ordinal):
+        """Each fault hits the leader, since that is the worst case."""
+        self.await_health()
+        self.type(f"jobboard transfer-leader {ordinal + 1}")
+
+    def power_off(self, *ordinals):
+        """Returns the machines once Kubernetes has noticed."""
+        machines = [self.machine(ordinal) for ordinal in ordinals]
+        for machine in machines:
+            machine.power_off()
+        for ordinal in ordinals:
+            self.type(f"kubectl -n $ns wait --for=condition=Ready=false pod/$name-{ordinal} --timeout 3m")
+        return machines
+
+    def term(self):
+        self.await_health()
+        return max(map(int, re.findall(r'"term":(\d+)', self.type("jobboard status -o jsonl"))))
+
+    def grow_and_shrink(self, resize=None):
+        """`resize`: takes the place of the runbooks' Helm commands."""
+        growing, shrinking, term = runbook("Growing"), runbook("Shrinking"), self.term()
+        with self.load.step("growing to five"):
+            self.type(resize(5) if resize else growing[0], *growing[1:])
+            assert "5 of 5 nodes serve" in self.await_health()
+        with self.load.step("shrinking to three", may_fail=["bare"]):
+            self.type(shrinking[0], resize(3) if resize else shrinking[1], *shrinking[2:])
+            assert "3 of 3 nodes serve" in self.await_health()
+        assert self.term() == term, "the leader has changed:\n" + self.type("jobboard status")
+        print("the leader stayed through both changes of members")
+
+    def give_up(self, machine, ordinal):
+        """What the restore asks for first."""
+        self.type(*runbook("A lost machine"), f"kubectl -n $ns delete pvc data-$name-{ordinal} --wait=false", machine=machine.name)
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.type("kubectl get pods,pvc,nodes,events -A -o wide", check=False)
+        run(f"cp -r {LAB}/machine-*/var/log/pods/* {LAB}/logs", check=False)
