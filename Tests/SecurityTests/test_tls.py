@@ -7,7 +7,7 @@ import ssl
 import struct
 import subprocess
 import time
-from contextlib import suppress
+from contextlib import closing, suppress
 from pathlib import Path
 
 import pytest
@@ -324,3 +324,12 @@ def test_a_new_token_new_certificates_and_a_new_authority_under_load(tmp_path):
         replace("pki/node-1.pem", "broken")
         wait_for(lambda: "expected certificates" in cluster.log())
         assert "rejected our" not in cluster.log() and cluster.ask("/v1/boards", cluster.admin).status == 200
+
+
+def test_a_waiting_claim_holds_after_a_half_close(cluster):
+    board = "/v1/boards/half"
+    with closing(cluster.open(f"{board}/claim", cluster.admin, {"who": "w", "wait_ms": 30000})) as connection:
+        socket.socket.shutdown(connection.sock, socket.SHUT_WR)
+        job = cluster.ask(f"{board}/jobs", cluster.admin, {"name": "x"}).json
+        assert job["uuid"] in connection.getresponse().read().decode()
+    assert cluster.ask(f"{board}/jobs/{job['uuid']}", cluster.admin).json["owner"] == "w"

@@ -92,7 +92,6 @@ extension Problem {
         }
         let error = error as? JobboardError ?? JobboardError(.internal, "\(error)")
         if error.code == .cancelled || error.code == .closed {
-            // Either the node is stopping, or the client has disconnected and won't see the response.
             self = .shuttingDown
         } else {
             let code = error.code.rawValue

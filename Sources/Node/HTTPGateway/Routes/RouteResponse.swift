@@ -35,6 +35,11 @@ struct RouteResponse: Sendable {
     /// Called when the client went away before it had the answer.
     var unsent: (@Sendable () async -> Void)?
 
+    /// Otherwise the jobs would stay claimed until their leases expire. With an idempotency key, the client can ask again.
+    mutating func abandonIfUnsent(_ jobs: [Job], _ client: BoardClient) {
+        if !jobs.isEmpty, !client.hasKey { unsent = { await client.abandonAll(jobs) } }
+    }
+
     static func json(_ status: Int = 200, read: Read? = nil, _ write: (inout JSONWriter) -> Void) -> RouteResponse {
         // What was posted comes back as it was, line breaks included.
         var writer = JSONWriter(keepsLineBreaks: true, capacity: 992)

@@ -30,17 +30,14 @@ extension RouteTable {
         try services.checkWork(on: finish.endings.map(\.board) + (finish.claim?.boardNames ?? []), as: finish.who)
         let answer = await finish.run(services.client)
         var response = RouteResponse.json(answer, as: Answers.finished)
-        response.unsent = { [jobs = answer.jobs] in await services.client.abandonAll(jobs) }
+        response.abandonIfUnsent(answer.jobs, services.client)
         return response
     }
 
-    /// The answer to a claim. If the client has disconnected, its jobs are abandoned rather than left until their leases
-    /// expire.
+    /// The answer to a claim.
     static func claimed(_ jobs: [Job], _ services: Services) -> RouteResponse {
         var response = RouteResponse.json(jobs, as: Answers.jobs)
-        // With an idempotency key it can ask again.
-        guard !services.client.hasKey else { return response }
-        response.unsent = { await services.client.abandonAll(jobs) }
+        response.abandonIfUnsent(jobs, services.client)
         return response
     }
 }

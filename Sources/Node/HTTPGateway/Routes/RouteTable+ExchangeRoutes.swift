@@ -39,10 +39,8 @@ extension RouteTable {
         let client = services.client
         let outcomes = exchange.commands.isEmpty ? [] : try await client.leading.exchange(exchange.commands, as: exchange.number)
         var response = RouteResponse(body: .bytes(exchange.answer(outcomes)))
-        // With a key or a number, a client that has disconnected can ask again.
-        if !client.hasKey, exchange.number == nil {
-            response.unsent = { await client.abandonAll(outcomes.flatMap(\.claimedJobs)) }
-        }
+        // With a number, a client that has disconnected can ask again.
+        if exchange.number == nil { response.abandonIfUnsent(outcomes.flatMap(\.claimedJobs), client) }
         return response
     }
 }

@@ -36,9 +36,9 @@ final class Activity: Sendable {
             return state.isClosing
         }
         if isClosing { task.cancel() }
-        connection.whenGone { task.cancel() }
+        connection.whenWaitsEnd { task.cancel() }
         let answer = await task.result
-        connection.whenGone(nil)
+        connection.whenWaitsEnd(nil)
         state.withLockedValue { state in _ = state.cancels.removeValue(forKey: number) }
         return try answer.get()
     }

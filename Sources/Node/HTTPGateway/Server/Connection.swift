@@ -3,11 +3,11 @@ import NIOConcurrencyHelpers
 /// A client's connection, as routes see it.
 final class Connection: Sendable {
     private struct State {
-        var isGone = false
+        var endsWaits = false
         var isSurplus = false
         var isEncrypted = false
         var address = ""
-        var whenGone: (@Sendable () -> Void)?
+        var whenWaitsEnd: (@Sendable () -> Void)?
     }
 
     private let state = NIOLockedValueBox(State())
@@ -37,25 +37,23 @@ final class Connection: Sendable {
     var isSurplus: Bool { state.withLockedValue { $0.isSurplus } }
     func refuse() { state.withLockedValue { $0.isSurplus = true } }
 
-    /// The client has closed its side, or all of it.
-    var isGone: Bool { state.withLockedValue { $0.isGone } }
-
-    func gone() {
+    /// The client has left, or probably has.
+    func endWaits() {
         let action = state.withLockedValue { state in
-            state.isGone = true
-            defer { state.whenGone = nil }
-            return state.whenGone
+            state.endsWaits = true
+            defer { state.whenWaitsEnd = nil }
+            return state.whenWaitsEnd
         }
         action?()
     }
 
-    /// Sets what happens when the client goes away; at once, when it has. Requests of a connection are answered one after
+    /// Sets what happens at `endWaits`; at once, if that was called. Requests of a connection are answered one after
     /// another, so there is one action at a time; nil for none.
-    func whenGone(_ action: (@Sendable () -> Void)?) {
-        let isGone = state.withLockedValue { state in
-            state.whenGone = state.isGone ? nil : action
-            return state.isGone
+    func whenWaitsEnd(_ action: (@Sendable () -> Void)?) {
+        let endsWaits = state.withLockedValue { state in
+            state.whenWaitsEnd = state.endsWaits ? nil : action
+            return state.endsWaits
         }
-        if isGone { action?() }
+        if endsWaits { action?() }
     }
 }

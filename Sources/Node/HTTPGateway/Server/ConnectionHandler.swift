@@ -30,6 +30,13 @@ final class ConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
         case lingering
     }
 
+    private enum Client {
+        case sending, halfClosed, gone
+    }
+
+    /// A half-close follows its request at once. A later one ends a wait, since a proxy may hide that the client has left.
+    private static let halfCloseTime = TimeAmount.seconds(1)
+
     let connection: Connection
     private let loop: GatewayLoop
     private var context: ChannelHandlerContext?
@@ -39,13 +46,17 @@ final class ConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
     private var wantsRead = false
     /// Answers the current request.
     private var task: Task<Void, Never>?
-    /// That task, while it waits for a part or for room to write.
+    /// That task, while it waits for a part, the probe or room to write.
     private var waiter: CheckedContinuation<Void, Never>?
     /// Requests that have arrived and are not answered yet; -1 while one that was refused by its head is still arriving.
     private var unanswered = 0
     /// The bytes that the system has not taken yet, and how many of them count against the budget.
     private var unsent = (bytes: 0, counted: 0)
     private var deadlines = ConnectionDeadlines()
+    private var client = Client.sending
+    /// From when a half-close ends the current wait or stream; nil if there is none.
+    private var halfCloseEndsWait: NIODeadline?
+    private var probe: ClientProbe?
 
     init(_ loop: GatewayLoop) {
         self.loop = loop
@@ -69,15 +80,14 @@ final class ConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
         armTimer()
     }
 
-    func channelInactive(context: ChannelHandlerContext) { connection.gone() }
+    func channelInactive(context: ChannelHandlerContext) { clientLeft() }
 
     func handlerRemoved(context: ChannelHandlerContext) {
         (self.context, parts) = (nil, [])
         deadlines.set(nil)
         loop.services.meters.disconnected(from: connection.address, wasSurplus: connection.isSurplus)
         loop.services.unsent.closed(connection)
-        connection.gone()
-        wake()
+        clientLeft()
         if task == nil { loop.remove(self) }
     }
 
@@ -139,7 +149,7 @@ final class ConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
     /// The next part of the current request's body. Nil if it has not arrived: call `waitForPart`.
     func takeBodyPart() -> Part? {
         if case .failure? = parts.first { return parts.first }
-        return takePart() ?? (connection.isGone ? .failure(.invalidEOFState) : nil)
+        return takePart() ?? (client == .sending ? nil : .failure(.invalidEOFState))
     }
 
     func waitForPart() async { await withCheckedContinuation { waiter = $0 } }
@@ -148,8 +158,9 @@ final class ConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
         if event is Secured { connection.isEncrypted = true }
-        guard case ChannelEvent.inputClosed? = event as? ChannelEvent else { return }
-        connection.gone()
+        guard case ChannelEvent.inputClosed? = event as? ChannelEvent, client == .sending else { return }
+        client = .halfClosed
+        checkWait()
         if task == nil { advance() } else { wake() }
     }
 
@@ -184,7 +195,7 @@ final class ConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
         if deadlines.idle == .distantFuture { deadlines.idle = .now() + loop.times.idle }
         armTimer()
         guard unsent.bytes == 0 else { return }
-        if phase == .closing || connection.isGone {
+        if phase == .closing || client != .sending {
             context.close(promise: nil)
         } else if phase == .lingering {
             context.close(mode: .output, promise: nil)
@@ -202,7 +213,7 @@ final class ConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
         task = Task(executorPreference: loop.executor) { @concurrent [self] in
             let isWhole = await loop.responder.respond(to: head, self)
             loop.eventLoop.preconditionInEventLoop()
-            task = nil
+            (task, halfCloseEndsWait) = (nil, nil)
             unanswered -= 1
             guard context != nil else { return loop.remove(self) }
             // What a surplus connection may still send is not waited for.
@@ -210,7 +221,53 @@ final class ConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
         }
     }
 
+    // MARK: Clients that leave
+
+    var isGone: Bool { client == .gone }
+
+    /// The current request lasts, and must end with its client. A stream can't be probed, so any half-close ends it.
+    func beginWait(isStream: Bool = false) {
+        halfCloseEndsWait = isStream ? .distantPast : .now() + Self.halfCloseTime
+        checkWait()
+    }
+
+    /// After this, `isGone` is as true as can be known.
+    func checkClient() async {
+        if client == .halfClosed { beginProbe() }
+        while probe?.isRunning == true { await waitForPart() }
+    }
+
+    private func checkWait() {
+        guard client == .halfClosed, let halfCloseEndsWait else { return }
+        if halfCloseEndsWait <= .now() { connection.endWaits() } else { beginProbe() }
+    }
+
+    private func beginProbe() {
+        if probe == nil, let channel = context?.channel {
+            probe = ClientProbe(channel, send: send) { [self] hasLeft in
+                guard hasLeft else { return wake() }
+                clientLeft()
+                context?.close(promise: nil)
+            }
+        }
+        probe?.beginRound()
+    }
+
+    private func clientLeft() {
+        client = .gone
+        _ = probe.take()?.stop()
+        connection.endWaits()
+        wake()
+    }
+
     // MARK: Writing
+
+    /// Sends an answer, or the head of a stream, without what the probe has sent of it.
+    func sendAnswer(_ answer: consuming ByteBuffer) {
+        halfCloseEndsWait = nil
+        if let sent = probe.take()?.stop() { answer.moveReaderIndex(forwardBy: sent) }
+        if !isGone { send(answer) }
+    }
 
     func send(_ buffer: ByteBuffer) {
         loop.eventLoop.preconditionInEventLoop()
@@ -266,22 +323,5 @@ final class ConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
         // The next request may have to wait until this one is answered.
         if deadlines.arrival <= now, unanswered > 0 { deadlines.arrival = now + loop.times.request }
         if deadlines.earliest <= now { context?.close(promise: nil) } else { armTimer() }
-    }
-}
-
-/// Tells that bytes have arrived, in front of TLS and the decoder.
-final class ByteHandler: ChannelInboundHandler {
-    typealias InboundIn = ByteBuffer
-    typealias InboundOut = ByteBuffer
-
-    private let handler: ConnectionHandler
-
-    init(_ handler: ConnectionHandler) {
-        self.handler = handler
-    }
-
-    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-        handler.bytesArrived()
-        context.fireChannelRead(data)
     }
 }

@@ -34,11 +34,11 @@ final class Responder: Sendable {
 
     /// Must run on the connection's loop. Returns false if the answer was cut off.
     func respond(to request: RequestHead, _ handler: ConnectionHandler) async -> Bool {
-        let (began, connection) = (NIODeadline.now(), handler.connection)
+        let began = NIODeadline.now()
         var notes = Notes(requestID: requestID(of: request), isKnown: services.callers == nil)
         var response: RouteResponse
         do throws(Problem) {
-            guard !connection.isSurplus else { throw .overloaded("too many connections; retry later") }
+            guard !handler.connection.isSurplus else { throw .overloaded("too many connections; retry later") }
             response = try await answer(request, handler, &notes)
         } catch {
             response = Self.response(to: error, request, notes.requestID)
@@ -46,12 +46,13 @@ final class Responder: Sendable {
         if response.hasTag { addTag(to: &response, request) }
         notes.microseconds = UInt64(max(0, (NIODeadline.now() - began).nanoseconds)) / 1000
         services.meters.answered(response.status, operation: notes.operation, microseconds: notes.microseconds)
-        handler.send(encode(response, to: request, notes))
+        if response.unsent != nil { await handler.checkClient() }
+        handler.sendAnswer(encode(response, to: request, notes))
         var isWhole = true
         if case .stream(let stream) = response.body, request.method != .HEAD {
             isWhole = await write(stream, to: StreamWriter(handler: handler, hasChunks: !request.isOld))
         }
-        if let unsent = response.unsent, connection.isGone { await unsent() }
+        if let unsent = response.unsent, handler.isGone { await unsent() }
         return isWhole
     }
 
@@ -88,7 +89,10 @@ final class Responder: Sendable {
             }
             if notes.isKnown, let history = request[.cluster] { try await services.client.checkHistory(history) }
             let parsed = try await parser.parse(request, address, route, path, handler)
-            if route.isWait(parsed) { notes.operation = nil }
+            if route.isWait(parsed) {
+                notes.operation = nil
+                handler.beginWait()
+            }
             if parsed.seesSteps {
                 services = Services(client: services.client.seeingSteps, grant: services.grant, shared: services.shared)
             }
@@ -152,6 +156,10 @@ final class Responder: Sendable {
         do {
             guard route.isWait(request) else { return try await route.handler(request, services) }
             return try await services.activity.run(for: request.connection) { try await route.handler(request, services) }
+        } catch let error as JobboardError where error.code == .cancelled && !services.activity.isClosing {
+            var problem = Problem(error)
+            problem.message = "the wait ended because the client closed its side of the connection"
+            throw problem
         } catch {
             throw Problem(error)
         }
@@ -161,9 +169,10 @@ final class Responder: Sendable {
         -> Bool
     {
         let connection = writer.handler.connection
+        writer.handler.beginWait(isStream: true)
         do {
             let last = try await services.activity.run(for: connection) { try await stream(writer) }
-            if !connection.isGone { try await writer.write(last) }
+            try await writer.write(last)
             writer.finish()
             return true
         } catch {
