@@ -51,6 +51,41 @@ import WireFormat
         }
     }
 
+    @Test func `a head or a body that stalls or trickles gets 408`() async throws {
+        try await TestGateway.with {
+            $0.limits.requestTime = .milliseconds(300)
+        } _: { gateway in
+            let post = gateway.request("POST", "/v1/boards/b/jobs", body: String(repeating: " ", count: 2 << 20))
+            // The long one would have a minute if time could be saved up.
+            for count in [10, 1 << 20] {
+                let slow = try await HTTPConnection.open(gateway.port)
+                try await slow.write(Array(post.utf8.prefix(count)))
+                try await eventually("the connection is closed") { (try? await slow.write("x")) == nil ? true : nil }
+                let response = try await slow.response()
+                #expect(response.status == 408 && response.headers["connection"] == "close")
+                #expect(try response.problem()["outcome"] as? String == "not_applied")
+            }
+        }
+    }
+
+    @Test func `a body has time while it flows, unless its request was refused`() async throws {
+        try await TestGateway.with {
+            $0.limits.requestTime = .seconds(2)
+        } _: { gateway in
+            let (good, refused) = (try await HTTPConnection.open(gateway.port), try await HTTPConnection.open(gateway.port))
+            let headers = ["Content-Type": "application/json", "Transfer-Encoding": "chunked"]
+            try await good.write(gateway.request("POST", "/v1/boards/b/jobs", headers: headers))
+            try await refused.write(gateway.request("POST", "/nowhere", headers: headers))
+            let chunk = "1000\r\n" + String(repeating: " ", count: 0x1000) + "\r\n"
+            try await eventually("the later request has run out of time") {
+                try await good.write(chunk)
+                return (try? await refused.write(chunk)) == nil ? true : nil
+            }
+            try await good.write("c\r\n{\"name\":\"a\"}\r\n0\r\n\r\n")
+            #expect(try await good.response().status == 201)
+        }
+    }
+
     /// The refused request must not count as one that waits for its answer, behind which the next may take any time.
     @Test func `a request that was refused before its end leaves the time limit in force`() async throws {
         try await TestGateway.with {

@@ -53,8 +53,8 @@ extension Budget {
             whenExceeded: "The request is refused."),
         Budget(
             "http_request_time", per: .connection, milliseconds(gateway.requestTime), .milliseconds,
-            meaning: "How long an HTTP request may take to arrive.",
-            whenExceeded: "The connection is closed."),
+            meaning: "How long an HTTP request may take to arrive. Each 16 KiB of its body wins back a second.",
+            whenExceeded: "The request is refused with 408, and the connection is closed."),
         Budget(
             "http_read_time", per: .connection, milliseconds(gateway.readTime), .milliseconds,
             meaning: "How long an HTTP response or stream may stay unread.",

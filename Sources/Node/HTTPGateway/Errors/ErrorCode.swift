@@ -78,8 +78,9 @@ struct ErrorCode: Sendable {
             "Upgrade all nodes, and run `jobboard upgrade finalize`."),
         .init(
             "unavailable", 503, "Unavailable",
-            "No leader or quorum was available in time. With 503 the request had no effect; with 504 it may have had one.",
-            "After 503, retry. After 504, check the job first; a post with your own uuid is always safe to retry."),
+            "No leader or quorum was available in time. With 503 the request had no effect; with 504 it may have had one. "
+                + "With 408 it arrived too slowly, and had none.",
+            "After 408 or 503, retry. After 504, check the job first; a post with your own uuid is always safe to retry."),
         .init(
             "read_only", 507, "Read-only", "The cluster refuses posts because disk space or memory is low.",
             "Free some space or wait; trying another node does not help. Claims and consumes still work."),

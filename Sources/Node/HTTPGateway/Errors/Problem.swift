@@ -131,5 +131,8 @@ extension Problem {
         Problem("overloaded", message)
     }
 
+    /// With this code, the libraries send it again.
+    static let tooSlow = Problem("unavailable", "the request stalled or arrived too slowly", status: 408)
+
     static let shuttingDown = Problem("unavailable", "this node is shutting down")
 }

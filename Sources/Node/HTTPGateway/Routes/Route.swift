@@ -85,6 +85,7 @@ final class Route: Sendable {
         ]
         // Where none is wanted, a body is checked for being empty.
         if method != .GET {
+            found[408] = ["unavailable"]
             found[413] = ["too_large"]
             found[415] = ["invalid_argument"]
         }

@@ -26,7 +26,7 @@ final class ConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
         case serving
         /// No request is begun any more, and the connection is closed once all is sent.
         case closing
-        /// The last answer is written. The client may still be sending, and to close all would take the answer away from it.
+        /// Nothing more is read. The client may still be sending, and to close all would take the last answer away from it.
         case lingering
     }
 
@@ -123,7 +123,7 @@ final class ConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
             deadlines.arrival = .distantFuture
             parts.append(.end)
         }
-        if task == nil { advance() } else { wake() }
+        proceed()
     }
 
     func read(context: ChannelHandlerContext) {
@@ -147,8 +147,10 @@ final class ConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
     }
 
     /// The next part of the current request's body. Nil if it has not arrived: call `waitForPart`.
-    func takeBodyPart() -> Part? {
+    func takeBodyPart() throws(Problem) -> Part? {
+        guard phase != .lingering else { throw .tooSlow }
         if case .failure? = parts.first { return parts.first }
+        if case .body(let part)? = parts.first { deadlines.extendArrival(forBytes: part.readableBytes, most: loop.times.request) }
         return takePart() ?? (client == .sending ? nil : .failure(.invalidEOFState))
     }
 
@@ -156,12 +158,14 @@ final class ConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
 
     private func wake() { waiter.take()?.resume() }
 
+    private func proceed() { if task == nil { advance() } else { wake() } }
+
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
         if event is Secured { connection.isEncrypted = true }
         guard case ChannelEvent.inputClosed? = event as? ChannelEvent, client == .sending else { return }
         client = .halfClosed
         checkWait()
-        if task == nil { advance() } else { wake() }
+        proceed()
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
@@ -171,7 +175,7 @@ final class ConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
         guard let error = error as? HTTPParserError else { return context.close(promise: nil) }
         guard phase != .lingering else { return }
         parts.append(.failure(error))
-        if task == nil { advance() } else { wake() }
+        proceed()
     }
 
     // MARK: Answering
@@ -307,7 +311,7 @@ final class ConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
     func channelWritabilityChanged(context: ChannelHandlerContext) {
         deadlines.reading = context.channel.isWritable ? .distantFuture : .now() + loop.times.read
         guard context.channel.isWritable else { return armTimer() }
-        if task == nil { advance() } else { wake() }
+        proceed()
     }
 
     // MARK: Time limits
@@ -322,6 +326,11 @@ final class ConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
         let now = NIODeadline.now()
         // The next request may have to wait until this one is answered.
         if deadlines.arrival <= now, unanswered > 0 { deadlines.arrival = now + loop.times.request }
+        if deadlines.arrival <= now, unanswered == 0, phase == .serving {
+            (phase, deadlines.arrival, deadlines.life) = (.lingering, .distantFuture, min(deadlines.life, now + .seconds(1)))
+            if task == nil { send(Responder.refusal(.tooSlow)) }
+            proceed()
+        }
         if deadlines.earliest <= now { context?.close(promise: nil) } else { armTimer() }
     }
 }

@@ -115,7 +115,7 @@ final class RequestParser: Sendable {
         var text: [UInt8] = []
         defer { meters.giveBackBody(text.count) }
         while true {
-            switch handler.takeBodyPart() {
+            switch try handler.takeBodyPart() {
             case .body(let part):
                 guard text.count + part.readableBytes <= most else { throw Self.tooLarge(most) }
                 guard meters.takeBody(part.readableBytes, limit: limits.bodyBytesInAll) else {

@@ -32,7 +32,7 @@ extension Responder {
             out.add("\r\nAccess-Control-Allow-Origin: ", origin)
             out.add("\r\nAccess-Control-Expose-Headers: *\r\nVary: Origin")
         }
-        if request.isLast { out.add("\r\nConnection: close") }
+        if request.isLast || response.status == 408 { out.add("\r\nConnection: close") }
         for (name, value) in response.headers { out.add(name: name, value: value) }
         out.endHead()
         if let body, request.method != .HEAD {
@@ -64,6 +64,10 @@ extension Responder {
                 "the URL and headers exceed the limit of \(limits.headerBytes) bytes or \(limits.headerFields) headers",
                 status: 431)
             : Problem.invalid("malformed HTTP/1.1 request\(hint): \(error)")
+        return Self.refusal(problem)
+    }
+
+    static func refusal(_ problem: Problem) -> ByteBuffer {
         let body = problem.body(path: "", requestID: "")
         var out = ResponseBuffer(status: problem.status)
         out.add("\r\nContent-Type: application/problem+json\r\nContent-Length: ", UInt64(body.count))
