@@ -53,6 +53,7 @@ import Testing
             "nodes[].listen": read.nodes[0].listen ?? "`host`",
             "http_hosts": list(read.httpHosts),
             "http_origins": list(read.httpOrigins),
+            "http_idle_ms": "\(read.httpIdleMilliseconds)",
             "secret_file": read.secret == nil ? "a fixed secret for development" : "set",
             "secret": read.secret == nil ? "none" : "set",
             "data": "`\(read.dataFolder ?? ServeCommand.defaultData)`",

@@ -1,4 +1,4 @@
-"""HTTP connections that are half closed, slow or idle."""
+"""HTTP connections that are half closed or idle."""
 
 import http.client
 import json
@@ -6,7 +6,7 @@ import socket
 from urllib.parse import urlsplit
 
 import pytest
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import PATIENCE, free_port, is_ready, wait_for
 
 CLAIMS = {
     "boards/BOARD/claim": {},
@@ -100,9 +100,22 @@ def test_a_client_that_leaves_after_its_half_close_gets_no_job(client):
 
 
 def test_a_late_half_close_ends_a_wait_and_the_answer_says_so(client):
+    shorter, longer = (request("POST", f"boards/{client.board}/claim", {"who": "w", "wait_ms": ms}) for ms in (3000, 30000))
     connection = connect(client.urls[0])
-    connection.sendall(claim("claim", client.board))
-    shorter = request("POST", f"boards/{client.board}/claim", {"who": "w", "wait_ms": 2000})
+    connection.sendall(longer)
     assert json.loads(answer(half_closed(client.urls[0], shorter))) == {"jobs": []}
     connection.shutdown(socket.SHUT_WR)
     assert "closed its side" in answer(connection, 503)
+
+
+def test_the_idle_time_of_a_node_and_of_a_gateway_can_be_set(shell):
+    port = free_port()
+    shell.start("gateway", "--port", port, "--idle-time", "1s")
+    cluster = shell.cluster(http_idle_ms=1000).start()
+    wait_for(lambda: is_ready(port))
+    for connection in [connect(cluster.url()), connect(f"http://127.0.0.1:{port}")]:
+        with connection:
+            # Less than the default.
+            connection.settimeout(60)
+            assert connection.recv(1) == b""
+    assert "from 1s to 1d" in shell("gateway", "--port", port, "--idle-time", "2d", status=2)

@@ -61,7 +61,7 @@ extension Budget {
             whenExceeded: "The connection is closed."),
         Budget(
             "http_idle_time", per: .connection, milliseconds(gateway.idleTime), .milliseconds,
-            meaning: "How long an HTTP connection may be idle.",
+            meaning: "How long an HTTP connection may be idle, unless `http_idle_ms` or `gateway --idle-time` is set.",
             whenExceeded: "The connection is closed."),
     ]
 

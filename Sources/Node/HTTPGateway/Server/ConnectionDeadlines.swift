@@ -16,7 +16,8 @@ struct ConnectionDeadlines {
     private var timer: Scheduled<Void>?
     private var timerAt = NIODeadline.distantFuture
 
-    var earliest: NIODeadline { min(min(arrival, idle), min(reading, life)) }
+    /// A connection is not idle while its answer is being read.
+    var earliest: NIODeadline { min(arrival, reading == .distantFuture ? idle : reading, life) }
 
     /// Whether the timer would be late.
     var needTimer: Bool { earliest < timerAt }

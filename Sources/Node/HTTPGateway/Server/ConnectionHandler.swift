@@ -161,7 +161,8 @@ final class ConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
     private func proceed() { if task == nil { advance() } else { wake() } }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
-        if event is Secured { connection.isEncrypted = true }
+        // The bytes of a handshake begin no request, so the connection is idle.
+        if event is Secured { (connection.isEncrypted, deadlines.arrival) = (true, .distantFuture) }
         guard case ChannelEvent.inputClosed? = event as? ChannelEvent, client == .sending else { return }
         client = .halfClosed
         checkWait()
@@ -311,6 +312,7 @@ final class ConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
     func channelWritabilityChanged(context: ChannelHandlerContext) {
         deadlines.reading = context.channel.isWritable ? .distantFuture : .now() + loop.times.read
         guard context.channel.isWritable else { return armTimer() }
+        if deadlines.idle != .distantFuture { deadlines.idle = .now() + loop.times.idle }
         proceed()
     }
 

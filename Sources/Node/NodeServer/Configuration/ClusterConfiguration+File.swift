@@ -36,6 +36,8 @@ extension ClusterConfiguration {
         configuration.security = try security(&section, file)
         configuration.httpHosts = try section.texts("http_hosts")
         configuration.httpOrigins = try section.texts("http_origins")
+        let idle = configuration.httpIdleMilliseconds
+        configuration.httpIdleMilliseconds = try section.number("http_idle_ms", in: 1000...86_400_000, otherwise: idle)
         configuration.heartbeatMilliseconds = try section.number("heartbeat_ms", in: 5...10_000, otherwise: 50)
         configuration.electionTimeoutMilliseconds = try section.number("election_timeout_ms", in: 50...60_000, otherwise: 500)
         configuration.snapshotBytes = try section.number("snapshot_bytes", in: 64 << 10...1 << 40, otherwise: 64 << 20)

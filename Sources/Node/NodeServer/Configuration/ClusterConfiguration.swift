@@ -5,6 +5,7 @@ package import Logging
 package import NodeEngine
 import NodeStorage
 import Primitives
+import WireFormat
 
 /// The contents of a cluster file. `Docs/Configuration.md` describes its keys.
 package struct ClusterConfiguration: Sendable, Equatable {
@@ -60,6 +61,8 @@ package struct ClusterConfiguration: Sendable, Equatable {
     package var httpHosts: [String] = []
     /// Origins of web pages that may use the nodes' HTTP interface.
     package var httpOrigins: [String] = []
+    /// How long an HTTP connection may be idle.
+    package var httpIdleMilliseconds = UInt64(GatewayLimits().idleTime / .milliseconds(1))
     package var heartbeatMilliseconds: UInt64 = 50
     package var electionTimeoutMilliseconds: UInt64 = 500
     package var segmentBytes: UInt64 = 64 << 20

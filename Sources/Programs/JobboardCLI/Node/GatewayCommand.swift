@@ -60,6 +60,12 @@ struct GatewayCommand: AsyncParsableCommand {
         completion: .file())
     var tlsKey: String?
 
+    @Option(
+        help: ArgumentHelp(
+            "Close connections that are idle for this long. Set it above your load balancer's idle time.", valueName: "duration",
+            variable: "JOBBOARD_GATEWAY_IDLE_TIME"))
+    var idleTime: Duration = GatewayLimits().idleTime
+
     @Flag(help: "Allow listening on non-loopback addresses without TLS or without a token.")
     var insecure = false
 
@@ -67,6 +73,7 @@ struct GatewayCommand: AsyncParsableCommand {
 
     func validate() throws {
         if (tlsCert == nil) != (tlsKey == nil) { throw ValidationError("--tls-cert and --tls-key must be used together") }
+        if idleTime < .seconds(1) || idleTime > .seconds(86_400) { throw ValidationError("--idle-time must be from 1s to 1d") }
     }
 
     func run() async throws {
@@ -87,6 +94,7 @@ struct GatewayCommand: AsyncParsableCommand {
         settings.hosts = hosts
         settings.origins = origins
         settings.version = RootCommand.number
+        settings.limits.idleTime = idleTime
         settings.limits.connections = min(settings.limits.connections, Descriptors.raiseLimit() / 4)
         (settings.security.nodes, settings.security.token) = (credentials.tls, credentials.token)
         settings.security.requiresAccessFile = mustBeSecure

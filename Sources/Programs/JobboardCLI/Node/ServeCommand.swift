@@ -171,6 +171,7 @@ struct ServeCommand: AsyncParsableCommand {
         settings.ownHTTP = Self.address(own.host, port)
         settings.version = RootCommand.number
         settings.limits.connections = connections
+        settings.limits.idleTime = .milliseconds(configuration.httpIdleMilliseconds)
         if let security {
             settings.security.identity = { security.files.identity }
             settings.security.requiresTLS = !security.settings.acceptsPlainClients
