@@ -9,7 +9,7 @@ from contextlib import closing
 
 import pytest
 from jobboard import errors
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import PATIENCE, free_port, is_ready, wait_for
 from jobboard.testing import LocalCluster
 
 JSON = {"Content-Type": "application/json"}
@@ -125,6 +125,18 @@ def test_an_origin_is_allowed_however_the_cluster_file_writes_it(shell):
     assert ask(url, "/v1/boards/b/jobs", {"name": "x"}, headers).status == 201
     assert "traceparent" in ask(url, "/v1/boards/b/jobs", None, headers, "OPTIONS").headers["Access-Control-Allow-Headers"]
     assert ask(url, "/v1/boards/b/jobs", {"name": "x"}, headers | {"Origin": "http://tools.example.com"}).status == 403
+
+
+def test_a_variable_adds_host_names_and_a_refusal_names_it(shell):
+    cluster, gateway = shell.cluster(http_hosts=["filed"]), free_port()
+    shell.start(*cluster.serve_arguments(1), variables={"JOBBOARD_HTTP_HOSTS": "queue, Jobs.example,"})
+    shell.start("gateway", "--port", gateway)
+    wait_for(lambda: is_ready(cluster.nodes[1]["http_port"]) and is_ready(gateway))
+    for host in ("filed", "queue:7301", "jobs.example"):
+        assert ask(cluster.url(), "/v1/version", headers={"Host": host}).status == 200
+    for url, variable in [(cluster.url(), b"JOBBOARD_HTTP_HOSTS"), (f"127.0.0.1:{gateway}", b"JOBBOARD_GATEWAY_ALLOW_HOST")]:
+        reply = ask(url, "/v1/version", headers={"Host": "other"})
+        assert reply.status == 421 and variable in reply.body
 
 
 @pytest.mark.long

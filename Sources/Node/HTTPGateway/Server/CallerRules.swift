@@ -9,10 +9,16 @@ import WireFormat
 struct CallerRules: Sendable {
     let hosts: Set<String>
     let origins: Set<String>
+    /// Where an operator adds to them. A gateway without a node takes neither from the cluster file.
+    private let sources: (hosts: String, origins: String)
     /// The last `Host` that was allowed. Nearly all requests have the same.
     private let lastAllowed = NIOLockedValueBox("")
 
     init(_ settings: GatewaySettings) {
+        sources =
+            settings.own == nil
+            ? ("JOBBOARD_GATEWAY_ALLOW_HOST or --allow-host", "JOBBOARD_GATEWAY_ALLOW_ORIGIN or --allow-origin")
+            : ("JOBBOARD_HTTP_HOSTS, or to \"http_hosts\" in the cluster file", "\"http_origins\" in the cluster file")
         hosts = Set(
             (settings.hosts + [settings.host]).flatMap { [$0.lowercased(), Self.host(of: Self.origin(of: $0).authority)] })
         origins = Set(
@@ -41,8 +47,7 @@ struct CallerRules: Sendable {
         guard !request.isRead, let origin = request[.origin] else { return }
         guard isSame(origin, as: authority) || allows(origin) else {
             throw Problem(
-                "forbidden", "origin \(Schema.quoted(origin)) may not write; add it to \"http_origins\" in the cluster file",
-                key: "Origin")
+                "forbidden", "origin \(Schema.quoted(origin)) may not write; add it to \(sources.origins)", key: "Origin")
         }
     }
 
@@ -51,8 +56,7 @@ struct CallerRules: Sendable {
         let host = Self.host(of: authority)
         guard isOwn(host) else {
             throw Problem(
-                "forbidden", "host \(Schema.quoted(host)) is not allowed; add it to \"http_hosts\" in the cluster file",
-                key: "Host", status: 421)
+                "forbidden", "host \(Schema.quoted(host)) is not allowed; add it to \(sources.hosts)", key: "Host", status: 421)
         }
         lastAllowed.withLockedValue { $0 = authority }
     }

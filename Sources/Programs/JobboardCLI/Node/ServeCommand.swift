@@ -52,6 +52,13 @@ struct ServeCommand: AsyncParsableCommand {
             variable: "JOBBOARD_DATA"), completion: .directory)
     var data: String?
 
+    @Option(
+        name: .customLong("allow-host"),
+        help: ArgumentHelp(
+            "A host name that HTTP clients may use, in addition to the cluster file's \"http_hosts\".", valueName: "name",
+            variable: "JOBBOARD_HTTP_HOSTS"))
+    var hosts: [String] = []
+
     @Flag(
         help: ArgumentHelp(
             "Rejoin the cluster after losing the data folder: the node recovers what it had acknowledged from all its "
@@ -161,7 +168,7 @@ struct ServeCommand: AsyncParsableCommand {
         settings.local.address = own.localAddress(port: own.clientPort)
         settings.local.isListening = { phases.isListening }
         settings.cluster = configuration.cluster
-        settings.hosts = configuration.httpHosts + [own.host]
+        settings.hosts = configuration.httpHosts + hosts + [own.host]
         settings.origins = configuration.httpOrigins
         settings.others = {
             nodes.withLockedValue { $0 }.reduce(into: [:]) { others, node in
