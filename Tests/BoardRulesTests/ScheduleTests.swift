@@ -163,6 +163,36 @@ import WireFormat
         #expect(try board.machine.schedule("s", on: "default").missed == UInt64(5000 - count))
     }
 
+    @Test(arguments: [Schedule.Timing.every(.seconds(1)), .cron("* * * * * *", timeZone: "Europe/Berlin")], [3, 900])
+    func `one step skips a long outage`(timing: Schedule.Timing, days: Int) throws {
+        var planner = Self.planner()
+        let due = JobTimestamp(milliseconds: 1_800_000_000_000)
+        let now = due.adding(milliseconds: Int64(days) * 86_400_000)
+        let step = try planner.step(
+            of: ScheduleStatus(Schedule("s", timing, job: newJob(1)), revision: 1, due: due), on: "b", at: now)
+        #expect(step.next == now.adding(milliseconds: -99_000))
+        #expect(Int(step.missed) == days * 86_400 - 99)
+    }
+
+    @Test(
+        arguments: ["30 2 * * *", "*/20 * * * *", "7,59 0,45 0-3,23 * * *", "*/25 */30 2 * * 0", "0 0 * * 1-6"],
+        [
+            ("Europe/Berlin", "2026-03-27"), ("Europe/Berlin", "2040-10-26"), ("Australia/Lord_Howe", "2026-10-02"),
+            ("America/Santiago", "2026-04-03"), ("Pacific/Apia", "2011-12-28"),
+        ])
+    func `counting times agrees with listing them while the clock changes`(text: String, around: (String, String)) throws {
+        let file = try #require(FileManager.default.contents(atPath: SchedulePlanner.timeZoneFolder + "/" + around.0))
+        let (cron, zone) = (try CronExpression(text), try #require(TimeZoneRules(file: Array(file))))
+        let start = try #require(RFC3339.parse(around.1 + "T00:00:00Z")).milliseconds / 1000
+        let end = start + 4 * 86_400
+        let times = Array(sequence(first: start - 1) { cron.first(from: $0 + 1, in: zone) }.dropFirst().prefix { $0 < end })
+        for cut in stride(from: start, to: end, by: 1800) {
+            let before = times.count { $0 < cut }
+            try #require(Int(cron.count(in: start..<cut, in: zone)) == before)
+            try #require(Int(cron.count(in: cut..<end, in: zone)) == times.count - before)
+        }
+    }
+
     @Test func `jitter does not use up a job's time to expire`() throws {
         var board = BoardFixture()
         let job = newJob(1) { $0.expiresAfter = .seconds(1) }

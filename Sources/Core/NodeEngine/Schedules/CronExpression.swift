@@ -54,6 +54,33 @@ struct CronExpression: Sendable {
         return nil
     }
 
+    /// The number of times in a range, counted a day at a time.
+    func count(in range: Range<Int64>, in zone: TimeZoneRules) -> Int64 {
+        var (start, count) = (range.lowerBound, 0 as Int64)
+        while let time = first(from: start, in: zone), time < range.upperBound {
+            let period = zone.period(at: time)
+            guard time != period.start else {
+                // It may stand for a time that the clock has skipped, and so match no field.
+                (start, count) = (time + 1, count + 1)
+                continue
+            }
+            let midnight = (time + period.offset).floorDivided(by: Self.day) * Self.day - period.offset
+            start = min(midnight + Self.day, period.end ?? .max, range.upperBound)
+            count += countOfDay(before: start - midnight) - countOfDay(before: time - midnight)
+        }
+        return count
+    }
+
+    private func countOfDay(before end: Int64) -> Int64 {
+        var (count, matches) = (0, true)
+        for (bits, value) in [(hours, end / 3600), (minutes, end / 60 % 60), (seconds, end % 60)] {
+            let earlier: UInt64 = matches ? bits & ~(UInt64.max << value) : 0
+            count = count * bits.nonzeroBitCount + earlier.nonzeroBitCount
+            matches = matches && bits.has(UInt64(value))
+        }
+        return Int64(count)
+    }
+
     private func firstOfDay(from start: Int64) -> Int64? {
         func first(_ bits: UInt64, from value: Int64) -> Int64? {
             bits >> value == 0 ? nil : value + Int64((bits >> value).trailingZeroBitCount)

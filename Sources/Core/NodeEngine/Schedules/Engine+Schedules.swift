@@ -37,7 +37,7 @@ extension Engine {
             do throws(JobboardError) {
                 let step = try planner.step(of: status, on: board, at: now)
                 let bytes = step.runs.count * status.schedule.costOfRun
-                work += 1 + step.runs.count + Int(step.missed) / 20
+                work += 1 + step.runs.count + min(Int(step.missed), SchedulePlanner.timesPerStep) / 20
                 if headroom.memory.hasRoomForPost(of: UInt64(growth + bytes), isOfSmallBoard: isSmall) {
                     growth += bytes
                     steps.append(step)

@@ -7,8 +7,10 @@ package struct SchedulePlanner: Sendable {
 
     /// A run that is at most this late is on time, whatever the schedule's catch-up rule; in milliseconds.
     private static let grace: Int64 = 60_000
-    /// One step looks at no more times than this, so a long outage is worked off in several.
-    private static let timesPerStep = 2000
+    /// One step lists no more times than this. If more are due, it only counts them, and skips to the latest.
+    static let timesPerStep = 2000
+    /// In milliseconds. It bounds the work of counting, and keeps the count within a step's 32 bits.
+    private static let longestSkip: Int64 = 1000 * 86_400_000
     private static let never = BoardLimits.lastMoment.adding(milliseconds: 1)
 
     /// A timing, ready to be asked for its times.
@@ -25,6 +27,29 @@ package struct SchedulePlanner: Sendable {
                 case .cron(let cron, let zone): cron.first(from: (start.milliseconds + 999) / 1000, in: zone).map { $0 * 1000 }
                 }
             return min(never, found.map(JobTimestamp.init) ?? never)
+        }
+
+        /// The number of times from `start` until just before `end`.
+        func count(from start: JobTimestamp, to end: JobTimestamp) -> Int {
+            func units(_ unit: Int64) -> Range<Int64> {
+                let rounding = unit - 1
+                return (start.milliseconds + rounding) / unit..<(end.milliseconds + rounding) / unit
+            }
+            switch self {
+            case .every(let interval): return units(interval).count
+            case .cron(let cron, let zone): return Int(cron.count(in: units(1000), in: zone))
+            }
+        }
+
+        /// The earliest of the last `number` times before `end`. Precondition: it is not before `start`.
+        func first(ofLast number: Int, from start: JobTimestamp, to end: JobTimestamp) -> JobTimestamp {
+            var (low, high, missing) = (start, end, number)
+            while high.milliseconds - low.milliseconds > 1 {
+                let middle = low.adding(milliseconds: (high.milliseconds - low.milliseconds) / 2)
+                let found = count(from: middle, to: high)
+                if found >= missing { low = middle } else { (high, missing) = (middle, missing - found) }
+            }
+            return low
         }
 
         /// When a schedule runs next. A time that was planned with other time zone data moves with the clock. The log's rules
@@ -90,9 +115,11 @@ package struct SchedulePlanner: Sendable {
         }
         var step = ScheduleStep(board: board, name: status.schedule.name, revision: status.revision, due: status.due, next: next)
         if next <= now, times.count == Self.timesPerStep {
-            // The last of these times may yet be among the latest.
-            step.missed = UInt32(times.count - ScheduleStep.mostRuns)
-            step.next = times[Int(step.missed)]
+            // The latest are left to the next step, so that the older runs of other schedules come first.
+            let passed = times.count - ScheduleStep.mostRuns
+            let end = min(now.adding(milliseconds: 1), next.adding(milliseconds: Self.longestSkip), Self.never)
+            step.next = calendar.first(ofLast: ScheduleStep.mostRuns, from: times[passed], to: end)
+            step.missed = UInt32(passed + calendar.count(from: times[passed], to: step.next))
             return step
         }
         let onTime = times.count { $0.adding(milliseconds: Self.grace) >= now }
