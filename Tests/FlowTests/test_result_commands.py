@@ -126,6 +126,15 @@ def test_a_schedule_shows_its_last_outcome(node: Board) -> None:
     assert "complete" in table(node, "schedule", "list")
 
 
+def test_a_schedule_shows_that_its_jobs_pile_up(node: Board) -> None:
+    node.succeed("schedule", "set", "piled", "--cron", "0 0 29 2 *")
+    jobs = [node.ask("schedule", "run", "piled")[0] for _ in range(4)]
+    assert "4, piling up" in table(node, "schedule", "list") and "piling up" in table(node, "schedule", "show", "piled")
+    finish(node, jobs[0]["uuid"], 1)
+    listed = table(node, "schedule", "list")
+    assert "UNFINISHED" in listed and "piling up" not in listed
+
+
 def test_mistakes_get_warnings(node: Board) -> None:
     def warning(*arguments: object) -> str:
         return node.succeed(*arguments).stderr

@@ -8,13 +8,14 @@ enum SchedulePrinter {
         let columns: [TextTable.Column] = [
             .init("SCHEDULE", .left, .cut), .init("WHEN", .left, .cut), .init("JOB", .left, .optional), .init("NEXT"),
             .init("RUNS", .right), .init("MISSED", .right, .optional), .init("SKIPPED", .right, .optional),
-            .init("LAST OUTCOME"), .init("LAST SUCCESS", .left, .optional),
+            .init("LAST OUTCOME"), .init("LAST SUCCESS", .left, .optional), .init("UNFINISHED"),
         ]
         try RowPrinter.print(schedules, format, columns: columns, id: { $0.schedule.name }, json: { $0.write($1) }) { status in
             [
                 status.schedule.name, text(of: status.schedule.timing), status.schedule.job.name, next(of: status),
                 "\(status.runs)", "\(status.missed)", "\(status.skipped)", status.lastOutcome?.kind.name ?? "",
                 status.lastSuccess.map(RFC3339.text) ?? "",
+                status.live == 0 ? "" : "\(status.live)\(isPilingUp(status) ? ", piling up" : "")",
             ]
         }
     }
@@ -27,7 +28,7 @@ enum SchedulePrinter {
         let success: String? = status.lastSuccess.map(RFC3339.text)
         let fields: RowPrinter.Card = [
             ("schedule", schedule.name), ("when", text(of: schedule.timing)), ("next", next(of: status)),
-            ("problem", status.problem),
+            ("problem", status.problem ?? (isPilingUp(status) ? "its jobs are piling up; is a worker taking them?" : nil)),
             ("overlap", schedule.overlap.name), ("catch up", schedule.catchUp.name),
             ("jitter", schedule.jitter == .zero ? nil : FilterAge.text(of: schedule.jitterMilliseconds)),
             ("last run", status.lastRun.map(RFC3339.text)), ("last outcome", outcome), ("last success", success),
@@ -55,6 +56,14 @@ enum SchedulePrinter {
         let clock = RFC3339.text(time.adding(milliseconds: Int64(clamping: offset) * 1000)).dropLast(5)
         let zone = RFC3339.text(JobTimestamp(milliseconds: Int64(clamping: offset.magnitude) * 1000)).dropFirst(11).prefix(5)
         return "\(clock)\(offset < 0 ? "-" : "+")\(zone)"
+    }
+
+    /// As in the console: several jobs are unfinished, and none has succeeded for as many intervals.
+    private static func isPilingUp(_ status: ScheduleStatus) -> Bool {
+        let pile: Int64 = 3
+        guard status.live >= pile, let next = status.next, let last = status.lastRun else { return false }
+        guard let success = status.lastSuccess else { return true }
+        return JobTimestamp.now >= success.adding(milliseconds: pile * (next.milliseconds - last.milliseconds))
     }
 
     private static func next(of status: ScheduleStatus) -> String {
