@@ -38,7 +38,7 @@ class Operator:
                          token_file=HOME / "ops.token")
         forward, commands = runbook("From outside")
         with (LAB / "logs/forward.log").open("w") as log:
-            subprocess.Popen(["bash", "-c", self._profile + forward], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            self._forward = subprocess.Popen(["bash", "-c", self._profile + forward], stdout=log, stderr=log)
         self._profile += commands.splitlines()[0] + "\n"
         with self.load.step("after the installation"):
             self.await_health()
@@ -69,6 +69,8 @@ class Operator:
             machine.power_off()
         for ordinal in ordinals:
             self.type(f"kubectl -n $ns wait --for=condition=Ready=false pod/$name-{ordinal} --timeout 3m")
+        # As the manual says, the forward may hang now. Its loop starts another.
+        run(f"pkill -P {self._forward.pid} kubectl", check=False)
         return machines
 
     def term(self):
