@@ -57,6 +57,25 @@ struct MemberChangeTests {
         #expect(self[1].clockOffsets.filter { $0.offset > 1 << 34 }.map(\.node) == ids(wrong))
     }
 
+    @Test(arguments: [[1, 2, 4], [3]] as [[UInt64]])
+    mutating func `a change proceeds once a clock that was behind is corrected`(voters: [UInt64]) {
+        let wanted = voters.map { NodeID($0) }
+        for node in ids(1, 2, 3, 4) where node != wanted.last { cluster.ahead[node] = 3_600_000 }
+        begin(nodes: 4, founders: 3, wanted: wanted)
+        pass(2000)
+        #expect(self[1].configuration.phase == .catchingUp)
+        cluster.ahead[wanted.last!] = 3_600_000
+        pass(1000)
+        #expect(self[voters.last!].configuration.voters == wanted)
+    }
+
+    @Test mutating func `clocks that jump ahead during a change don't take log time with them`() {
+        begin(nodes: 5, founders: 3, wanted: ids(1, 2, 3, 4, 5))
+        for node in ids(2, 3, 4, 5) { cluster.ahead[node] = 3_600_000 }
+        pass(2000)
+        #expect(self[1].configuration.phase == .catchingUp && self[1].stamp() < 10_000)
+    }
+
     @Test mutating func `a leaving node stands if only its log can win`() {
         begin(nodes: 3, founders: 3, wanted: ids(2))
         advance(1, to: .leaving)

@@ -28,7 +28,7 @@ struct ReplicaHarness {
     private var ids: [NodeID] = []
     private var founders = 0
     var transcript = Transcript()
-    /// How far wall clocks are ahead, in milliseconds. To be set before `build`.
+    /// How far wall clocks are ahead, in milliseconds.
     var ahead: [NodeID: UInt64] = [:]
 
     /// `founders`: how many of the nodes are voters at first; nil for all.

@@ -46,6 +46,13 @@ struct LogClock: Sendable {
         }
     }
 
+    /// Skips the smoothing up to this wall time.
+    mutating func jump(to time: UInt64) {
+        guard time > wall else { return }
+        wall = time
+        anchor = now
+    }
+
     /// The log has a new last entry.
     mutating func stored(at monotonic: UInt64) {
         lastStored = monotonic

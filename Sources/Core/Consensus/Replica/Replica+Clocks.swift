@@ -29,6 +29,13 @@ extension Replica {
         return known.filter { $0.offset.magnitude > Self.maxClockOffset }
     }
 
+    /// Takes a jump of the wall clock at once, as far as that can't move log time: a learner's clock does not count, and a
+    /// voter's may go where log time already is. A leader or candidate holds offsets to its clock, which a jump would falsify.
+    mutating func followJump(to wall: UInt64) {
+        guard case .follower = role else { return }
+        clock.jump(to: configuration.isVoter(id) ? min(wall, clock.earliest(after: log.lastTime, at: now.monotonic)) : wall)
+    }
+
     private func lastClockOffset(of node: NodeID) -> Int64? {
         guard case .leader(let leadership) = role, let slot = members.offset(of: node) else { return nil }
         let toLeader: Int64? = node == id ? 0 : leadership.followers[slot].clockOffset

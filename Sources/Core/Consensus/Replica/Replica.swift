@@ -104,6 +104,7 @@ package struct Replica: Sendable {
     /// Processes one input at the time `moment`, and appends the resulting actions to `outputs`.
     package mutating func step(_ input: ReplicaInput, at moment: Moment, into outputs: inout [ReplicaOutput]) {
         clock.advance(to: moment)
+        if clock.wall < moment.wall { followJump(to: moment.wall) }
         switch input {
         case .tick: tick(&outputs)
         case .message(let from, let message): receive(message, from: from, &outputs)
