@@ -1,3 +1,4 @@
+import EventLog
 import Glibc
 
 /// Creates files that must not replace anything, such as keys.
@@ -5,7 +6,7 @@ package enum NewFile {
     /// Nothing is left behind if it fails.
     package static func write(_ bytes: some Sequence<UInt8>, to path: String, isPrivate: Bool) throws(CommandFailure) {
         let file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, isPrivate ? 0o600 : 0o644)
-        guard file >= 0 else { throw .usage("\(path): \(String(cString: strerror(errno)))") }
+        guard file >= 0 else { throw .usage("\(path): \(FileTrouble.text(errno, at: path))") }
         defer { close(file) }
         let code = Console.write(Array(bytes), to: file)
         guard code != 0 || fsync(file) != 0 else { return }

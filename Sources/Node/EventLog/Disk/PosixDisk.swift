@@ -1,7 +1,7 @@
 import Glibc
 import Synchronization
 
-/// A data folder on a real disk. With `CopyOnWrite`, the only part of the log that makes system calls.
+/// A data folder on a real disk. With `CopyOnWrite` and `FileTrouble`, the only part of the log that makes system calls.
 package final class PosixDisk: Disk {
     /// What the folder is opened for.
     package enum Access: Sendable {
@@ -36,9 +36,9 @@ package final class PosixDisk: Disk {
         self.path = path
         self.access = access
         if access == .owner { try Self.makeFolders(path) }
-        folder = try Self.opened(path) { Glibc.open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC) }
+        folder = try Self.opened(path, in: path) { Glibc.open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC) }
         guard access == .owner else { return }
-        let handle = try Self.opened(path + "/" + Self.lockName) {
+        let handle = try Self.opened(path + "/" + Self.lockName, in: path) {
             openat(folder, Self.lockName, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0o640)
         }
         lock = handle
@@ -100,7 +100,7 @@ package final class PosixDisk: Disk {
 
     package func open(_ name: String, create: Bool) throws(DiskError) -> FileID {
         let mode = access == .reader ? O_RDONLY : create ? O_RDWR | O_CREAT : O_RDWR
-        let file = try Self.opened(full(name)) { openat(folder, name, mode | O_CLOEXEC | O_NOFOLLOW, 0o640) }
+        let file = try Self.opened(full(name), in: path) { openat(folder, name, mode | O_CLOEXEC | O_NOFOLLOW, 0o640) }
         names[file] = name
         guard access != .reader, access != .journal else { return FileID(file) }
         do {
@@ -217,8 +217,9 @@ package final class PosixDisk: Disk {
 
     /// For calls that return a new descriptor. Linux allocates the descriptor and its memory before it creates a file, so a call
     /// that fails for lack of them has changed nothing.
-    private static func opened(_ file: @autoclosure () -> String, _ body: () -> Int32) throws(DiskError) -> Int32 {
-        let descriptor = try repeatableCall("open", file(), body)
+    private static func opened(_ file: String, in folder: String, _ body: () -> Int32) throws(DiskError) -> Int32 {
+        let descriptor = retrying(body)
+        guard descriptor >= 0 else { throw failure("open", file, errno, changesNothing: true, in: folder) }
         descriptors.add(1, ordering: .relaxed)
         return descriptor
     }
@@ -263,7 +264,7 @@ package final class PosixDisk: Disk {
     }
 
     private static func failure(
-        _ call: String, _ file: String, _ code: Int32, changesNothing: Bool = false
+        _ call: String, _ file: String, _ code: Int32, changesNothing: Bool = false, in folder: String? = nil
     ) -> DiskError {
         let reason: DiskError.Reason =
             switch code {
@@ -273,7 +274,7 @@ package final class PosixDisk: Disk {
             case EACCES, EPERM, EROFS: .denied
             default: .failed
             }
-        return DiskError(reason, "\(call) \(file): \(String(cString: strerror(code)))")
+        return DiskError(reason, "\(call) \(file): \(FileTrouble.text(code, at: file, ownFolder: folder))")
     }
 
     /// Creates the folder and its missing parents, and makes each new name durable.
@@ -287,7 +288,7 @@ package final class PosixDisk: Disk {
                 defer { _ = Glibc.close(handle) }
                 try call("fsync", parent) { fsync(handle) }
             } else if errno != EEXIST {
-                throw failure("mkdir", current, errno)
+                throw failure("mkdir", current, errno, in: path)
             }
             parent = current
         }

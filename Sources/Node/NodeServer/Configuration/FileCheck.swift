@@ -71,8 +71,11 @@ package struct FileCheck: Sendable {
             var presented = origin
             if origin.format == .one { presented.membership = nil }
             context.openings.opened(EventLog.history(on: disk), met: [:], origin: presented)
+            let denial = Self.denial(toWrite: path, for: path)
             switch try EventLog.owner(on: disk) {
-            case nil: return Finding(verdict: .unknown, line: "data folder \(path): has no log yet")
+            case nil:
+                return Finding(
+                    verdict: denial == nil ? .unknown : .wrong, line: "data folder \(path): \(denial ?? "has no log yet")")
             case (let owner, let membership)?:
                 guard owner == identity else {
                     return Finding(verdict: .wrong, line: "data folder \(path): belongs to \(owner), not to \(identity)")
@@ -81,7 +84,9 @@ package struct FileCheck: Sendable {
                     return Finding(verdict: .wrong, line: marker.text(node: own.id, folder: path))
                 }
                 guard let membership, try !EventLog.admits(context.membership, on: disk) else {
-                    return Finding(verdict: .right, line: "data folder \(path): belongs to \(identity)")
+                    // Not wrong, since the node may run as another user than this check.
+                    let note = denial.map { ", but can't be written: \($0)" } ?? ""
+                    return Finding(verdict: .right, line: "data folder \(path): belongs to \(identity)\(note)")
                 }
                 return Finding(
                     verdict: .wrong,
@@ -92,16 +97,19 @@ package struct FileCheck: Sendable {
             }
         } catch let error as DiskError where error.reason == .notFound {
             var parent = path
-            while !parent.isEmpty, access(parent, F_OK) != 0 {
-                parent = String(parent[..<(parent.lastIndex(of: "/") ?? parent.startIndex)])
-            }
-            guard access(parent.isEmpty ? (path.hasPrefix("/") ? "/" : ".") : parent, W_OK) == 0 else {
-                return Finding(verdict: .wrong, line: "data folder \(path): does not exist, and this user can't create it")
+            while access(parent, F_OK) != 0, parent != FileTrouble.parent(of: parent) { parent = FileTrouble.parent(of: parent) }
+            if let denial = Self.denial(toWrite: parent, for: path) {
+                return Finding(
+                    verdict: .wrong, line: "data folder \(path): does not exist, and this user can't create it: \(denial)")
             }
             return Finding(verdict: .unknown, line: "data folder \(path): does not exist yet; `serve` will create it")
         } catch {
             return Finding(verdict: .wrong, line: "data folder \(path): \(error)")
         }
+    }
+
+    private static func denial(toWrite path: String, for folder: String) -> String? {
+        access(path, W_OK) == 0 ? nil : FileTrouble.text(errno, at: path, ownFolder: folder)
     }
 
     /// A note if the folder is empty and the file could not start a new cluster. To be called after `folder`.

@@ -19,7 +19,8 @@ enum PrivateFile {
         guard fstat(file, &status) == 0 else { throw failure(path, advice) }
         guard status.st_mode & S_IFMT == S_IFREG else { throw ConfigurationError("\(path): not a regular file") }
         guard isTrusted(status.st_uid) else {
-            throw ConfigurationError("\(path): \(role) belongs to another user (uid \(status.st_uid))")
+            throw ConfigurationError(
+                "\(path): \(role) belongs to another user (uid \(status.st_uid)); run as that user, or run: \(sharing(path))")
         }
         guard isPrivate(mode: status.st_mode, owner: status.st_uid) else {
             let mode = String(status.st_mode & 0o777, radix: 8)
@@ -42,7 +43,7 @@ enum PrivateFile {
 
     private static func failure(_ path: String, _ advice: String?) -> ConfigurationError {
         let code = errno
-        let hints = [EACCES: "; run: \(sharing(path))", ENOENT: advice.map { "; \($0)" } ?? ""]
+        let hints = [EACCES: " for uid \(geteuid()); run: \(sharing(path))", ENOENT: advice.map { "; \($0)" } ?? ""]
         return ConfigurationError("\(path): \(String(cString: strerror(code)))\(hints[code] ?? "")")
     }
 }

@@ -16,7 +16,7 @@ final class BackupInput {
         file = path == "-" ? dup(STDIN_FILENO) : open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY)
         var status = stat()
         guard file >= 0, fstat(file, &status) == 0 else {
-            let (isMissing, message) = (errno == ENOENT, "\(name): \(String(cString: strerror(errno)))")
+            let (isMissing, message) = (errno == ENOENT, "\(name): \(FileTrouble.text(errno, at: path))")
             throw isMissing ? CommandFailure(.notFound, code: "not_found", message) : .usage(message)
         }
         size = status.st_mode & S_IFMT == S_IFREG ? UInt64(status.st_size) : nil

@@ -1,4 +1,5 @@
 import CommandSupport
+import EventLog
 import Glibc
 
 /// Where a backup is written: a pipe or device, or a file that gets its name when it is complete and durable.
@@ -34,7 +35,7 @@ final class BackupOutput {
             self.path = path
             (file, temporary) = Self.create(beside: path)
         }
-        guard file >= 0 else { throw .usage("\(name): \(String(cString: strerror(errno)))") }
+        guard file >= 0 else { throw .usage("\(name): \(FileTrouble.text(errno, at: path.map(FileTrouble.parent) ?? given))") }
     }
 
     var canStartAgain: Bool { path != nil || !hasWritten }

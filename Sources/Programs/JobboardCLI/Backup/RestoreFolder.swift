@@ -48,16 +48,16 @@ final class RestoreFolder {
     }
 
     private var siblings: [String] {
-        let parent = Self.parent(of: path)
+        let parent = FileTrouble.parent(of: path)
         return ((try? PosixDisk(path: parent, access: .reader).list()) ?? []).map { parent + "/" + $0 }
     }
 
     private func lock() throws -> PosixDisk {
         if let disk { return disk }
         var existing = path
-        while stat(existing, &owner) != 0, existing != Self.parent(of: existing) {
+        while stat(existing, &owner) != 0, existing != FileTrouble.parent(of: existing) {
             created.append(existing)
-            existing = Self.parent(of: existing)
+            existing = FileTrouble.parent(of: existing)
         }
         let disk = try PosixDisk(path: path, access: .owner)
         // Again, now that it is locked.
@@ -111,10 +111,5 @@ final class RestoreFolder {
         for path in paths where lchown(path, owner.st_uid, owner.st_gid) != 0 {
             throw EventLogError(.disk, "can't change the owner of \(path): \(String(cString: strerror(errno)))")
         }
-    }
-
-    private static func parent(of path: String) -> String {
-        let parts = path.split(separator: "/").dropLast().joined(separator: "/")
-        return path.hasPrefix("/") ? "/" + parts : parts.isEmpty ? "." : parts
     }
 }

@@ -1,4 +1,5 @@
 import CommandSupport
+import EventLog
 import Glibc
 
 /// A new file for refused lines. They are written unchanged, so that they can be corrected and posted.
@@ -9,7 +10,7 @@ final class RefusedLines: Sendable {
     /// - Throws: if the file exists, since it may be the one that is being posted.
     init(path: String) throws(CommandFailure) {
         file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o644)
-        guard file >= 0 else { throw .usage("--skip-bad: can't create \(path): \(String(cString: strerror(errno)))") }
+        guard file >= 0 else { throw .usage("--skip-bad: can't create \(path): \(FileTrouble.text(errno, at: path))") }
         self.path = path
     }
 

@@ -1,5 +1,6 @@
 import ArgumentParser
 import CommandSupport
+import EventLog
 import Glibc
 import NodeServer
 
@@ -37,5 +38,5 @@ struct AccessFileOptions: ParsableArguments {
         return answer
     }
 
-    private var failure: CommandFailure { .usage("\(accessFile): \(String(cString: strerror(errno)))") }
+    private var failure: CommandFailure { .usage("\(accessFile): \(FileTrouble.text(errno, at: accessFile))") }
 }

@@ -2,7 +2,9 @@ import ArgumentParser
 import BoardRules
 import CertificateIssuing
 import CommandSupport
+import EventLog
 import FoundationEssentials
+import Glibc
 import NodeServer
 import TransportTLS
 import WireFormat
@@ -94,8 +96,13 @@ struct CertsCommand: AsyncParsableCommand {
             let option = all[0].name == "ca" ? "--dir" : "--out"
             throw CommandFailure.usage("\(path) already exists and is never overwritten; choose a new folder with \(option)")
         }
-        // If this fails, so does the first file, with a better message.
-        try? FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
+        do {
+            try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
+        } catch let error as CocoaError where error.code == .fileWriteNoPermission {
+            throw CommandFailure.usage("\(folder): \(FileTrouble.text(EACCES, at: folder, ownFolder: folder))")
+        } catch {
+            // The first file fails too, with a better message.
+        }
         for (index, (path, text, isPrivate)) in files.enumerated() {
             do {
                 try NewFile.write(text.utf8, to: path, isPrivate: isPrivate)

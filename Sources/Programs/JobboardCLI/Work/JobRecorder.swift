@@ -1,4 +1,5 @@
 import CommandSupport
+import EventLog
 import Glibc
 import BoardRules
 import Synchronization
@@ -10,7 +11,7 @@ final class JobRecorder: Sendable {
 
     init(path: String) throws(CommandFailure) {
         let file = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o644)
-        guard file >= 0 else { throw .usage("can't write \(path): \(String(cString: strerror(errno)))") }
+        guard file >= 0 else { throw .usage("can't write \(path): \(FileTrouble.text(errno, at: path))") }
         self.file = Mutex(file)
     }
 
