@@ -3,7 +3,7 @@
 import pytest
 from Harness.members import Changing
 from Harness.surroundings import only_through
-from jobboard._nodes import wait_for
+from jobboard._nodes import PATIENCE, wait_for
 
 pytestmark = pytest.mark.long
 
@@ -26,3 +26,20 @@ def test_status_checks_backups_and_changes_of_members(through):
             wait_for(lambda: "node 4: unreachable" in cluster.run(["check", "lag"]).stdout, "the dead node")
             cluster.kill(*(cluster.running.keys() - {door}))
             assert cluster.run(["status"]).returncode == 5
+
+
+def test_adding_waits_for_the_cluster_file_and_for_the_new_nodes():
+    with Changing(3) as cluster:
+        leader = cluster.start().leader()
+        with only_through(cluster, next(node for node in cluster.nodes if node != leader)):
+            adding = cluster.begin("members", "add", 4, 5, "--yes")
+            bounded = cluster.run(["members", "replace", 3, 4, "--yes", "--timeout", "5s"])
+        assert bounded.returncode == 4 and "not in the cluster file" in bounded.stderr, bounded
+        assert "waiting for nodes 4, 5: node 4 is not in the cluster file" in adding.stderr.readline()
+        cluster.list_nodes(4, 5)
+        cluster.write_file()
+        cluster.launch(4)
+        assert any("node 5 is not connected" in line for line in adding.stderr)
+        cluster.launch(5)
+        assert adding.wait(PATIENCE) == 0, adding.stderr.read()
+        cluster.start()

@@ -50,6 +50,11 @@ package struct ClusterOptions: ParsableArguments {
         if timeout <= .zero { throw ValidationError("--timeout must be greater than 0") }
     }
 
+    package static var isTimeoutGiven: Bool {
+        CommandLine.arguments.contains { $0 == "--timeout" || $0.hasPrefix("--timeout=") }
+            || !ProcessInfo.processInfo.environment["JOBBOARD_TIMEOUT", default: ""].isEmpty
+    }
+
     private func clusterFile() throws -> ClusterConfiguration? {
         try config.map(ClusterConfiguration.load) ?? (nodes == nil ? InstalledCluster.loadUnlessShadowed() : nil)
     }

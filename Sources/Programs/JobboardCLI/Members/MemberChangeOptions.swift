@@ -8,6 +8,8 @@ import WireFormat
 struct MemberChangeOptions: ParsableArguments {
     /// A refusal may only mean that a node is just connecting, or that the leader is new.
     private static let refusalTimeout = Duration.seconds(3)
+    /// Kubernetes takes minutes to deliver a new cluster file, and more to start the new pods.
+    private static let arrivalTimeout = Duration.seconds(600)
     private static let pause = Duration.milliseconds(50)
 
     @OptionGroup var confirmation: ConfirmationOptions
@@ -63,9 +65,11 @@ struct MemberChangeOptions: ParsableArguments {
     }
 
     /// Throws if the leader would refuse the change, or if a running voter is not connected to a new node: that one could
-    /// neither follow it nor vote for it.
+    /// neither follow it nor vote for it. First waits for the new nodes, unless another change is in the way.
     private func check(_ change: MemberChange, adding added: [UInt64], _ watch: inout Watch) async throws {
-        let deadline = ContinuousClock.now + Self.refusalTimeout
+        let start = ContinuousClock.now
+        let limit = ClusterOptions.isTimeoutGiven ? cluster.timeout : Self.arrivalTimeout
+        var told = ""
         while true {
             do {
                 try await send(MemberChange(voters: change.voters, seen: change.seen, isDryRun: true), watch.client)
@@ -77,7 +81,15 @@ struct MemberChangeOptions: ParsableArguments {
                         "node \(voter.node) is not connected to node \(node); update its cluster file and send it SIGHUP")
                 }
                 return
-            } catch let error as JobboardError where error.code == MemberChange.refused && .now < deadline {
+            } catch let error as JobboardError where error.code == MemberChange.refused {
+                if .now - start >= Self.refusalTimeout {
+                    guard !added.isEmpty, !confirmation.dryRun, .now - start < limit else { throw error }
+                    let members = ClusterStatus.bestInformed(await watch.serving())?.membership
+                    if let members, members.index > change.seen || members.phase != .stable { throw error }
+                    let line = Console.printable("waiting for \(added.asNodes): \(error.message)")
+                    if line != told { Console.note(line) }
+                    told = line
+                }
                 try await Task.sleep(for: Self.pause * 4)
             }
         }

@@ -18,7 +18,7 @@ struct MembersCommand: AsyncParsableCommand {
             abstract: "Add nodes. They become voters when they have caught up.",
             discussion: """
                 First add the nodes to every node's cluster file, send SIGHUP to the running nodes, and start the new ones with \
-                empty data folders.
+                empty data folders. The command waits up to 10 minutes for that, or for --timeout if you give it.
 
                 Example:
                   jobboard members add 4 5 --config cluster.json
@@ -38,8 +38,8 @@ struct MembersCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Replace a node, running or dead, with a new one that has a different id.",
             discussion: """
-                Prepare the new node as for 'jobboard members add'. A node that only gets a new disk or address can keep its id, \
-                and needs no change of members.
+                Prepare the new node as for 'jobboard members add', which waits for it in the same way. A node that only gets \
+                a new disk or address can keep its id, and needs no change of members.
 
                 Example:
                   jobboard members replace 2 6 --config cluster.json
