@@ -7,7 +7,7 @@ import shutil
 import signal
 import uuid
 from contextlib import closing, contextmanager, suppress
-from itertools import count
+from itertools import count, permutations
 
 from Harness.backups import Board
 from Harness.members import Changing
@@ -36,6 +36,28 @@ class Machines(Changing):
         path.touch(0o600)
         path.write_text(json.dumps(self.settings | settings | {"nodes": [self.machines[node] for node in nodes]}))
         return "--config", path.name
+
+    def use_entries(self, entries, *nodes, restart=False):
+        """Gives these nodes a cluster file with these entries, which commands don't get."""
+        (self.folder / "cluster.json").write_text(json.dumps(self.settings | {"nodes": list(entries.values())}))
+        if restart:
+            self.kill(*nodes)
+        for node in nodes:
+            self.launch(node) if restart else self.hangup(node, "reloaded the nodes")
+
+    def await_rivals(self, node, rivals):
+        """Waits until the node has met these rivals. No node may stop."""
+
+        def met():
+            self.check()
+            return json.loads(self.call(node, "/v1/cluster", seconds=1) or "{}").get("rivals") or []
+
+        wait_for(lambda: set(met()) >= set(rivals), f"node {node} to meet nodes {rivals}")
+
+    def await_notes(self, *nodes):
+        """Waits until these nodes have noted each other's addresses."""
+        notes = [f"n{node}/peer-{peer}-*" for node, peer in permutations(nodes, 2)]
+        wait_for(lambda: all(any(self.folder.glob(note)) for note in notes), "the nodes to meet")
 
     def grow(self, *nodes):
         self.prepare(*nodes)
@@ -105,7 +127,7 @@ class Machines(Changing):
 
     def follow_steps(self, line):
         """Copies the jobs that a stopped node's last line, or the warning about entries that were set aside, tells of."""
-        assert "restore-backup" in line and "jobboard board copy" in line, line
+        assert "restore-backup" in line and re.search("jobboard board copy .* --from-nodes SPARE --nodes CLUSTER", line), line
         if set_aside := re.search(r"[\w./-]*set-aside-[\w-]+\.backup", line):
             return self.copy_jobs(self.folder / set_aside[0])
         return self.copy_jobs(self.back_up(re.search(r"jobboard backup --data (\S+)", line)[1]))
@@ -119,4 +141,4 @@ class Machines(Changing):
         with Board(**self.settings) as spare:
             spare.restore(file)
             jobs = ("state=unclaimed,claimed,trashed", "--all-boards")
-            self.insist("board", "copy", *jobs, "--from-nodes", spare.start().addresses, "--yes")
+            self.insist("board", "copy", *jobs, "--from-nodes", spare.start().addresses, "--nodes", self.addresses, "--yes")

@@ -12,7 +12,7 @@ import Testing
     private static let withoutOutput: Set = [
         "bench", "check backlog", "check disk", "check lag", "check livez", "check readyz", "completion", "demo", "gateway",
         "secret new", "serve", "work", "certs ca", "certs gateway", "certs node", "tokens add", "tokens revoke",
-        "resume-node", "step call", "step call-all", "step run", "step sleep", "step wait",
+        "resume-node", "retire-generation", "step call", "step call-all", "step run", "step sleep", "step wait",
     ]
 
     /// They destroy something, take it away from others, or change very many jobs.
@@ -20,7 +20,7 @@ import Testing
         "bulk cancel-jobs", "bulk purge", "bulk restore", "bulk retry", "bulk set", "bulk trash",
         "purge", "release", "restore", "set", "trash",
         "tokens revoke", "upgrade finalize", "members add", "members replace", "members remove", "members cancel",
-        "group delete", "schedule delete", "board copy", "declare-lost", "erase-purged",
+        "group delete", "schedule delete", "board copy", "declare-lost", "erase-purged", "retire-generation",
     ]
 
     /// What they do can be undone, or is what workers do all the time.

@@ -11,6 +11,7 @@ from contextlib import contextmanager, nullcontext, suppress
 from Harness.machines import JOBS
 from Harness.surroundings import HOUR, YEAR, clock_ahead
 from jobboard._nodes import Failure, wait_for
+from MemberTests.restores import abandon_restore, list_rehearsal
 
 #: Seconds for which two sides that can reach each other may both serve, even on an overloaded machine.
 MEETING = int(os.environ.get("MISTAKE_SECONDS", 60))
@@ -27,7 +28,7 @@ class Operator:
         self.former_voters, self.sole_copy = [1], None
 
     def run(self):
-        mistakes = [self.first_file, self.old_sole_voter, self.returning_nodes]
+        mistakes = [self.first_file, self.old_sole_voter, self.returning_nodes, self.rehearsal, self.abandoned_restore]
         others = [self.stale_file, self.emptied_disk, self.old_copy, self.leftover_bootstrap, self.wrong_clock]
         changes = [self.replace, self.shrink_and_grow, self.restore]
         # Each seed has at least one mistake that makes two sides.
@@ -237,6 +238,17 @@ class Operator:
             cluster.copy_jobs(cluster.back_up(folder))
         if is_alone:
             self.grow()
+
+    def rehearsal(self):
+        (node, _), new = self.victim(), self.new_ids(2)
+        ids = self.draw("its ids", [node, *new], self.voters + new)
+        listed = self.draw("listed", new[:1], new, [node])
+        list_rehearsal(self.cluster, self.back_up(), ids, listed, self.draw("restart"), self.draw("they get the file too"))
+
+    def abandoned_restore(self):
+        node, others = self.victim()
+        new = self.draw("the other restored ids", others, self.new_ids(2))
+        abandon_restore(self.cluster, self.back_up(), node, new, self.draw("it stops the old nodes"), self.draw("a new disk"))
 
     def leftover_bootstrap(self):
         """One emptied node with the option founds nothing. Two found a cluster while the third is away."""

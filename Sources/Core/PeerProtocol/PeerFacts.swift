@@ -4,6 +4,13 @@ package import WireFormat
 /// What a node says about itself in the extensions of its hello. The receiver trusts it only after the sender has proved that
 /// it knows the cluster's secret.
 package struct PeerFacts: Sendable, Equatable {
+    /// What the sender's cluster file says about a node.
+    package struct FileEntry: Sendable, Equatable {
+        package var isMissing = false
+        /// The sender last met a node of that id at another address.
+        package var hasMoved = false
+    }
+
     /// The digest of the founders of shard 0, as in `Membership`, and their ids.
     package var membership: Digest
     package var members: [UInt64]
@@ -28,8 +35,9 @@ package struct PeerFacts: Sendable, Equatable {
     package var knowsFounders = false
     /// Nil if the sender has no log yet, or only checks its files.
     package var nodeHistory: NodeHistory?
-    /// The sender's cluster file does not list the receiver.
-    package var isReceiverUnlisted = false
+    package var receiverEntry = FileEntry()
+    /// The generations that an operator has given up.
+    package var retired: [UInt64] = []
 
     /// From the hello itself, not from an extension.
     package var formats = PeerHello.formats
@@ -38,6 +46,7 @@ package struct PeerFacts: Sendable, Equatable {
 
     /// The maximum number of members in a hello.
     package static let mostMembers = 64
+    package static let mostRetired = 16
 
     package init(
         membership: Digest, members: [UInt64], epoch: UInt64, openings: OpeningHistory? = nil, met: OpeningMark? = nil,
@@ -76,6 +85,10 @@ package struct PeerFacts: Sendable, Equatable {
         case nodeHistory = 12
         /// Empty.
         case unlisted = 13
+        /// Empty.
+        case moved = 14
+        /// A count and the generations.
+        case retired = 15
     }
 
     package var extensions: [GreetingExtension] {
@@ -113,7 +126,15 @@ package struct PeerFacts: Sendable, Equatable {
         if isReceiverRemoved { all.append(GreetingExtension(type: Kind.removed.rawValue, value: [])) }
         if knowsFounders { all.append(GreetingExtension(type: Kind.knowsFounders.rawValue, value: [])) }
         if let nodeHistory { all.append(Self.made(.nodeHistory, nodeHistory.write)) }
-        if isReceiverUnlisted { all.append(GreetingExtension(type: Kind.unlisted.rawValue, value: [])) }
+        if receiverEntry.isMissing { all.append(GreetingExtension(type: Kind.unlisted.rawValue, value: [])) }
+        if receiverEntry.hasMoved { all.append(GreetingExtension(type: Kind.moved.rawValue, value: [])) }
+        if !retired.isEmpty {
+            all.append(
+                Self.made(.retired) {
+                    $0.varint(UInt64(retired.count))
+                    for generation in retired { $0.u64(generation) }
+                })
+        }
         return all
     }
 
@@ -151,7 +172,14 @@ package struct PeerFacts: Sendable, Equatable {
         isEmpty = extensions.contains { $0.type == Kind.emptyLog.rawValue }
         isReceiverRemoved = extensions.contains { $0.type == Kind.removed.rawValue }
         knowsFounders = extensions.contains { $0.type == Kind.knowsFounders.rawValue }
-        isReceiverUnlisted = extensions.contains { $0.type == Kind.unlisted.rawValue }
+        receiverEntry.isMissing = extensions.contains { $0.type == Kind.unlisted.rawValue }
+        receiverEntry.hasMoved = extensions.contains { $0.type == Kind.moved.rawValue }
+        let generations: [UInt64]? = try Self.readIfThere(.retired, of: extensions) { reader throws(WireError) in
+            var all: [UInt64] = []
+            for _ in 0..<(try reader.count(minimumSize: 8, maximum: Self.mostRetired)) { all.append(try reader.u64()) }
+            return all
+        }
+        retired = generations ?? []
         nodeHistory = try Self.readIfThere(.nodeHistory, of: extensions) { reader throws(WireError) in
             try NodeHistory(from: &reader)
         }

@@ -12,6 +12,8 @@ package struct Rivals: Sendable {
         case secondCluster = "second-cluster"
         /// It is the only voter, and its folder is an old copy.
         case oldCopy = "old-copy"
+        /// An operator has given up the restore that its folder comes from.
+        case retired
     }
 
     package enum Verdict: Sendable, Equatable {
@@ -29,6 +31,8 @@ package struct Rivals: Sendable {
         package var isDialled: Bool
         /// The peer has met another folder, or a later state of this one, under this node's id.
         package var knowsBetter: Bool
+        /// The dialler last met its own node of that id at another address, so it may have reached a stranger.
+        package var isAtNewAddress = false
 
         package init(isDialled: Bool, knowsBetter: Bool) { (self.isDialled, self.knowsBetter) = (isDialled, knowsBetter) }
     }
@@ -36,8 +40,8 @@ package struct Rivals: Sendable {
     private struct Seen: Sendable {
         var history: String
         var isServing: Bool
-        /// It would stop this node if a second one agreed.
-        var isWitness = false
+        /// Until this time, it would stop this node if a second one agreed.
+        var witnessUntil: UInt64 = 0
         var at: UInt64
     }
 
@@ -50,6 +54,8 @@ package struct Rivals: Sendable {
     private var seen: [NodeID: Seen] = [:]
     /// The histories that an operator has overruled: they no longer stop this node.
     package var overruled: Set<String> = []
+    /// The generations that an operator has given up: they stop no node.
+    package var retired: Set<UInt64> = []
 
     package init(of node: NodeID) { self.node = node }
 
@@ -67,28 +73,39 @@ package struct Rivals: Sendable {
         let other = theirs.nodeHistory ?? Self.unknown(theirs, beside: own)
         let (isAlone, isRelated) = (own.voters == [node], own.history.isRelated(to: other.history))
         let isSame = isRelated && theirs.membership == ours.membership
+        let before = seen[peer]
         // A sole voter has every configuration of its cluster.
         let isOldCopy = isSame && isAlone && (encounter.knowsBetter || other.history.configuration > own.latest)
         seen = seen.filter { $0.key != peer && now < $0.value.at + Self.keptMilliseconds }
         guard !theirs.isEmpty, !isSame || isOldCopy || Self.isOldCopy(other, of: peer, beside: own) else { return .isFine }
         let key = "\(String(other.history.mark, radix: 16))-\(other.history.generation)"
         var rival = Seen(history: key, isServing: other.hasLeader, at: now)
+        // Dialling a rival may prove less than being dialled by it, and both alternate.
+        if encounter.isDialled, let before, before.history == key { rival.witnessUntil = before.witnessUntil }
         defer { if seen.count < Self.most { seen[peer] = rival } }
-        guard !overruled.contains(key), other.history.generation >= own.history.generation else { return .rival }
+        guard !overruled.contains(key), !retired.contains(other.history.generation) else { return .rival }
+        guard other.history.generation >= own.history.generation else {
+            return theirs.retired.contains(own.history.generation) ? .stop(.retired, rival: key) : .rival
+        }
         if isSame { return isOldCopy ? .stop(.oldCopy, rival: key) : .rival }
-        let hasSecond = seen.values.contains { $0.isWitness && $0.history == key }
-        if isRelated, other.history.generation > own.history.generation {
+        // An entry in the cluster file proves nothing, since any machine can be listed by mistake.
+        if encounter.isDialled, encounter.isAtNewAddress || !own.voters.contains(peer) { return .rival }
+        let hasSecond = seen.values.contains { now < $0.witnessUntil && $0.history == key }
+        // A cluster that was founded after the restore can't be what the restore replaced.
+        let mayBeReplaced = own.history.began <= other.history.birth || own.history.mark == other.history.mark
+        if isRelated, other.history.generation > own.history.generation, mayBeReplaced {
             // A rehearsal's folder that is started with this cluster's file lists this node, and finds no leader.
-            rival.isWitness = other.history.voters > 1 && other.hasCommitted && (other.hasLeader || theirs.isReceiverUnlisted)
-            // A cluster that was founded after the restore can't be what the restore replaced.
-            if own.history.began <= other.history.birth || own.history.mark == other.history.mark {
-                return rival.isWitness && (encounter.isDialled || hasSecond) ? .stop(.restored, rival: key) : .rival
-            }
+            let hasRun = other.history.voters > 1 && other.hasCommitted && (other.hasLeader || theirs.receiverEntry.isMissing)
+            let claimsThisNode = other.voters.contains(node) && !encounter.isAtNewAddress && (isAlone || !own.hasLeader)
+            guard hasRun, encounter.isDialled || claimsThisNode else { return .rival }
+            rival.witnessUntil = now + Self.keptMilliseconds
+            return encounter.isDialled || hasSecond ? .stop(.restored, rival: key) : .rival
         }
         let isOlder = other.history.began <= own.history.began
-        rival.isWitness = encounter.knowsBetter && (isAlone || isOlder && other.hasLeader)
+        guard encounter.knowsBetter, isAlone || isOlder && other.hasLeader else { return .rival }
+        rival.witnessUntil = now + Self.keptMilliseconds
         let speaksForMany = other.hasLeader && other.history.voters > 1
-        return rival.isWitness && (hasSecond || isAlone && isOlder && speaksForMany) ? .stop(.secondCluster, rival: key) : .rival
+        return hasSecond || isAlone && isOlder && speaksForMany ? .stop(.secondCluster, rival: key) : .rival
     }
 
     /// The same test from the other side.

@@ -42,7 +42,7 @@ extension NodeServer {
         if let reason = network.unreachable {
             logger.warning("other nodes may be unable to connect", metadata: [LogKey.reason: "\(reason)"])
         }
-        context.histories.list(nodes.map { NodeID($0.id) })
+        context.histories.list(nodes)
         var links: [NodeID: PeerLink] = [:]
         for peer in nodes where peer.id != own.id {
             let id = NodeID(peer.id)

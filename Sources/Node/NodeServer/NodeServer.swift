@@ -22,7 +22,7 @@ package final class NodeServer: Service {
     let own: ClusterConfiguration.Node
     let context: PeerContext
     package let localPort = LocalPort()
-    private let dataFolder: String
+    let dataFolder: String
     private let emptyLog: EmptyLog
     let logger: Logger
     private let logs: LogQueue?
@@ -68,6 +68,7 @@ package final class NodeServer: Service {
     /// Takes the nodes of the cluster file as it is now. Returns false if they are the same. Throws `ConfigurationError` if that
     /// needs a restart; nothing changes then.
     package func reloadNodes(from new: ClusterConfiguration) async throws -> Bool {
+        await readNotes()
         let voters = context.histories.own?.voters ?? []
         let lacking = voters.filter { voter in !new.nodes.contains { $0.id == voter.rawValue } }
         guard lacking.isEmpty || lacking.count * 2 < voters.count else {
@@ -82,6 +83,8 @@ package final class NodeServer: Service {
     /// Runs the node. Returns after a graceful shutdown; throws `NodeError` when it can't start or has to stop.
     package func run() async throws {
         let descriptors = try descriptorLimit()
+        let noting = Task { await writeNotes() }
+        defer { noting.cancel() }
         var lacking: OpeningMark?
         // The folder stays locked between two openings. A new lock could be refused, since a thread that is just ending may
         // still hold the old one.
@@ -232,20 +235,6 @@ package final class NodeServer: Service {
                 repairs.repairedSnapshots += repair.state.status.repairedSnapshots
             }
         }
-    }
-
-    /// Throws if the node has learned that it is on the wrong side, in this run or an earlier one.
-    private func checkSide(of disk: any Disk) throws(NodeError) {
-        var marker = context.histories.stop
-        do {
-            try marker?.set(on: disk)
-            marker = try StopMarker.find(on: disk)
-            context.histories.overrule(try StopMarker.overruledRivals(on: disk))
-        } catch {
-            // Without a marker, opening the log reports the error, or waits until it has passed.
-            if marker != nil { logger.error("can't record the stop in the data folder", metadata: [LogKey.reason: "\(error)"]) }
-        }
-        if let marker { throw NodeError(.usage, marker.text(node: own.id, folder: dataFolder)) }
     }
 
     /// Repairs the data folder, until that is done or the cluster file lists other nodes. Returns false if the node was asked to

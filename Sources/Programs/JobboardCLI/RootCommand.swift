@@ -46,8 +46,8 @@ struct RootCommand: AsyncParsableCommand {
                 name: "Nodes",
                 subcommands: [
                     ServeCommand.self, GatewayCommand.self, StatusCommand.self, CheckCommand.self, TransferLeaderCommand.self,
-                    MembersCommand.self, UpgradeCommand.self, ResumeNodeCommand.self, DeclareLostCommand.self, LogCommand.self,
-                    BenchCommand.self,
+                    MembersCommand.self, UpgradeCommand.self, ResumeNodeCommand.self, RetireGenerationCommand.self,
+                    DeclareLostCommand.self, LogCommand.self, BenchCommand.self,
                 ]),
             CommandGroup(name: "Backups", subcommands: [BackupCommand.self, RestoreBackupCommand.self]),
             CommandGroup(name: "Security", subcommands: [CertsCommand.self, TokensCommand.self, SecretCommand.self]),

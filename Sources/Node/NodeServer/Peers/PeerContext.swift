@@ -74,7 +74,7 @@ struct PeerContext: Sendable {
         (facts.generation, facts.isEmpty) = (origin.generation, origin.isEmpty)
         facts.formats = openings.formats.own
         facts.knowsFounders = origin.format > .one || origin.generation > 0 || facts.formats.oldest > 1
-        facts.nodeHistory = histories.own
+        (facts.nodeHistory, facts.retired) = (histories.own, histories.retired)
         return facts
     }
 
@@ -82,7 +82,8 @@ struct PeerContext: Sendable {
     func facts(for peer: NodeID) -> PeerFacts {
         var facts = openings.complete(facts, for: peer)
         facts.isReceiverRemoved = agreement.wasRemoved(peer)
-        facts.isReceiverUnlisted = !histories.lists(peer)
+        facts.receiverEntry.isMissing = !histories.lists(peer)
+        facts.receiverEntry.hasMoved = histories.hasMoved(peer)
         if isInsideTLS { facts.datagramKey = datagramKey(for: peer) }
         return facts
     }
@@ -92,6 +93,7 @@ struct PeerContext: Sendable {
         var ours = facts
         ours.isCheck = isCheck
         var encounter = Rivals.Encounter(isDialled: isDialled, knowsBetter: false)
+        encounter.isAtNewAddress = isDialled ? histories.hasMoved(peer) : theirs.receiverEntry.hasMoved
         // A removed node may remember a disk that was replaced since.
         if case .lacks = openings.meeting(peer, theirs) { encounter.knowsBetter = !agreement.wasRemoved(peer) }
         // Nothing that a rival says about removals or old copies concerns this cluster.
@@ -99,8 +101,13 @@ struct PeerContext: Sendable {
             return "node \(peer) has the same cluster name but another history: one of the two data folders was emptied, is an "
                 + "old copy, or belongs to another cluster"
         }
+        // Before the agreement hears of that generation, or an empty folder would adopt it.
+        if theirs.generation > ours.generation, ours.retired.contains(theirs.generation) {
+            return "node \(peer) belongs to generation \(theirs.generation), which was retired"
+        }
+        if theirs.membership == ours.membership { histories.retire(theirs.retired.filter { $0 > ours.generation }) }
         return agreement.refusal(of: peer, theirs, own: own, ours, listed: membership.members.count)
-            ?? (theirs.isReceiverUnlisted ? "its cluster file does not list this node; add it there and send SIGHUP" : nil)
+            ?? (theirs.receiverEntry.isMissing ? "its cluster file does not list this node; add it there and send SIGHUP" : nil)
     }
 
     /// How long a handshake may take.

@@ -56,6 +56,8 @@ final class PeerDialHandler: ChannelInboundHandler {
     }
 
     func channelRead(context channel: ChannelHandlerContext, data: NIOAny) {
+        // The cluster file no longer has this address, so a rival there would be judged by the wrong one.
+        guard !link.isStopped else { return close() }
         var bytes = unwrapInboundIn(data)
         input.append(&bytes)
         readAll()

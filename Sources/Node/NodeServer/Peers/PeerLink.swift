@@ -114,6 +114,7 @@ final class PeerLink {
         guard case .dialling = state else { return stream.close() }
         state = .open(stream, since: .now())
         address = stream.remoteAddress
+        context.histories.reached(peer)
         node.logger.debug("peer connected", metadata: [LogKey.peer: "\(peer)"])
     }
 
@@ -173,6 +174,8 @@ final class PeerLink {
         if case .open = state { return true }
         return incoming != nil
     }
+
+    var isStopped: Bool { if case .stopped = state { true } else { false } }
 
     /// Closes the open streams. They are dialled again.
     func disconnect() {

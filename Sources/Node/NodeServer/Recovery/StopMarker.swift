@@ -30,19 +30,25 @@ package struct StopMarker: Sendable, Equatable {
         try disk.syncFolder()
     }
 
-    /// Lets the node start again. Returns false if it was not stopped. Throws `DiskError`.
-    package static func overrule(in folder: String) throws -> Bool {
+    /// Nil if the node was not stopped. Throws `DiskError`.
+    package static func find(in folder: String) throws -> StopMarker? {
+        try find(on: try PosixDisk(path: folder, access: .reader))
+    }
+
+    /// The generation of the restore that has stopped the node, if one has.
+    package var restore: UInt64? { reason == .restored ? rival.split(separator: "-").last.flatMap { UInt64($0) } : nil }
+
+    /// Lets the node start again. Throws `DiskError`.
+    package func overrule(in folder: String) throws {
         let disk = try PosixDisk(path: folder, access: .helper)
-        guard let marker = try find(on: disk) else { return false }
-        try disk.rename(marker.name, to: overruledPrefix + marker.rival)
+        try disk.rename(name, to: Self.overruledPrefix + rival)
         try disk.syncFolder()
-        return true
     }
 
     /// How to get the jobs out of a backup that is not to replace the cluster.
     static let recovery =
-        "'jobboard restore-backup' it into a spare node, and copy the jobs from there with "
-        + "'jobboard board copy state=unclaimed,claimed,trashed --all-boards --from-nodes SPARE'"
+        "'jobboard restore-backup' it into a spare node, and copy the jobs from there to the cluster with "
+        + "'jobboard board copy state=unclaimed,claimed,trashed --all-boards --from-nodes SPARE --nodes CLUSTER'"
 
     func text(node: UInt64, folder: String) -> String {
         let why =
@@ -50,6 +56,7 @@ package struct StopMarker: Sendable, Equatable {
             case .restored: "its cluster was replaced by a restore"
             case .secondCluster: "its data folder belongs to a second cluster, founded beside the one that its peers know"
             case .oldCopy: "its data folder is an old copy from when it was the only voter"
+            case .retired: "its data folder comes from a restore that was retired"
             }
         return "node \(node) has stopped serving: \(why). To keep the jobs that only it has, run 'jobboard backup --data "
             + "\(folder) FILE', \(Self.recovery). To rejoin, move the folder away and start with the current cluster file. "

@@ -10,7 +10,7 @@ struct ResumeNodeCommand: ParsableCommand {
         discussion: """
             A node stops, and stays stopped, when it learns that a restore has replaced its cluster, or that it leads a second \
             one. Run this only if its side is the right one, and stop the other side first: that side can no longer stop this \
-            node, so both would hand out the same jobs.
+            node, so both would hand out the same jobs. On a terminal, the command asks first.
 
             Example:
               jobboard resume-node /var/lib/jobboard
@@ -19,9 +19,21 @@ struct ResumeNodeCommand: ParsableCommand {
     @Argument(help: ArgumentHelp("The node's data folder.", valueName: "folder"), completion: .directory)
     var folder: String
 
+    @Flag(help: "Don't ask for confirmation.")
+    var yes = false
+
     func run() throws {
-        let wasStopped = try StopMarker.overrule(in: folder)
-        guard wasStopped else { throw CommandFailure.usage(Console.printable("\(folder) is not the folder of a stopped node")) }
+        guard let marker = try StopMarker.find(in: folder) else {
+            throw CommandFailure.usage(Console.printable("\(folder) is not the folder of a stopped node"))
+        }
+        // The folder has no addresses, and silence would not prove that the other side has stopped.
+        let risk = "if the other side still runs, both will hand out the same jobs"
+        let isConfirmed = try !yes && ConfirmationOptions.isInteractive && ConfirmationOptions.ask("resume this node; \(risk)")
+        try marker.overrule(in: folder)
+        if !isConfirmed { Console.warn("\(risk); stop it before you start this node") }
         Console.note("the node may start again")
+        if let generation = marker.restore {
+            Console.note("to give up the restore for good, run 'jobboard retire-generation \(generation) FOLDER' for each node")
+        }
     }
 }

@@ -25,10 +25,19 @@ struct ConfirmationOptions: ParsableArguments {
             return false
         }
         if yes { return true }
-        let terminal = open("/dev/tty", O_RDWR | O_CLOEXEC)
-        guard terminal >= 0 else {
+        guard try Self.ask(deed) else {
             throw .usage("would \(deed), but there is no terminal to confirm on; pass --yes to proceed or --dry-run to preview")
         }
+        return true
+    }
+
+    /// False in a pipeline and in the background, where a question would hold up a script.
+    static var isInteractive: Bool { tcgetpgrp(STDIN_FILENO) == getpgrp() && isatty(STDERR_FILENO) == 1 }
+
+    /// Returns false if there is no terminal. Throws if the user says no.
+    static func ask(_ deed: String) throws(CommandFailure) -> Bool {
+        let terminal = open("/dev/tty", O_RDWR | O_CLOEXEC)
+        guard terminal >= 0 else { return false }
         defer { close(terminal) }
         _ = Console.write(Array("About to \(deed). Continue? [y/N] ".utf8), to: terminal)
         var answer = [UInt8](repeating: 0, count: 256)

@@ -22,12 +22,14 @@ struct RivalsTests {
     /// What node 1 does after each of these peers has shown the same facts.
     private static func verdicts(
         _ ours: PeerFacts, meets theirs: PeerFacts, of peers: [UInt64] = [2, 3], isDialled: Bool = false,
-        knowsBetter: Bool = false, overruled: Set<String> = []
+        knowsBetter: Bool = false, isAtNewAddress: Bool = false, overruled: Set<String> = [], retired: Set<UInt64> = []
     ) -> [String] {
         var rivals = Rivals(of: NodeID(1))
-        rivals.overruled = overruled
+        (rivals.overruled, rivals.retired) = (overruled, retired)
+        var encounter = Rivals.Encounter(isDialled: isDialled, knowsBetter: knowsBetter)
+        encounter.isAtNewAddress = isAtNewAddress
         return peers.map { peer in
-            switch rivals.meet(NodeID(peer), theirs, ours: ours, .init(isDialled: isDialled, knowsBetter: knowsBetter), now: 0) {
+            switch rivals.meet(NodeID(peer), theirs, ours: ours, encounter, now: 0) {
             case .isFine: "fine"
             case .rival: "rival"
             case .stop(let reason, _): reason.rawValue
@@ -36,7 +38,8 @@ struct RivalsTests {
     }
 
     private let three = facts([1, 2, 3], index: 9)
-    private let restored = facts([2, 3, 4], generation: restore)
+    private let leaderless = facts([1, 2, 3], index: 9, isServing: false)
+    private let restored = facts([1, 2, 3, 4, 5], generation: restore)
 
     @Test func `nodes of one history are no rivals, also if one lags or lacks a mark`() {
         #expect(Self.verdicts(Self.facts([1, 2, 3]), meets: three, knowsBetter: true) == ["fine", "fine"])
@@ -46,8 +49,42 @@ struct RivalsTests {
 
     @Test func `a restore stops an old node that dials it, or that two of its nodes dial`() {
         #expect(Self.verdicts(three, meets: restored, of: [2], isDialled: true) == ["restored"])
-        #expect(Self.verdicts(three, meets: restored, of: [2, 2, 3]) == ["rival", "rival", "restored"])
+        #expect(Self.verdicts(leaderless, meets: restored, of: [2, 2, 3]) == ["rival", "rival", "restored"])
+        #expect(Self.verdicts(Self.facts([1]), meets: restored) == ["rival", "restored"])
         #expect(Self.verdicts(restored, meets: three, isDialled: true, knowsBetter: true) == ["rival", "rival"])
+    }
+
+    @Test func `machines that are listed by mistake stop no node`() {
+        let older = Self.facts([1, 2, 3, 4, 5], mark: 9, began: 1)
+        for ours in [three, leaderless, Self.facts([1])] {
+            for other in [restored, older] {
+                #expect(Self.verdicts(ours, meets: other, of: [4, 5], isDialled: true, knowsBetter: true) == ["rival", "rival"])
+            }
+            for isDialled in [true, false] {
+                #expect(Self.verdicts(ours, meets: restored, isDialled: isDialled, isAtNewAddress: true) == ["rival", "rival"])
+            }
+            #expect(
+                Self.verdicts(ours, meets: Self.facts([4, 5, 6], generation: Self.restore), of: [4, 5]) == ["rival", "rival"])
+        }
+        #expect(Self.verdicts(three, meets: restored, of: [4, 5]) == ["rival", "rival"])
+    }
+
+    @Test func `an old node that has the restore's file stops although it dials too`() {
+        var rivals = Rivals(of: NodeID(1))
+        let meetings: [(UInt64, Bool)] = [(4, false), (4, true), (5, false)]
+        let verdicts = meetings.map { peer, isDialled in
+            rivals.meet(NodeID(peer), restored, ours: leaderless, .init(isDialled: isDialled, knowsBetter: false), now: 0)
+        }
+        #expect(verdicts == [.rival, .rival, .stop(.restored, rival: "7-\(Self.restore)")])
+    }
+
+    @Test func `a retired generation stops no node, and stops when it is told`() throws {
+        #expect(Self.verdicts(three, meets: restored, isDialled: true, retired: [Self.restore]) == ["rival", "rival"])
+        var kept = three
+        (kept.retired, kept.receiverEntry.hasMoved) = ([Self.restore], true)
+        #expect(try PeerFacts(kept.extensions) == kept)
+        #expect(Self.verdicts(restored, meets: kept, of: [2]) == ["retired"])
+        #expect(Self.verdicts(Self.facts([1, 2, 3], generation: Self.restore + 1), meets: kept, of: [2]) == ["rival"])
     }
 
     @Test func `a restore with one voter, one that has not run, and an overruled one stop nothing`() {

@@ -1,0 +1,41 @@
+import ArgumentParser
+import CommandSupport
+import EventLog
+import NodeServer
+
+/// `jobboard retire-generation`.
+struct RetireGenerationCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "retire-generation",
+        abstract: "Give up a restore for good, and keep the cluster that it was to replace.",
+        discussion: """
+            Run this for each node that you keep, then start it or send it SIGHUP. The restore's nodes can no longer stop it, \
+            and stop themselves when they meet it. Nodes that join later learn this from their peers.
+
+            Example:
+              jobboard retire-generation 1885660012345678 /var/lib/jobboard
+            """)
+
+    @Argument(help: "The number that 'jobboard restore-backup' or 'jobboard resume-node' printed.")
+    var generation: UInt64
+
+    @Argument(help: ArgumentHelp("The data folder of a node that you keep.", valueName: "folder"), completion: .directory)
+    var folder: String
+
+    @OptionGroup var confirmation: ConfirmationOptions
+
+    func run() throws {
+        let disk = try PosixDisk(path: folder, access: .reader)
+        guard try EventLog.owner(on: disk) != nil else {
+            throw CommandFailure.usage(Console.printable("\(folder) is not the data folder of a node"))
+        }
+        let own = EventLog.origin(on: disk).generation
+        guard generation > own else {
+            throw CommandFailure.usage(Console.printable("\(folder) holds generation \(own), and can only retire a later one"))
+        }
+        guard try confirmation.allows("retire generation \(generation) for good, which stops its nodes") else { return }
+        try HistoryNotes.retire(generation, in: folder)
+        if let marker = try StopMarker.find(in: folder), marker.restore == generation { try marker.overrule(in: folder) }
+        Console.note("generation \(generation) is retired; start the node, or send it SIGHUP")
+    }
+}
