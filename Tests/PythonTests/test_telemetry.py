@@ -137,6 +137,7 @@ def test_runs_are_spans_and_failures_are_events(project, post, direct):
         job = direct.get(event["tags"]["jobboard.uuid"])
         assert [event["tags"][tag] for tag in ("region", "jobboard.name", "jobboard.board")] == ["eu", job.name, job.board]
         assert event["exception"]["values"][-1]["type"] == failures[job.uuid]
+        assert event["exception"]["values"][-1]["mechanism"]["handled"] is False
         assert event.get("user", {}).get("id") == (job.uuid if job.uuid in [*known, stuck] else None)
         crumbs = [crumb["message"] for crumb in event["breadcrumbs"]["values"] if crumb["category"] == "task"]
         assert crumbs == ([job.uuid] if job.uuid in [*known, *anonymous, stuck] else [])

@@ -37,6 +37,7 @@ class RunScope:
 
     def __init__(self, job: Job, elapsed: float) -> None:
         self._job, self._has_failed = job, False
+        self._error: BaseException | None = None
         self._isolation, self._current = (scope.fork() for scope in self._inherited)
         scope = self._isolation
         scope.clear_breadcrumbs()
@@ -57,7 +58,11 @@ class RunScope:
         if self._has_failed and getattr(hint.get("log_record"), "name", None) == "jobboard.worker":
             # The logging integration would report the failure a second time.
             return None
+        is_failure = self._error is not None and self._error is (hint.get("exc_info") or (None, None))[1]
         for exception in event.get("exception", {}).get("values", ()):
+            if is_failure:
+                # `capture_exception` has no option for it.
+                exception["mechanism"] = (exception.get("mechanism") or {"type": "generic"}) | {"handled": False}
             for frame in (exception.get("stacktrace") or {}).get("frames", ()):
                 if (frame.get("module") or "").startswith("jobboard."):
                     # They hold the details, and tokens.
@@ -65,14 +70,16 @@ class RunScope:
         return event
 
     def raised(self, error: BaseException) -> None:
-        self._has_failed = True
+        self._has_failed, self._error = True, error
         sentry_sdk.capture_exception(error)
+        # Its frames must not outlive the run.
+        self._error = None
 
     def aborted(self, kind: str, message: str, stack: str) -> None:
         self._has_failed = True
         sentry_sdk.capture_event({
             "level": "error",
-            "exception": {"values": [{"type": kind, "value": message}]},
+            "exception": {"values": [{"type": kind, "value": message, "mechanism": {"type": "generic", "handled": False}}]},
             "extra": {"stack": stack},
             # All timeouts would otherwise be one issue.
             "fingerprint": ["jobboard", self._job.name, kind],
