@@ -5,9 +5,11 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncGenerator, AsyncIterator
 from contextlib import suppress
+from typing import Any
 
 from jobboard._core.attempts import Attempt, NoReply, Reply, Wait, Where
 from jobboard._core.calls import Background, Call, Step, Stream, T
+from jobboard._core.proxies import refusal
 from jobboard._core.security import tls_context
 
 try:
@@ -113,16 +115,23 @@ class AsyncTransport:
         timeout = aiohttp.ClientTimeout(total=None, connect=step.connect_timeout * 0.99, ceil_threshold=step.timeout + 1)
         tls = tls_context(step.security.authorities) if url.scheme == "https" else True
         headers = step.security.headers(step.headers)
+        route: dict[str, Any] = {}
+        if proxy := step.security.proxies.get(step.node):
+            route = {"proxy": URL.build(scheme="http", host=proxy.host, port=proxy.port), "proxy_headers": dict(proxy.headers)}
+            # Without a tunnel, the request itself goes to the proxy.
+            headers = headers if url.scheme == "https" else headers | proxy.headers
         # aiohttp repeats a PUT or DELETE whose connection breaks, so an earlier copy may have been sent.
         may_repeat = step.method in ("PUT", "DELETE")
         try:
             async with http.request(
-                step.method, url, data=step.body, headers=headers, timeout=timeout, allow_redirects=False, ssl=tls
+                step.method, url, data=step.body, headers=headers, timeout=timeout, allow_redirects=False, ssl=tls, **route
             ) as reply:
                 return Reply.of(reply.status, await reply.read(), reply.headers)
         except aiohttp.ClientConnectorError as error:
             cause = error.certificate_error if isinstance(error, aiohttp.ClientConnectorCertificateError) else error.os_error
-            return NoReply.of(cause, was_sent=may_repeat)
+            return NoReply.of(cause, was_sent=may_repeat).through_proxy(proxy is not None)
+        except aiohttp.ClientHttpProxyError as error:
+            return NoReply(refusal(error.status), was_sent=may_repeat).through_proxy(True)
         except asyncio.TimeoutError as error:
             return NoReply("timed out", was_sent=not isinstance(error, aiohttp.ConnectionTimeoutError))
         except (aiohttp.ClientError, OSError):

@@ -12,6 +12,7 @@ from contextlib import suppress
 from urllib.parse import quote, urlsplit
 
 from jobboard._core.attempts import Attempt, NoReply, Reply
+from jobboard._core.proxies import Proxy, refusal
 from jobboard._core.security import tls_context
 
 #: Idle connections that are kept per node. More can be in use.
@@ -71,6 +72,12 @@ class _Reader:
             body, stays_open = bytes(self._data[self._start :]), False
         return Reply.of(status, body, fields), stays_open and self._start == len(self._data)
 
+    def expect_tunnel(self) -> None:
+        if not (match := _STATUS.match(self._through(_END_OF_HEAD))):
+            raise _NotHTTP
+        if not match[2].startswith("2"):
+            raise _NotHTTP(refusal(int(match[2])))
+
     def _chunks(self) -> bytes:
         body = bytearray()
         while match := _CHUNK.match(self._through(_END_OF_LINE)):
@@ -117,7 +124,7 @@ class _Reader:
 class Connections:
     """Those to one node, for any number of threads. `authorities`: the ones that they trust."""
 
-    def __init__(self, node: str, authorities: str | None) -> None:
+    def __init__(self, node: str, authorities: str | None, proxy: Proxy | None = None) -> None:
         url = urlsplit(node)
         self.authorities, self._is_secure = authorities, url.scheme == "https"
         self._prefix, usual_port = quote(url.path, safe="/%!$&'()*+,;=:@"), 443 if self._is_secure else 80
@@ -127,6 +134,14 @@ class Connections:
         host = f"[{self._name}]" if ":" in self._name else self._name
         port = "" if self._port == usual_port else f":{self._port}"
         self._common = f"HTTP/1.1\r\nHost: {host}{port}\r\nUser-Agent: jobboard-python\r\nAccept-Encoding: identity\r\n"
+        self._tunnel, self._has_proxy = b"", proxy is not None
+        if proxy is not None:
+            login = "".join(f"{name}: {value}\r\n" for name, value in proxy.headers.items())
+            if self._is_secure:
+                self._tunnel = f"CONNECT {host}:{self._port} HTTP/1.1\r\nHost: {host}:{self._port}\r\n{login}\r\n".encode()
+            else:
+                self._prefix, self._common = f"http://{host}{port}{self._prefix}", self._common + login
+            self._host, self._port = proxy.host, proxy.port
         self._idle: list[socket.socket] = []
         self._is_closed = False
         weakref.finalize(self, _close_all, self._idle)
@@ -141,7 +156,7 @@ class Connections:
         try:
             connection = self._reuse() or self._connect(step.connect_timeout)
         except (OSError, UnicodeError) as error:
-            return NoReply.of(error, was_sent=False)
+            return NoReply.of(error, was_sent=False).through_proxy(self._has_proxy)
         is_kept = False
         try:
             if connection.gettimeout() != step.timeout:
@@ -186,6 +201,9 @@ class Connections:
         connection = socket.create_connection((self._host, self._port), timeout)
         try:
             connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            if self._tunnel:
+                connection.sendall(self._tunnel)
+                _Reader(connection, timeout).expect_tunnel()
             if self._is_secure:
                 return tls_context(self.authorities).wrap_socket(connection, server_hostname=self._name)
             return connection

@@ -63,7 +63,7 @@ class Transport:
         pools = self._pools.get()
         pool = old = pools.get(step.node)
         if pool is None or pool.authorities != step.security.authorities:
-            pool = pools[step.node] = Connections(step.node, step.security.authorities)
+            pool = pools[step.node] = Connections(step.node, step.security.authorities, step.security.proxies.get(step.node))
             if old is not None:
                 old.close()
         return pool.attempt(step)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import ssl
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from jobboard._core.security import Security, tls_reason
 
@@ -53,6 +53,9 @@ class NoReply:
         if isinstance(error, ConnectionError) and error.errno:
             return NoReply(os.strerror(error.errno).lower(), was_sent)
         return NoReply("timed out" if isinstance(error, TimeoutError) else str(error), was_sent)
+
+    def through_proxy(self, has_proxy: bool) -> NoReply:
+        return replace(self, reason=f"through the proxy: {self.reason}") if has_proxy else self
 
 
 class Signal:

@@ -337,6 +337,8 @@ def _answer(node: str, request: Request, reply: Reply | NoReply) -> Any:
             return data
         if isinstance(error := data.get("error"), dict) and "code" in error:
             raise JobboardError.from_json(error)
+    if reply.status == 407:
+        raise JobboardError(f"the proxy for {node} asks for a valid user name and password (HTTP status 407)", "not_applied")
     if reply.status in (408, 429) or reply.status >= 500:
         raise Unavailable(f"HTTP status {reply.status} from a proxy", "unknown")
     raise JobboardError(f"{node} sent HTTP status {reply.status} without a jobboard answer; is it a node's HTTP port?", "unknown")

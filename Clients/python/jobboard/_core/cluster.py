@@ -14,6 +14,7 @@ from jobboard._core.forking import PerProcess
 from jobboard._core.history import Pin
 from jobboard._core.ledger import Ledger
 from jobboard._core.numbering import Numbering
+from jobboard._core.proxies import proxy_for
 from jobboard._core.running import running
 from jobboard._core.security import Credentials, Security, without_tokens
 from jobboard._core.shortcut import Shortcut
@@ -120,6 +121,7 @@ class Cluster:
     ) -> None:
         self.security = Security(credentials)
         self.nodes = Nodes(urls, self.security)
+        self.security.proxies = {url: proxy_for(url) for url in self.nodes.urls}
         self.ledgers: PerProcess[WeakValueDictionary[int, Ledger]] = PerProcess(WeakValueDictionary)
         self.numbering = PerProcess(Numbering)
         self._set(default_board() if board is None else board, timeout)

@@ -13,6 +13,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
+from jobboard._core.proxies import Proxy
 from jobboard.errors import InvalidArgument
 
 File = str | os.PathLike[str]
@@ -71,6 +72,8 @@ class Security:
         self._replacements = 0
         #: What the token's worker names must start with; None until the cluster has said it.
         self.who_prefix: str | None = None
+        #: By the node's URL.
+        self.proxies: dict[str, Proxy | None] = {}
         if given.token is not None:
             self._token = _token(given.token, "a token must be")
         elif path := _path(given.token_file, TOKEN_VARIABLE):
