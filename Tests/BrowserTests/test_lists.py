@@ -91,6 +91,16 @@ class ListTests(ConsoleCase):
         states = [self.cluster.get(f"v1/jobs/{uuid}")["state"] for uuid in [*uuids, other]]
         self.assertEqual(states, ["UNCLAIMED", "UNCLAIMED", "TRASHED"])
 
+    def test_a_retry_warns_of_cancelled_jobs(self):
+        for name in ["one", "two"]:
+            self.post("revived", "trashed", name=name, failure="cancelled")
+        self.show_list("revived", filter="state=trashed")
+        for place, label in [("tbody button", "Retry"), (".tabs button", "Retry all")]:
+            self.press(place, label)
+            self.find("dialog", "This restores 1 cancelled job.")
+            self.confirm()
+        self.find(".empty")
+
     def test_a_uuid_is_found_on_any_board(self):
         uuid = self.post("far", "complete", name="sought")
         for text in [uuid, f"{{{uuid.upper()}}}", uuid.replace("-", "")]:

@@ -16,6 +16,7 @@ type outcome struct {
 
 type postedJob struct {
 	UUID              string `json:"uuid"`
+	State             State  `json:"state"`
 	Duplicate         bool   `json:"duplicate"`
 	ParentGroup       string `json:"parent_group"`
 	AfterUnknownGroup bool   `json:"after_unknown_group"`
@@ -81,6 +82,8 @@ func (p *postedJob) read(r *jsontext.Reader) {
 		switch string(key) {
 		case "uuid":
 			p.UUID = r.String()
+		case "state":
+			p.State = State(r.String())
 		case "duplicate", "parent_group", "after_unknown_group":
 			r.Member(key, p)
 		default:

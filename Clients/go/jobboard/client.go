@@ -135,6 +135,9 @@ func (c *Client) post(ctx context.Context, key string, jobs []NewJob) ([]Posted,
 	for i, each := range op.Posted {
 		// What our own earlier attempt has posted is no duplicate to the caller.
 		posted[i] = Posted{each.UUID, board, each.Duplicate && each.UUID != posted[i].UUID}
+		if posted[i].Duplicate && each.State == Trashed {
+			c.Logger().Warn("nothing was posted: a cancelled or failed job has this uuid or key", "job", each.UUID)
+		}
 		if each.AfterUnknownGroup && !each.Duplicate {
 			c.Logger().Warn("a job doesn't wait, since its group is unknown", "job", each.UUID, "group", each.ParentGroup)
 		}

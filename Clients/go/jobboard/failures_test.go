@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -205,4 +206,15 @@ func TestSignalsAreNotRepeatedIfTheirSessionHasDroppedTheAnswer(t *testing.T) {
 		equal(t, max(len(must(handle.Job(ctx)).Signals), count), count)
 		return isLost.Load()
 	})
+}
+
+func TestAPostThatMeetsACancelledJobWarns(t *testing.T) {
+	var log bytes.Buffer
+	ctx, client := setUp(t, func(config *jobboard.Config) { config.Logger = slog.New(slog.NewTextHandler(&log, nil)) })
+	handle := must(echo.Post(ctx, client, nil))
+	if err := handle.Cancel(ctx); err != nil {
+		t.Fatal(err)
+	}
+	must(echo.Post(ctx, client, nil, jobboard.UUID(handle.UUID)))
+	equal(t, strings.Contains(log.String(), "nothing was posted"), true)
 }

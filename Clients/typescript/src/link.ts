@@ -173,6 +173,9 @@ export class Link {
     if (answer.after_unknown_group && !isDuplicate) {
       this.log.warn(`no job is known in the group ${answer.parent_group}, so job ${answer.uuid} doesn't wait for it`);
     }
+    if (answer.state === "TRASHED" && isDuplicate) {
+      this.log.warn(`nothing was posted: job ${answer.uuid} has this uuid or key, and was cancelled or has failed`);
+    }
     return new JobHandle(this, board, answer.uuid, isDuplicate);
   }
 }

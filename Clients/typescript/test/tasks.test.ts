@@ -223,6 +223,15 @@ describe("on a test node", () => {
     await assert.rejects(task.post(null, { notBefore, delay: 1 }), hasCode("invalid_argument"));
   });
 
+  test("a post that meets a cancelled job warns", async () => {
+    const warnings: string[] = [];
+    const task = setUp({ logger: { ...quiet, warn: (text) => warnings.push(text) } }).app.task("charge", () => {});
+    const handle = await task.post();
+    await handle.cancel();
+    await task.post(undefined, { uuid: handle.uuid });
+    assert.match(warnings.join(), /nothing was posted/);
+  });
+
   test("a missing await is reported", async () => {
     const warnings: string[] = [];
     const { app, board } = setUp({ logger: { ...quiet, warn: (text) => warnings.push(text) } });

@@ -6,6 +6,7 @@ extension JobboardClient {
     /// Begins to change all jobs that match a filter, and returns at once.
     ///
     /// Each job is changed at most once. Claimed jobs are never touched, and neither are jobs that are posted after the call.
+    /// `restore` and `retry` also restore cancelled jobs, whose `lastFailure` is "cancelled".
     ///
     ///     var retry = BulkRequest(board: "mail", filter: try JobFilter("failure~timeout"), action: .retry)
     ///     retry.rate = 50

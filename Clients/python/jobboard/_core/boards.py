@@ -13,6 +13,7 @@ from jobboard._core.calls import Call, Request, Stream
 from jobboard._core.cluster import Cluster, default_name
 from jobboard._core.jobs import pages
 from jobboard._core.values import Duration
+from jobboard.errors import JobboardError, Unavailable
 from jobboard.models import Board, BulkOperation, BulkPreview, Entity, Event, EventPage, SessionSummary
 
 if TYPE_CHECKING:
@@ -111,10 +112,28 @@ def start_bulk(
     """Starts changing all jobs that match a filter, in the background. `rate` is in jobs per second.
 
     `with_dependants`: "restore" and "retry" also restore the jobs that were trashed because of those.
+    Both restore cancelled jobs too, and log a warning if any match.
     """
     fields = _bulk_fields(action, filter, with_dependants, changes)
     fields |= {"limit": limit, "rate": rate, "reason": reason, "who": default_name()}
+    if fields["action"] in ("restore", "retry"):
+        yield from _warn_of_cancelled(cluster, action, filter)
     return BulkOperation.from_json((yield from calls.post_once(cluster, f"{cluster.path}/bulk", fields)))
+
+
+def _warn_of_cancelled(cluster: Cluster, action: BulkAction, filter: str) -> Call[None]:
+    try:
+        found = yield from preview_bulk(cluster, action, f"{filter} failure~cancelled")
+    except Unavailable as error:
+        error.outcome = "not_applied"
+        raise
+    except JobboardError:
+        # The operation reports it, if it has it too.
+        return
+    # The filter also matches failures that merely contain the word.
+    others = sum((job.state, job.last_failure) != ("TRASHED", "cancelled") for job in found.sample)
+    if count := found.matched - found.skipped - others:
+        calls.log.warning("the bulk operation on %r also restores cancelled jobs: up to %d", filter, count)
 
 
 def preview_bulk(

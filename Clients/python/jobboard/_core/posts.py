@@ -259,7 +259,11 @@ def _post(cluster: Cluster, jobs: list[NewJob], idempotency_key: str | None) -> 
     answers = answer.get("posted") or answer.get("jobs", [answer])
     for group in {job["parent_group"] for job in answers if job.get("after_unknown_group") and not job.get("duplicate")}:
         log.warning("no job is known in group %r, so the jobs posted after it do not wait", group)
-    return [_posted(cluster.board, *each) for each in zip(answers, jobs, items, uuids, strict=True)]
+    posted = [_posted(cluster.board, *each) for each in zip(answers, jobs, items, uuids, strict=True)]
+    for job in posted:
+        if job.duplicate and job.state == "TRASHED":
+            log.warning("nothing was posted: job %s has this uuid or key, and was cancelled or has failed", job.uuid)
+    return posted
 
 
 #: True of every job with a brief answer. It has no key and no dependencies, so the cluster ignores the options for those.

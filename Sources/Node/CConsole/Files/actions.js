@@ -87,6 +87,11 @@ const it = (jobs, one, many) => (jobs.length === 1 ? one : many);
 /** Once its on_trash job has run, a job's steps may no longer hold, so a restore must say what becomes of them. */
 const isRestorable = (job) => job.state === 'TRASHED' && !job.on_trash_job;
 
+const isCancelled = (job) => job.state === 'TRASHED' && job.last_failure === 'cancelled';
+
+const Revived = ({ number, isBound }) => number > 0 && html`
+  <p class="problem">This restores ${isBound ? 'up to ' : ''}${plural(number, 'cancelled job')}.</p>`;
+
 const dependants = {
   name: 'dependants', label: 'Jobs that were trashed because of it', tag: 'select', initial: 'stay',
   children: options([['stay', 'stay in the trash'], ['return', 'are restored too']]),
@@ -218,10 +223,11 @@ export { runNow };
 /** A retry also brings back the jobs that were trashed because of these, unless the cluster is known to be too old for that. */
 export const retrying = () => (known.nodes.some((node) => node.status?.format < 3) ? restore : restoreAll);
 
-/** One click and no question: it only lets a job that has failed run again. */
+/** One click and no question: it only lets a job that has failed run again. For a cancelled job, it asks. */
 export function Retry({ job, changed }) {
   const action = [retrying(), job.failures + job.lost_claims > 0 && runNow].find((one) => one && one.fits(job));
-  const retry = () => run(action, [job]).catch((error) => note(error.message, { isBad: true })).then(changed);
+  const retry = () => (isCancelled(job) ? openAction(action, [job], changed)
+    : run(action, [job]).catch((error) => note(error.message, { isBad: true })).then(changed));
   return action && html`<button class="quiet" aria-label="Retry ${job.uuid.slice(0, 8)}" onClick=${retry}>Retry</button>`;
 }
 
@@ -235,6 +241,7 @@ function ActionForm({ action, jobs, changed, close }) {
   };
   return html`
     <${Form} ...${action} fields=${fields} command=${command} send=${send} close=${close}>
+      ${action.verb.startsWith('restore') && html`<${Revived} number=${jobs.filter(isCancelled).length} />`}
       <p>${action.effect(jobs)}${jobs.length > 1 && ' The command for the first job:'}</p><//>`;
 }
 
@@ -249,7 +256,7 @@ const mostUnconfirmed = 100;
 
 /** Counts what would change: the leader looks at the jobs in parts, so this goes on until it has seen all. */
 function usePreview(boards, body) {
-  const [preview, setPreview] = useState({ number: 0, examined: 0, expected: 0, boards: [] });
+  const [preview, setPreview] = useState({ number: 0, examined: 0, expected: 0, boards: [], sample: [] });
   useEffect(() => {
     let isOver = false, sum = preview;
     async function look(board, cursor) {
@@ -258,6 +265,7 @@ function usePreview(boards, body) {
       sum = {
         number: sum.number + found, examined: sum.examined + part.examined, expected: sum.expected + (cursor ? 0 : part.expected),
         position: sum.position ?? part.position, boards: [...new Set([...sum.boards, ...(found ? [board] : [])])],
+        sample: [...sum.sample, ...part.sample].slice(0, 100),
       };
       setPreview(sum);
       if (part.cursor && !isOver) await look(board, part.cursor);
@@ -279,6 +287,10 @@ function BulkForm({ action, boards, filter, changed, close }) {
   });
   const preview = usePreview(boards, body({ priority: priority.initial }));
   const { number } = preview;
+  // This also matches failures that merely contain the word, so only the sample is certain.
+  const cancelled = usePreview(action.bulk.action === 'restore' ? boards : [], { action: 'restore', filter: `${filter} failure~cancelled` });
+  const unseen = cancelled.number - cancelled.sample.length;
+  const isCounted = preview.isComplete && Boolean(cancelled.isComplete || cancelled.error);
   const affected = number ? preview.boards : boards.slice(0, 1);
   const place = number || boards.length === 1 ? affected.join(', ') : 'any board';
   // What is posted from now on is no part of what the count showed.
@@ -299,13 +311,14 @@ function BulkForm({ action, boards, filter, changed, close }) {
   };
   if (preview.error) return html`<${Problem} error=${preview.error} /><div class="buttons"><button onClick=${close}>Close</button></div>`;
   return html`
-    <${Form} label=${action.label} isDangerous=${action.isDangerous} isReady=${preview.isComplete && number > 0} fields=${fields}
+    <${Form} label=${action.label} isDangerous=${action.isDangerous} isReady=${isCounted && number > 0} fields=${fields}
       command=${command} send=${send} close=${close}>
       <p role="status">
-        ${preview.isComplete ? html`<b>${plural(number, 'job')}</b> of ${place} ${number === 1 ? 'matches' : 'match'} <code>${filter}</code>. ` : html`
+        ${isCounted ? html`<b>${plural(number, 'job')}</b> of ${place} ${number === 1 ? 'matches' : 'match'} <code>${filter}</code>. ` : html`
           Counting: <b>${count(number)}</b> so far${preview.examined < preview.expected ? `, ${Math.floor((100 * preview.examined) / preview.expected)} % scanned` : ''}. `}
         ${action.effect({ length: number })}
-      </p><//>`;
+      </p>
+      <${Revived} number=${cancelled.sample.filter(isCancelled).length + unseen} isBound=${unseen > 0} /><//>`;
 }
 
 /** @param {() => void} changed called when it has begun */

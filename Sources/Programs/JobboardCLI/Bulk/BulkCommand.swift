@@ -51,7 +51,8 @@ struct BulkRetryCommand: AsyncParsableCommand {
         discussion: """
             Trashed jobs are restored. Waiting jobs that have ever failed or lost a claim become claimable immediately, even if \
             they were given another delay since. Other delayed jobs and suspended ones keep waiting. Jobs whose \
-            --on-trash job was posted are skipped.
+            --on-trash job was posted are skipped. Cancelled jobs are restored too, with a warning; 'failure~TEXT' selects \
+            only those that failed with that text.
 
             Examples:
               jobboard bulk retry 'failure~"connection refused"' --rate 50 --wait

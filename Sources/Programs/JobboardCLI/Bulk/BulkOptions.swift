@@ -43,6 +43,7 @@ struct BulkOptions: ParsableArguments {
         request.includesDependants = withDependants
         try await cluster.withClient(board: request.board, key: idempotency.key) { client in
             if request.purgesComplete { await ClusterStatus.noteLostJobs(client) }
+            if let warning = try await CancelledJobs.warning(before: request, client) { Console.warn(warning) }
             if !confirmation.yes {
                 var preview = try await look(request, client)
                 if let limit = request.limit { preview.sample = Array(preview.sample.prefix(limit)) }

@@ -29,5 +29,8 @@ struct CancelCommand: AsyncParsableCommand, JobCommand {
     func run() async throws {
         let cancelled = try await cluster.withClient(board: board.board, key: idempotency.key) { try await $0.cancel(job) }
         try JobPrinter.printOne(cancelled, output.format)
+        if cancelled.state == .trashed, !cancelled.isCancelled, !cancelled.isPartial, !cancelled.isGone {
+            Console.warn("job \(job) was already in the trash, and still counts as failed; purge it to keep it from a bulk retry")
+        }
     }
 }

@@ -161,6 +161,7 @@ struct PostCommand: AsyncParsableCommand {
             for id in after { job.after.append(try await id.completed(by: client)) }
             let posted = try await client.post(job)
             try JobPrinter.printOne(posted.job, duplicate: posted.duplicate, output.format)
+            if let warning = CancelledJobs.warning(about: posted) { return Console.warn(warning) }
             // Only on a terminal, since cron mails any output.
             if posted.duplicate, Console.isErrorTerminal { Console.note("this job already exists; nothing was posted") }
             if !posted.duplicate, let warning = await GroupWait.warning(about: posted.job, client) { Console.warn(warning) }

@@ -37,6 +37,6 @@ struct WaitCommand: AsyncParsableCommand, JobCommand {
         guard let ended else { throw CommandFailure(.nothingToClaim, code: "not_finished", "job \(job) has not finished") }
         try JobPrinter.printOne(ended, output.format)
         guard ended.state == .trashed else { return }
-        throw CommandFailure(.refused, code: "trashed", "job \(job) is in the trash")
+        throw CommandFailure(.refused, code: "trashed", "job \(job) \(ended.isCancelled ? "was cancelled" : "is in the trash")")
     }
 }

@@ -17,6 +17,7 @@ struct FiledJob: Sendable {
         case result = "left out because complete"
         case board = "posted to the board from --board or JOBBOARD_BOARD instead of the listed one"
         case conflict = "not posted because another job has the key"
+        case trashed = "won't run: a cancelled or failed job has the same uuid or key, or is a dependency"
     }
 
     var job: NewJob

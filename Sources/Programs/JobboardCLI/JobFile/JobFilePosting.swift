@@ -145,6 +145,7 @@ struct JobFilePosting {
                 posted.losses += filed.losses
                 if let board = filed.board, board != answer.job.board { posted.losses.append(.board) }
                 if filed.state != nil, answer.job.id != filed.job.id { posted.losses.append(.conflict) }
+                if filed.state == nil, answer.job.state == .trashed { posted.losses.append(.trashed) }
                 if let workflows, filed.steps != nil, !filed.losses.contains(.steps), answer.job.id == filed.job.id {
                     try await repeating { try await workflows.write(filed, board: answer.job.board) }
                     continue
