@@ -177,6 +177,29 @@ def test_posts_carry_the_span_and_can_be_repeated_in_another(project, post):
     assert project.run("program.py") == (0, "")
 
 
+def test_posts_are_spans_on_request(project, post, direct):
+    program = """
+        import asyncio, contextlib
+        from tasks import app, jobboard, leaf, trace
+
+        leaf.post()
+        with trace.get_tracer("test").start_as_current_span("request"):
+            asyncio.run(leaf.apost())
+            app.client.post_many([jobboard.NewJob("other"), leaf.using(traceparent=None).job()])
+            with contextlib.suppress(jobboard.errors.InvalidArgument):
+                app.client.post("bad", max_failures=0)
+    """
+    project.write("program.py", program)
+    assert project.run("program.py", JOBBOARD_SEND_SPANS="1") == (0, "")
+    *sends, request = read(project, "spans")
+    assert [span["name"] for span in sends] == ["send leaf", "send leaf", "send", "send bad"]
+    assert [span["parent_id"] for span in sends] == [None, *[request["context"]["span_id"]] * 3]
+    assert {span["kind"] for span in sends} == {"SpanKind.PRODUCER"} and sends[3]["status"]["status_code"] == "ERROR"
+    *jobs, untraced = direct.jobs()
+    assert [f"0x{job.traceparent.split('-')[2]}" for job in jobs] == [span["context"]["span_id"] for span in sends[:3]]
+    assert untraced.traceparent is None and sends[0]["attributes"]["messaging.message.id"] == jobs[0].uuid
+
+
 def test_a_broken_sampler_fails_no_job(project, post):
     program = """
         from unittest import mock

@@ -223,8 +223,8 @@ class App:
     def _new_job(self, name: str, board: str | None, details: dict[str, Any], options: JobOptions, rules: Rules) -> NewJob:
         """Every job of a task is made here, however it is posted."""
         options = options.copy()
-        if "traceparent" not in options:
-            options["traceparent"] = _current_trace()
+        is_chosen = "traceparent" in options
+        trace = options.setdefault("traceparent", _current_trace())
         if self._post_hooks:
             if options.get("tags") is not None:
                 # A hook may append to it.
@@ -241,6 +241,7 @@ class App:
             raise error if rules.convert else _convert.advised(error) from None
         job._board = board if board is None or self._redirect is None else self._client_for(board).board
         job._time_limit_ms, job._home = values.milliseconds(rules.max_run, "timeout"), self._board or ""
+        job._has_default_trace = not is_chosen and options.get("traceparent", trace) == trace
         undo = options.get("on_trash")
         if isinstance(undo, NewJob) and undo._board is not None and undo._board != (own := job._board or self.client.board):
             warn_once(f"as on_trash of {name}, {undo.fields['name']} runs on the board {own}, not on {undo._board}")

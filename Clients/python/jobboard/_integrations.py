@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import logging
+import os
 import sys
 import threading
 import time
@@ -11,7 +12,7 @@ from contextlib import AbstractContextManager, ExitStack, contextmanager, nullco
 from typing import TYPE_CHECKING, TypeVar
 
 if TYPE_CHECKING:
-    from jobboard._opentelemetry import RunSpan
+    from jobboard._opentelemetry import RunSpan, SendSpan
     from jobboard._sentry import RunScope
     from jobboard.models import Job
 
@@ -69,6 +70,30 @@ def traceparent() -> str | None:
     from jobboard import _opentelemetry
 
     return _opentelemetry.traceparent()
+
+
+def wants_send_spans() -> bool:
+    """Only on request, since they come between a run's span and the parent that it has without them."""
+    return bool(sys.modules.get(_TRACING)) and os.environ.get("JOBBOARD_SEND_SPANS", "").lower() in ("1", "true")
+
+
+@contextmanager
+def sending(names: list[str], boards: set[str]) -> Iterator[SendSpan | None]:
+    """The span is never the current one, since calls are generators that share their caller's context."""
+    spans: list[SendSpan] = []
+    with _guarded():
+        from jobboard import _opentelemetry
+
+        spans += [_opentelemetry.SendSpan(names, boards)] if _opentelemetry.is_set_up() else []
+    try:
+        yield spans[0] if spans else None
+    except Exception as error:
+        for span in spans:
+            with _guarded():
+                span.raised(error)
+        raise
+    finally:
+        _each(spans, lambda each: each.end())
 
 
 def start() -> None:

@@ -1,4 +1,4 @@
-"""Runs as spans. Only `_integrations` imports this, once the program has imported OpenTelemetry."""
+"""Posts and runs as spans. Only `_integrations` imports this, once the program has imported OpenTelemetry."""
 
 from __future__ import annotations
 
@@ -18,9 +18,9 @@ def is_set_up() -> bool:
     return not isinstance(trace.get_tracer_provider(), trace.ProxyTracerProvider | trace.NoOpTracerProvider)
 
 
-def traceparent() -> str | None:
+def traceparent(span: trace.Span | None = None) -> str | None:
     headers: dict[str, str] = {}
-    _W3C.inject(headers)
+    _W3C.inject(headers, None if span is None else trace.set_span_in_context(span))
     return headers.get("traceparent")
 
 
@@ -29,25 +29,10 @@ def _tracer(provider: trace.TracerProvider) -> trace.Tracer:
     return provider.get_tracer("jobboard")
 
 
-class RunSpan:
+class _Span:
     """After a failure, `error.type` is the exception's class, "TimeoutError" or "Crash", and there is an `exception` event."""
 
-    def __init__(self, job: Job, elapsed: float) -> None:
-        self._span = _tracer(trace.get_tracer_provider()).start_span(
-            f"process {job.name}",
-            _W3C.extract({"traceparent": job.traceparent} if job.traceparent else {}),
-            trace.SpanKind.CONSUMER,
-            {
-                "messaging.system": "jobboard",
-                "messaging.operation.name": "process",
-                "messaging.operation.type": "process",
-                "messaging.destination.name": job.board,
-                "messaging.message.id": job.uuid,
-                "jobboard.name": job.name,
-                "jobboard.failures": job.failures,
-            },
-            start_time=time.time_ns() - int(elapsed * 1e9),
-        )
+    _span: trace.Span
 
     def current(self) -> AbstractContextManager[object]:
         return trace.use_span(self._span, record_exception=False, set_status_on_exception=False)
@@ -77,3 +62,46 @@ class RunSpan:
         # Only the SDK's provider has it.
         if (force_flush := getattr(trace.get_tracer_provider(), "force_flush", None)) is not None:
             force_flush(int(seconds * 1000))
+
+
+class RunSpan(_Span):
+    def __init__(self, job: Job, elapsed: float) -> None:
+        self._span = _tracer(trace.get_tracer_provider()).start_span(
+            f"process {job.name}",
+            _W3C.extract({"traceparent": job.traceparent} if job.traceparent else {}),
+            trace.SpanKind.CONSUMER,
+            {
+                "messaging.system": "jobboard",
+                "messaging.operation.name": "process",
+                "messaging.operation.type": "process",
+                "messaging.destination.name": job.board,
+                "messaging.message.id": job.uuid,
+                "jobboard.name": job.name,
+                "jobboard.failures": job.failures,
+            },
+            start_time=time.time_ns() - int(elapsed * 1e9),
+        )
+
+
+class SendSpan(_Span):
+    """One call that posts jobs, with its retries."""
+
+    def __init__(self, names: list[str], boards: set[str]) -> None:
+        attributes: dict[str, str | int] = {
+            "messaging.system": "jobboard",
+            "messaging.operation.name": "send",
+            "messaging.operation.type": "send",
+        }
+        title = "send"
+        if len(set(names)) == 1:
+            title, attributes["jobboard.name"] = f"send {names[0]}", names[0]
+        if len(boards) == 1:
+            attributes["messaging.destination.name"] = min(boards)
+        if len(names) > 1:
+            attributes["messaging.batch.message_count"] = len(names)
+        self._span = _tracer(trace.get_tracer_provider()).start_span(title, None, trace.SpanKind.PRODUCER, attributes)
+        self.traceparent = traceparent(self._span)
+
+    def posted(self, jobs: list[Job]) -> None:
+        if len(jobs) == 1:
+            self._span.set_attribute("messaging.message.id", jobs[0].uuid)

@@ -138,11 +138,13 @@ class NewJob:
     _time_limit_ms: int | None = None
     #: It gets the span that is current when it is posted.
     _joins_trace = False
+    #: The program has not chosen its `traceparent`.
+    _has_default_trace = False
 
     def __init__(self, name: str, details: Any = None, **options: Unpack[JobOptions]) -> None:
         self.fields = {"name": name, **option_fields(options)}
         self._details = None if details is None else values.encode(details, "details", values.JSON_BYTES)
-        self._joins_trace = "traceparent" not in options
+        self._joins_trace = self._has_default_trace = "traceparent" not in options
 
     def encode(self, uuid: str | None = None) -> bytes:
         return values.encode_object({"uuid": uuid, **self.fields}, {"details": self._details})
@@ -205,7 +207,20 @@ def post_many(cluster: Cluster, jobs: Iterable[NewJob], *, idempotency_key: str 
     does without one when the cluster has no room for it, and before format 4 if it has over 16 jobs. A retry after a lost
     answer then posts a new job if the job that held the key has finished meanwhile.
     """
-    jobs = with_traces(new_jobs(jobs, "post_many"))
+    jobs = new_jobs(jobs, "post_many")
+    if not (jobs and _integrations.wants_send_spans()):
+        return (yield from _post_by_board(cluster, with_traces(jobs), idempotency_key))
+    with _integrations.sending([job.fields["name"] for job in jobs], {job._board or cluster.board for job in jobs}) as span:
+        if span is not None:
+            trace = {"traceparent": span.traceparent}
+            jobs = [job._with(fields=job.fields | trace) if job._has_default_trace else job for job in jobs]
+        posted = yield from _post_by_board(cluster, with_traces(jobs), idempotency_key)
+        if span is not None:
+            span.posted(posted)
+        return posted
+
+
+def _post_by_board(cluster: Cluster, jobs: list[NewJob], idempotency_key: str | None) -> Call[list[Job]]:
     is_plain = len(jobs) == 1 and jobs[0]._time_limit_ms is None and "on_trash" not in jobs[0].fields
     if is_plain and jobs[0]._board in (None, cluster.board):
         return (yield from _post(cluster, jobs, idempotency_key))
