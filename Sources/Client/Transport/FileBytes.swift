@@ -10,13 +10,13 @@ package import WireFormat
 
 /// Reads a whole file or pipe of limited size. Errors name the file.
 package enum FileBytes {
-    /// The text as UTF-8. `path`: nil for standard input.
-    package static func text(_ path: String?, limit: Int) throws(WireError) -> [UInt8] {
+    /// The text as UTF-8. `path`: nil for standard input. `ifTooLarge` is called before that error is thrown.
+    package static func text(_ path: String?, limit: Int, ifTooLarge: () -> Void = {}) throws(WireError) -> [UInt8] {
         let name = path ?? "standard input"
         let file = path.map { open($0, O_RDONLY | O_CLOEXEC) } ?? dup(STDIN_FILENO)
         guard file >= 0 else { throw failure(name) }
         defer { close(file) }
-        let bytes = try all(of: file, named: name, limit: limit)
+        let bytes = try all(of: file, named: name, limit: limit, ifTooLarge: ifTooLarge)
         do {
             return try TextDecoder.utf8(bytes)
         } catch {
@@ -30,7 +30,9 @@ package enum FileBytes {
         return stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFREG
     }
 
-    package static func all(of file: Int32, named name: String, limit: Int) throws(WireError) -> [UInt8] {
+    package static func all(
+        of file: Int32, named name: String, limit: Int, ifTooLarge: () -> Void = {}
+    ) throws(WireError) -> [UInt8] {
         var bytes: [UInt8] = []
         var piece = [UInt8](repeating: 0, count: 64 << 10)
         while bytes.count <= limit {
@@ -40,6 +42,7 @@ package enum FileBytes {
             guard count > 0 else { return bytes }
             bytes += piece[..<count]
         }
+        ifTooLarge()
         throw WireError("\(name): larger than \(limit) bytes")
     }
 

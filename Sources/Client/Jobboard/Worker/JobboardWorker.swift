@@ -163,10 +163,10 @@ public final class JobboardWorker: Service, Sendable {
         }
     }
 
-    /// Whether the cluster has given this worker a job that it is not done with, even if the worker does not know that yet.
-    package func ownsClaims() async throws -> Bool {
-        guard let sessions = keeper.withLockedValue({ $0 }) else { return false }
-        return try await sessions.ownsClaims()
+    /// The fences of this worker's claims, as the cluster knows them now. Nil if its session has just ended.
+    package func claims() async throws -> [UInt64]? {
+        guard let sessions = keeper.withLockedValue({ $0 }) else { return [] }
+        return try await sessions.claims()
     }
 
     /// Runs the loops, and keeps the session until the last of them has ended.

@@ -87,15 +87,14 @@ final class SessionKeeper: Sendable {
         }
     }
 
-    /// Whether the session owns a claim, which may be one whose answer is still on its way.
-    func ownsClaims() async throws(JobboardError) -> Bool {
-        guard let held = state.withLockedValue({ $0.session }) else { return false }
+    /// Asks for the fences of the session's claims, including any whose answer is still on its way. Nil if it has just ended.
+    func claims() async throws(JobboardError) -> [UInt64]? {
+        guard let held = state.withLockedValue({ $0.session }) else { return [] }
         do throws(JobboardError) {
-            return try await !board.sendHeartbeat(of: held.session, timeout: nil).isEmpty
+            return try await board.sendHeartbeat(of: held.session, timeout: nil)
         } catch {
-            // Its claims were given back just now, so the caller must look again.
             guard error.code == .sessionExpired else { throw error }
-            return true
+            return nil
         }
     }
 

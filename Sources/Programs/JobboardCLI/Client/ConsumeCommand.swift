@@ -17,6 +17,9 @@ struct ConsumeCommand: AsyncParsableCommand, JobCommand {
 
             With --fence the command is safe to retry: as long as the job is remembered, the output is the same and the \
             first result is kept.
+
+            Under 'jobboard work', if the result or a follow-up is too large, or the cluster finds it invalid, and the script \
+            then fails, the job is trashed instead of run again.
             """)
 
     @OptionGroup var credential: CredentialOptions
@@ -37,8 +40,24 @@ struct ConsumeCommand: AsyncParsableCommand, JobCommand {
     @OptionGroup var output: OutputOptions
 
     func run() async throws {
+        folder?.clear(.refused)
+        do {
+            try await consume()
+        } catch let error as JobboardError where error.code == .tooLarge || error.code == .invalidArgument {
+            noteRefusal(error.message)
+            throw error
+        }
+    }
+
+    private var folder: RunFolder? { RunFolder.inherited(for: credential.job, fence: credential.fence) }
+
+    /// Tells `jobboard work` that another run would end the same way. That is not so for broken JSON, which a pipe from a failed
+    /// program also gives.
+    private func noteRefusal(_ reason: String) { try? folder?.add([Console.printable(reason)], to: .refused) }
+
+    private func consume() async throws {
         var json: [UInt8]?
-        if let result { json = try JSONArgument.read(result, option: "--result") }
+        if let result { json = try JSONArgument.read(result, option: "--result") { noteRefusal("--result is too large") } }
         let followUps = try followUps()
         let job = try await cluster.withClient(finding: credential.job, board: board.board, key: idempotency.key) {
             try await $0.consume(
@@ -52,14 +71,16 @@ struct ConsumeCommand: AsyncParsableCommand, JobCommand {
     /// With a fence, their ids are the same each time, so that the command can be repeated.
     func followUps() throws -> [NewJob] {
         try posts.enumerated().map { index, argument in
-            var job = try Self.newJob(argument)
+            var job = try newJob(argument)
             if let fence = credential.fence { job.deriveID(from: credential.job, fence: fence, index: index) }
             return job
         }
     }
 
-    private static func newJob(_ argument: String) throws -> NewJob {
-        let json = try JSONArgument.read(argument, option: "--post", deepest: JSONReader.maximumDepth + 1)
+    private func newJob(_ argument: String) throws -> NewJob {
+        let json = try JSONArgument.read(argument, option: "--post", deepest: JSONReader.maximumDepth + 1) {
+            noteRefusal("--post is too large")
+        }
         do {
             return try NewJobJSON.read(json)
         } catch {

@@ -1,6 +1,6 @@
 import CommandSupport
 import Glibc
-import NodeServer
+import Transport
 import WireFormat
 
 /// JSON given on the command line: the text itself, `@FILE`, or `-` for standard input.
@@ -10,15 +10,18 @@ enum JSONArgument {
 
     /// Reads and validates the JSON, so that a typing error is reported before anything is sent.
     static func read(
-        _ argument: String, option: String, deepest: Int = JSONReader.maximumDepth
+        _ argument: String, option: String, deepest: Int = JSONReader.maximumDepth, ifTooLarge: () -> Void = {}
     ) throws(CommandFailure) -> [UInt8] {
         let isFile = argument == "-" || argument.hasPrefix("@")
         let bytes: [UInt8]
-        do throws(ConfigurationError) {
+        do throws(WireError) {
             let path = argument == "-" ? nil : String(argument.dropFirst())
-            bytes = isFile ? try TextFile.read(path, limit: longest) : Array(argument.trimmingPrefix("\u{feff}").utf8)
+            bytes =
+                isFile
+                ? try FileBytes.text(path, limit: longest, ifTooLarge: ifTooLarge)
+                : Array(argument.trimmingPrefix("\u{feff}").utf8)
         } catch {
-            throw .usage("\(option): \(error.description)")
+            throw .usage("\(option): \(error.message)")
         }
         do {
             // Only the value: a line feed at the end of a file is not part of it.

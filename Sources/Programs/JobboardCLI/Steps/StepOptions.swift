@@ -1,7 +1,6 @@
 import ArgumentParser
 import BoardRules
 import CommandSupport
-import FoundationEssentials
 import Jobboard
 
 /// The step's name, and the claim under which it is recorded.
@@ -31,9 +30,7 @@ struct StepOptions: ParsableArguments {
         guard let job, let who, let fence else {
             throw CommandFailure.usage("run this in a command of 'jobboard work', or specify --job, --who and --fence")
         }
-        let environment = ProcessInfo.processInfo.environment
-        let isWorkers = environment["JOBBOARD_JOB"] == "\(job)" && environment["JOBBOARD_FENCE"] == "\(fence)"
-        let folder = isWorkers ? environment[RunFolder.variable].flatMap { $0.isEmpty ? nil : RunFolder(path: $0) } : nil
+        let folder = RunFolder.inherited(for: job, fence: fence)
         try await cluster.withClient(board: board.board) { client in
             try await body(ScriptRun(client: client, id: job, who: who, fence: fence, folder: folder))
         }

@@ -43,7 +43,7 @@ struct CommandHandler: Sendable {
         return verdict
     }
 
-    /// What the command's `jobboard step`s have decided. A script that has to wait is not done, however it exits.
+    /// What the command's steps and consumes have decided. A script that has to wait is not done, however it exits.
     private static func verdict(
         notedIn folder: RunFolder, _ result: JobProcess.Result, _ claim: JobboardWorker.Context
     ) throws -> JobboardWorker.Verdict? {
@@ -55,6 +55,9 @@ struct CommandHandler: Sendable {
         if !awaited.isEmpty { throw JobboardWorker.Suspend(wait: StepWait(Array(awaited))) }
         if result.end == .exited(ExitStatus.stepFailed.rawValue), let reason = folder.lines(of: .rejected).last {
             throw JobboardWorker.Reject(reason)
+        }
+        if !result.isSuccess, let reason = folder.lines(of: .refused).last {
+            throw JobboardWorker.Reject("the command has run, but its result or follow-ups were refused: \(reason)")
         }
         return nil
     }

@@ -4,7 +4,7 @@ import FoundationEssentials
 import Glibc
 import WireFormat
 
-/// The private folder through which `jobboard work` and the `jobboard step` commands of one run talk to each other.
+/// The private folder through which `jobboard work` and the `step` and `consume` commands of one run talk to each other.
 ///
 /// A step that has to wait only leaves a note here. The worker ends the claim once the script has ended, so that no other worker
 /// gets the job while it still runs. The first write creates the folder; most runs have none.
@@ -17,6 +17,8 @@ struct RunFolder: Sendable {
         case postponed
         /// Why running the job again can't help.
         case rejected
+        /// Why the result or follow-ups of finished work can never be stored.
+        case refused
         /// The steps that this run has passed.
         case passed
     }
@@ -27,6 +29,14 @@ struct RunFolder: Sendable {
     let path: String
 
     static func random() -> RunFolder { RunFolder(path: "\(parent)/jobboard-run-\(JobID.random())") }
+
+    /// That of this process's run, if the claim is the run's own.
+    static func inherited(for job: JobID, fence: UInt64?) -> RunFolder? {
+        let environment = ProcessInfo.processInfo.environment
+        if let fence, environment["JOBBOARD_FENCE"] != "\(fence)" { return nil }
+        guard environment["JOBBOARD_JOB"] == "\(job)", let path = environment[variable], !path.isEmpty else { return nil }
+        return RunFolder(path: path)
+    }
 
     var exists: Bool { access(path, F_OK) == 0 }
 

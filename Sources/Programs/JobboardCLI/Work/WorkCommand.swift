@@ -193,9 +193,11 @@ struct WorkCommand: AsyncParsableCommand {
         configuration.shutdown = drains ? .finish(within: drain ?? .zero) : .cancel
         if let idle { configuration.isBusy = { $0 ? idle.began() : idle.ended() } }
         let worker = JobboardWorker(board: client, name: who, configuration: configuration, logger: logger)
-        worker.register(names: names, handler: handler.handle)
-        // A job may be unclaimable because this worker has just claimed it.
-        idle?.add { try await worker.ownsClaims() }
+        let gate = GroupGate(client: client) { try await worker.claims() }
+        let gated: JobboardWorker.Handler = { claim in try await gate.admit(claim.job) { try await handler.handle(claim) } }
+        worker.register(names: names, handler: gated)
+        // A job may be unclaimable because this worker has just claimed it, or have just come back from its session.
+        idle?.add { try await worker.claims()?.isEmpty != true }
         return .init(service: worker)
     }
 }
