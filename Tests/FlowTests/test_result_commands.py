@@ -80,7 +80,6 @@ def test_max_run_ends_a_claim(node: Board) -> None:
     claim(node, job)
     wait_for(lambda: show(node, job)["last_failure"] == "max_run exceeded", "the end of the claim")
     node.refuse(2, "greater than 0", "post", "slow", "--max-run", "0s")
-    node.refuse(2, "single job", "post", "--from", "-", "--max-run", "1s")
 
 
 def test_a_checkpoint_reaches_the_next_owner(node: Board) -> None:

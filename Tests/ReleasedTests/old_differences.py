@@ -94,6 +94,14 @@ DIFFERENCES = [
         "0.3.0", "PythonTests/test_task_options.py::test_a_job_option_has_its_effect", "'on_trash'", ALLOWED,
         "its table of options lacks the new one",
     ),
+    Difference(
+        "0.3.0", "FlowTests/test_result_commands.py::test_max_run_ends_a_claim", "posted 0 jobs", ALLOWED,
+        "post --from now takes options as defaults, instead of refusing them",
+    ),
+    Difference(
+        "0.3.0", "WorldTests/test_files.py::test_a_column_of_other_names", "posted 1 job", ALLOWED,
+        "such a column now goes into the details, instead of being refused",
+    ),
     *(
         Difference(
             release, "MemberTests/test_members.py::Replacing::test_replacing_a_dead_node", "TimeoutExpired", ALLOWED,

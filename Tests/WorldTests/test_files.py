@@ -63,9 +63,43 @@ def test_the_command_line_can_name_the_jobs_of_a_file(shell, client, text):
     assert [(job.name, job.details) for job in client.jobs()] == [("resize", {"width": "3"}), ("resize", {"width": "4"})]
 
 
-def test_a_column_of_other_names_is_not_taken_for_the_name_of_the_jobs(shell, client):
-    assert "rename that column" in shell("post", "welcome", "--from", "-", stdin=b"name,email\nAda,a@example.com", status=2)
-    assert not list(client.jobs())
+@pytest.mark.parametrize(
+    ("text", "details"),
+    [
+        ("Name,email,key\nAda,a@b,k", {"Name": "Ada", "email": "a@b"}),
+        ('{"name": "Ada", "key": "k"}', {"name": "Ada"}),
+        ('[{"age": 36, "state": "complete", "key": "k"}]', {"age": 36, "state": "complete"}),
+    ],
+)
+def test_the_data_of_named_rows_becomes_details(shell, client, text, details):
+    assert f"went into the details: {', '.join(details)}" in shell("post", "welcome", "--from", "-", stdin=text.encode())
+    shell("post", "welcome", "--from", "-", "--as-details", stdin=text.encode())
+    jobs = [(job.name, job.details, job.key) for job in client.jobs()]
+    assert jobs == [("welcome", details, "k"), ("welcome", details | {"key": "k"}, None)]
+
+
+def test_no_data_of_a_named_row_is_lost_silently(shell):
+    assert "keeps them): owner" in shell("post", "a", "--from", "-", stdin=b'{"owner": "Ada"}')
+    for text in ('{"to": 1, "details": {"to": 2}}', '{"to": 1, "details": 2}', "priority\nurgent", shell("list", "-o", "jsonl")):
+        assert "--as-details" in shell("post", "b", "--from", "-", stdin=text.encode(), status=2)
+
+
+def test_options_give_a_row_what_they_give_a_single_job(shell, client):
+    parent = client.post("parent", group="first").uuid
+    options = f"""--details 1 --priority high --group g --tag t --lease 1m --max-run 1h --max-failures 2 --max-lost-claims 3
+        --on-trash undo --book {parent}:b --key-until claimed --not-before 2099-01-01T00:00Z --after {parent[:8]}
+        --after-group first --after-failed wait -o jsonl""".split()
+    single = json.loads(shell("post", "a", "--key", 1, *options))
+    row = json.loads(shell("post", "a", "--from", "-", *options, stdin=b"key\n2").splitlines()[0])
+    assert {key for key in single if single[key] != row[key]} <= {"uuid", "key", "position", "created_on", "last_modified"}
+
+
+def test_a_row_overrides_the_options(shell, client):
+    table = b"priority,not_before,key,to\nnormal,2099-01-01T00:00Z,,a\n,,k,b\n,,k,c"
+    options = ["--priority", "low", "--delay", "1h", "--on-conflict", "replace", "--details", '{"to":0,"n":1}']
+    shell("post", "a", "--from", "-", *options, stdin=table)
+    jobs = [(job.priority, job.not_before.year == 2099, job.details) for job in client.jobs()]
+    assert jobs == [("NORMAL", True, {"to": "a", "n": 1}), ("LOW", False, {"to": "c", "n": 1})]
 
 
 def test_a_title_above_json_is_not_taken_for_a_header(shell):

@@ -26,6 +26,9 @@ struct PostCommand: AsyncParsableCommand {
             the details. The other keys that 'jobboard list -o jsonl' prints are ignored, so its output can be posted to \
             another cluster; 'jobboard board copy' copies more, such as policies and schedules.
 
+            Options such as --priority are defaults for all rows, and --details adds the keys that a row's details lack. With a \
+            name, the other keys of JSON rows go into the details too, and so does a row's own "name" if it differs.
+
             Posting the same uuid with the same content again has no effect, so a file with uuids can be posted again after an \
             interruption. Lines are posted in order until one is refused; the error names the line to continue from. With \
             --skip-bad, refused lines are written to a new file instead, and the exit code is 4 if there are any. With -o, the \
@@ -108,6 +111,9 @@ struct PostCommand: AsyncParsableCommand {
                 + "complete jobs. Stop workers first."))
     var keepState = false
 
+    @Flag(help: "With a name and --from: each whole row is a job's details, even columns such as key and priority.")
+    var asDetails = false
+
     @OptionGroup var idempotency: IdempotencyOptions
     @OptionGroup var board: BoardOptions
     @OptionGroup var cluster: ClusterOptions
@@ -115,11 +121,11 @@ struct PostCommand: AsyncParsableCommand {
 
     func validate() throws {
         if from != nil {
-            let single: [Any?] = [
-                uuid, book, key, delay, notBefore, maxDelay, afterGroup, afterFailed, keyUntil, onConflict, idempotency.key,
-            ]
-            if !fields.isEmpty || !after.isEmpty || single.contains(where: { $0 != nil }) {
-                throw ValidationError("--from can't be combined with options for a single job; set them in the file")
+            if uuid != nil || key != nil || idempotency.key != nil {
+                throw ValidationError("--uuid, --key and --idempotency-key are for a single job; give each row a uuid or key")
+            }
+            if from == "-", fields.details == "-" || fields.onTrashDetails == "-" {
+                throw ValidationError("the file and the details can't both be standard input")
             }
         } else if skipBad != nil {
             throw ValidationError("--skip-bad requires --from")
@@ -128,6 +134,7 @@ struct PostCommand: AsyncParsableCommand {
         } else if name == nil {
             throw ValidationError("missing job name; specify one, or a file with --from")
         }
+        if asDetails, from == nil || name == nil { throw ValidationError("--as-details requires a job name and --from") }
         if skip < 0 { throw ValidationError("--skip can't be negative") }
         if let encoding, TextDecoder.Encoding(name: encoding) == nil, !encoding.lowercased().hasPrefix("utf") {
             throw ValidationError("--encoding must be utf-8, windows-1252 or latin1; convert others with iconv")
@@ -136,15 +143,17 @@ struct PostCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
+        let job = try newJob()
         if let from {
             let refused = try skipBad.map { path throws(CommandFailure) in try RefusedLines(path: path) }
             return try await cluster.withClient(board: board.board) { client in
                 let printer = output.output.map { JobPrinter($0, isList: true) }
                 let overridesBoard = BoardOptions.isGiven
+                let defaults = try await hasJobOptions ? JobDefaults(template: withDependencies(job, client)) : nil
                 var posting = JobFilePosting(
                     path: from, batchSize: batch, send: { try await client.post($0, board: overridesBoard ? nil : $1) },
                     refused: refused, printer: printer, encoding: encoding.flatMap(TextDecoder.Encoding.init) ?? .utf8,
-                    name: name, skipped: skip)
+                    rules: RowRules(name: name, isAllDetails: asDetails, defaults: defaults), skipped: skip)
                 if keepState {
                     // Nodes of 0.1.0 have no roles to tell.
                     let trashing = AccessRule("keep posted jobs in the trash", .admin, .callersBoards)
@@ -155,17 +164,25 @@ struct PostCommand: AsyncParsableCommand {
                 try await posting.run()
             }
         }
-        let job = try newJob()
         try await cluster.withClient(board: board.board, key: idempotency.key) { client in
-            var job = job
-            for id in after { job.after.append(try await id.completed(by: client)) }
-            let posted = try await client.post(job)
+            let posted = try await client.post(withDependencies(job, client))
             try JobPrinter.printOne(posted.job, duplicate: posted.duplicate, output.format)
             if let warning = CancelledJobs.warning(about: posted) { return Console.warn(warning) }
             // Only on a terminal, since cron mails any output.
             if posted.duplicate, Console.isErrorTerminal { Console.note("this job already exists; nothing was posted") }
             if !posted.duplicate, let warning = await GroupWait.warning(about: posted.job, client) { Console.warn(warning) }
         }
+    }
+
+    private var hasJobOptions: Bool {
+        let options: [Any?] = [book, delay, notBefore, maxDelay, afterGroup, afterFailed, keyUntil, onConflict]
+        return !fields.isEmpty || !after.isEmpty || options.contains { $0 != nil }
+    }
+
+    private func withDependencies(_ job: NewJob, _ client: JobboardClient) async throws -> NewJob {
+        var job = job
+        for id in after { job.after.append(try await id.completed(by: client)) }
+        return job
     }
 
     private static func keys(required: Bool) -> String {

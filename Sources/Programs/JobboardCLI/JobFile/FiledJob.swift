@@ -39,10 +39,8 @@ struct FiledJob: Sendable {
     init(_ value: JSONValue, of text: [UInt8], name: String?) throws(JobboardError) {
         func member(_ name: String) -> JSONValue? { value.members?.first { $0.name == name && !$0.value.isNull }?.value }
         job = try NewJobJSON.read(value, of: text, otherwise: .random(), name: name)
-        // Most likely a column with the names of people or things.
         if let name, job.name != name {
-            throw JobboardError(
-                .invalidArgument, "\"name\" must be \"\(name)\", as on the command line; rename that column or key")
+            throw JobboardError(.invalidArgument, "\"name\" must be \"\(name)\", as on the command line")
         }
         board = member("board")?.string
         if board == nil, member("board") != nil { throw JobboardError(.invalidArgument, "\"board\" must be a string") }

@@ -32,8 +32,7 @@ struct JobFilePosting {
     /// Prints the posted jobs; nil to print none.
     let printer: JobPrinter?
     var encoding = TextDecoder.Encoding.utf8
-    /// The name of all jobs; nil if each has its own.
-    var name: String?
+    var rules = RowRules()
     /// The number of jobs at the start of the file that are skipped.
     var skipped = 0
     /// Trashes a posted job, with a reason. If it is set, trashed jobs stay trashed and complete ones are left out.
@@ -44,7 +43,7 @@ struct JobFilePosting {
     var workflows: ListedWorkflows?
 
     func run() async throws {
-        var reader = try JobFileReader(path, encoding: encoding, name: name, skipsBad: refused != nil)
+        var reader = try JobFileReader(path, encoding: encoding, rules: rules, skipsBad: refused != nil)
         reader.sortsListings = trash != nil
         var (tally, printer) = (PostingTally(path: path, refused: refused, done: skipped), printer)
         do {
@@ -53,12 +52,11 @@ struct JobFilePosting {
         } catch {
             tally.bar.clear()
             try printer?.finish()
-            throw tally.explained(CommandFailure(error), hasLinePerJob: reader.hasLinePerJob)
+            throw tally.explained(CommandFailure(error), hasLinePerJob: reader.hasLinePerJob, name: rules.name)
         }
         tally.bar.clear()
         try printer?.finish()
-        try tally.finish(
-            detailColumns: reader.table?.detailColumns ?? [], optionColumns: name == nil ? [] : reader.table?.optionColumns ?? [])
+        try tally.finish(notes: reader.rules.notes(table: reader.table))
     }
 
     /// Reads the next batch while one is being posted.

@@ -25,7 +25,7 @@ struct JobFileReader: ~Copyable {
     private var count = 0
     private var isAtEnd = false
     private let skipsBad: Bool
-    private let name: String?
+    private(set) var rules: RowRules
     /// The rest of the file, once it was read to be sorted.
     private var sorted: ArraySlice<Item>?
     /// The first job, if `review` has read only that.
@@ -33,9 +33,9 @@ struct JobFileReader: ~Copyable {
     /// Whether to sort from the first listed job on, and not only from the first one with dependencies.
     var sortsListings = false
 
-    /// `name`: the name of all jobs. `skipsBad`: a file of no known format is a list of bad lines, not an error.
-    init(_ path: String, encoding: TextDecoder.Encoding, name: String?, skipsBad: Bool) throws(CommandFailure) {
-        (self.name, self.skipsBad) = (name, skipsBad)
+    /// `skipsBad`: a file of no known format is a list of bad lines, not an error.
+    init(_ path: String, encoding: TextDecoder.Encoding, rules: RowRules, skipsBad: Bool) throws(CommandFailure) {
+        (self.rules, self.skipsBad) = (rules, skipsBad)
         file = try LineFile(path, encoding: encoding)
     }
 
@@ -101,7 +101,8 @@ struct JobFileReader: ~Copyable {
         }
         guard let record = records.popFirst() else { return nil }
         count += 1
-        let job = Result { () throws(JobboardError) in try read(record) }
+        let job: Result<FiledJob, JobboardError>
+        do throws(JobboardError) { job = .success(try read(record)) } catch { job = .failure(error) }
         return Item(index: count - 1, line: record.line, text: record.text, job: job)
     }
 
@@ -136,7 +137,7 @@ struct JobFileReader: ~Copyable {
                 return text
             }
             guard line.endIndex < text.count || isAtEnd || text.count > FileRecord.longest else { return nil }
-            if let table = try JobTable(line: line, number: index + 1, needsName: name == nil || hasJSON) {
+            if let table = try JobTable(line: line, number: index + 1, needsName: rules.name == nil || hasJSON, rules: rules) {
                 format = .table(table, RowSplitter(separator: table.separator, firstLine: index + 1))
                 return Array(text[line.endIndex...])
             }
@@ -150,7 +151,7 @@ struct JobFileReader: ~Copyable {
         return text
     }
 
-    private func read(_ record: FileRecord) throws(JobboardError) -> FiledJob {
+    private mutating func read(_ record: FileRecord) throws(JobboardError) -> FiledJob {
         let text = try table?.json(record) ?? record.text
         let value: JSONValue
         do {
@@ -158,6 +159,6 @@ struct JobFileReader: ~Copyable {
         } catch {
             throw JobboardError(.invalidArgument, "invalid JSON: \(error.message)")
         }
-        return try FiledJob(value, of: text, name: name)
+        return try rules.job(value, of: text)
     }
 }

@@ -10,6 +10,10 @@ struct JobTable {
         /// A field in milliseconds, from a column of durations such as `5m`.
         case duration(key: String)
         case detail(String)
+        /// Passed on as a string under its title, for `RowRules` to place.
+        case plain(String)
+        /// The same, unless it repeats the name from the command line.
+        case name(title: String, given: String)
         case unnamed
     }
 
@@ -21,7 +25,7 @@ struct JobTable {
     private let columns: [Column]
 
     /// Nil if the line is no header: it is empty, a fence or Excel's `sep=`, or it lacks a needed column called `name`.
-    init?(line: ArraySlice<UInt8>, number: Int, needsName: Bool) throws(CommandFailure) {
+    init?(line: ArraySlice<UInt8>, number: Int, needsName: Bool, rules: RowRules) throws(CommandFailure) {
         guard !line.starts(with: "sep=".utf8), !line.starts(with: "```".utf8),
             line.contains(where: { $0 > 0x20 && !",;|".utf8.contains($0) })
         else { return nil }
@@ -39,7 +43,7 @@ struct JobTable {
         var columns: [Column] = []
         for cell in header.cells {
             guard let title = String(validating: cell, as: UTF8.self) else { throw .usage("line \(number): \(Self.notUTF8)") }
-            let (column, key) = Self.column(Spelling.trimmed(title))
+            let (column, key) = Self.column(Spelling.trimmed(title), rules)
             guard key.isEmpty || keys.insert(key).inserted else { throw .usage("line \(number): two columns are \"\(key)\"") }
             columns.append(column)
         }
@@ -48,8 +52,10 @@ struct JobTable {
 
     private static let notUTF8 = "the text is not UTF-8; save it as \"CSV UTF-8\", or pass --encoding windows-1252"
 
-    private static func column(_ title: String) -> (Column, key: String) {
+    private static func column(_ title: String, _ rules: RowRules) -> (Column, key: String) {
         let word = Spelling.word(title)
+        if rules.isAllDetails, !title.isEmpty { return (.plain(title), title) }
+        if word == "name", let name = rules.name { return (.name(title: title, given: name), word) }
         if word == "board" { return (.field(key: word, .board), word) }
         if let field = JobField.inputs.first(where: { $0.key == word }) { return (.field(key: word, field.kind), word) }
         if JobField.inputs.contains(where: { $0.key == word + "_ms" }) { return (.duration(key: word + "_ms"), word + "_ms") }
@@ -81,16 +87,6 @@ struct JobTable {
     /// The titles of the columns that go into the details.
     var detailColumns: [String] { columns.compactMap { if case .detail(let title) = $0 { title } else { nil } } }
 
-    /// The keys of the columns that set a job's options.
-    var optionColumns: [String] {
-        columns.compactMap { column in
-            switch column {
-            case .field(let key, _), .duration(let key): ["name", "details"].contains(key) ? nil : key
-            case .detail, .unnamed: nil
-            }
-        }
-    }
-
     func json(_ row: FileRecord) throws(JobboardError) -> [UInt8] {
         var (job, extras, details) = (JSONWriter(), JSONWriter(), [UInt8]?.none)
         job.beginObject()
@@ -99,7 +95,9 @@ struct JobTable {
             guard let text = String(validating: cell, as: UTF8.self) else { throw Self.invalid(Self.notUTF8) }
             switch index < columns.count ? columns[index] : .unnamed {
             case .detail(let title): extras.field(title, text)
+            case .plain(let title): job.field(title, text)
             case _ where text.isEmpty: break
+            case .name(let title, let given): if text != given { job.field(title, text) }
             case .unnamed: throw Self.invalid("column \(index + 1) has no header; put quotes around cells with a separator")
             case .field("details", _): details = try Self.checked(cell, "details")
             case .field(let key, let kind): try Self.write(text, key, kind, to: &job)

@@ -56,16 +56,11 @@ struct PostingTally {
         if let size { bar.draw(done: bytes, of: size, remark) } else { bar.draw(remark) }
     }
 
-    /// Throws if any job was refused. `optionColumns`: those that may have been meant as data.
-    func finish(detailColumns: [String], optionColumns: [String]) throws(CommandFailure) {
+    /// Throws if any job was refused.
+    func finish(notes: [String]) throws(CommandFailure) {
         let (posted, duplicates) = (Self.count(counts.posted, "job"), Self.count(counts.duplicates, "duplicate"))
         Console.note("posted \(posted) (\(duplicates)) in \(Figures.fixed(seconds, 1)) s, \(rate)")
-        if !detailColumns.isEmpty {
-            Console.note(Console.printable("these columns went into the details: \(detailColumns.joined(separator: ", "))"))
-        }
-        if !optionColumns.isEmpty {
-            Console.note("these columns set the jobs' options: \(optionColumns.joined(separator: ", "))")
-        }
+        for note in notes { Console.note(Console.printable(note)) }
         for loss in FiledJob.Loss.allCases {
             if let count = losses[loss] { Console.note("\(Self.count(count, "job")) \(loss.rawValue)") }
         }
@@ -80,13 +75,14 @@ struct PostingTally {
     }
 
     /// Adds how to continue after the jobs that were posted.
-    func explained(_ failure: CommandFailure, hasLinePerJob: Bool) -> CommandFailure {
+    func explained(_ failure: CommandFailure, hasLinePerJob: Bool, name: String?) -> CommandFailure {
         var failure = failure
         if done == 0 {
             failure.message += "; nothing was posted"
         } else if hasLinePerJob, nextLine > 1 {
             failure.message += "; all lines before line \(nextLine) are posted; continue from line \(nextLine)"
-            let command = "tail -n +\(nextLine) \(Self.quoted(path)) | jobboard post --from -"
+            let named = name.map { " " + Self.quoted($0) } ?? ""
+            let command = "tail -n +\(nextLine) \(Self.quoted(path)) | jobboard post\(named) --from -"
             if path != "-" { failure.message += ": \(command) (with the same options)" }
         } else {
             failure.message += "; the first \(done) jobs are posted; continue with --skip \(done)"

@@ -159,7 +159,7 @@ struct StepCommand: AsyncParsableCommand {
         }
 
         private func readCalls() async throws -> [NewStep] {
-            var reader = try JobFileReader(from, encoding: .utf8, name: nil, skipsBad: false)
+            var reader = try JobFileReader(from, encoding: .utf8, rules: RowRules(), skipsBad: false)
             var calls: [NewStep] = []
             while let item = try await reader.next() {
                 let place = "\(PostingTally.name(of: from)), line \(item.line)"
