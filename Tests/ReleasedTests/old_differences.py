@@ -103,13 +103,6 @@ DIFFERENCES = [
         "such a column now goes into the details, instead of being refused",
     ),
     *(
-        Difference(
-            release, "MemberTests/test_members.py::Replacing::test_replacing_a_dead_node", "TimeoutExpired", ALLOWED,
-            "members replace now waits for a node that is not listed yet, and refuses only after the test has given up",
-        )
-        for release in ("0.2.0", "0.3.0")
-    ),
-    *(
         Difference(release, tests, symptom, ALLOWED, "format 4 takes larger details, results and steps")
         for releases, tests, symptom in [
             ("0.2.0 0.3.0", "PythonTests/test_client.py::test_a_bad_post_is_a_value_error[*at most 262144", "DID NOT RAISE"),

@@ -71,11 +71,10 @@ package struct FileCheck: Sendable {
             var presented = origin
             if origin.format == .one { presented.membership = nil }
             context.openings.opened(EventLog.history(on: disk), met: [:], origin: presented)
-            let denial = Self.denial(toWrite: path, for: path)
+            // Not wrong, since the node may run as another user than this check.
+            let note = Self.denial(toWrite: path, for: path).map { ", but can't be written: \($0)" } ?? ""
             switch try EventLog.owner(on: disk) {
-            case nil:
-                return Finding(
-                    verdict: denial == nil ? .unknown : .wrong, line: "data folder \(path): \(denial ?? "has no log yet")")
+            case nil: return Finding(verdict: .unknown, line: "data folder \(path): has no log yet\(note)")
             case (let owner, let membership)?:
                 guard owner == identity else {
                     return Finding(verdict: .wrong, line: "data folder \(path): belongs to \(owner), not to \(identity)")
@@ -84,8 +83,6 @@ package struct FileCheck: Sendable {
                     return Finding(verdict: .wrong, line: marker.text(node: own.id, folder: path))
                 }
                 guard let membership, try !EventLog.admits(context.membership, on: disk) else {
-                    // Not wrong, since the node may run as another user than this check.
-                    let note = denial.map { ", but can't be written: \($0)" } ?? ""
                     return Finding(verdict: .right, line: "data folder \(path): belongs to \(identity)\(note)")
                 }
                 return Finding(

@@ -35,7 +35,9 @@ final class MembershipAgreement: Sendable {
             if theirs.isReceiverRemoved { return "this node was removed from the cluster" }
             return wasRemoved(peer) ? "node \(peer) was removed from the cluster" : nil
         }
-        if theirs.knowsFounders, !theirs.isCheck, !theirs.members.isEmpty {
+        // A restore that doesn't list this node may be a rehearsal, which an empty folder must not join.
+        let mayBeRehearsal = theirs.generation > 0 && theirs.receiverEntry.isMissing && !ours.isCheck
+        if theirs.knowsFounders, !theirs.isCheck, !theirs.members.isEmpty, !mayBeRehearsal {
             state.withLock { state in
                 guard theirs.generation >= state.otherCluster?.generation ?? 0 else { return }
                 state.otherCluster = Membership(voters: theirs.members, generation: theirs.generation)

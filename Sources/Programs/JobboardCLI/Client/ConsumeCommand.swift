@@ -18,7 +18,7 @@ struct ConsumeCommand: AsyncParsableCommand, JobCommand {
             With --fence the command is safe to retry: as long as the job is remembered, the output is the same and the \
             first result is kept.
 
-            Under 'jobboard work', if the result or a follow-up is too large, or the cluster finds it invalid, and the script \
+            Under 'jobboard work', if the result or a follow-up is too large, or a follow-up is invalid, and the script \
             then fails, the job is trashed instead of run again.
             """)
 
@@ -43,7 +43,7 @@ struct ConsumeCommand: AsyncParsableCommand, JobCommand {
         folder?.clear(.refused)
         do {
             try await consume()
-        } catch let error as JobboardError where error.code == .tooLarge || error.code == .invalidArgument {
+        } catch let error as JobboardError where error.code == .tooLarge || error.code == .invalidArgument && !posts.isEmpty {
             noteRefusal(error.message)
             throw error
         }

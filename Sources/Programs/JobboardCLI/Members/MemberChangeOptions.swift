@@ -16,8 +16,8 @@ struct MemberChangeOptions: ParsableArguments {
     @OptionGroup var cluster: ClusterOptions
     @OptionGroup var output: OutputOptions
 
-    /// `voters`: returns the voters that the cluster should have.
-    func change(to voters: (MembershipStatus) throws(CommandFailure) -> [UInt64]) async throws {
+    /// `voters`: returns the voters that the cluster should have. Without `waits`, only --timeout makes it wait for new nodes.
+    func change(waits: Bool = false, to voters: (MembershipStatus) throws(CommandFailure) -> [UInt64]) async throws {
         let reports = try await ClusterStatus.ask(cluster)
         if let failure = ClusterStatus.failure(reports) { throw failure }
         guard let members = ClusterStatus.bestInformed(ClusterStatus.serving(reports))?.membership else {
@@ -31,7 +31,8 @@ struct MemberChangeOptions: ParsableArguments {
             let isDone = try await cluster.withClient { client in
                 var watch = Watch(addresses: reports.map(\.address), client: client)
                 if isNew {
-                    try await check(change, adding: wanted.filter { members.role(of: $0) == .outside }, &watch)
+                    let limit: Duration = ClusterOptions.isTimeoutGiven ? cluster.timeout : waits ? Self.arrivalTimeout : .zero
+                    try await check(change, adding: wanted.filter { members.role(of: $0) == .outside }, within: limit, &watch)
                     guard try confirmation.allows(Self.plan(members, wanted)) else { return false }
                     try await send(change, client)
                 } else if confirmation.dryRun {
@@ -66,26 +67,25 @@ struct MemberChangeOptions: ParsableArguments {
 
     /// Throws if the leader would refuse the change, or if a running voter is not connected to a new node: that one could
     /// neither follow it nor vote for it. First waits for the new nodes, unless another change is in the way.
-    private func check(_ change: MemberChange, adding added: [UInt64], _ watch: inout Watch) async throws {
+    private func check(_ change: MemberChange, adding added: [UInt64], within limit: Duration, _ watch: inout Watch) async throws
+    {
         let start = ContinuousClock.now
-        let limit = ClusterOptions.isTimeoutGiven ? cluster.timeout : Self.arrivalTimeout
-        var told = ""
+        var (deadline, told) = (start + Self.refusalTimeout, "")
         while true {
             do {
                 try await send(MemberChange(voters: change.voters, seen: change.seen, isDryRun: true), watch.client)
-                for voter in await watch.serving() where voter.isVoter {
-                    let connected = voter.membership?.nodes.filter(\.isConnected).map(\.id) ?? []
-                    guard let node = added.first(where: { !connected.contains($0) }) else { continue }
+                if let (voter, node) = Self.missingLink(to: added, await watch.serving()) {
                     throw JobboardError(
                         MemberChange.refused,
-                        "node \(voter.node) is not connected to node \(node); update its cluster file and send it SIGHUP")
+                        "node \(voter) is not connected to node \(node); update its cluster file and send it SIGHUP")
                 }
                 return
             } catch let error as JobboardError where error.code == MemberChange.refused {
+                if !confirmation.dryRun, .now - start < limit, Self.isAwaiting(added, for: change, await watch.serving()) {
+                    deadline = min(.now + Self.refusalTimeout, start + max(limit, Self.refusalTimeout))
+                }
+                guard .now < deadline else { throw error }
                 if .now - start >= Self.refusalTimeout {
-                    guard !added.isEmpty, !confirmation.dryRun, .now - start < limit else { throw error }
-                    let members = ClusterStatus.bestInformed(await watch.serving())?.membership
-                    if let members, members.index > change.seen || members.phase != .stable { throw error }
                     let line = Console.printable("waiting for \(added.asNodes): \(error.message)")
                     if line != told { Console.note(line) }
                     told = line
@@ -93,6 +93,20 @@ struct MemberChangeOptions: ParsableArguments {
                 try await Task.sleep(for: Self.pause * 4)
             }
         }
+    }
+
+    private static func missingLink(to added: [UInt64], _ serving: [NodeStatus]) -> (voter: UInt64, node: UInt64)? {
+        for voter in serving where voter.isVoter {
+            let connected = voter.membership?.nodes.filter(\.isConnected).map(\.id) ?? []
+            if let node = added.first(where: { !connected.contains($0) }) { return (voter.node, node) }
+        }
+        return nil
+    }
+
+    private static func isAwaiting(_ added: [UInt64], for change: MemberChange, _ serving: [NodeStatus]) -> Bool {
+        // Only the leader knows why it has refused.
+        guard let members = serving.first(where: { $0.role == .leader })?.membership else { return !added.isEmpty }
+        return members.index <= change.seen && members.phase == .stable && missingLink(to: added, serving) != nil
     }
 
     private func send(_ change: MemberChange, _ client: JobboardClient) async throws {

@@ -30,7 +30,7 @@ struct MembersCommand: AsyncParsableCommand {
         @OptionGroup var options: MemberChangeOptions
 
         func run() async throws {
-            try await options.change { members in members.wanted + nodes }
+            try await options.change(waits: true) { members in members.wanted + nodes }
         }
     }
 
@@ -38,8 +38,8 @@ struct MembersCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Replace a node, running or dead, with a new one that has a different id.",
             discussion: """
-                Prepare the new node as for 'jobboard members add', which waits for it in the same way. A node that only gets \
-                a new disk or address can keep its id, and needs no change of members.
+                Prepare the new node as for 'jobboard members add'. With --timeout, the command waits that long for it. A node \
+                that only gets a new disk or address can keep its id, and needs no change of members.
 
                 Example:
                   jobboard members replace 2 6 --config cluster.json

@@ -29,6 +29,8 @@ final class GroupGate: Sendable {
         if !stopping.isEmpty {
             let (limit, end) = (await mostRunning(in: group, on: job.board), ContinuousClock.now + Self.longestWait)
             while !jobs(stopping).isEmpty, jobs(earlier).count >= limit, ContinuousClock.now < end {
+                // Waiting here would use up its time limit.
+                if job.maxRun != nil { return .abandon(delay: .seconds(1)) }
                 try await Task.sleep(for: .milliseconds(20))
             }
         }
