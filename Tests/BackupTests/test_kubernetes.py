@@ -11,7 +11,7 @@ pytestmark = pytest.mark.long
 
 PAGE = (Path(__file__).resolve().parents[2] / "Docs/Kubernetes.md").read_text()
 KUBECTL = r"""
-ns=jobboard name=jobboard pod=jobboard-0
+ns=jobboard name=jobboard pod=jobboard-0 file=jobboard-0.backup
 kubectl() {
     [[ $* != *"get statefulset"* ]] || echo 3
     [[ $* =~ \ exec\ (-i\ )?jobboard-([0-9]) ]] || return 0

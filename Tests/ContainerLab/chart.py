@@ -88,7 +88,7 @@ def restore(operator):
     stop, _, *rest = runbook("Restoring a cluster")
     with operator.load.step("restoring that backup with one machine dead", may_fail=BOTH):
         operator.give_up(*operator.power_off(0), 0)
-        operator.type(stop, *rest)
+        operator.type(stop, *rest, file="jobs.backup")
     run_a_job(operator)
     operator.load.finish(before=taken)
 

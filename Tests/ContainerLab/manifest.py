@@ -72,7 +72,7 @@ def lose_the_quorum(operator):
         operator.lead_from(0)
         for ordinal, machine in enumerate(operator.power_off(1, 2), 1):
             operator.give_up(machine, ordinal)
-        operator.type(*runbook("Restoring a cluster"), pod="$name-0")
+        operator.type(*runbook("Restoring a cluster"), pod="$name-0", file="$pod.backup")
     operator.load.finish()
 
 
@@ -83,3 +83,4 @@ if __name__ == "__main__":
         operator.grow_and_shrink(edit)
         move(operator)
         lose_the_quorum(operator)
+        operator.type("kubectl wait --for=delete namespace/copy --timeout 6m")

@@ -104,7 +104,7 @@ class Release(ExitStack):
         first, service = self.cluster["nodes"][0]["host"], self.cluster["http_hosts"][2]
         lines = [f"127.0.0.{pod + 11} {first.replace('-0.', f'-{pod}.', 1)}" for pod in range(7)]
         (self.folder / "hosts").write_text("\n".join(["127.0.0.1 localhost", *lines, f"127.0.0.11 {service}", ""]))
-        script = 'ip link set lo up && mount --bind "$0" /etc/hosts && echo ready && exec cat'
+        script = 'ip link set lo up && mount --bind "$0" /etc/hosts && mount -t tmpfs tmpfs /dev/shm && echo ready && exec cat'
         self.network = self.enter_context(subprocess.Popen(
             ["unshare", "--map-root-user", "--net", "--mount", "sh", "-c", script, self.folder / "hosts"],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE))

@@ -17,7 +17,8 @@ ALL_NAMES = "ready kubernetes.default.svc"
 @pytest.mark.parametrize(("codes", "names", "pauses"), [
     ("0", ALL_NAMES, "5"),
     ("1", ALL_NAMES, "5"),
-    pytest.param("3", ALL_NAMES, "5", id="the image of 0.3.0 has no such check"),
+    pytest.param("323200", ALL_NAMES, "5 2 2 30", id="the new cluster file is not for this pod"),
+    pytest.param("33", ALL_NAMES, "5", id="the image of 0.3.0 has no such check"),
     ("222222200", ALL_NAMES, "5 2 2 2 2 2 2 2 30"),
     pytest.param("20200", ALL_NAMES, "5 2 30 2 30", id="the other node fails again"),
     pytest.param("222222200", "kubernetes.default.svc", "5 2 2 2 2 2", id="all pods are being deleted"),

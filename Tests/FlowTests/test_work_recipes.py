@@ -30,6 +30,20 @@ def test_a_command_counts_for_its_group_until_it_has_stopped(node: Board, end: s
 
 
 @pytest.mark.long
+def test_a_job_with_a_time_limit_waits_for_a_stopping_command_on_the_board(node: Board) -> None:
+    busy = node.folder / "busy"
+    script = f'[ "$JOBBOARD_NAME" = next ] || {{ trap "" TERM; touch {busy}; while :; do sleep 0.05; done; }}'
+    node.succeed("group", "set", "g", "--running", 1)
+    first = post(node, "first", "--group", "g")
+    second = post(node, "next", "--group", "g", "--max-run", "1h", "--max-failures", 1)
+    with working(node, script):
+        wait_for(busy.exists)
+        node.succeed("cancel", first)
+        wait_for(lambda: show(node, second)["state"] == "COMPLETE")
+    assert show(node, second)["claims"] > 1
+
+
+@pytest.mark.long
 def test_work_whose_result_is_too_large_is_not_repeated(node: Board) -> None:
     for name, size in {"large": 2 << 20, "huge": 17 << 20}.items():
         (node.folder / name).write_text(f'"{"x" * size}"')

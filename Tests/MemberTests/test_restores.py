@@ -5,7 +5,7 @@ import pty
 
 import pytest
 from Harness.machines import Machines
-from jobboard._nodes import PATIENCE
+from jobboard._nodes import PATIENCE, wait_for
 from MemberTests.restores import abandon_restore, list_rehearsal
 
 
@@ -28,6 +28,22 @@ def three():
 )
 def test_machines_of_a_rehearsal_in_the_cluster_file_stop_nothing(three, ids, listed, restart, is_shared):
     list_rehearsal(three, "jobs.backup", ids, listed, restart, is_shared)
+
+
+@pytest.mark.long
+def test_a_new_disk_does_not_join_a_rehearsal_in_its_cluster_file(three):
+    job = three.post_through(1)
+    with Machines([4]) as rehearsal:
+        generation = rehearsal.restore(three.folder / "jobs.backup")
+        rehearsal.start()
+        # The rehearsal is the first to answer.
+        three.kill()
+        three.move_away(2)
+        three.use_entries(three.nodes | rehearsal.nodes)
+        three.launch(2)
+        wait_for(lambda: str(generation) in three.log(2), "the rehearsal's answer")
+        three.start()
+        assert job in three.jobs_through(2)
 
 
 @pytest.mark.long

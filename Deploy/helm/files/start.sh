@@ -10,6 +10,9 @@ if [ -n "$namespaces" ] && ! echo "$namespaces" | grep -qx "$POD_NAMESPACE"; the
     exit 2
 fi
 
+# For stop.sh.
+cat "$JOBBOARD_CONFIG" >/dev/shm/first-cluster.json
+
 node=$$
 loaded=$(cksum <"$JOBBOARD_CONFIG")
 

@@ -8,11 +8,18 @@ set -u
 # Until every machine has taken this pod out of the Service, new connections still arrive.
 sleep 5
 
+check() {
+    result=$(jobboard check quorum --format json "$@")
+    state=$?
+}
+
 reported='' alone=0
 # If all pods are being deleted, they must not wait for each other.
 while [ $alone -lt 5 ]; do
-    result=$(jobboard check quorum --format json)
-    if [ $? -ne 2 ]; then
+    check
+    # The cluster file may already be the next pod's, with keys or paths that this one lacks.
+    [ $state -le 2 ] || check --config /dev/shm/first-cluster.json
+    if [ $state -ne 2 ]; then
         [ -n "$reported" ] || break
         # The node that has returned has a new address, which the others may not know yet.
         reported=''
