@@ -453,7 +453,7 @@ tests:
         alertname: JobboardScheduleFailing
         exp_alerts:
           - exp_labels: {cluster: c, board: d, schedule: a, severity: warning}
-            exp_annotations: {summary: "Schedule a of board d has failed, and not succeeded since."}
+            exp_annotations: {summary: "Schedule a of board d has failed or was cancelled, and has not succeeded since."}
       - eval_time: 70m
         alertname: JobboardSchedulesUnwatched
         exp_alerts:

@@ -184,7 +184,7 @@ groups:
         expr: max by (cluster, board, schedule) (jobboard_schedule_last_outcome) >= 2
         for: 15m
         labels: {severity: warning}
-        annotations: {summary: "Schedule {{ $labels.schedule }} of board {{ $labels.board }} has failed, and not succeeded since."}
+        annotations: {summary: "Schedule {{ $labels.schedule }} of board {{ $labels.board }} has failed or was cancelled, and has not succeeded since."}
       - alert: JobboardSchedulePilingUp
         # Workers put off a job whose task was removed, so it neither fails nor counts as ready.
         expr: >-

@@ -45,4 +45,6 @@ def test_a_denial_names_the_uid_and_the_chown(cluster, command, remedy):
         path = f"/proc/self/fd/{program.fileno()}"
         process = cluster.spawn(command.split(), path, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, **user)
     output, _ = process.communicate(timeout=PATIENCE)
-    assert process.returncode > 0 and "Permission denied for uid 1234" in output and remedy in output, output
+    # The node may run as another user than its check.
+    assert (process.returncode == 0) == (command == f"serve --check {NODE} mount"), output
+    assert "Permission denied for uid 1234" in output and remedy in output, output
