@@ -68,8 +68,7 @@ def lose_a_volume(operator):
 
 
 def grow(operator):
-    with operator.load.step("a machine joins Kubernetes"):
-        operator.kubernetes.add_machine()
+    operator.kubernetes.add_machine()
     operator.grow_and_shrink()
 
 

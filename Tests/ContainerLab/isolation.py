@@ -105,7 +105,7 @@ def run(system, lab, command):
                         Path(f"/proc/{process.pid}/{kind}_map").write_text(f"0 {USER} 131072")
                 return process.wait()
             finally:
-                # unshare's own --kill-child is forgotten when its child changes its user.
+                # The kernel ends all processes of the namespace with its first one.
                 if process.poll() is None:
                     kill_children(process)
                     process.kill()

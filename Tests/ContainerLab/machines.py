@@ -63,7 +63,8 @@ class Machine:
         self._process = subprocess.Popen(
             [*joined, "unshare", "-mnpCuif", "--mount-proc", "sh", "-ec", BOOT, self.name, self.disk],
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
-        assert (line := self._process.stdout.readline()) == "booted\n", line
+        line = self._process.stdout.readline()
+        assert line == "booted\n", line
         (first,) = children(self._process)
         self.prefix = [*joined, "nsenter", f"--target={first}", "-m", "-n", "-p", "-C", "-u", "-i"]
         run(f"""ip link add {self.name} type veth peer name eth0 address 02:00:00:00:01:{self.number:02} netns {first}

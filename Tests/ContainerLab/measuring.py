@@ -20,7 +20,8 @@ class Load:
 
     def _ask(self, question):
         print(question, file=self._process.stdin, flush=True)
-        assert (answer := self._process.stdout.readline()), "the clients have ended; see load.log"
+        answer = self._process.stdout.readline()
+        assert answer, "the clients have ended; see load.log"
         return json.loads(answer)
 
     @contextmanager

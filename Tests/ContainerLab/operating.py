@@ -86,12 +86,15 @@ class Operator:
         with self.load.step("shrinking to three", may_fail=["bare"]):
             self.type(shrinking[0], resize(3) if resize else shrinking[1], *shrinking[2:])
             assert "3 of 3 nodes serve" in self.await_health()
-        assert self.term() == term, "the leader has changed:\n" + self.type("jobboard status")
-        print("the leader stayed through both changes of members")
+        if self.term() == term:
+            print("the leader stayed through both changes of members")
+        else:
+            self.load.unexpected.append("the leader has changed: " + self.type("jobboard status -o table"))
 
     def give_up(self, machine, ordinal):
         """What the restore asks for first."""
-        self.type(*runbook("A lost machine"), f"kubectl -n $ns delete pvc data-$name-{ordinal} --wait=false", machine=machine.name)
+        self.type(*runbook("A lost machine"), machine=machine.name)
+        self.type(f"kubectl -n $ns delete pvc data-$name-{ordinal} --wait=false")
 
     def __enter__(self):
         return self
