@@ -34,9 +34,9 @@ storage:
   # Default: the default storage class.
   className: ""
 
-# A node keeps jobs in up to 40 % of the memory limit.
+# A node keeps jobs in up to 40 % of the memory limit. Kubernetes also takes that limit as the request.
 resources:
-  requests: {cpu: 500m, memory: 1Gi}
+  requests: {cpu: 500m}
   limits: {memory: 1Gi}
 
 # How evenly the nodes are spread over zones: "preferred" or "required". With "required", machines without the label

@@ -255,7 +255,6 @@ spec:
               memory: 1Gi
             requests:
               cpu: 500m
-              memory: 1Gi
           # Without subPath, so that changes reach the running node.
           volumeMounts:
             - {name: config, mountPath: /etc/jobboard, readOnly: true}

@@ -49,14 +49,15 @@ def roll_beside_a_dead_machine(operator):
         operator.lead_from(0)
         (machine,) = operator.power_off(0)
         until(lambda: operator.type("jobboard status", check=False), "the port forward")
-    with operator.load.step("a rollout with one machine dead"):
+    # For two minutes, a connection that reuses the port of an unanswered one can still be tracked to the dead pod.
+    with operator.load.step("a rollout with one machine dead", may_fail=["bare"]):
         last = operator.pod(2)["metadata"]["uid"]
         # Longer than a node's own time to stop.
         assert operator.type(runbook("Restarting")[0].strip() + " --timeout 100s", check=False) is None
         held = operator.pod(2)["metadata"]
         assert held["uid"] == last and held["deletionTimestamp"]
         operator.type("kubectl -n $ns logs $name-2 | grep 'wait for node 1'")
-    with operator.load.step("replacing the lost machine, and the rest of the rollout"):
+    with operator.load.step("replacing the lost machine, and the rest of the rollout", may_fail=["bare"]):
         operator.type(*runbook("A lost machine"), *runbook("A lost volume"), machine=machine.name, pod="$name-0")
         assert operator.pod(2)["metadata"]["uid"] != last
 

@@ -37,6 +37,7 @@ def abandon_restore(cluster: Machines, file: str, shared: int, new: list[int], h
             cluster.await_stop(node)
         restored.kill()
         if has_met:
+            cluster.refuse(2, f"by generation {generation}", "retire-generation", int(generation) + 1, f"n{others[0]}", "--yes")
             assert f"jobboard retire-generation {generation} " in cluster.succeed("resume-node", f"n{others[0]}").stderr
         # The only node that the restored machines can reach has to learn it from its peers.
         for node in others:

@@ -65,6 +65,9 @@ def test_a_running_node_retires_a_generation_at_sighup():
         kept.succeed("retire-generation", generation, "n1", "--yes")
         kept.use_entries(kept.nodes | restored.start().nodes, 1)
         assert "was retired" in restored.await_stop(2)
+        assert "empty data folder" not in restored.log(2)
+        restored.refuse(2, "retired for good", "resume-node", "n2", "--yes")
+        kept.refuse(2, "16 digits", "retire-generation", 123, "n1", "--yes")
 
 
 def test_resuming_asks_on_a_terminal_and_warns_otherwise():

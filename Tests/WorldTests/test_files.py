@@ -79,6 +79,7 @@ def test_the_data_of_named_rows_becomes_details(shell, client, text, details):
 
 
 def test_no_data_of_a_named_row_is_lost_silently(shell):
+    assert "ignored" not in shell("post", "a", "--from", "-", stdin=b'[{"to": 1, "state": "CA"}, {"state": "NY"}]')
     assert "keeps them): owner" in shell("post", "a", "--from", "-", stdin=b'{"owner": "Ada"}')
     for text in ('{"to": 1, "details": {"to": 2}}', '{"to": 1, "details": 2}', "priority\nurgent", shell("list", "-o", "jsonl")):
         assert "--as-details" in shell("post", "b", "--from", "-", stdin=text.encode(), status=2)

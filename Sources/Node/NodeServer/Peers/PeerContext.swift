@@ -105,6 +105,9 @@ struct PeerContext: Sendable {
         if theirs.generation > ours.generation, ours.retired.contains(theirs.generation) {
             return "node \(peer) belongs to generation \(theirs.generation), which was retired"
         }
+        if ours.generation > theirs.generation, theirs.retired.contains(ours.generation) {
+            return "this node belongs to generation \(ours.generation), which was retired"
+        }
         if theirs.membership == ours.membership { histories.retire(theirs.retired.filter { $0 > ours.generation }) }
         return agreement.refusal(of: peer, theirs, own: own, ours, listed: membership.members.count)
             ?? (theirs.receiverEntry.isMissing ? "its cluster file does not list this node; add it there and send SIGHUP" : nil)

@@ -38,6 +38,9 @@ package struct StopMarker: Sendable, Equatable {
     /// The generation of the restore that has stopped the node, if one has.
     package var restore: UInt64? { reason == .restored ? rival.split(separator: "-").last.flatMap { UInt64($0) } : nil }
 
+    /// No operator can overrule it.
+    package var isFinal: Bool { reason == .retired }
+
     /// Lets the node start again. Throws `DiskError`.
     package func overrule(in folder: String) throws {
         let disk = try PosixDisk(path: folder, access: .helper)
@@ -58,8 +61,8 @@ package struct StopMarker: Sendable, Equatable {
             case .oldCopy: "its data folder is an old copy from when it was the only voter"
             case .retired: "its data folder comes from a restore that was retired"
             }
+        let resuming = isFinal ? "" : ". If this side is the right one, run 'jobboard resume-node \(folder)'"
         return "node \(node) has stopped serving: \(why). To keep the jobs that only it has, run 'jobboard backup --data "
-            + "\(folder) FILE', \(Self.recovery). To rejoin, move the folder away and start with the current cluster file. "
-            + "If this side is the right one, run 'jobboard resume-node \(folder)'"
+            + "\(folder) FILE', \(Self.recovery). To rejoin, move the folder away and start with the current cluster file\(resuming)"
     }
 }

@@ -70,7 +70,7 @@ struct BulkOptions: ParsableArguments {
         Console.note(
             "skipping \(PostingTally.count(skipped, "job")): \(action == .retry ? "it is claimed, " : "")"
                 + "another job has its key, or its on_trash has fired "
-                + "(use 'jobboard restore ID' with --afresh, --from-step or --keep-steps)")
+                + "(for the last, use 'jobboard restore ID' with --afresh, --from-step or --keep-steps)")
     }
 
     /// Counts what matches.

@@ -64,7 +64,7 @@ struct RowRules: Sendable {
     /// Keys that only the board sets, such as `owner`, are ignored in a job, but are data beside other data.
     private mutating func dataKeys(of members: [JSONValue.Member]) -> Set<String> {
         let isOtherName = members.contains { $0.name == "name" && $0.value.string != name }
-        let hasData = isOtherName || members.contains { !Self.knownKeys.contains($0.name) }
+        let hasData = uses[.detail] != nil || isOtherName || members.contains { !Self.knownKeys.contains($0.name) }
         var keys: Set<String> = []
         for key in members.map(\.name) where key != "details" && (key != "name" || isOtherName) {
             let use: Use = key != "name" && Self.optionKeys.contains(key) ? .option : hasData ? .detail : .ignored

@@ -26,6 +26,9 @@ struct ResumeNodeCommand: ParsableCommand {
         guard let marker = try StopMarker.find(in: folder) else {
             throw CommandFailure.usage(Console.printable("\(folder) is not the folder of a stopped node"))
         }
+        guard !marker.isFinal else {
+            throw CommandFailure.usage("this node's generation was retired for good; 'jobboard backup --data' saves its jobs")
+        }
         // The folder has no addresses, and silence would not prove that the other side has stopped.
         let risk = "if the other side still runs, both will hand out the same jobs"
         let isConfirmed = try !yes && ConfirmationOptions.isInteractive && ConfirmationOptions.ask("resume this node; \(risk)")

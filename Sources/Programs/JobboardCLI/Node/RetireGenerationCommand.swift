@@ -24,6 +24,10 @@ struct RetireGenerationCommand: ParsableCommand {
 
     @OptionGroup var confirmation: ConfirmationOptions
 
+    func validate() throws {
+        if "\(generation)".count != 16 { throw ValidationError("a generation has 16 digits") }
+    }
+
     func run() throws {
         let disk = try PosixDisk(path: folder, access: .reader)
         guard try EventLog.owner(on: disk) != nil else {
@@ -33,9 +37,14 @@ struct RetireGenerationCommand: ParsableCommand {
         guard generation > own else {
             throw CommandFailure.usage(Console.printable("\(folder) holds generation \(own), and can only retire a later one"))
         }
+        let marker = try StopMarker.find(in: folder)
+        if let marker, marker.restore != generation {
+            let cause = marker.restore.map { "generation \($0); retire that one first" } ?? "another cause; see its log"
+            throw CommandFailure.usage("this node was not stopped by generation \(generation), but by \(cause)")
+        }
         guard try confirmation.allows("retire generation \(generation) for good, which stops its nodes") else { return }
         try HistoryNotes.retire(generation, in: folder)
-        if let marker = try StopMarker.find(in: folder), marker.restore == generation { try marker.overrule(in: folder) }
+        try marker?.overrule(in: folder)
         Console.note("generation \(generation) is retired; start the node, or send it SIGHUP")
     }
 }
