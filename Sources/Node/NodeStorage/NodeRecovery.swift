@@ -187,6 +187,6 @@ extension RecoveredLog {
     init(_ recovery: EventLog.Recovery) {
         self.init(
             hardState: recovery.hardState, commit: recovery.commit, base: recovery.base,
-            entries: recovery.entries.map { $0 } + recovery.afterFirstHole, missing: recovery.missing?.indexes ?? [])
+            entries: recovery.entries.map { $0 } + recovery.afterFirstHole, missing: Array(recovery.missing?.indexes ?? []))
     }
 }

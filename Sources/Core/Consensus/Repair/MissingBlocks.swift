@@ -6,6 +6,9 @@
 /// with these indexes, and may belong to a branch that was truncated. The fetched block's parent either is the presumed entry,
 /// which completes the chain, or is the next block to fetch. A block is accepted by its digest alone, so it does not matter
 /// which peer sent it.
+///
+/// A node with a new disk may fetch the whole log, from its end, and changes a copy of this value for each block. So that step
+/// must neither copy nor scan all entries.
 package struct MissingBlocks: Sendable, Equatable {
     /// What is known about the entry at one index.
     struct Slot: Sendable, Equatable {
@@ -48,15 +51,17 @@ package struct MissingBlocks: Sendable, Equatable {
     /// The entry before the first one.
     package private(set) var base: EntrySummary
     /// One for each entry, from `base.index + 1` on.
-    var slots: [Slot]
+    var slots: PagedArray<Slot>
     /// Whole entries on the disk that are not part of the log as it is presumed now. Some may turn out to belong to it.
     var unplacedBlocks: [Digest: Found]
     /// The indexes of the missing blocks, ascending.
-    package private(set) var indexes: [LogIndex] = []
+    package private(set) var indexes: ArraySlice<LogIndex> = []
+    /// Those whose digest is known.
+    private var named: ArraySlice<LogIndex> = []
 
     init(base: EntrySummary, slots: [Slot], unplacedBlocks: [Digest: Found]) {
         self.base = base
-        self.slots = slots
+        self.slots = PagedArray(slots)
         self.unplacedBlocks = unplacedBlocks
         countMissing()
     }
@@ -70,7 +75,7 @@ package struct MissingBlocks: Sendable, Equatable {
     /// The blocks to fetch: all missing ones whose digest is known, newest first. There is at least one while any block is
     /// missing.
     package var wanted: [MissingBlock] {
-        indexes.reversed().compactMap { index in
+        named.reversed().compactMap { index in
             slots[slotIndex(index)].digest.map { MissingBlock(index: index, digest: $0) }
         }
     }
@@ -110,7 +115,8 @@ package struct MissingBlocks: Sendable, Equatable {
     func slotIndex(_ index: LogIndex) -> Int { Int(index - base.index) - 1 }
 
     private mutating func countMissing() {
-        indexes = slots.indices.filter { !slots[$0].isWhole }.map { base.index + 1 + LogIndex($0) }
+        indexes = slots.indices.filter { !slots[$0].isWhole }.map { base.index + 1 + LogIndex($0) }[...]
+        named = indexes.filter { slots[slotIndex($0)].digest != nil }
     }
 }
 
@@ -182,35 +188,38 @@ extension MissingBlocks {
     /// Removes the entries after `index`.
     package mutating func truncate(to index: LogIndex) {
         guard index < lastIndex else { return }
-        guard index > base.index else {
-            slots.removeAll()
-            indexes.removeAll()
-            return
-        }
-        slots.removeLast(Int(lastIndex - index))
-        while let last = indexes.last, last > index { indexes.removeLast() }
+        slots = PagedArray(slots.prefix(Int(max(index, base.index) - base.index)))
+        countMissing()
     }
 
     /// Removes the entries up to a new base, which must equal the log's entry at that index if that is known.
     package mutating func release(to newBase: EntrySummary) {
         guard newBase.index > base.index else { return }
-        slots.removeFirst(min(slots.count, Int(newBase.index - base.index)))
-        indexes.removeAll { $0 <= newBase.index }
+        slots = PagedArray(slots.dropFirst(Int(newBase.index - base.index)))
         base = newBase
+        countMissing()
     }
 
     private mutating func setMissing(_ index: LogIndex, _ isMissing: Bool) {
-        let offset = indexes.partitionPoint(index)
-        let isListed = offset < indexes.count && indexes[offset] == index
-        if isMissing, !isListed { indexes.insert(index, at: offset) }
-        if !isMissing, isListed { indexes.remove(at: offset) }
+        indexes.list(index, if: isMissing)
+        named.list(index, if: isMissing && slots[slotIndex(index)].digest != nil)
     }
 }
 
-extension [LogIndex] {
+extension ArraySlice<LogIndex> {
+    fileprivate mutating func list(_ index: LogIndex, if isWanted: Bool) {
+        guard let offset = binarySearch(index) else {
+            if isWanted { insert(index, at: partitionPoint(index)) }
+            return
+        }
+        guard !isWanted else { return }
+        // A shorter slice needs no copy.
+        if offset == endIndex - 1 { self = self[..<offset] } else { remove(at: offset) }
+    }
+
     /// The offset of the first element that is not less than `index`. The array must be sorted.
     func partitionPoint(_ index: LogIndex) -> Int {
-        var (low, high) = (0, count)
+        var (low, high) = (startIndex, endIndex)
         while low < high {
             let middle = (low + high) / 2
             if self[middle] < index { low = middle + 1 } else { high = middle }
@@ -220,6 +229,6 @@ extension [LogIndex] {
 
     func binarySearch(_ index: LogIndex) -> Int? {
         let offset = partitionPoint(index)
-        return offset < count && self[offset] == index ? offset : nil
+        return offset < endIndex && self[offset] == index ? offset : nil
     }
 }
