@@ -9,6 +9,7 @@ import pytest
 from Harness import flows
 from Harness.cluster import contents
 from Harness.members import Changing
+from jobboard import Client
 from jobboard._nodes import wait_for
 
 
@@ -83,6 +84,23 @@ class Growing(unittest.TestCase):
             cluster.refuse(6, "forbidden", "members", "add", 2, 3, "--yes", "--token-file", "viewer.token")
             self.assertEqual(cluster.change("add", 2, 3), [1, 2, 3])
             cluster.await_agreement()
+
+    @pytest.mark.long
+    def test_a_node_that_is_not_listed_yet_does_not_blame_a_valid_token(self):
+        with Changing(1) as cluster, ThreadPoolExecutor(1) as pool:
+            cluster.secure()
+            cluster.add_token("ops", "--roles", "admin")
+            cluster.environment |= {"JOBBOARD_TLS_CA": "pki/ca.pem", "JOBBOARD_TOKEN_FILE": "ops.token"}
+            cluster.start().list_nodes(2, 3)
+            cluster.write_file(hangup=[])
+            cluster.succeed("certs", "node", "--dir", "pki", "--config", "cluster.json", "--node", 2)
+            cluster.launch(2)
+            files = {"tls_ca": cluster.folder / "pki/ca.pem", "token_file": cluster.folder / "ops.token"}
+            with Client(f"127.0.0.1:{cluster.nodes[2]['http_port']}", timeout=PATIENCE, **files) as client:
+                post = pool.submit(client.post, "resize")
+                wait_for(lambda: post.done() or "it is node 2" in cluster.log(1), "node 1 to refuse the gateway")
+                cluster.write_file(hangup=[1])
+                self.assertEqual(post.result().name, "resize")
 
     @pytest.mark.long
     def test_bootstrap_on_new_nodes_founds_no_second_cluster_unnoticed(self):

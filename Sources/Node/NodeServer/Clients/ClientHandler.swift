@@ -160,6 +160,8 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
 
     private func greet(_ hello: ClientHello) throws(WireError) {
         let delay = try access?.greet(hello)
+        // Without an answer it tries another node. It would pass `unauthorized` on to callers whose tokens are valid.
+        if let unlisted = access?.unlistedNode { return refuse("it is node \(unlisted), which the cluster file does not list") }
         let own = node.hello
         told = (own.history, hello.followsHistory)
         if access?.isRefused == true, let context {

@@ -56,6 +56,9 @@ final class ClientAccess {
     /// The node whose gateway this is.
     private var certifiedNode: UInt64? { caller.token == nil ? secured?.nodes.first(where: door.security.lists) : nil }
 
+    /// The node whose gateway this is, if it is refused because the cluster file doesn't list it.
+    var unlistedNode: UInt64? { isRefused && caller.token == nil && certifiedNode == nil ? secured?.nodes.first : nil }
+
     private func identify() throws(JobboardError) -> Principal {
         guard secured != nil || door.security.settings.acceptsPlainClients && caller.token == nil else {
             throw JobboardError(.unauthorized, "this node requires TLS; pass --tls-ca, or configure TLS in the client")
