@@ -13,7 +13,6 @@ import sys
 import threading
 import time
 from collections import Counter
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from urllib.parse import urlsplit
 from uuid import uuid4
@@ -103,17 +102,18 @@ def post_like_curl():
 def check(before):
     client = jobboard.Client(board="load")
     names, values = ({uuid: value for uuid, (at, value) in dict(ledger).items() if at < before} for ledger in (posts, results))
+    # Far cheaper than reading each by its id.
+    stored = {str(job.uuid): job for job in client.jobs(stored=True) if job.result}
 
     def is_lost(uuid):
         try:
-            job = client.get(uuid)
+            job = stored.get(uuid) or client.get(uuid)
         except jobboard.NotFound:
             return True
         return job.name != names.get(uuid, job.name) or job.result != values.get(uuid, job.result)
 
-    jobs = list({*names, *values})
-    with ThreadPoolExecutor(4) as pool:
-        lost = list(itertools.compress(jobs, pool.map(is_lost, jobs)))
+    jobs = {*names, *values}
+    lost = list(filter(is_lost, jobs))
     return {"jobs": len(jobs), "results": len(values), "faults": faults + [f"job {uuid} is lost" for uuid in lost[:10]]}
 
 

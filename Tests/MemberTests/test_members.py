@@ -10,7 +10,7 @@ from Harness import flows
 from Harness.cluster import contents
 from Harness.members import Changing
 from jobboard import Client
-from jobboard._nodes import wait_for
+from jobboard._nodes import PATIENCE, wait_for
 
 
 class Growing(unittest.TestCase):
