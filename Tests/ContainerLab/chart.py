@@ -85,7 +85,7 @@ def restore(operator):
         taken = latest_backup()
         operator.type(*runbook("Fetching a backup"))
     operator.load.check()
-    stop, _, *rest = runbook("Restoring a cluster")
+    _, stop, _, *rest = runbook("Restoring a cluster")
     with operator.load.step("restoring that backup with one machine dead", may_fail=BOTH):
         operator.give_up(*operator.power_off(0), 0)
         operator.type(stop, *rest, file="jobs.backup")

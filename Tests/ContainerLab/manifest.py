@@ -72,7 +72,7 @@ def lose_the_quorum(operator):
         operator.lead_from(0)
         for ordinal, machine in enumerate(operator.power_off(1, 2), 1):
             operator.give_up(machine, ordinal)
-        operator.type(*runbook("Restoring a cluster"), pod="$name-0", file="$pod.backup")
+        operator.type(*runbook("Restoring a cluster")[1:], pod="$name-0", file="$pod.backup")
     operator.load.finish()
 
 

@@ -94,7 +94,7 @@ class Operator:
     def give_up(self, machine, ordinal):
         """What the restore asks for first."""
         self.type(*runbook("A lost machine"), machine=machine.name)
-        self.type(f"kubectl -n $ns delete pvc data-$name-{ordinal} --wait=false")
+        self.type(runbook("Restoring a cluster")[0], pod=f"$name-{ordinal}")
 
     def __enter__(self):
         return self
