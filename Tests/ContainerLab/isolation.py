@@ -82,10 +82,14 @@ def delegated_cgroups():
 @contextmanager
 def workspace():
     """The folder that becomes /lab. Not below the project, which the lab's user may not be allowed to enter."""
-    with tempfile.TemporaryDirectory(prefix="jobboard-lab-", dir="/var/tmp") as folder:
+    folder = tempfile.mkdtemp(prefix="jobboard-lab-", dir="/var/tmp")
+    try:
         for name in ("lab", "root", "upper", "work"):
             Path(folder, name).mkdir()
         yield Path(folder, "lab")
+    finally:
+        # It finishes even if this process is interrupted meanwhile.
+        subprocess.Popen(["rm", "-rf", "--one-file-system", folder], start_new_session=True).wait()
 
 
 def run(system, lab, command):

@@ -2,6 +2,7 @@
 
 import http.client
 import json
+import os
 import re
 import shutil
 import signal
@@ -88,6 +89,8 @@ class Machines(Changing):
         processes = [self.running[node] for node in nodes]
         for process in processes:
             process.send_signal(signal.SIGSTOP)
+            # A thread first finishes its system call, which may rename a file.
+            os.waitid(os.P_PID, process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
         try:
             yield
         finally:
