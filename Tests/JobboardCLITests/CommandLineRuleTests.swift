@@ -12,7 +12,7 @@ import Testing
     private static let withoutOutput: Set = [
         "bench", "check backlog", "check disk", "check lag", "check livez", "check readyz", "completion", "demo", "gateway",
         "secret new", "serve", "work", "certs ca", "certs gateway", "certs node", "tokens add", "tokens revoke",
-        "resume-node", "retire-generation", "step call", "step call-all", "step run", "step sleep", "step wait",
+        "resume-node", "retire-generation", "step call", "step call-all", "step run", "step sleep", "step wait", "check quorum",
     ]
 
     /// They destroy something, take it away from others, or change very many jobs.
@@ -33,7 +33,7 @@ import Testing
         "backup create", "backup inspect", "backup verify", "restore-backup", "upgrade data", "upgrade status",
         "members list", "group list", "group set", "group show", "schedule list", "schedule next", "schedule pause",
         "schedule resume", "schedule run", "schedule set", "schedule show", "resume-node", "signal", "steps", "step call",
-        "step call-all", "step run", "step sleep", "step wait",
+        "step call-all", "step run", "step sleep", "step wait", "check quorum",
     ]
 
     /// The options that say where and how, by the names of their variables.

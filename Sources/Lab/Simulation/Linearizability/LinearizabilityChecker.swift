@@ -128,6 +128,8 @@ package struct LinearizabilityChecker {
     }
 
     private func endsFrom(_ operation: Operation) -> UInt64 {
+        // The library gives a claim back if its answer comes after the caller has given up.
+        if operation.action == .claim, operation.answer == .unknown { return 0 }
         guard let clockSlack, let lease = operation.leaseMilliseconds else { return 0 }
         let (end, overflow) = operation.called.addingReportingOverflow(lease.multipliedReportingOverflow(by: 1000).partialValue)
         return overflow || end < clockSlack ? 0 : end - clockSlack

@@ -63,6 +63,7 @@ package struct StopMarker: Sendable, Equatable {
             }
         let resuming = isFinal ? "" : ". If this side is the right one, run 'jobboard resume-node \(folder)'"
         return "node \(node) has stopped serving: \(why). To keep the jobs that only it has, run 'jobboard backup --data "
-            + "\(folder) FILE', \(Self.recovery). To rejoin, move the folder away and start with the current cluster file\(resuming)"
+            + "\(folder) FILE', \(Self.recovery). To rejoin, move the folder away and start with the current cluster file"
+            + resuming
     }
 }

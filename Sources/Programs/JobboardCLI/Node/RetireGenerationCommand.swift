@@ -16,7 +16,7 @@ struct RetireGenerationCommand: ParsableCommand {
               jobboard retire-generation 1885660012345678 /var/lib/jobboard
             """)
 
-    @Argument(help: "The number that 'jobboard restore-backup' or 'jobboard resume-node' printed.")
+    @Argument(help: ArgumentHelp("The generation, as 'restore-backup' and 'resume-node' print it.", valueName: "number"))
     var generation: UInt64
 
     @Argument(help: ArgumentHelp("The data folder of a node that you keep.", valueName: "folder"), completion: .directory)
