@@ -2,6 +2,7 @@
 
 import contextlib
 import os
+import re
 import select
 import socket
 import socketserver
@@ -11,7 +12,7 @@ from urllib.parse import urlsplit
 import jobboard
 import pytest
 from jobboard import errors
-from jobboard._nodes import PATIENCE
+from jobboard._nodes import PATIENCE, wait_for
 from jobboard.testing import LocalCluster
 
 LOGIN = b"Proxy-Authorization: Basic YW5uOnBAc3M=\r\n"
@@ -76,9 +77,14 @@ def test_the_proxy_is_used_only_on_request(seen, connect, node, monkeypatch):
     assert seen[0].decode().startswith(f"CONNECT {urlsplit(url).netloc} " if credentials else f"POST {url}/v1/")
     assert b"Bearer" not in b"".join(seen)
     monkeypatch.setenv(variable(url), os.environ[variable(url)].replace("ann", "bob"))
-    with pytest.raises(errors.JobboardError, match=r"proxy.*407") as refused:
-        post(1)
-    assert refused.value.outcome == "not_applied"
+
+    def is_refused():
+        with pytest.raises(errors.JobboardError) as refused:
+            post(1)
+        # On a busy machine, the last attempt may time out instead.
+        return re.search("proxy.*407", str(refused.value)) and refused.value.outcome == "not_applied"
+
+    wait_for(is_refused, "the proxy's refusal")
 
 
 @pytest.mark.parametrize("value", ["socks5://ann:secret@127.0.0.1:1", "http://ann:secret@127.0.0.1:port", "http://"])

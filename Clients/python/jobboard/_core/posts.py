@@ -275,8 +275,9 @@ def _post(cluster: Cluster, jobs: list[NewJob], idempotency_key: str | None) -> 
     for group in {job["parent_group"] for job in answers if job.get("after_unknown_group") and not job.get("duplicate")}:
         log.warning("no job is known in group %r, so the jobs posted after it do not wait", group)
     posted = [_posted(cluster.board, *each) for each in zip(answers, jobs, items, uuids, strict=True)]
-    for job in posted:
-        if job.duplicate and job.state == "TRASHED":
+    for job, new in zip(posted, jobs, strict=True):
+        # A caller that asks for "same", such as an outbox, repeats its posts on purpose.
+        if job.duplicate and job.state == "TRASHED" and new.fields.get("on_conflict") != "same":
             log.warning("nothing was posted: job %s has this uuid or key, and was cancelled or has failed", job.uuid)
     return posted
 
