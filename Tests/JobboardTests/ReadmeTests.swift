@@ -18,7 +18,7 @@ import Testing
 
     /// The documents that show Swift code.
     private static let pages =
-        ["README.md", "Docs/Library.md"]
+        ["README.md", "Docs/Swift.md"]
         + [
             "GettingStarted", "WorkersAndLeases", "FencingWhatYouWriteTo", "PostingExactlyOnce", "WatchingABoard",
             "TestingWithoutServers",
@@ -49,7 +49,7 @@ import Testing
     }
 
     @Test func `the library's page names the default timeouts of the client`() throws {
-        let page = try Self.text("Docs/Library.md")
+        let page = try Self.text("Docs/Swift.md")
         let timeouts = JobboardClient.Configuration.Timeouts()
         for (name, timeout) in [("call", timeouts.call), ("connect", timeouts.connect), ("session", timeouts.session)] {
             let seconds: Double = timeout / Duration.seconds(1)
@@ -60,6 +60,6 @@ import Testing
 
     @Test func `the library's page has the whole of HelloJobboard`() throws {
         let program = try Self.text("Examples/HelloJobboard/Sources/HelloJobboard/HelloJobboard.swift")
-        #expect(try Self.text("Docs/Library.md").contains("```swift\n\(program)```"))
+        #expect(try Self.text("Docs/Swift.md").contains("```swift\n\(program)```"))
     }
 }

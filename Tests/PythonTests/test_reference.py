@@ -19,7 +19,7 @@ so `help()` shows the same. [Jobs](Jobs.md) and [Flow](Flow.md) have the rules b
 
 | type | is |
 |---|---|
-| `Duration` | seconds, a `timedelta`, or [text](Input.md) like `"1h30m"` |
+| `Duration` | seconds, a `timedelta`, or [text](Values.md) like `"1h30m"` |
 | `Time` | a `datetime` with a time zone, or text like `"2027-01-05T09:00:00Z"` |
 | `JobRef` | a `Job`, `JobHandle`, `Claim` or uuid |
 | `Exceptions` | an exception class, or a list of them |

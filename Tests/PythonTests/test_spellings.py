@@ -1,4 +1,4 @@
-"""The ways to write a value that Docs/Input.md lists."""
+"""The ways to write a value that Docs/Values.md lists."""
 
 import enum
 import math

@@ -1,4 +1,4 @@
-"""Reads durations as Docs/Input.md spells them. Tests/durations.json keeps this in step with the server and the console."""
+"""Reads durations as Docs/Values.md spells them. Tests/durations.json keeps this in step with the server and the console."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 /// Conditions that a job must meet, all of them. The same filter selects the jobs of a list and the events of a watch.
 ///
-/// Written as a text such as `name^=re failures>=3`; `Docs/Filters.md` describes it. An empty filter takes everything.
+/// Written as a text such as `name^=re failures>=3`; `Docs/Values.md` describes it. An empty filter takes everything.
 public struct JobFilter: Sendable, Equatable {
     /// One condition.
     @nonexhaustive public enum Term: Sendable, Equatable {

@@ -11,7 +11,7 @@ struct ListCommand: AsyncParsableCommand {
         discussion: """
             Lists unclaimed and claimed jobs unless you specify a state. The list is read page by page, so a job that changes in \
             the meantime may appear in its old or new state. If its priority changes, it may appear twice or not at all; with \
-            --newest, each job appears once. See Docs/Filters.md for the filter syntax.
+            --newest, each job appears once. See Docs/Values.md for the filter syntax.
 
             Complete jobs stay in memory only for a while. --stored searches all that the cluster keeps on disk.
 
