@@ -4,7 +4,7 @@ OPERATIONS = ("post", "claim", "consume")
 
 MEASURED = """\
 A job is three writes, each acknowledged before the next is sent: a post with 184 bytes of details, a claim by one owner, and
-a consume. IN FLIGHT is the number of jobs at the same time. All nodes of a system and its load program share one machine and
+a consume. *In flight* is the number of jobs at the same time. All nodes of a system and its load program share one machine and
 one disk and talk over loopback, so a cluster with a machine for each node is faster. In each round every system is started
 with empty data, measured at each level after a warm-up, and ended. Figures are medians over the rounds, with the lowest and
 the highest in parentheses.
@@ -35,10 +35,6 @@ def times(value):
     return f"{value:,.0f}×" if value >= 100 else f"{value:.1f}×" if value >= 1 else f"{value:.2f}×"
 
 
-def share(value):
-    return "–" if value is None else f"{value * 100:,.0f} %" if value >= 0.1 else f"{value * 100:.1f} %"
-
-
 def spread(found):
     """A median, with the range if there was more than one round."""
     if not found:
@@ -65,8 +61,9 @@ class Document:
 
     def text(self):
         parts = [
-            "# Comparison\n", self.about(), MEASURED, "![jobs per second](chart.svg)\n", "## Jobs per second\n",
-            self.overview(), "## jobboard compared with each\n", self.against(), *(self.level(level) for level in self.levels),
+            "# Benchmark results\n", self.about(), MEASURED, "![jobs per second](chart.svg)\n", "## Jobs per second\n",
+            self.overview(), "## jobboard compared with each\n", self.against(), "## Latency\n",
+            "The median and the 99th percentile of each step, in µs.\n", *map(self.latencies, self.levels),
             "## Bytes on the disks\n", BYTES, self.bytes(), "## What an acknowledgement guarantees\n", self.promises(),
         ]
         for head, lines in (("Failed runs", self.failures()), ("Runs with a stall", self.stalls())):
@@ -102,19 +99,16 @@ class Document:
         heads = ["in flight", *map(str, self.levels)]
         return table(heads, rows) + "\njobboard's jobs per second divided by those of the other system.\n"
 
-    def level(self, level):
-        heads = ["", "jobs/s", "of jobboard", "times etcd", "of the limit"] + [f"{one} p50 / p99, µs" for one in OPERATIONS]
+    def latencies(self, level):
         rows = []
         for system in self.systems:
-            row = [self.title(system), spread(self.summary.spread(system.name, level))]
-            to_us, to_etcd, to_limit = (
-                self.summary.ratio(system.name, other, level) for other in (self.us.name, "etcd", "limit"))
-            row += [share(to_us), times(to_etcd), share(to_limit)]
+            cells = []
             for operation in OPERATIONS:
                 both = [self.summary.median(system.name, level, f"{operation}_{one}_us") for one in ("p50", "p99")]
-                row.append("–" if None in both else " / ".join(map(number, both)))
-            rows.append(row)
-        return f"## {level} in flight\n\n" + table(heads, rows)
+                cells.append("–" if None in both else " / ".join(map(number, both)))
+            if set(cells) != {"–"}:
+                rows.append([self.title(system), *cells])
+        return table([f"{level} in flight", *OPERATIONS], rows)
 
     def bytes(self):
         kinds = [("in files", "file_bytes_per_life"), ("on the device", "device_bytes_per_life"), ("du", "du_bytes_per_life")]
