@@ -19,6 +19,16 @@ struct BackupCreateCommand: AsyncParsableCommand {
             The file appears only when it is complete and on disk, with mode 0600. It replaces an earlier backup of that name, \
             but no other file.
 
+            It needs a quorum at its start, and fails if a part of the archive is only on silent nodes. A backup to standard \
+            output can't start again after its node fails or members are added, so check the exit code.
+
+            The node postpones compacting its log meanwhile. If the reader stalls for 10 s, or free space falls below four log \
+            files plus twice the backup, it compacts anyway, and the backup may fail. If you purge a job during a backup, take \
+            another: the first may hold an earlier run of its id.
+
+            --data needs no quorum, and 'backup verify' warns if that folder lacked a part of the archive. The alert \
+            JobboardBackupOld ignores such backups, but counts one to standard output even if its reader fails later.
+
             Examples:
               jobboard backup jobs.backup --config cluster.json
               jobboard backup - --rate 20MB | ssh vault 'cat > jobs.backup'

@@ -24,6 +24,18 @@ struct RestoreBackupCommand: AsyncParsableCommand {
             If a wrong clock has put log time ahead, --log-time now sets it back, so that schedules and times of jobs are right \
             again. Leases and delays keep the time that they had left.
 
+            In detail: a not_before, expiry or end of a pause from before the clock went wrong keeps its time. So does a later \
+            not_before, unless its job was claimed or changed, or a dependency completed. Other deadlines keep the time that \
+            they had left. Future timestamps become now, except in the archive. Schedules may repeat a run that came early.
+
+            Fences stay below 2^53 until the year 2242.
+
+            The new cluster applies its own limits to the archive, including journal_days. --until may not bring back purged \
+            jobs of the archive. Without the archive, events are dropped, and only the complete jobs in memory stay, without \
+            their details.
+
+            If root restores into or below another user's folder, the new files belong to that user.
+
             Examples:
               jobboard restore-backup jobs.backup
               jobboard restore-backup jobs.backup --config new.json --node 1 --data /var/lib/jobboard

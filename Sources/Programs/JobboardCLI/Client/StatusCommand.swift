@@ -30,6 +30,10 @@ struct StatusCommand: AsyncParsableCommand {
             --metrics prints the status as Prometheus text, for a textfile collector or a script. Counters are reset when a \
             node restarts.
 
+            TERM can jump by billions after a node has rejoined. LOG, STORED and DISK count what a node found at its start and \
+            has written since, so compaction doesn't lower them. The offset of a clock that jumps ahead grows by only 15 s a \
+            minute, until its node restarts. A single node's wrong clock shows only after you correct it.
+
             Examples:
               jobboard status --config cluster.json
               jobboard status -o jsonl | jq .status.role

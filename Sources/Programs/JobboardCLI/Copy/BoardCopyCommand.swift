@@ -26,6 +26,14 @@ struct BoardCopyCommand: AsyncParsableCommand {
             Jobs that this cluster already has are skipped, so the command can be repeated. Only one that a purge has cut off \
             from a copied dependency is replaced. The exit code is 4 if another job has the key of one to be copied.
 
+            Not copied: claims, complete jobs with their results and timed keys, events, progress, counts of failures and lost \
+            claims, used rates, and idempotency keys. A trashed job loses a key that is released or ends within 5 s. A \
+            schedule's --overlap doesn't wait for copied jobs. In a cycle through --after-group, the oldest job runs.
+
+            You need 'read' on the other cluster, 'admin' on this one, and memory for all the jobs. If no machine reaches \
+            both, save the output of 'list --all-boards --state unclaimed,claimed,trashed -o jsonl', and pass it to 'post \
+            --from FILE --keep-state' with JOBBOARD_BOARD unset. That copies only jobs, without their expiries.
+
             Examples:
               jobboard board copy --all-boards --from-config old.json --config new.json
               jobboard board copy 'name=resize state=trashed' --board images --from-nodes 127.0.0.1:7209

@@ -10,6 +10,9 @@ struct MembersCommand: AsyncParsableCommand {
         discussion: """
             A cluster has 1, 3, 5 or 7 voters, and makes one change at a time. The commands wait until the change is complete. \
             Interrupting them stops nothing, and repeating them is harmless.
+
+            Changes need the role admin. Through a single address, the commands can check only that node and the leader. About \
+            1,000 nodes can be removed in a cluster's lifetime; a restore resets the count.
             """,
         subcommands: [MembersListCommand.self, Add.self, Replace.self, Remove.self, Cancel.self])
 

@@ -10,6 +10,9 @@ struct CheckCommand: ParsableCommand, FailureReporting {
             Prints one line, and exits as Nagios plugins do: 0 OK, 1 WARNING, 2 CRITICAL, or 3 UNKNOWN if the check could not \
             be made or the command line is wrong.
 
+            livez and readyz need an http_port, but no token. In a secure cluster, backlog, lag and disk need a token with \
+            'read'.
+
             Examples:
               jobboard check readyz
               jobboard check backlog --board mail --warning 1000 --critical-age 1h

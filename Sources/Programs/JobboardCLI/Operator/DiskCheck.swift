@@ -11,6 +11,10 @@ struct DiskCheck: Check {
         discussion: """
             A node whose headroom is low is a WARNING, and so is one that does not answer. A node that is using up its reserve \
             is CRITICAL. A node that drops old finished jobs or events for lack of space is a WARNING.
+
+            Finished jobs are dropped to keep space for eight log files and two snapshots, and events for four log files and \
+            two snapshots. The warning lasts until another twelfth of their limit is free, so that the node can copy them \
+            again.
             """)
 
     @OptionGroup var cluster: ClusterOptions

@@ -13,6 +13,10 @@ import WireFormat
 struct CertsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "certs", abstract: "Create a certificate authority, and certificates for nodes and gateways.",
+        discussion: """
+            Nodes and gateways reload a replaced certificate, and use it for new connections. Removing an authority makes the \
+            nodes reconnect.
+            """,
         subcommands: [Authority.self, Node.self, Gateway.self])
 
     struct Authority: AsyncParsableCommand {

@@ -9,6 +9,18 @@ import WireFormat
 struct TokensCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "tokens", abstract: "Add, list and revoke the tokens in an access file.",
+        discussion: """
+            Each principal in the file has a "name", "roles", optionally "boards" and "who_prefix", a "salt" that keeps its \
+            idempotency keys separate, and up to two "tokens", each with a "sha256" and optionally "expires". Tokens start \
+            with jbt_, and an Authorization header with anything else is ignored.
+
+            Connections of a changed, revoked or expired principal end within 3 s, and requests in flight have an unknown \
+            outcome.
+
+            A principal with "boards" can't search by uuid alone. It sees only its boards' bulk operations, and workers that \
+            serve just one of its boards. Without 'read', 'cancel' sees only bulk cancels, and no jobs in their dry runs; \
+            'work' sees claimed jobs with their checkpoints, steps and parents, and the next claimable job.
+            """,
         subcommands: [Add.self, List.self, Revoke.self])
 
     struct Add: AsyncParsableCommand {

@@ -19,7 +19,7 @@ struct UpgradeDataCommand: AsyncParsableCommand {
             keys, fences, positions and events are kept. Each old folder stays beside the new one, as FOLDER.8e58e42. If the \
             command is interrupted, run it again.
 
-            Folders of 0.1.0 need no conversion.
+            A folder can't be a mount point, and its disk needs space for both copies. Folders of 0.1.0 need no conversion.
 
             Examples:
               jobboard upgrade data jobboard-data
