@@ -1,4 +1,5 @@
 # Alert rules for Prometheus. Scrape every node's http_port as the job "jobboard"; see Deploy/prometheus.yml.
+# Standalone gateways can share that job. "Troubleshooting" in Docs/Operating.md leads from alerts to runbooks.
 groups:
   - name: jobboard
     rules:
@@ -97,11 +98,13 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "Budget {{ $labels.budget }} of cluster {{ $labels.cluster }} is {{ $value | humanizePercentage }} used."}
       - alert: JobboardBudgetExceeded
+        # Budgets of the whole cluster don't count here.
         expr: sum by (cluster, budget) (rate(jobboard_budget_refused_total[5m])) > 0
         for: 10m
         labels: {severity: warning}
         annotations: {summary: "Cluster {{ $labels.cluster }} keeps refusing or dropping work because of budget {{ $labels.budget }}."}
       - alert: JobboardCorruptBlocks
+        # Check the disk, unless the node has just rejoined.
         expr: increase(jobboard_log_repaired_blocks_total[1h]) > 0
         labels: {severity: warning}
         annotations: {summary: "The disk of node {{ $labels.node }} returned corrupt blocks, which were repaired."}
@@ -194,6 +197,8 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "Schedule {{ $labels.schedule }} of board {{ $labels.board }} has {{ $value }} unfinished jobs, and none succeeds."}
       - alert: JobboardSchedulesUnwatched
+        # Metrics cover the first 1,000 schedules (at most 8 MiB) on the first 200 boards that have any. They are refreshed
+        # every 30 s, and omit paused schedules. Check the rest with `jobboard schedule list`.
         expr: min by (cluster) (jobboard_schedules_omitted) > 0
         for: 1h
         labels: {severity: info}

@@ -1,4 +1,4 @@
-# Docs/Install.md says how to install this chart, and Docs/Kubernetes.md has the runbooks.
+# Docs/Kubernetes.md says how to install this chart, and has the runbooks.
 #
 # NAME below is the name of the StatefulSet and of the clients' Service: the release's name, with "-jobboard" added unless it
 # contains that word. A name that is too long or invalid for Kubernetes is shortened, and gets a hash.
@@ -51,20 +51,24 @@ podAnnotations: {}
 # How long Kubernetes caches DNS answers. Updates and evictions wait longer than this between two pods.
 dnsCacheSeconds: 30
 # How long a deleted pod keeps running while the quorum needs it, as in a rollout beside a dead machine. Default: a week.
+# It doesn't wait if no other pod is ready, or if `jobboard check quorum` gives no answer, as with the image of 0.3.0.
 quorumWaitSeconds: 604800
 
 # cert-manager issues and renews the nodes' certificate. The Secret above then needs only access.json.
+# One certificate names all nodes. Clients trust ca.crt in the Secret NAME-tls, and must not get its other keys.
 certManager:
   enabled: false
   # Such as {name: vault, kind: ClusterIssuer}. It must allow URI names, and everyone who can use it can act as a node.
-  # Default: an authority for this release alone.
+  # Default: an authority for this release alone. It is renewed after almost seven years; give clients the new one before the
+  # tenth year ends.
   issuerRef: {}
   duration: 2160h
   # true takes the trusted authorities from ca.pem in the Secret above: for an issuer that provides no ca.crt, and while you
   # replace the authority.
   ownCA: false
 
-# For the Prometheus operator.
+# For the Prometheus operator. JobboardNodeDown misses a pod that is not scheduled, so also alert on the StatefulSet's ready
+# replicas.
 podMonitor:
   enabled: false
   # A Secret whose key "token" has a token with the role read.
@@ -74,11 +78,14 @@ podMonitor:
   labels: {}
 
 # Deploy/alerts.yml as a PrometheusRule. The rules cover all clusters that a Prometheus scrapes, so enable them in one release.
+# Helm's note that they come from a symbolic link is harmless.
 alerts:
   enabled: false
   labels: {}
 
 # A CronJob that writes a backup to a volume, verifies it, and only then deletes the oldest.
+# The volume is in the same Kubernetes cluster, so copy its files elsewhere. JobboardBackupOld misses a failed verification, so
+# also alert on failed Jobs. The claim may stay pending until the first run, which blocks `helm --wait`.
 backup:
   enabled: false
   # A Secret whose key "token" has a token with the role admin.
@@ -100,6 +107,7 @@ backup:
   resources: {}
 
 # Only the nodes may reach the peer port. The backups, the workers below and these pods may reach the other ports.
+# Outgoing connections are not limited.
 networkPolicy:
   enabled: false
   # Entries of a NetworkPolicy's "from", for the client and HTTP ports. Default: all pods of the namespace.
@@ -114,7 +122,7 @@ worker:
   enabled: false
   # A Secret whose key "token" has a token with the role work.
   tokenSecret: ""
-  # Default: the nodes' image.
+  # Default: the nodes' image. With "run", it needs the jobboard program.
   image: ""
   # Either what `jobboard work` runs for each job, such as [/app/resize]...
   run: []

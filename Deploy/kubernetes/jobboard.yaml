@@ -1,4 +1,4 @@
-# Three nodes in the namespace jobboard, with TLS and tokens. Docs/Install.md explains their image and Secret.
+# Three nodes in the namespace jobboard, with TLS and tokens. Docs/Kubernetes.md explains their image and Secret.
 # Scripts/render-manifest generates this file from Deploy/helm. Use that chart for another name or namespace.
 ---
 apiVersion: policy/v1

@@ -7,7 +7,7 @@ from datetime import datetime
 
 from kubernetes import ZONE, get
 from machines import until
-from manual import blocks, runbook
+from manual import runbook
 from operating import BOTH, HOME, Operator
 
 VALUES = {
@@ -26,7 +26,7 @@ def install(operator):
     (HOME / "values.json").write_text(json.dumps(VALUES))
     operator.type("kubectl create namespace $ns")
     operator.restrict()
-    notes = operator.type(blocks("Install", "Helm")[0].strip() + " --set image=jobboard:local --values values.json")
+    notes = operator.type(runbook("Installing with Helm")[0].strip() + " --set image=jobboard:local --values values.json")
     operator.type(*re.findall(r"^    (.*)", notes.partition("NOTES:")[2], re.M))
     operator.type("kubectl -n $ns delete secret backup-token", *runbook("The chart's options"))
     operator.connect()
@@ -98,6 +98,6 @@ def uninstall(operator):
 
 
 if __name__ == "__main__":
-    with Operator(runbook("Runbooks for Kubernetes")[1]) as operator:
+    with Operator(runbook("Before a runbook")[1]) as operator:
         for step in (install, drain, roll_beside_a_dead_machine, lose_a_volume, grow, restore, uninstall):
             step(operator)

@@ -25,7 +25,7 @@ def edit(size):
 
 
 def install(operator):
-    create, *secret = blocks("Install", "Kubernetes")
+    create, *secret = runbook("Installing with kubectl")
     operator.type(f"cd {LAB}/released; sed -i s/jobboard:local/jobboard:0.3.0/ {MANIFEST}", create)
     operator.restrict()
     operator.type(*secret, f"cp {MANIFEST} .")
@@ -77,7 +77,7 @@ def lose_the_quorum(operator):
 
 
 if __name__ == "__main__":
-    with Operator(runbook("Runbooks for Kubernetes")[0]) as operator:
+    with Operator(runbook("Before a runbook")[0]) as operator:
         for step in (install, refuse_to_upgrade, upgrade, restart):
             step(operator)
         operator.grow_and_shrink(edit)

@@ -23,8 +23,8 @@ def manifest(kind, name="jobboard"):
 
 
 def create_secret(folder):
-    """Types the commands of Install.md for Kubernetes, and returns the folder with the files of their Secret."""
-    section = re.search(r"^### Kubernetes\n(.*?)^##+ ", (ROOT / "Docs/Install.md").read_text(), re.M | re.S)[1]
+    """Types the commands that install the manifest, and returns the folder with the files of their Secret."""
+    section = re.search(r"^## Installing with kubectl\n(.*?)^##+ ", (ROOT / "Docs/Kubernetes.md").read_text(), re.M | re.S)[1]
     commands = "".join(re.findall(r"^```sh\n(.*?)^```", section, re.M | re.S))
     type_commands(commands, folder, MANIFESTS)
     return folder / "secret"

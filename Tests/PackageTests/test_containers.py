@@ -77,7 +77,7 @@ class ContainerTests(unittest.TestCase):
             first = machines[0]
             shutil.copy(ROOT / "Tests/ContainerTests/kubectl", first.root / "usr/local/bin")
             first.write("/srv/configmap", json.dumps(cluster))
-            first.run("".join(blocks("Kubernetes")) + "tar -cf given.tar secret ops.token")
+            first.run("".join(blocks("Installing with kubectl", "Kubernetes.md")) + "tar -cf given.tar secret ops.token")
             for machine in machines[1:]:
                 first.copy_to(machine, "given.tar")
             for machine in machines:
@@ -98,5 +98,5 @@ class ContainerTests(unittest.TestCase):
 
         # An update of the Secret reaches the running node.
         first.run("jobboard tokens add late --roles read --access-file access.json --file late.token\n"
-                  + blocks("Kubernetes")[-1] + MOUNT)
+                  + blocks("Installing with kubectl", "Kubernetes.md")[-1] + MOUNT)
         first.wait("journalctl --unit container | grep 'reloaded the access file'")
