@@ -24,6 +24,11 @@ import Testing
         }
     }
 
+    @Test func `every description belongs to a route`() {
+        let operations = RouteTable.all.map(\.operation)
+        for name in Descriptions.operations.keys { #expect(operations.contains(name)) }
+    }
+
     @Test func `a request can name all kinds of events`() {
         #expect(JobEvent.Kind.allCases.count <= Parameter.mostValues)
     }

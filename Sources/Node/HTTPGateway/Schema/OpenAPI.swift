@@ -25,7 +25,7 @@ struct OpenAPI {
         writer.beginObject()
         writer.field("title", "jobboard")
         writer.field("version", version)
-        writer.field("description", "A replicated job board. Any node that reaches the leader serves every operation.")
+        writer.field("description", Descriptions.interface)
         writer.endObject()
         writer.key("paths")
         writer.beginObject()
@@ -47,6 +47,7 @@ struct OpenAPI {
         writer.beginObject()
         writer.field("operationId", route.operation)
         writer.field("summary", route.summary)
+        if let text = Descriptions.operations[route.operation] { writer.field("description", text) }
         if route.access.needsCaller {
             writer.key("security")
             // A cluster without an access file needs no token.
