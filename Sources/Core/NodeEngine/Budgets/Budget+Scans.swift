@@ -7,7 +7,7 @@ extension Budget {
     package static let bulkOperations = Budget(
         "bulk_operations", per: .cluster, BoardLimits().bulkOperations, .count,
         meaning: "Running bulk operations; the last 64 finished ones are also kept.",
-        whenExceeded: "A new one is refused as `overloaded`.")
+        whenExceeded: "A new one is refused as `overloaded` once its board has used its share of a reserve.")
 
     package static let bulkChanges = Budget(
         "bulk_changes", per: .turn, BoardLimits().bulkChanges, .count,

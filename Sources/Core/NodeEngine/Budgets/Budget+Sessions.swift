@@ -64,7 +64,8 @@ extension Budget {
         "idempotency_keys", per: .cluster, BoardLimits().idempotencyKeys, .count,
         meaning: "Stored idempotency keys; each is kept for a day.",
         whenExceeded:
-            "The oldest is dropped; if it is less than 15 minutes old, requests with new keys are refused as `overloaded`.")
+            "The oldest is dropped if it is 15 minutes old. Otherwise a new key is refused as `overloaded` "
+            + "once its board has used its share of a reserve.")
 
     package static let idempotencyBytes = Budget(
         "idempotency_bytes", per: .cluster, BoardLimits().idempotencyBytes, .bytes,
@@ -100,13 +101,13 @@ extension Budget {
 
     package static let groups = Budget(
         "groups", per: .cluster, BoardLimits().groups, .count, meaning: "Groups that have jobs on a board or in the trash.",
-        whenExceeded: "A post to a new group is refused as `overloaded`.")
+        whenExceeded: "A post to a new group is refused as `overloaded` once its board has used its share of a reserve.")
 
     package static let schedules = Budget(
         "schedules", per: .cluster, BoardLimits().schedules, .count, meaning: "Schedules, paused or not.",
-        whenExceeded: "A new schedule is refused as `overloaded`.")
+        whenExceeded: "A new schedule is refused as `overloaded` once its board has used its share of a reserve.")
 
     package static let timedKeys = Budget(
         "timed_keys", per: .cluster, BoardLimits().timedKeys, .count, meaning: "Job keys held until a fixed time.",
-        whenExceeded: "A post with such a key is refused as `overloaded`.")
+        whenExceeded: "A post with such a key is refused as `overloaded` once its board has used its share of a reserve.")
 }
