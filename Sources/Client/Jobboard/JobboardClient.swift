@@ -13,6 +13,9 @@ package import WireFormat
 /// `unavailable` only if there is no answer within its timeout; the error's `outcome` then says whether the call may have taken
 /// effect.
 ///
+/// When a call times out or is cancelled while its node is silent, the client asks the other nodes who leads, and moves there.
+/// So even with a short timeout, the next call succeeds once the cluster has a leader.
+///
 /// If its addresses lead to several clusters, it stays with one and logs a warning. It moves to another only if that one has
 /// replaced its own, by a restore or at the same addresses.
 ///

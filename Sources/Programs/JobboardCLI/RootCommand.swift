@@ -17,9 +17,14 @@ struct RootCommand: AsyncParsableCommand {
               jobboard post resize --details '{"width":640}'    prints the job
               jobboard work --who me -- ./resize.sh             runs a command for each job
 
-            Data goes to standard output, everything else to standard error. Exit codes: 0 ok, 1 failed, 2 usage, \
-            3 not found, 4 refused, 5 unavailable, 6 not allowed, 7 nothing to claim in time, 8 outcome unknown; of \
-            'jobboard step' also 9 suspended, 10 step failed.
+            Data goes to standard output, everything else to standard error. Exit codes: 0 ok, 1 failed, 2 usage, 3 not found, 4 \
+            refused, 5 unavailable, 6 not allowed, 7 nothing to claim in time, 8 outcome unknown; of 'jobboard step' also 9 \
+            suspended, 10 step failed.
+
+            An option that shows no environment variable in its help has one named after the command and the option, such as \
+            JOBBOARD_POST_PRIORITY. --yes, --all, --where, --reset, --rejoin, --insecure and --idempotency-key have none. For \
+            client commands, JOBBOARD_NODES takes precedence over JOBBOARD_CONFIG. In a variable, separate several hosts, \
+            origins or boards for 'work' with commas.
             """,
         version: "jobboard \(number)",
         groupedSubcommands: [

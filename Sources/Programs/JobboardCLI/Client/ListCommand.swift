@@ -13,6 +13,9 @@ struct ListCommand: AsyncParsableCommand {
             the meantime may appear in its old or new state. If its priority changes, it may appear twice or not at all; with \
             --newest, each job appears once. See Docs/Values.md for the filter syntax.
 
+            Board, state, priority and position are indexed. Other conditions are checked job by job, 2,000 at a time, so they \
+            take longer on a large board but don't stall it. waits_for sees only the first 64 steps that a job waits for.
+
             Complete jobs stay in memory only for a while. --stored searches all that the cluster keeps on disk.
 
             Examples:
