@@ -1,6 +1,8 @@
 """Runs Celery's and kombu's own suites on three of our nodes and on Redis, and compares the outcomes.
 
 Scripts/check-python downloads them. The output of each process is in .build-python/suites.
+
+A failed test is retried once. Each remaining failure or difference needs a reason in this file.
 """
 
 import os

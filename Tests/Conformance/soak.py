@@ -3,6 +3,8 @@
     Scripts/check-python run Tests/Conformance/soak.py go --jobs 100000
 
 The seed fixes the jobs, but not the timing of the faults. JOBBOARD names the server.
+
+No job and no healthy claim may be lost.
 """
 
 import argparse

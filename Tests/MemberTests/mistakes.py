@@ -1,6 +1,12 @@
 """An operator who makes the mistakes that a seed draws, under load, and repairs each as the nodes and the runbooks say.
 
 The verdict rests on what the nodes do, not on what they print, so that any version can be judged.
+
+Each seed creates a second cluster. Once the two can reach each other, the wrong one must stop or join within 60 s, or raise
+an alert where it can't know. After the runbook's steps, every voter must list every acknowledged job, and fences must have
+risen. A seed fixes the steps, but not their timing. To repeat one:
+
+    MISTAKE_FIRST_SEED=17 MISTAKE_SEEDS=1 Scripts/check-python -m long Tests/MemberTests/test_mistakes.py
 """
 
 import json

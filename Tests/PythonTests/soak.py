@@ -3,6 +3,9 @@
     Scripts/check-python run Tests/PythonTests/soak.py --seed 1 --jobs 10000
 
 The seed fixes the jobs and the order of the faults, but not their timing. JOBBOARD names the server.
+
+Every healthy job must complete, every culprit must be trashed with its cause, no recorded step may run again, and no
+process may be left.
 """
 
 import argparse

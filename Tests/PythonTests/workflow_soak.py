@@ -4,6 +4,9 @@
 
 Workers of 0.3.0 share the jobs that begin with plain steps. The seed fixes the workflows and the order of the faults, but
 not their timing. JOBBOARD names the server.
+
+Every result must come from the last call of each step. A step may run again only if it never returned, and its worker was
+killed or lost its claim.
 """
 
 import argparse

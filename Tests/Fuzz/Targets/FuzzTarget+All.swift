@@ -1,5 +1,6 @@
 extension FuzzTarget {
-    /// All targets, in the order in which `Scripts/fuzz` runs them.
+    /// All targets, in the order in which `Scripts/fuzz` runs them. A new one needs a file in this folder, an entry here, and a
+    /// folder in `Tests/Fuzz/Corpus`.
     package static let all = [
         commands, requests, responses, peers, transfers, greetings, peerFacts,
         datagram, datagramSealed,
