@@ -12,6 +12,9 @@ struct AbandonCommand: AsyncParsableCommand, JobCommand {
             --failure records a failure: the job can be claimed again after a backoff that grows with each failure, and is \
             TRASHED once it reaches its --max-failures.
 
+            Each backoff is shortened by up to 25 %, so that jobs that fail together don't return together. --delay replaces it \
+            with an exact delay. With --unstarted, the ABANDONED event has the failure "unstarted".
+
             Examples:
               jobboard abandon 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 --who me
               jobboard abandon 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 --who me --failure 'disk full' --delay 1m

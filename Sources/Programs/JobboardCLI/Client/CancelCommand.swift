@@ -14,6 +14,12 @@ struct CancelCommand: AsyncParsableCommand, JobCommand {
             with exit code 4. The role cancel is enough if you give the whole uuid. For many jobs, use 'jobboard bulk \
             cancel-jobs'.
 
+            A job that is already in the trash keeps its last failure.
+
+            A cancelled job's command may take six seconds to stop. Its 'jobboard work' counts it against the group's --running \
+            until then, but other workers don't. If the group's next job has a --max-run, it waits on the board meanwhile, \
+            without a failure.
+
             Example:
               jobboard cancel 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42
             """)

@@ -20,6 +20,9 @@ struct ConsumeCommand: AsyncParsableCommand, JobCommand {
 
             Under 'jobboard work', if the result or a follow-up is too large, or a follow-up is invalid, and the script \
             then fails, the job is trashed instead of run again.
+
+            A script may go on after consuming its job, but a failure is then no longer retried. Pass a large result through a \
+            pipe or as @FILE, since Linux limits an argument to 128 KiB.
             """)
 
     @OptionGroup var credential: CredentialOptions

@@ -33,6 +33,17 @@ struct PostCommand: AsyncParsableCommand {
             interruption. Lines are posted in order until one is refused; the error names the line to continue from. With \
             --skip-bad, refused lines are written to a new file instead, and the exit code is 4 if there are any. With -o, the \
             posted jobs are printed; -o id prints their uuids.
+
+            --on-conflict replace also overwrites the traceparent and --on-trash, removes a delay or expiry that the post \
+            lacks, and clears the job's failures, lost claims, progress, checkpoint and steps. replace and extend-delay are \
+            refused unless the job is unclaimed and not suspended. A refusal affects all jobs of the request, and one key twice \
+            in a request acts like two posts. If a timed key has outlasted its job, the answer has "gone":true.
+
+            A job of --after must still be kept, or come earlier in the same request; if it is a duplicate there, the key's \
+            holder takes its place. A job can expire while it waits for others. If it expires while claimed, it is trashed only \
+            if that claim ends without a consume. Posting a uuid that is only in the archive creates a new job.
+
+            Names, keys and owners can't contain control characters, and their equivalent Unicode spellings are equal.
             """)
 
     @Argument(help: ArgumentHelp("The job's name. With --from: the name of all its jobs.", valueName: "name"))

@@ -12,6 +12,13 @@ struct RestoreCommand: AsyncParsableCommand, SelectingCommand {
             reset to 0. It keeps its steps, and calls failed children again. If its --on-trash job was posted, which may \
             have undone those steps, you must choose --afresh, --from-step or --keep-steps.
 
+            The job no longer expires, and is refused if its key is taken. Children that are called again continue from their \
+            own steps, unless their --on-trash job was posted.
+
+            With --with-dependants, a dependant returns once its last trashed dependency does, and waits for it again. It stays \
+            in the trash if it was trashed for a reason other than "dependency failed", a dependency was purged, its key is \
+            taken, or its --on-trash job was posted. If you restore it directly, it ignores purged dependencies.
+
             Examples:
               jobboard restore 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42
               jobboard restore --where 'name=resize failures>=5' --rate 50/s

@@ -12,6 +12,13 @@ struct WatchCommand: AsyncParsableCommand {
             Prints JSON lines unless -o selects another format. To resume after an interruption, pass the "cursor" of the \
             last line to --from. Filters select events by the job's resulting state, board, name, owner, position and failure.
 
+            Jobs have the events POSTED, CLAIMED, EXTENDED, ABANDONED, FAILED, LEASE_EXPIRED, CONSUMED, TRASHED, RESTORED, \
+            PURGED, CHANGED, REPLACED, SUSPENDED, WOKEN and SIGNALLED. Boards have PAUSED, RESUMED, CHANGED, BULK_STARTED, \
+            BULK_DONE and MISSED, with "uuid":null.
+
+            Positions number the events of all boards, so those of one board have gaps. Before format 4, a node that caught up \
+            from a snapshot lacks the events that it skipped.
+
             Examples:
               jobboard watch -o table
               jobboard watch 'name^=re failure~timeout'

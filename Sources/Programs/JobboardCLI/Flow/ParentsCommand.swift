@@ -13,6 +13,12 @@ struct ParentsCommand: AsyncParsableCommand, JobCommand {
             follow-up without dependencies, it lists the job that posted it. If a parent is forgotten, the exit code is 3, and \
             what was printed is incomplete. A job's owner needs only the role work.
 
+            A parent that was purged from the trash is listed with "gone":true, and one that both options name is listed twice.
+
+            A complete parent is forgotten once it is purged or has left the archive. You get the same error for jobs from \
+            before the upgrade to 0.3.0 was finalized, and if the board may have lost count of the batch: it keeps the counts \
+            of 16,384 empty groups, and for a day after dropping one, it can't tell whether a group is new.
+
             Examples:
               jobboard parents 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42
               jobboard parents "$JOBBOARD_JOB" -o json | jq 'map(.result) | add'

@@ -16,6 +16,12 @@ struct ErasePurgedCommand: AsyncParsableCommand {
             It covers the jobs that were purged before it started. All members must be serving. Events, and backups that \
             were taken earlier, stay as they are. Interrupting it is harmless.
 
+            The folders of removed nodes and set-aside files stay too. Files are deleted, not overwritten, so encrypt the disks \
+            if that matters.
+
+            If a uuid was posted several times, a purge covers all those jobs, but a filter is matched only against the newest, \
+            and skips it if it has not ended. Purge such a uuid directly.
+
             Example:
               jobboard bulk purge 'state=complete tag=customer:7' --wait --yes
               jobboard erase-purged --yes

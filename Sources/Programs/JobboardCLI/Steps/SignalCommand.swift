@@ -14,6 +14,8 @@ struct SignalCommand: AsyncParsableCommand, JobCommand {
             the job has ended or its inbox is full, the exit code is 4. The role signal is enough if you give the whole uuid or \
             a key.
 
+            Signals that are still in the inbox when the job is complete are dropped.
+
             Examples:
               jobboard signal 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 approval --value '{"by":"ann"}'
               jobboard signal --key order-7 paid --idempotency-key payment-812

@@ -100,6 +100,16 @@ struct StepCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "call", abstract: "Post a child job, wait for it, and print its result as JSON.",
             discussion: """
+                A caller doesn't block its children. They go first in its fifo group. On its board and in its group, they may \
+                exceed --max-jobs up to twice its value plus 1,000, and a pause of posts doesn't stop them. A child can't be \
+                posted after its caller. It needs only the role work, or on another board, post and read.
+
+                If another job holds the child's key, the step waits for that job instead, and never cancels it. That job \
+                doesn't go first in a fifo group, so don't call one that is behind its caller.
+
+                A result over 16 KiB stays with the child, which is pinned in memory until its caller is complete or purged. \
+                Give the board a --keep-trashed-for, or trashed callers can use up its limit of pins.
+
                 Example:
                   jobboard step call label print-label --details '{"order":7}' --max-failures 3
                 """)
