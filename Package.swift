@@ -190,6 +190,10 @@ package.targets += [
     // All tests are one executable, so linking it once is enough.
     .target(name: "CleanStart", path: "Tests/CleanStart"),
     .target(name: "TestSupport", path: "Tests/TestSupport", swiftSettings: rules),
+    // The Swift tabs of the manual, which Tests/ManualTests runs.
+    .executableTarget(
+        name: "ManualTabs", dependencies: ["Jobboard"], path: "Tests/ManualTests/programs/swift", packageAccess: false,
+        swiftSettings: rules),
 ]
 
 /// For code that uses deprecated forms on purpose. SwiftPM has no setting that silences one group of warnings, and it allows
