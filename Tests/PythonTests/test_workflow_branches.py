@@ -15,7 +15,7 @@ from support import HOUR, working
 @pytest.fixture
 def app(direct, monkeypatch):
     # No test may rely on it, except those of semaphores and background tasks.
-    monkeypatch.setattr(_parking, "_PATIENCE", HOUR)
+    monkeypatch.setattr(_parking, "_BRANCH_TIMEOUT", HOUR)
     direct.configure(first_backoff=0)
     return jobboard.App()
 
@@ -115,7 +115,7 @@ def test_a_branch_that_waits_for_another_job_s_lock_is_not_left_behind(app, job_
 
 
 def test_branches_behind_a_semaphore_take_turns(app, job_board, monkeypatch):
-    monkeypatch.setattr(_parking, "_PATIENCE", 0.01)
+    monkeypatch.setattr(_parking, "_BRANCH_TIMEOUT", 0.01)
     child = app.task(name="child")(lambda number: number)
 
     @app.task
@@ -133,7 +133,7 @@ def test_branches_behind_a_semaphore_take_turns(app, job_board, monkeypatch):
 
 
 def test_a_background_task_does_not_keep_the_job_from_being_suspended(app, job_board, direct, monkeypatch):
-    monkeypatch.setattr(_parking, "_PATIENCE", 0.01)
+    monkeypatch.setattr(_parking, "_BRANCH_TIMEOUT", 0.01)
 
     @app.task
     async def noisy():

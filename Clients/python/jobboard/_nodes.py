@@ -24,7 +24,9 @@ _T = TypeVar("_T")
 _N = TypeVar("_N", bound="Nodes")
 
 #: Seconds after which anything that is awaited counts as stuck, even on an overloaded machine.
-PATIENCE = 300
+TIMEOUT = 300
+#: Tests import this name, including those of 0.3.0, which run against this package.
+PATIENCE = TIMEOUT
 PORTS = ("peer_port", "client_port", "http_port")
 _UNTIL_EXIT = ExitStack()
 
@@ -33,7 +35,7 @@ class Failure(Exception):
     """A process has failed, or a wait has timed out."""
 
 
-def wait_for(condition: Callable[[], _T | None], what: object = "a condition", seconds: float = PATIENCE) -> _T:
+def wait_for(condition: Callable[[], _T | None], what: object = "a condition", seconds: float = TIMEOUT) -> _T:
     """Returns the first true result."""
     end = time.monotonic() + seconds
     while not (result := condition()):
@@ -70,7 +72,7 @@ def inherited_environment() -> dict[str, str]:
 
 
 def is_ready(http_port: int) -> bool:
-    with suppress(OSError), closing(http.client.HTTPConnection("127.0.0.1", http_port, timeout=PATIENCE)) as connection:
+    with suppress(OSError), closing(http.client.HTTPConnection("127.0.0.1", http_port, timeout=TIMEOUT)) as connection:
         connection.request("GET", "/readyz")
         return connection.getresponse().status == 200
     return False
@@ -157,7 +159,7 @@ class Nodes:
         program: str | None = None,
         variables: Mapping[str, str] | None = None,
         stdin: str = "",
-        timeout: float | None = PATIENCE,
+        timeout: float | None = TIMEOUT,
     ) -> subprocess.CompletedProcess[str]:
         process = self.spawn(arguments, program, variables, **dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE))
         output, errors = process.communicate(stdin, timeout)
@@ -205,7 +207,7 @@ class Nodes:
 
     def stop(self, node: int) -> None:
         self.running[node].terminate()
-        if self.running[node].wait(PATIENCE) != 0:
+        if self.running[node].wait(TIMEOUT) != 0:
             self.check(node)
         del self.running[node]
 

@@ -11,7 +11,7 @@ from typing import Any, Protocol
 from jobboard._waits import Suspended, Wait, Waits
 
 #: Seconds that a branch may spend between steps. After that it is taken for a background task, which never ends.
-_PATIENCE = 2
+_BRANCH_TIMEOUT = 2
 #: Seconds after which waits are recorded although the claim goes on, and the most between two looks.
 _EARLY, _LONGEST_PAUSE = 0.05, 0.02
 #: Turns of the event loop in which the end of one task reaches the next.
@@ -97,7 +97,7 @@ class Parking:
             self._active = now
         else:
             waiting = {task for _, task in parked.values()}
-            if now - self._active > _PATIENCE or all(task in waiting or _waits_for_tasks(task) for task in self._tasks()):
+            if now - self._active > _BRANCH_TIMEOUT or all(task in waiting or _waits_for_tasks(task) for task in self._tasks()):
                 self._loop.call_soon(self._look, calm + 1)
                 return None
         if now - self._since > _EARLY and not self._is_sending:

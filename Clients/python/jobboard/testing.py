@@ -28,7 +28,7 @@ from jobboard._nodes import Failure, Nodes, find_executable, inherited_environme
 from jobboard._worker.worker import MOST_BOARDS, Worker
 from jobboard.errors import JobboardError, NotFound, Unauthorized, Unavailable
 
-_PATIENCE = 60
+_TIMEOUT = 60
 
 
 def find_program() -> str | None:
@@ -103,9 +103,9 @@ class LocalCluster:
             path = str(self._current_nodes().add_token(name, "--roles", roles, *limits))
         for node, process in self.processes.items():
             process.send_signal(signal.SIGHUP)
-            client = Client(self.urls[node - 1], timeout=_PATIENCE, tls_ca=self.tls_ca, token_file=path)
+            client = Client(self.urls[node - 1], timeout=_TIMEOUT, tls_ca=self.tls_ca, token_file=path)
             with client, _failing_with(Unavailable):
-                wait_for(partial(self._knows, client), f"node {node} did not reload the access file", _PATIENCE)
+                wait_for(partial(self._knows, client), f"node {node} did not reload the access file", _TIMEOUT)
         return path
 
     @staticmethod
@@ -127,8 +127,8 @@ class LocalCluster:
             leader = client._transport.run(calls.get(client._cluster, "/v1/cluster"))["leader"]
             return int(leader) if leader in self.processes else None
 
-        with self._client(self.urls, _PATIENCE) as client, _failing_with(Unavailable):
-            return wait_for(running_leader, "the cluster has no leader", _PATIENCE)
+        with self._client(self.urls, _TIMEOUT) as client, _failing_with(Unavailable):
+            return wait_for(running_leader, "the cluster has no leader", _TIMEOUT)
 
     def kill(self, node: int) -> None:
         """Ends a node with SIGKILL. `start` brings it back."""
