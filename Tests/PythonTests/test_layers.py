@@ -3,6 +3,7 @@
 import ast
 import graphlib
 import pickle
+import typing
 from fnmatch import fnmatch
 from pathlib import Path
 
@@ -11,10 +12,11 @@ import pytest
 
 #: From the lowest up, as in ARCHITECTURE.md. A module belongs to the first layer that matches it.
 LAYERS = {
-    "values": "errors models _core.values _core.durations",
+    "values": "errors models _model _board_models _core.values _core.durations",
     "core": "_core _core.* _integrations _opentelemetry _sentry",
     "clients": "_client _async_client _transport _async_transport _connections",
-    "tasks": "_app _task _context _checkpoint _convert _definitions _handle _rules _step _journal _waits _parking _recorder",
+    "tasks": "_app _task _context _checkpoint _convert _definitions _handle _rules _step _journal _waits _parking _recorder"
+    " _arguments _parents _run_state _schedule",
     "worker": "_worker _worker.* _cli __init__ __main__",
     "frameworks": "celery celery.* django django.* testing pytest_plugin _nodes",
 }
@@ -84,3 +86,11 @@ def test_classes_are_still_found_where_the_pickles_of_releases_name_them():
     for module, names in released.items():
         for name in names.split():
             assert pickle.loads(f"cjobboard.{module}\n{name}\n.".encode()).__name__ == name
+
+
+def test_pickles_name_the_modules_that_releases_have():
+    for model in jobboard.models.Model.__subclasses__():
+        assert pickle.dumps(model, 0).startswith(b"cjobboard.models\n")
+        # As pydantic does, this looks up the annotations in that module.
+        assert typing.get_type_hints(model)
+    assert pickle.dumps(jobboard.Retry, 0).startswith(b"cjobboard._context\n")

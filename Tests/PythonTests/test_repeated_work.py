@@ -8,7 +8,7 @@ from contextlib import suppress
 
 import jobboard
 import pytest
-from jobboard import _context, current, errors
+from jobboard import _run_state, current, errors
 from jobboard._journal import Journal
 from jobboard._nodes import PATIENCE, wait_for
 
@@ -91,7 +91,7 @@ def test_the_thread_of_a_cancelled_step_ends_before_the_retry(app, job_board):
 
 @pytest.mark.parametrize("limit", ["grace", "timeout"])
 def test_a_step_that_never_ends_is_cancelled_and_can_clean_up(app, job_board, monkeypatch, limit):
-    monkeypatch.setattr(_context, "_STEP_GRACE", 0 if limit == "grace" else PATIENCE)
+    monkeypatch.setattr(_run_state, "_STEP_GRACE", 0 if limit == "grace" else PATIENCE)
     events = []
 
     async def endless(started):

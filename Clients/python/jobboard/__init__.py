@@ -26,7 +26,7 @@ else:
 
     def __getattr__(name: str) -> Any:
         # aiohttp is optional, and a program that only needs the client should start quickly.
-        tasks = ("_rules", "_context", "_handle", "_app", "_worker.worker") if name in __all__ else ()
+        tasks = ("_rules", "_waits", "_context", "_handle", "_app", "_worker.worker") if name in __all__ else ()
         for module in ("_async_client",) if name in ("AsyncClient", "AsyncSession") else tasks:
             if name in (names := vars(import_module(f"jobboard.{module}"))):
                 return globals().setdefault(name, names[name])

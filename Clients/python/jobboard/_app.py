@@ -11,22 +11,24 @@ from contextlib import AbstractAsyncContextManager, AbstractContextManager
 from typing import TYPE_CHECKING, Any, ClassVar, Generic, ParamSpec, TypeVar, cast, overload
 from uuid import UUID
 
-from jobboard import _convert, _integrations
+from jobboard import _convert
+from jobboard._arguments import bind_details
 from jobboard._client import Client
-from jobboard._context import Context, Postable, Reject, arguments, in_thread
+from jobboard._context import Context
 from jobboard._core import values
-from jobboard._core.calls import log
 from jobboard._core.cluster import default_board
 from jobboard._core.flow import ScheduleOptions
 from jobboard._core.posts import JobOptions, NewJob, Post
-from jobboard._core.running import running
 from jobboard._core.security import Credentials, File
 from jobboard._core.values import Duration, board_name
-from jobboard._definitions import is_same_task
+from jobboard._definitions import redefine
 from jobboard._handle import JobHandle
 from jobboard._rules import DEFAULT, Rules, RunOptions, TaskOptions, checked, warn_once, with_hook
+from jobboard._run_state import in_thread
+from jobboard._schedule import TaskSchedule as TaskSchedule
+from jobboard._schedule import current_trace
 from jobboard.errors import Forgotten, InvalidArgument, NotFound
-from jobboard.models import Job, Schedule
+from jobboard.models import Job
 
 if TYPE_CHECKING:
     from jobboard._async_client import AsyncClient
@@ -143,7 +145,7 @@ class App:
         def register(function: Callable[_P, _R]) -> Task[_P, _R]:
             task = Task(self, function, name, rules).using(board=board, max_failures=20).using(**cast(JobOptions, job_options))
             if (earlier := self.tasks.get(task.name)) is not None:
-                _replace(earlier, task)
+                redefine(earlier, task)
             self.tasks[task.name], self._task_boards[task.board] = task, None
             return task
 
@@ -194,20 +196,7 @@ class App:
         """What to call for a job, or None if its name is unknown."""
         if (task := self.tasks.get(job.name)) is None:
             return None
-        if not isinstance(job.details, dict | None):
-            raise Reject(f"the details of {job.name} must be a JSON object, not {type(job.details).__name__}")
-        function, converter, details = task.function, task._converter, job.details or {}
-        if converter is None:
-            return functools.partial(function, **details)
-
-        def call() -> Any:
-            # Validators are the user's code too, so the conversion is part of the call.
-            return function(**arguments(job, converter, [], details)[1])
-
-        async def acall() -> Any:
-            return await call()
-
-        return acall if inspect.iscoroutinefunction(function) else call
+        return bind_details(job, task.function, task._converter)
 
     def _rules_for(self, job: Job) -> Rules:
         return DEFAULT if (task := self.tasks.get(job.name)) is None else task._rules
@@ -224,7 +213,7 @@ class App:
         """Every job of a task is made here, however it is posted."""
         options = options.copy()
         is_chosen = "traceparent" in options
-        trace = options.setdefault("traceparent", _current_trace())
+        trace = options.setdefault("traceparent", current_trace())
         if self._post_hooks:
             if options.get("tags") is not None:
                 # A hook may append to it.
@@ -352,41 +341,3 @@ class Task(Generic[_P, _R]):
 
     def __repr__(self) -> str:
         return f"<Task {self.name}>"
-
-
-class TaskSchedule(Generic[_P]):
-    """A step of its own, so that the options of a schedule can't clash with the task's parameters."""
-
-    def __init__(self, app: App, task: Postable[_P], name: str | None, options: ScheduleOptions) -> None:
-        self._app, self._task, self._name, self._options = app, task, name, options
-
-    def set(self, /, *args: _P.args, **kwargs: _P.kwargs) -> Schedule:
-        """Creates or replaces the schedule, whose jobs call the function with these arguments."""
-        client, job, name = self._task.client, self._task.job(*args, **kwargs), self._name
-        if job.fields.get("traceparent") == _current_trace():
-            # The runs are not part of the trace of the caller.
-            job.fields.pop("traceparent", None)
-        if name is None:
-            name, content = job.fields["name"], (job.encode(), self._options)
-            if self._app._unnamed_schedules.setdefault((client.board, name), content) != content:
-                log.warning("the schedule %r replaces one that this process has set; to keep both, give each a name", name)
-        return client.set_schedule(name, job, **self._options)
-
-
-def _current_trace() -> str | None:
-    context = running.get()
-    return _integrations.traceparent() or (None if context is None else context.job.traceparent)
-
-
-def _replace(earlier: Task[..., Any], later: Task[..., Any]) -> None:
-    """Tests and reloads define a task again, so that is allowed. But no job may run another function than its own."""
-    if earlier.origin != later.origin:
-        raise InvalidArgument(f"{later.origin} and {earlier.origin} are both named {later.name!r}; set name= on one")
-    if not is_same_task(earlier.function, later.function):
-        problem = f"{later.origin} has made two tasks named {later.name!r}, and the second replaces the first; set name= on each"
-        earlier._replaced.append(problem)
-        log.warning("%s", problem)
-        return
-    later._replaced = earlier._replaced
-    if earlier._rules != later._rules:
-        log.warning("%s is registered again with other options, which now hold for all its jobs", later.name)

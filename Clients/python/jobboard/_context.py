@@ -2,37 +2,29 @@
 
 from __future__ import annotations
 
-import functools
 import inspect
-import time
-from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Iterator
-from contextlib import contextmanager
-from itertools import islice
+from collections.abc import Awaitable, Callable, Iterable
 from typing import Any, ParamSpec, Protocol, TypeVar, overload
 
-from jobboard import _convert
-from jobboard._checkpoint import VALUE, Checkpoint, copied, warn_of_transaction
-from jobboard._client import Client, Session
+from jobboard._checkpoint import VALUE, copied, warn_of_transaction
+from jobboard._client import Client
 from jobboard._core import calls, values
 from jobboard._core.endings import check_follow_up
 from jobboard._core.posts import NewJob, new_jobs
 from jobboard._core.running import running
 from jobboard._core.steps import checked_name
-from jobboard._journal import Journal
-from jobboard._rules import DEFAULT, Exceptions, FinalErrors, warn_once
+from jobboard._parents import Parents
+from jobboard._rules import Exceptions, warn_once
+from jobboard._run_state import RunState, in_thread
 from jobboard._step import StepCall, running_step
-from jobboard._waits import Suspended, Wait, Waits
-from jobboard.errors import ClaimLost, Forgotten, InvalidArgument, ReadOnly, TooLarge, Unavailable
+from jobboard._waits import Wait, Waits
+from jobboard.errors import InvalidArgument, TooLarge
 from jobboard.models import Job
 
 _P = ParamSpec("_P")
 _T = TypeVar("_T")
 #: Seconds until a job that this worker's code doesn't know is offered again, and how often, if it is only the values.
 UNKNOWN_DELAY, _MOST_DELAYS = 10, 360
-#: Seconds after a run's failure at which its open `astep`s are cancelled. They may be waiting for the part that has failed.
-_STEP_GRACE = 60
-#: What a wait may raise that a retry would not cure.
-_MISTAKES = (InvalidArgument, TooLarge, Forgotten)
 
 
 class Postable(Protocol[_P]):
@@ -79,122 +71,26 @@ class Failure(Exception):
     """A failure that was logged already, and is recorded with this text instead of a traceback. Raise it from its cause."""
 
 
-async def in_thread(function: Callable[_P, _T], *args: _P.args, **kwargs: _P.kwargs) -> _T:
-    import asyncio
-
-    return await asyncio.to_thread(function, *args, **kwargs)
-
-
-def _leave_to_another(job: Job, problem: str) -> None:
+def leave_to_another(job: Job, problem: str) -> None:
     """During a deployment, another worker may have the code that the values were written for."""
     if (job.claims or 0) < _MOST_DELAYS:
         calls.log.warning("%s; job %s is delayed by %d s, for a worker with other code", problem, job.uuid, UNKNOWN_DELAY)
         raise Retry(UNKNOWN_DELAY)
 
 
-def arguments(job: Job, converter: _convert.Converter, args: list[Any], kwargs: dict[str, Any]) -> _convert.Arguments:
-    converter.check()
-    try:
-        return converter.load(args, kwargs)
-    except (InvalidArgument, TypeError) as error:
-        problem = f"the details don't fit {job.name}: {error}"
-        # A task's post has checked the values by its own version of the code, and by default sets `max_failures`.
-        if job.max_failures is not None or getattr(error, "details", {}).get(_convert.UNKNOWN):
-            _leave_to_another(job, problem)
-        raise Reject(problem) from error
-
-
-class Parents:
-    """A job's parents, for `for` and `async for`. Each loop reads them again."""
-
-    def __init__(self, context: Context) -> None:
-        self._context = context
-
-    def __iter__(self) -> Iterator[Job]:
-        context, seen = self._context, 0
-        while True:
-            try:
-                for job in islice(context._client.parents(context.job), seen, None):
-                    seen += 1
-                    yield job
-                return
-            except Forgotten as error:
-                context._finals.mark(error)
-                raise
-            except Unavailable as error:
-                # Failing would use up the job's attempts while the node with its parents is away.
-                if not calls.is_of_archive(error) or context.lost:
-                    raise
-                time.sleep(calls.backoff(5))
-
-    async def __aiter__(self) -> AsyncIterator[Job]:
-        # In a thread, since coroutine tasks must work without aiohttp.
-        jobs = iter(self)
-        while some := await in_thread(lambda: list(islice(jobs, 100))):
-            for job in some:
-                yield job
-
-
-class Context:
+class Context(RunState):
     """What `current()` returns in a task. Each run starts with fresh context variables.
 
     `job`: the job as it was claimed.
     `follow_ups`: the jobs that `post` has collected.
     """
 
-    job: Job
-    follow_ups: list[NewJob]
-    _rules = DEFAULT
-    #: The worker has given up on this run.
-    _is_over = False
-    #: The task has ended its own claim, which is no reason to stop it.
-    _has_ended_job = False
-    #: Passes that on to the process that watches this one.
-    _tell_of_ending: Callable[[int], None] = staticmethod(lambda fence: None)
-    #: How many of its calls are waiting for other jobs.
-    _waits = 0
-    #: How many of its waits are asking the cluster. Their branches may go on, however long that takes.
-    _preparing = 0
-    #: The task has raised an exception, so no further step starts.
-    _has_failed = False
-    #: The task is being unwound, and the job will be suspended; and its coroutine has ended, one way or another.
-    _is_suspending = _has_returned = False
-    #: The kinds of waits that a test lets end at once.
-    _skipped: frozenset[str] = frozenset()
     _app: _App
-
-    def __init__(self, job: Job, client: Client, session: Session) -> None:
-        self.job, self.follow_ups = job, []
-        self._client, self._session = client, session
-        self._checkpoint = Checkpoint(job, client)
-        #: The steps that this run has begun.
-        self._steps: dict[str, StepCall] = {}
-        #: Its calls in the event loop's threads, which a cancel doesn't end.
-        self._threads: set[object] = set()
-        self._finals = FinalErrors()
-        #: Its asyncio tasks.
-        self._branches: set[Any] = set()
-
-    # Most jobs need none of these. If two threads make one, both get the first.
-    @functools.cached_property
-    def _journal(self) -> Journal:
-        journal: Journal = vars(self).setdefault("_journal", Journal(self.job, self._client, self._checkpoint, self._insist))
-        return journal
-
-    @functools.cached_property
-    def _waiting_steps(self) -> Waits:
-        waits: Waits = vars(self).setdefault("_waiting_steps", Waits(self._journal, self._steps.__contains__, self._skipped))
-        return waits
 
     @property
     def fence(self) -> int:
         """Increases with every claim. Pass it to the systems you write to, so that they can refuse an earlier owner."""
         return self.job.fence or 0
-
-    @property
-    def lost(self) -> bool:
-        """True once the claim has ended, as by a cancel or a time limit. A long task should check it and return."""
-        return self._is_over or not self._session.holds(self.job)
 
     def progress(self, value: Any) -> None:
         """Records up to 1 KiB of JSON. If this run ends early, the next one finds it in `job.last_progress`."""
@@ -358,79 +254,7 @@ class Context:
             raise self._finals.mark(error) from None
 
     def _leave_to_another(self, problem: str) -> None:
-        _leave_to_another(self.job, problem)
-
-    def _begin_wait(self, make: Callable[[Waits], Wait]) -> Wait:
-        if self._is_suspending:
-            raise Suspended
-        with self._finals.marking(_MISTAKES):
-            if (step := running_step.get()) is not None:
-                raise InvalidArgument(f"a job can't wait inside the step {step.name!r}, whose work would be repeated; wait after")
-            return make(self._waiting_steps)
-
-    def _prepare(self, wait: Wait) -> None:
-        if wait.pending and (self.lost or self._has_failed) and not self._is_suspending:
-            raise ClaimLost(f"the step {wait.names[0]!r} was not started, since the job's claim or run has ended")
-        with self._finals.marking(_MISTAKES):
-            wait.prepare()
-
-    def _wait(self, make: Callable[[Waits], Wait]) -> list[Any]:
-        self._prepare(wait := self._begin_wait(make))
-        if wait.pending:
-            self._waiting_steps.awaited.append(wait)
-            self._is_suspending = True
-            raise Suspended
-        return wait.results()
-
-    async def _await(self, make: Callable[[Waits], Wait]) -> list[Any]:
-        import asyncio
-
-        from jobboard._parking import Parking
-
-        if (wait := self._begin_wait(make)).may_block:
-            self._preparing += 1
-            try:
-                await asyncio.to_thread(self._prepare, wait)
-            finally:
-                self._preparing -= 1
-        else:
-            self._prepare(wait)
-        if wait.pending:
-            parkings, loop = vars(self).setdefault("_parkings", {}), asyncio.get_running_loop()
-            await (parkings.get(loop) or parkings.setdefault(loop, Parking(self))).park(wait)
-        return wait.results()
-
-    def _has_open_steps(self) -> bool:
-        return self._preparing > 0 or any(step.is_open for step in reversed(list(self._steps.values())))
-
-    def _ending_steps(self) -> Iterator[float]:
-        """After an exception, yields pauses until the open steps have ended. The next run would do them a second time."""
-        self._has_failed, end = True, time.monotonic() + _STEP_GRACE
-        while steps := [step for step in list(self._steps.values()) if step.is_open]:
-            for step in steps if self.lost or time.monotonic() > end else ():
-                step.cancel()
-            yield 0.02
-
-    def _insist(self, call: Callable[[], _T]) -> _T:
-        """Outlasts an outage for as long as the claim does."""
-        while True:
-            try:
-                return call()
-            except (*calls.TRANSIENT, ReadOnly):
-                if self.lost:
-                    raise
-                time.sleep(calls.backoff(5))
-
-    @contextmanager
-    def _waiting(self) -> Iterator[None]:
-        self._count_waits(1)
-        try:
-            yield
-        finally:
-            self._count_waits(-1)
-
-    def _count_waits(self, change: int) -> None:
-        self._waits += change
+        leave_to_another(self.job, problem)
 
 
 def current() -> Context:

@@ -2,66 +2,29 @@
 
 from __future__ import annotations
 
-import sys
-from collections.abc import Callable, Mapping
-from dataclasses import dataclass, field, fields
-from datetime import datetime, timedelta
-from typing import Any, Literal, TypeVar
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from datetime import datetime, timedelta  # noqa: F401 (the annotations of Rate are resolved here)
+from typing import Any, Literal
+
+from jobboard._board_models import Board as Board
+from jobboard._board_models import BoardSettings as BoardSettings
+from jobboard._board_models import Group as Group
+from jobboard._board_models import GroupPolicy as GroupPolicy
+from jobboard._board_models import Pause as Pause
+from jobboard._board_models import Rate as Rate
+from jobboard._board_models import Schedule as Schedule
+from jobboard._board_models import ScheduleOutcome as ScheduleOutcome
+from jobboard._board_models import ScheduleTimes as ScheduleTimes
+from jobboard._model import _TIME, _many, _read, _seconds
+from jobboard._model import Model as Model
 
 State = Literal["UNCLAIMED", "CLAIMED", "COMPLETE", "TRASHED"]
 Priority = Literal["VERY_HIGH", "HIGH", "NORMAL", "LOW", "VERY_LOW"]
 
-_M = TypeVar("_M", bound="Model")
-_Convert = Callable[[Any], Any]
-#: Each field's default, and the key and conversion of those that have one.
-_Layout = tuple[dict[str, Any], list[tuple[str, str, _Convert]]]
-_LAYOUTS: dict[type, _Layout] = {}
-
-
-@dataclass(frozen=True)
-class Model:
-    @classmethod
-    def from_json(cls: type[_M], data: Mapping[str, Any]) -> _M:
-        """Ignores unknown keys, which a newer server may add."""
-        defaults, conversions = _LAYOUTS.get(cls) or _layout(cls)
-        values = {**defaults, **data}
-        if len(values) > len(defaults):
-            for key in data.keys() - defaults.keys():
-                del values[key]
-        for name, key, convert in conversions:
-            if key in data and (value := data[key]) is not None:
-                values[name] = convert(value)
-        # This bypasses __init__, which is several times slower for a frozen class.
-        model = object.__new__(cls)
-        object.__setattr__(model, "__dict__", values)
-        return model
-
-
-def _layout(cls: type[Model]) -> _Layout:
-    defaults = {each.name: each.default if isinstance(each.default, bool | tuple) else None for each in fields(cls)}
-    converted = [each for each in fields(cls) if each.metadata]
-    _LAYOUTS[cls] = defaults, [(each.name, each.metadata["key"] or each.name, each.metadata["convert"]) for each in converted]
-    return _LAYOUTS[cls]
-
-
-def _read(convert: _Convert, key: str | None = None) -> dict[str, Any]:
-    return {"convert": convert, "key": key}
-
-
-def _seconds(key: str) -> dict[str, Any]:
-    return _read(lambda milliseconds: milliseconds / 1000, key)
-
-
-def _many(model: type[Model]) -> dict[str, Any]:
-    return _read(lambda items: tuple(map(model.from_json, items)))
-
-
-def _time_without_z(text: str) -> datetime:
-    return datetime.fromisoformat(text.replace("Z", "+00:00"))
-
-
-_time: _Convert = datetime.fromisoformat if sys.version_info >= (3, 11) else _time_without_z
-_TIME = _read(_time)
+# Pickles must name this module, where earlier releases look for the classes.
+for _class in (Model, Board, BoardSettings, Group, GroupPolicy, Pause, Rate, Schedule, ScheduleOutcome, ScheduleTimes):
+    _class.__module__ = __name__
 
 
 @dataclass(frozen=True)
@@ -278,132 +241,6 @@ class ClaimExplanation(Model):
     is_complete: bool
     waiting_claims: int
     last_claim: datetime | None = field(metadata=_TIME)
-
-
-@dataclass(frozen=True, kw_only=True)
-class Pause(Model):
-    name: str | None
-    posts: bool = field(metadata=_read(bool, "in"))
-    claims: bool = field(metadata=_read(bool, "out"))
-    reason: str | None
-    since: datetime | None = field(metadata=_TIME)
-    until: datetime | None = field(metadata=_TIME)
-
-
-@dataclass(frozen=True, kw_only=True)
-class BoardSettings(Model):
-    """None stands for the cluster's default."""
-
-    keep_complete: int | None
-    keep_complete_bytes: int | None
-    keep_complete_for: float | None = field(metadata=_seconds("keep_complete_ms"))
-    keep_trashed_for: float | None = field(metadata=_seconds("keep_trashed_ms"))
-    first_backoff: float | None = field(metadata=_seconds("first_backoff_ms"))
-    longest_backoff: float | None = field(metadata=_seconds("longest_backoff_ms"))
-    max_jobs: int | None
-    retry_order: str | None
-
-
-@dataclass(frozen=True, kw_only=True)
-class Board(Model):
-    """A list of boards omits `pauses` and `settings`."""
-
-    board: str
-    unclaimed: int
-    ready: int
-    claimed: int
-    complete: int
-    trashed: int
-    ready_since: datetime | None = field(metadata=_TIME)
-    paused: Pause | None = field(metadata=_read(Pause.from_json))
-    paused_names: int
-    groups: int
-    #: Ready jobs that their groups hold back.
-    limited: int
-    #: Unclaimed jobs that wait for other jobs.
-    dependent: int
-    schedules: int
-    pauses: tuple[Pause, ...] = field(default=(), metadata=_many(Pause))
-    settings: BoardSettings | None = field(metadata=_read(BoardSettings.from_json))
-    #: Unclaimed jobs that wait for their steps.
-    suspended: int | None = None
-
-
-@dataclass(frozen=True)
-class Rate(Model):
-    """`count` claims in each period `per`, evenly spaced. After a quiet time, `burst` may come at once."""
-
-    count: int
-    per: float | timedelta | str = field(metadata=_seconds("per_ms"))
-    burst: int | None = None
-
-
-@dataclass(frozen=True, kw_only=True)
-class GroupPolicy(Model):
-    """Holds for each group that matches `pattern`, separately."""
-
-    pattern: str
-    running: int | None
-    rates: tuple[Rate, ...] = field(default=(), metadata=_many(Rate))
-    weight: int | None
-    order: str | None
-    max_jobs: int | None
-
-
-@dataclass(frozen=True, kw_only=True)
-class Group(Model):
-    """`limited_by` says why it can't start a job: group_limit, group_rate or group_order."""
-
-    group: str
-    unclaimed: int
-    ready: int
-    claimed: int
-    trashed: int
-    limited_by: str | None
-    limited_until: datetime | None = field(metadata=_TIME)
-    policy: GroupPolicy | None = field(metadata=_read(GroupPolicy.from_json))
-
-
-@dataclass(frozen=True, kw_only=True)
-class ScheduleOutcome(Model):
-    """How an attempt at a schedule's job ended."""
-
-    kind: Literal["complete", "failed", "trashed"]
-    job: str
-    time: datetime = field(metadata=_TIME)
-
-
-@dataclass(frozen=True, kw_only=True)
-class Schedule(Model):
-    """`live` counts its unclaimed and claimed jobs. `problem` says why the node can't compute its times."""
-
-    schedule: str
-    cron: str | None
-    tz: str | None
-    every: float | None = field(metadata=_seconds("every_ms"))
-    overlap: str
-    catch_up: str
-    jitter: float = field(metadata=_seconds("jitter_ms"))
-    #: As it is posted over HTTP. Its details may hold secrets.
-    job: Mapping[str, Any] = field(repr=False)
-    paused: bool
-    next: datetime | None = field(metadata=_TIME)
-    last_run: datetime | None = field(metadata=_TIME)
-    runs: int
-    missed: int
-    skipped: int
-    live: int
-    problem: str | None
-    last_outcome: ScheduleOutcome | None = field(default=None, metadata=_read(ScheduleOutcome.from_json))
-    last_success: datetime | None = field(default=None, metadata=_TIME)
-
-
-@dataclass(frozen=True, kw_only=True)
-class ScheduleTimes(Model):
-    """`warning` is set if the expression may not mean what its author thinks."""
-
-    times: tuple[datetime, ...] = field(default=(), metadata=_read(lambda texts: tuple(map(_time, texts))))
-    warning: str | None
 
 
 @dataclass(frozen=True, kw_only=True)

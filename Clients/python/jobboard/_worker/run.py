@@ -15,11 +15,12 @@ from typing import TYPE_CHECKING, Any
 
 from jobboard import _convert, _integrations
 from jobboard._app import App
-from jobboard._context import UNKNOWN_DELAY, Context, Failure, Reject, Retry, in_thread
+from jobboard._context import UNKNOWN_DELAY, Context, Failure, Reject, Retry
 from jobboard._core.calls import TRANSIENT
 from jobboard._core.endings import Abandon, Consume, Ending, Trash
 from jobboard._core.running import running
 from jobboard._rules import DEFAULT, is_group, summary, warn_once, with_members
+from jobboard._run_state import in_thread
 from jobboard._waits import Suspended
 from jobboard._worker import crashes, outcomes, stacks
 from jobboard._worker.logs import log

@@ -1,0 +1,42 @@
+"""Turns a job's details into the arguments of its task."""
+
+from __future__ import annotations
+
+import functools
+import inspect
+from collections.abc import Callable
+from typing import Any
+
+from jobboard import _convert
+from jobboard._context import Reject, leave_to_another
+from jobboard.errors import InvalidArgument
+from jobboard.models import Job
+
+
+def arguments(job: Job, converter: _convert.Converter, args: list[Any], kwargs: dict[str, Any]) -> _convert.Arguments:
+    converter.check()
+    try:
+        return converter.load(args, kwargs)
+    except (InvalidArgument, TypeError) as error:
+        problem = f"the details don't fit {job.name}: {error}"
+        # A task's post has checked the values by its own version of the code, and by default sets `max_failures`.
+        if job.max_failures is not None or getattr(error, "details", {}).get(_convert.UNKNOWN):
+            leave_to_another(job, problem)
+        raise Reject(problem) from error
+
+
+def bind_details(job: Job, function: Callable[..., Any], converter: _convert.Converter | None) -> Callable[[], Any]:
+    if not isinstance(job.details, dict | None):
+        raise Reject(f"the details of {job.name} must be a JSON object, not {type(job.details).__name__}")
+    details = job.details or {}
+    if converter is None:
+        return functools.partial(function, **details)
+
+    def call() -> Any:
+        # Validators are the user's code too, so the conversion is part of the call.
+        return function(**arguments(job, converter, [], details)[1])
+
+    async def acall() -> Any:
+        return await call()
+
+    return acall if inspect.iscoroutinefunction(function) else call

@@ -1,0 +1,43 @@
+"""Reads the parents of a running job."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import AsyncIterator, Iterator
+from itertools import islice
+
+from jobboard._core import calls
+from jobboard._run_state import RunState, in_thread
+from jobboard.errors import Forgotten, Unavailable
+from jobboard.models import Job
+
+
+class Parents:
+    """A job's parents, for `for` and `async for`. Each loop reads them again."""
+
+    def __init__(self, context: RunState) -> None:
+        self._context = context
+
+    def __iter__(self) -> Iterator[Job]:
+        context, seen = self._context, 0
+        while True:
+            try:
+                for job in islice(context._client.parents(context.job), seen, None):
+                    seen += 1
+                    yield job
+                return
+            except Forgotten as error:
+                context._finals.mark(error)
+                raise
+            except Unavailable as error:
+                # Failing would use up the job's attempts while the node with its parents is away.
+                if not calls.is_of_archive(error) or context.lost:
+                    raise
+                time.sleep(calls.backoff(5))
+
+    async def __aiter__(self) -> AsyncIterator[Job]:
+        # In a thread, since coroutine tasks must work without aiohttp.
+        jobs = iter(self)
+        while some := await in_thread(lambda: list(islice(jobs, 100))):
+            for job in some:
+                yield job

@@ -1,0 +1,157 @@
+"""The state of a run behind its `Context`, and how a wait suspends it."""
+
+from __future__ import annotations
+
+import functools
+import time
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from typing import Any, ParamSpec, TypeVar
+
+from jobboard._checkpoint import Checkpoint
+from jobboard._client import Client, Session
+from jobboard._core import calls
+from jobboard._core.posts import NewJob
+from jobboard._journal import Journal
+from jobboard._rules import DEFAULT, FinalErrors
+from jobboard._step import StepCall, running_step
+from jobboard._waits import Suspended, Wait, Waits
+from jobboard.errors import ClaimLost, Forgotten, InvalidArgument, ReadOnly, TooLarge
+from jobboard.models import Job
+
+_P = ParamSpec("_P")
+_T = TypeVar("_T")
+#: Seconds after a run's failure at which its open `astep`s are cancelled. They may be waiting for the part that has failed.
+_STEP_GRACE = 60
+#: What a wait may raise that a retry would not cure.
+_MISTAKES = (InvalidArgument, TooLarge, Forgotten)
+
+
+async def in_thread(function: Callable[_P, _T], *args: _P.args, **kwargs: _P.kwargs) -> _T:
+    import asyncio
+
+    return await asyncio.to_thread(function, *args, **kwargs)
+
+
+class RunState:
+    """What a task's calls share with the worker that runs it."""
+
+    job: Job
+    follow_ups: list[NewJob]
+    _rules = DEFAULT
+    #: The worker has given up on this run.
+    _is_over = False
+    #: The task has ended its own claim, which is no reason to stop it.
+    _has_ended_job = False
+    #: Passes that on to the process that watches this one.
+    _tell_of_ending: Callable[[int], None] = staticmethod(lambda fence: None)
+    #: How many of its calls are waiting for other jobs.
+    _waits = 0
+    #: How many of its waits are asking the cluster. Their branches may go on, however long that takes.
+    _preparing = 0
+    #: The task has raised an exception, so no further step starts.
+    _has_failed = False
+    #: The task is being unwound, and the job will be suspended; and its coroutine has ended, one way or another.
+    _is_suspending = _has_returned = False
+    #: The kinds of waits that a test lets end at once.
+    _skipped: frozenset[str] = frozenset()
+
+    def __init__(self, job: Job, client: Client, session: Session) -> None:
+        self.job, self.follow_ups = job, []
+        self._client, self._session = client, session
+        self._checkpoint = Checkpoint(job, client)
+        #: The steps that this run has begun.
+        self._steps: dict[str, StepCall] = {}
+        #: Its calls in the event loop's threads, which a cancel doesn't end.
+        self._threads: set[object] = set()
+        self._finals = FinalErrors()
+        #: Its asyncio tasks.
+        self._branches: set[Any] = set()
+
+    # Most jobs need none of these. If two threads make one, both get the first.
+    @functools.cached_property
+    def _journal(self) -> Journal:
+        journal: Journal = vars(self).setdefault("_journal", Journal(self.job, self._client, self._checkpoint, self._insist))
+        return journal
+
+    @functools.cached_property
+    def _waiting_steps(self) -> Waits:
+        waits: Waits = vars(self).setdefault("_waiting_steps", Waits(self._journal, self._steps.__contains__, self._skipped))
+        return waits
+
+    @property
+    def lost(self) -> bool:
+        """True once the claim has ended, as by a cancel or a time limit. A long task should check it and return."""
+        return self._is_over or not self._session.holds(self.job)
+
+    def _begin_wait(self, make: Callable[[Waits], Wait]) -> Wait:
+        if self._is_suspending:
+            raise Suspended
+        with self._finals.marking(_MISTAKES):
+            if (step := running_step.get()) is not None:
+                raise InvalidArgument(f"a job can't wait inside the step {step.name!r}, whose work would be repeated; wait after")
+            return make(self._waiting_steps)
+
+    def _prepare(self, wait: Wait) -> None:
+        if wait.pending and (self.lost or self._has_failed) and not self._is_suspending:
+            raise ClaimLost(f"the step {wait.names[0]!r} was not started, since the job's claim or run has ended")
+        with self._finals.marking(_MISTAKES):
+            wait.prepare()
+
+    def _wait(self, make: Callable[[Waits], Wait]) -> list[Any]:
+        self._prepare(wait := self._begin_wait(make))
+        if wait.pending:
+            self._waiting_steps.awaited.append(wait)
+            self._is_suspending = True
+            raise Suspended
+        return wait.results()
+
+    async def _await(self, make: Callable[[Waits], Wait]) -> list[Any]:
+        import asyncio
+
+        from jobboard._parking import Parking
+
+        if (wait := self._begin_wait(make)).may_block:
+            self._preparing += 1
+            try:
+                await asyncio.to_thread(self._prepare, wait)
+            finally:
+                self._preparing -= 1
+        else:
+            self._prepare(wait)
+        if wait.pending:
+            parkings, loop = vars(self).setdefault("_parkings", {}), asyncio.get_running_loop()
+            await (parkings.get(loop) or parkings.setdefault(loop, Parking(self))).park(wait)
+        return wait.results()
+
+    def _has_open_steps(self) -> bool:
+        return self._preparing > 0 or any(step.is_open for step in reversed(list(self._steps.values())))
+
+    def _ending_steps(self) -> Iterator[float]:
+        """After an exception, yields pauses until the open steps have ended. The next run would do them a second time."""
+        self._has_failed, end = True, time.monotonic() + _STEP_GRACE
+        while steps := [step for step in list(self._steps.values()) if step.is_open]:
+            for step in steps if self.lost or time.monotonic() > end else ():
+                step.cancel()
+            yield 0.02
+
+    def _insist(self, call: Callable[[], _T]) -> _T:
+        """Outlasts an outage for as long as the claim does."""
+        while True:
+            try:
+                return call()
+            except (*calls.TRANSIENT, ReadOnly):
+                if self.lost:
+                    raise
+                time.sleep(calls.backoff(5))
+
+    @contextmanager
+    def _waiting(self) -> Iterator[None]:
+        self._count_waits(1)
+        try:
+            yield
+        finally:
+            self._count_waits(-1)
+
+    def _count_waits(self, change: int) -> None:
+        self._waits += change
