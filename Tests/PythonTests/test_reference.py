@@ -1,21 +1,26 @@
 """Docs/PythonReference.md is made from the package's signatures and docstrings. `UPDATE_DOCS=1` rewrites it."""
 
 import argparse
+import ast
 import inspect
 import os
 import pydoc
 import re
+import textwrap
 from pathlib import Path
 
 import jobboard
 import pytest
-from jobboard import _cli, errors
+from jobboard import _cli, _integrations, _task, errors, testing
 
-PAGE = Path(__file__).resolve().parents[2] / "Docs/PythonReference.md"
+ROOT = Path(__file__).resolve().parents[2]
+PAGE = ROOT / "Docs/PythonReference.md"
 INTRODUCTION = """# Python reference
 
-The options, arguments and exceptions of the [Python package](Python.md). This page is generated from its docstrings, \
-so `help()` shows the same. [Jobs](Jobs.md) and [Flow](Flow.md) have the rules behind the options.
+The classes, options and edge cases of the [Python package](Python.md) and its integrations. \
+This page is generated from its docstrings, \
+so `help()` shows the same. [Jobs](Jobs.md) and [Flow](Flow.md) have the rules behind the options. \
+What is said of clusters "before format 4" holds until an upgrade from 0.3.0 is [finalized](Upgrading.md#finalizing).
 
 | type | is |
 |---|---|
@@ -26,10 +31,13 @@ so `help()` shows the same. [Jobs](Jobs.md) and [Flow](Flow.md) have the rules b
 | `Boards` | a list of names, or a dict of names and weights |
 | `MakesJobs` | a task |
 | `File` | a path |
+| `M`, `H` | the middleware or hook that was passed |
 | `P`, `R`, `T` | a task's parameters, its result, and a step's result |
 """
-#: In a docstring, the line that describes an argument, an option or an attribute.
-ITEM = re.compile(r"^`(\w+)`: (.*)\n?", re.MULTILINE)
+#: In a docstring, the description of an argument, an option or an attribute. Its further lines are indented.
+ITEM = re.compile(r"^`(\w+)`: (.*(?:\n  .*)*)\n?", re.MULTILINE)
+#: A few words and a colon, as the first line of a paragraph, start a topic.
+TOPIC = re.compile(r"\n\n([A-Z][\w' ]{,40}):\n(?=\S)")
 EMPTY = inspect.Parameter.empty
 
 
@@ -40,12 +48,27 @@ def table(heads, rows):
 
 def docstring(thing):
     """Only its own, since `inspect.getdoc` would take a base class's."""
-    assert thing.__doc__, f"{thing} has no docstring"
-    return inspect.cleandoc(thing.__doc__)
+    text = ast.get_docstring(thing) if isinstance(thing, ast.AST) else thing.__doc__
+    assert text, f"{getattr(thing, 'name', thing)} has no docstring"
+    return inspect.cleandoc(text)
 
 
-def prose(thing):
-    return " ".join(ITEM.sub("", docstring(thing)).split())
+def paragraphs(text):
+    for block in filter(str.strip, re.split(r"\n\n+", ITEM.sub("", text))):
+        if block.startswith("    "):
+            language = "sh" if block.split()[0] in ("jobboard", "celery") else "python"
+            yield f"```{language}\n{textwrap.dedent(block)}\n```\n"
+        else:
+            yield "".join(" ".join(item.split()) + "\n" for item in re.split(r"\n(?=- )", block))
+
+
+def prose(thing, *tables):
+    """The tables follow the first paragraph."""
+    introduction, *topics = TOPIC.split(docstring(thing))
+    summary, *rest = paragraphs(introduction)
+    for title, text in zip(topics[::2], topics[1::2], strict=True):
+        rest += [f"### {title}\n", *paragraphs(text)]
+    return [summary, *tables, *rest]
 
 
 def type_text(annotation):
@@ -57,7 +80,7 @@ def described(name, *sources):
     """The meaning and, if the text gives one, the default."""
     texts = dict(item for source in reversed(sources) for item in ITEM.findall(docstring(source)))
     assert name in texts, f"describe it in the docstring of {sources[0].__qualname__}, in a line that starts with `{name}`:"
-    meaning, _, default = texts[name].removesuffix(".").partition(". Default: ")
+    meaning, _, default = " ".join(texts[name].split()).removesuffix(".").partition(". Default: ")
     return meaning, default
 
 
@@ -82,23 +105,38 @@ def options(kind, without=()):
     return [(name, annotation, None) for name, annotation in kind.__annotations__.items() if name not in without]
 
 
-def call_text(name, function):
-    signature = inspect.signature(function)
-    bare = [each.replace(annotation=EMPTY) for each in signature.parameters.values() if each.name != "self"]
-    return f"{'await ' if inspect.iscoroutinefunction(function) else ''}{name}{inspect.Signature(bare)}"
+def signature(name, function, result=None):
+    found = inspect.signature(function)
+    bare = [each.replace(annotation=EMPTY) for each in found.parameters.values() if each.name != "self"]
+    call = f"{'await ' if inspect.iscoroutinefunction(function) else ''}{name}{inspect.Signature(bare)}"
+    gives = type_text(result or found.return_annotation)
+    return f"`{call}`\n" if gives == "None" else f"`{call} -> {gives}`\n"
 
 
 def members(kind):
-    attributes = {name: annotation for name, annotation in inspect.get_annotations(kind).items() if name[0] != "_"}
-    rows = [(f"`{name}`", f"`{type_text(annotation)}`", described(name, kind)[0]) for name, annotation in attributes.items()]
-    for name, member in vars(kind).items():
-        if name[0] != "_":
-            function = member.fget if isinstance(member, property) else member
-            text = name if isinstance(member, property) else call_text(name, function)
-            overloads = re.findall(rf"def {name}\(.*\) -> (.*): \.\.\.", inspect.getsource(kind))
-            gives = type_text([function.__annotations__["return"], *overloads][-1])
-            rows.append((f"`{text}`", "its argument" if gives in ("M", "H") else f"`{gives}`", prose(function)))
-    return table(("member", "gives", "meaning"), rows)
+    """A heading for each attribute and method, including inherited ones, so that a search finds it."""
+    for owner in kind.__mro__:
+        for name, annotation in inspect.get_annotations(owner).items():
+            if name[0] != "_":
+                yield f"### {kind.__name__}.{name}\n\n`{name}: {type_text(annotation)}` is {described(name, kind)[0]}.\n"
+    source = inspect.getsource(inspect.getmodule(kind))
+    for name in dict.fromkeys(name for owner in reversed(kind.__mro__) for name in vars(owner) if name[0] != "_"):
+        yield f"### {kind.__name__}.{name}\n"
+        if isinstance(member := getattr(kind, name), property):
+            yield f"`{name}: {type_text(member.fget.__annotations__['return'])}`\n"
+        else:
+            yield signature(name, member, *re.findall(rf"def {name}\(.*\) -> (.*): \.\.\.", source)[-1:])
+        yield from prose(member)
+
+
+def unimported(path, name=None):
+    """For a module or definition that needs a library which may be missing here, as Django is on Python 3.10."""
+    node = ast.parse((ROOT / "Clients" / path).read_text(encoding="utf-8"))
+    if name:
+        node = [each for each in node.body if getattr(each, "name", None) == name][-1]
+    items = [(key, *described(key, node)) for key, _ in ITEM.findall(docstring(node))]
+    rows = [(f"`{key}`", default or "none", meaning) for key, meaning, default in items]
+    return prose(node, table(("name", "default", "meaning"), rows)) if rows else prose(node)
 
 
 def flags():
@@ -114,20 +152,26 @@ def flags():
 
 
 def exceptions():
-    rows = []
     for kind in vars(errors).values():
-        if isinstance(kind, type) and issubclass(kind, errors.JobboardError) and kind is not errors.JobboardError:
-            bases = ", ".join(f"`{base.__name__}`" for base in kind.__bases__)
-            rows.append((f"`{kind.__name__}`", bases, f"`{kind.code}`" if "code" in vars(kind) else "", prose(kind)))
-    return table(("in `jobboard.errors`", "base", "`code`", "meaning"), rows)
+        if isinstance(kind, type) and issubclass(kind, errors.JobboardError):
+            bases = ", ".join(base.__name__ for base in kind.__bases__)
+            code = f", with the `code` `{kind.code}`" if vars(kind).get("code") else ""
+            yield f"### {kind.__name__}\n\n`jobboard.errors.{kind.__name__}({bases})`{code}\n"
+            yield from prose(kind)
 
 
 def page():
     def constructor(kind, *others):
-        return [prose(kind) + "\n", arguments(parameters(kind.__init__), kind, *others)]
+        return prose(kind, arguments(parameters(kind.__init__), kind, *others))
 
     def typed(kind, *items):
-        return [prose(kind) + "\n", arguments(items or options(kind), kind, jobboard.App.task)]
+        return prose(kind, arguments(items or options(kind), kind, jobboard.App.task))
+
+    def returned(*kinds):
+        return {kind.__name__: [*prose(kind), *members(kind)] for kind in kinds}
+
+    def constructed(*kinds):
+        return {kind.__name__: [signature(kind.__name__, kind.__init__), *prose(kind)] for kind in kinds}
 
     run_options = options(jobboard.TaskOptions, without=jobboard.JobOptions.__annotations__)
     sections = {
@@ -136,16 +180,30 @@ def page():
         "Schedule options": typed(jobboard.ScheduleOptions),
         "Backoff": constructor(jobboard.Backoff),
         "Retry": constructor(jobboard.Retry),
-        "Reject": [prose(jobboard.Reject) + "\n"],
-        "Suspended": [prose(jobboard.Suspended) + "\n"],
-        "App": [*constructor(jobboard.App, jobboard.Client), members(jobboard.App)],
-        "Task": [prose(jobboard.Task) + "\n", members(jobboard.Task)],
-        "JobHandle": [prose(jobboard.JobHandle) + "\n", members(jobboard.JobHandle)],
-        "Context": [prose(jobboard.Context) + "\n", members(jobboard.Context)],
-        "Client": constructor(jobboard.Client),
-        "Worker": [*constructor(jobboard.Worker), members(jobboard.Worker)],
-        "jobboard-worker": [flags()],
-        "Exceptions": [f"`JobboardError`: {prose(errors.JobboardError)}\n", exceptions()],
+        "Reject": prose(jobboard.Reject),
+        "Suspended": prose(jobboard.Suspended),
+        "App": [*constructor(jobboard.App, jobboard.Client), *members(jobboard.App)],
+        **returned(jobboard.Task, _task.TaskSchedule, jobboard.JobHandle, jobboard.Context),
+        "jobboard-worker": prose(_cli, flags()),
+        "Worker": [*constructor(jobboard.Worker), *members(jobboard.Worker)],
+        "Client": [*constructor(jobboard.Client), *members(jobboard.Client)],
+        "AsyncClient": unimported("python/jobboard/_async_client.py", "AsyncClient"),
+        **returned(jobboard.Session),
+        **constructed(jobboard.NewJob, jobboard.Consume, jobboard.Abandon, jobboard.Trash, jobboard.Suspend),
+        "NewStep": [signature("NewStep", jobboard.NewStep), *prose(jobboard.NewStep), *members(jobboard.NewStep)],
+        "Exceptions": exceptions(),
+        "jobboard.testing": prose(testing),
+        **returned(testing.TestBoard),
+        "LocalCluster": [*constructor(testing.LocalCluster), *members(testing.LocalCluster)],
+        "Telemetry": prose(_integrations),
+        "jobboard.celery": unimported("python/jobboard/celery/__init__.py"),
+        "Celery Transport": unimported("python/jobboard/celery/_transport.py", "Transport"),
+        "Celery Scheduler": unimported("python/jobboard/celery/_scheduler.py", "Scheduler"),
+        "Django JobboardBackend": unimported("python/jobboard/django/backend.py", "JobboardBackend"),
+        "Django task": unimported("python/jobboard/django/_task.py", "task"),
+        "Django jobboard_worker": unimported("python/jobboard/django/management/commands/jobboard_worker.py", "Command"),
+        "TaskFlow JobboardJobBoard": unimported("taskflow/taskflow_jobboard/board.py", "JobboardJobBoard"),
+        "TaskFlow JobboardConductor": unimported("taskflow/taskflow_jobboard/conductor.py", "JobboardConductor"),
     }
     return "\n".join([INTRODUCTION, *(text for title, parts in sections.items() for text in (f"## {title}\n", *parts))])
 

@@ -25,8 +25,8 @@ from jobboard._definitions import redefine
 from jobboard._handle import JobHandle
 from jobboard._rules import DEFAULT, Rules, RunOptions, TaskOptions, checked, warn_once, with_hook
 from jobboard._run_state import in_thread
-from jobboard._schedule import TaskSchedule as TaskSchedule
-from jobboard._schedule import current_trace
+from jobboard._task import TaskSchedule as TaskSchedule
+from jobboard._task import current_trace
 from jobboard.errors import Forgotten, InvalidArgument, NotFound
 from jobboard.models import Job
 
@@ -193,7 +193,7 @@ class App:
         return await in_thread(self.handle, uuid, board=board)
 
     def handler(self, job: Job) -> Callable[[], Any] | None:
-        """What to call for a job, or None if its name is unknown."""
+        """What to call for a job. None if its name is unknown: the worker then delays it by 10 s, which counts in `claims`."""
         if (task := self.tasks.get(job.name)) is None:
             return None
         return bind_details(job, task.function, task._converter)
@@ -248,7 +248,10 @@ class App:
 
 
 class Task(Generic[_P, _R]):
-    """A function that can be posted. Its job has its name, and the arguments as details."""
+    """A function that can be posted. Its job has its name, and the arguments as details.
+
+    A result that is not JSON, or is over 1 MiB (256 KiB before format 4), trashes the job, so that the work is not repeated.
+    """
 
     def __init__(self, app: App, function: Callable[_P, _R], name: str | None, rules: Rules = DEFAULT) -> None:
         if not callable(function):

@@ -1,4 +1,47 @@
-"""The command `jobboard-worker`."""
+"""The command `jobboard-worker`: a supervisor, and the processes that run an app's tasks.
+
+Stopping a task:
+- An isolated task gets `SystemExit`, or is cancelled if it is a coroutine, and its programs get SIGTERM. Whatever still runs 5 s
+  later is killed.
+- After a timeout, a thread has 1 s to return and a coroutine 5 s. After a cancel or a lost claim, both have `--grace`, or the
+  rest of their time limit if that is shorter. Meanwhile their process doesn't start the same job again.
+- If the task hasn't returned by then, a new process takes over, and the old one is killed once its other tasks finish.
+- A task that consumes, abandons or trashes its own job is not stopped for that.
+- A task that holds the GIL, or computes under gevent or eventlet, blocks its whole process. The process keeps its claims, but is
+  killed if one of its jobs times out, or `--grace` after one is cancelled.
+- If a coroutine blocks the event loop until another one times out, both run again isolated.
+
+Crashed and replaced processes:
+- When a process crashes, its isolated tasks are killed with it, without cleanup.
+- A job that has lost two claims, as when it gets its whole container killed, runs as the only job in all of the worker's
+  processes. Other jobs are held back for at most a minute before it starts, and a minute after; each further lost claim doubles
+  both. They also go on if a task waits for a result.
+- If importing the app binds a port or takes a lock, isolated tasks fail, and a replacement waits for the old process to end.
+- Four replaced processes may be finishing their tasks at once, or `--processes` if that is more. Beyond that, the oldest with a
+  stuck task is killed, and its other jobs run again isolated. If none is stuck, the replacement waits.
+- Programs that a task leaves running survive a worker that stops with no task left. They end with a process that is isolated,
+  replaced for a limit or a fault, or killed. One started with `start_new_session=True` survives unless its process crashes or is
+  killed by the worker, and always on macOS.
+
+Unix signals:
+- After SIGTERM or Ctrl-C, tasks that outlast `--grace` are killed, isolated ones after up to 5 s for their cleanup.
+- SIGHUP, SIGUSR1 and SIGUSR2 are passed to the worker processes. Unless your app handles the signal, the worker ends at once.
+- SIGKILL to the supervisor ends all processes.
+- SIGTERM to a single worker process replaces only that process. But with `--processes 1`, a task that signals its own process
+  with `os.kill` or `signal.raise_signal` stops the whole worker.
+
+Prefetch:
+- Without `--prefetch`, a process claims up to 120 extra jobs while tasks take less time than a request. It abandons any that
+  haven't started within 50 ms, and stops claiming ahead when it gets a job whose group has a limit.
+- A claim that is abandoned unstarted doesn't count, so the job's first run sees `claims == 1`. It does count if the process
+  crashes, and before format 4.
+- Either way, the claim frees a key that has `key_until="claimed"`, and becomes a lost claim if the machine fails.
+
+Refused tokens and certificates:
+- If the cluster refuses its token, a worker lets its running tasks finish and exits with code 6.
+- If no node has an acceptable certificate, a starting worker exits with code 5, while a running one keeps trying.
+- Replaced files are read again. But a pipe, as in `--token-file <(command)`, is read once and kept in memory for all processes.
+"""
 
 from __future__ import annotations
 

@@ -18,25 +18,55 @@ class Client(BaseClient, Blocking):
 
     A forked child gets its own connections and sessions, and never touches its parent's claims.
 
-    A client stays with one node until it fails. If the leader is among its `urls`, calls other than waits and stale reads
-    go there first, and fall back to that node after 1 s. With several `urls`, the first call asks each for its cluster,
-    which can add 1 s to the timeout. Addresses of another cluster are skipped with a warning. After a call was interrupted,
-    the next one avoids the node that didn't answer.
-
-    Concurrent posts, claims, extends, steps, signals and endings share a request. Each has its own outcome, and waits at most
-    10 ms for the request before it. A call with over 8 KiB or an `idempotency_key` is sent alone, as is a claim while it waits.
-
-    An address without a scheme uses HTTPS if there is a token or a CA file. Both files are checked for changes before each
-    request; while one is missing or invalid, its earlier content is used. Pass "" for a file to ignore its variable.
-    A token that is limited to boards can't use `any_board`, `boards`, `sessions`, `bulk`, `bulk_operations`, or
-    `expires_in` for a session's claim.
-
     `urls`: the nodes' HTTP addresses, as a list or separated by commas. Default: JOBBOARD_URL, or 127.0.0.1:7301.
     `board`: the board that calls go to. Default: JOBBOARD_BOARD, or "default".
     `timeout`: how long a call keeps trying before it raises `Unavailable`.
     `tls_ca`: a PEM file with the only authorities to trust. Default: JOBBOARD_TLS_CA, or the system's.
     `token`: the access token. With a token or a CA file, all URLs are https.
     `token_file`: a file with the token; instead of `token`. Default: JOBBOARD_TOKEN_FILE.
+
+    Failover:
+    - A client stays with one node until it fails. If the leader is among its `urls`, calls other than waits and stale reads go
+      there first, and fall back to that node after 1 s.
+    - With several `urls`, the first call asks each for its cluster, which can add 1 s to the timeout. Addresses of another
+      cluster are skipped with a warning.
+    - You can give up before the timeout, with `asyncio.wait_for` or a signal. The next call then avoids the node that didn't
+      answer, also in another client or a forked process. If that was the leader, calls succeed once the others have elected a new
+      one, which takes about a second.
+
+    Shared requests:
+    - Concurrent posts, claims, extends, steps, signals and endings share a request, called an exchange. A lone call is sent at
+      once, and the others wait at most 10 ms for the request before them.
+    - Each call has its own outcome, and one that is cancelled or interrupted doesn't affect the rest.
+    - A call with over 8 KiB or an `idempotency_key` is sent alone, as is a claim while it waits.
+    - A cluster before format 4 has no exchanges, so only posts share requests. The client checks again every minute.
+
+    Lost answers:
+    The client's own retries have no second effect, and get the first answer. For that, a busy client numbers its exchanges in a
+    session. Other clients give each an idempotency key, as do all for a post with a `key`. There are two exceptions:
+
+    - A claim that is waiting for several `boards` can't be repeated. If its answer is lost, the jobs stay claimed until their
+      lease ends, or in a session for two heartbeats.
+    - The same can happen if you cancel a claim that has been sent, unless another call shares its request.
+
+    There are three more before format 4, or while the cluster has no room for sessions and idempotency keys:
+
+    - The cluster recognises a repeated post only while it remembers the job. If thousands of jobs finish per second, raise
+      `keep_complete` to cover the timeout, or pass an `idempotency_key` to `post_many`.
+    - If a post finds its `key` taken and its answer is lost, the retry can post a new job once the key is free; see `post_many`.
+    - No claim with a lease and several `boards` can be repeated, whether or not it waits.
+
+    Credentials:
+    - An address without a scheme uses HTTPS if there is a token or a CA file. The host name is always verified.
+    - Both files are checked for changes before each request. While one is missing or invalid, its earlier content is used. Pass
+      "" for a file to ignore its variable.
+    - A token that is limited to boards can't use `any_board`, `boards`, `sessions`, `bulk`, `bulk_operations`, or `expires_in`
+      for a session's claim.
+
+    Proxies:
+    Clients and workers connect directly. With `JOBBOARD_USE_PROXY=1`, they follow `HTTP_PROXY`, `HTTPS_PROXY` and `NO_PROXY` as
+    `urllib` does. The proxy's URL must be like `http://host:3128` or `http://user:password@host:3128`. HTTPS goes through a
+    tunnel, so the proxy sees no token, and must allow `CONNECT` to the nodes' ports.
     """
 
     _new_transport = Transport

@@ -83,6 +83,9 @@ class Context(RunState):
 
     `job`: the job as it was claimed.
     `follow_ups`: the jobs that `post` has collected.
+
+    Some errors would recur in every run, such as an invalid follow-up or a step's name used twice. They trash the job unless the
+    task catches them. If it does, the worker warns of them when the run ends.
     """
 
     _app: _App
@@ -123,9 +126,21 @@ class Context(RunState):
         the function's return annotation, which a lambda lacks.
 
         A step that raised can be tried again under its name, unless the error is one of `keep_on`: that is stored, and
-        this run and all later ones get `StepFailed`. A result has up to 1 MiB; before format 4, all share the checkpoint.
-        Unless the task catches the error, the job is trashed after `StepFailed`, or if a name is used twice in one run, a
-        result can't be stored, `post` is called inside a step, or the cluster is not finalized to format 3.
+        this run and all later ones get `StepFailed`.
+
+        Unless the task catches the error, the job is trashed after `StepFailed`, or if a name is used twice in one run, `post` is
+        called inside a step, or the cluster is not finalized to format 3. A step needs the claim, so it raises `ClaimLost` in the
+        cleanup after a timeout or a cancel.
+
+        A result has up to 1 MiB. If the job has no room for another step, the step is refused before its function runs. A result
+        that can't be stored trashes the job, and a restore doesn't repeat that step unless you rename it or pass `from_step`.
+
+        Before format 4, all results share the job's checkpoint. So do those of steps whose names have control characters or over
+        255 bytes; `Client.steps` doesn't list these.
+
+        Steps can run concurrently, in threads or under `gather`. If the task raises an exception, no further step starts, and the
+        job stays claimed until the open ones have ended. Coroutines among them are cancelled after 60 s, or when the claim ends;
+        only the task's `timeout` limits the wait for threads. A task that returns normally must wait for its steps itself.
         """
         with StepCall(self, name, function, returns, keep_on) as step:
             if not step.is_replayed:
@@ -199,6 +214,9 @@ class Context(RunState):
 
         If the child is trashed, it raises `JobFailed` or `JobCancelled`, which trashes this job unless it is caught.
         Trashing this job cancels the child, unless `detach` is set.
+
+        A child goes to the board where `Task.post` would send it. If a quota, a pause or a busy or read-only cluster refuses it,
+        this job tries again a few seconds later, without a failure. Each call of a run needs its own name.
         """
         return self._loaded([job], self._wait(self._calling(name, [job], detach, is_single=True)))[0]
 
@@ -210,6 +228,8 @@ class Context(RunState):
         """Calls children side by side, as the steps "NAME[0]", "NAME[1]" and so on.
 
         When all have ended, it returns their results in order, or raises for the first that has failed.
+
+        Children that don't fit a quota together are called in parts.
         """
         jobs = values.one_or_many(jobs)
         return self._loaded(jobs, self._wait(self._calling(name, jobs, detach, is_single=False)))
@@ -220,13 +240,26 @@ class Context(RunState):
         return self._loaded(jobs, await self._await(self._calling(name, jobs, detach, is_single=False)))
 
     def parents(self) -> Parents:
-        """The jobs that this one was posted after, with state and result. A loop raises `Forgotten` rather than leave one out."""
+        """The jobs that this one was posted after, with state and result, for `for` and `async for`.
+
+        In an `on_trash` task, that is the trashed job, with its `steps` and `last_failure`.
+
+        If the cluster knows that a parent is missing, the loop raises `Forgotten`, which trashes the job unless it is caught.
+        While no node with an archived parent can be reached, the loop waits.
+        """
         return Parents(self)
 
     def post(self, task: Postable[_P], /, *args: _P.args, **kwargs: _P.kwargs) -> None:
         """Posts a follow-up job to this job's board if this run succeeds, atomically with its result.
 
         An invalid follow-up trashes this job. To make one follow-up wait for another, give that one a `uuid`.
+
+        A task that names another board is refused, and if its app's board is another, the worker warns. To reach that board, call
+        `Task.post` in a step, or `call` the task as a child.
+
+        The job fails if its follow-ups are refused for now: by a quota, a key's holder, an unknown dependency or a read-only
+        cluster. The next attempt submits the saved result and follow-ups without running the task. If they exceed 64 KiB, or
+        before format 3, the task runs again.
         """
         with self._finals.marking((InvalidArgument, TooLarge, TypeError)):
             if (step := running_step.get()) is not None:

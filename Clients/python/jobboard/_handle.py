@@ -29,7 +29,13 @@ class _App(Protocol):
 
 
 class JobHandle(Handle, Generic[_R]):
-    """A posted job. `job` is its state when it was last read."""
+    """A posted job.
+
+    `job`: its state when it was last read.
+    `uuid`: its id.
+    """
+
+    uuid: str
 
     def __init__(self, app: _App, job: Job) -> None:
         self.job, self.uuid, self._app = job, job.uuid, app

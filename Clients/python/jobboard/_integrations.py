@@ -1,4 +1,22 @@
-"""OpenTelemetry and Sentry, for programs that have imported them. Their faults never change a job's outcome."""
+"""OpenTelemetry and Sentry, for programs that have imported them. Their faults never change a job's outcome.
+
+Spans:
+- A run's span has the kind `CONSUMER` and a name like `process resize`. Its attributes include the board as
+  `messaging.destination.name`, the job's uuid as `messaging.message.id`, `jobboard.name` and `jobboard.failures`.
+- With `JOBBOARD_SEND_SPANS=1`, each call that posts gets a `PRODUCER` span like `send resize`, with its duration and any error.
+  Runs are then children of that span. Follow-ups and a workflow's children get none.
+- To keep a job out of the trace, post it with `traceparent=None`. Scheduled jobs start their own traces.
+- Baggage and `tracestate` are not carried.
+
+What is reported:
+- Sentry gets an unhandled event, and the span gets the status `ERROR`, when a task raises an exception, times out, or crashes an
+  isolated process. The job's details are attached only with Sentry 2's `send_default_pii=True`.
+- Cancels and lost claims are not reported. `Retry` is reported only with `failure=True`, and `Reject` only if you raise it `from`
+  another exception.
+- Two failures appear only in the log and in the job's `last_failure`: a result or follow-up that the cluster refuses, and the
+  timeout of a task that holds the GIL and is not isolated.
+- A process that crashes or is killed loses the spans and events that it has not sent yet.
+"""
 
 from __future__ import annotations
 

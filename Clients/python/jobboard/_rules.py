@@ -64,11 +64,25 @@ class TaskOptions(JobOptions, RunOptions, total=False):
     `reject_on`: exceptions that trash the job, even if `retry_on` has them. Both look inside exception groups.
     `convert`: convert the arguments and the result by their annotations, with pydantic. Default: the app's.
 
-    With `convert`, the names in annotations must exist at the top level of the task's module at run time, and a parameter
-    without an annotation takes only JSON values. A post refuses a subclass, a `SecretStr`, or `bytes` that are not UTF-8,
-    and warns of other changes. Models are written with their field names, and read with those or their aliases.
-    A result that doesn't match its annotation is stored with a warning; `handle.result()` then raises
-    `InvalidArgument`, and `handle.job.result` has the JSON.
+    Type conversion:
+    - With `convert`, the names in annotations must exist at the top level of the task's module at run time. A parameter without
+      an annotation takes only JSON values.
+    - A post refuses an argument that doesn't match its annotation or would arrive as another class, such as a subclass. It also
+      refuses a `SecretStr`, and `bytes` that are not UTF-8.
+    - A post warns once of other changes, such as a time zone that becomes a fixed offset, or a model's private attributes.
+    - Models are written with their field names, and read with those or their aliases.
+    - A model's unset fields are left out of arguments and of steps' results, so they take the worker's defaults. A union's tag
+      and a field from a factory such as `uuid4` are sent, and a task's result has all fields. These arrive as set, with a
+      warning.
+    - A result that doesn't match its annotation is stored with a warning. `handle.result()` then raises `InvalidArgument`, and
+      `handle.job.result` has the JSON.
+
+    Changing types:
+    - During a deployment, a worker may get details or a stored step that don't fit its annotations. With `convert`, it returns
+      the job to the board for 10 s without counting a failure. From the job's 360th claim on, it trashes the job instead.
+    - A job without `max_failures` is taken to come from another program. Its details wait for another worker only if they have an
+      unknown argument, field, enum member or tag. Any other mismatch trashes it at once.
+    - By default, pydantic drops a field that the worker's model lacks. Give the model `extra="forbid"` if such a job must wait.
     """
 
 

@@ -1,6 +1,54 @@
-"""Pickles of 0.3.0 name this module."""
+"""A task's schedules, and the other names that pickles of 0.3.0 look for in this module."""
 
-from jobboard._app import Task, TaskSchedule
-from jobboard._core.posts import Post
+from __future__ import annotations
 
-__all__ = ["Post", "Task", "TaskSchedule"]
+from importlib import import_module
+from typing import Generic, ParamSpec, Protocol
+
+from jobboard import _integrations
+from jobboard._context import Postable
+from jobboard._core.calls import log
+from jobboard._core.flow import ScheduleOptions
+from jobboard._core.posts import Post as Post
+from jobboard._core.running import running
+from jobboard.models import Schedule
+
+_P = ParamSpec("_P")
+
+
+class _App(Protocol):
+    _unnamed_schedules: dict[tuple[str, str], object]
+
+
+class TaskSchedule(Generic[_P]):
+    """What `Task.schedule` returns. It keeps the schedule's options apart from the task's arguments."""
+
+    def __init__(self, app: _App, task: Postable[_P], name: str | None, options: ScheduleOptions) -> None:
+        self._app, self._task, self._name, self._options = app, task, name, options
+
+    def set(self, /, *args: _P.args, **kwargs: _P.kwargs) -> Schedule:
+        """Creates or replaces the schedule, whose jobs call the function with these arguments.
+
+        The cluster keeps posting them until you call `Client.delete_schedule`, even if the task no longer exists.
+        """
+        client, job, name = self._task.client, self._task.job(*args, **kwargs), self._name
+        if job.fields.get("traceparent") == current_trace():
+            # The runs are not part of the trace of the caller.
+            job.fields.pop("traceparent", None)
+        if name is None:
+            name, content = job.fields["name"], (job.encode(), self._options)
+            if self._app._unnamed_schedules.setdefault((client.board, name), content) != content:
+                log.warning("the schedule %r replaces one that this process has set; to keep both, give each a name", name)
+        return client.set_schedule(name, job, **self._options)
+
+
+def current_trace() -> str | None:
+    context = running.get()
+    return _integrations.traceparent() or (None if context is None else context.job.traceparent)
+
+
+def __getattr__(name: str) -> object:
+    # Only for pickles. It is looked up late, since `_app` imports this module.
+    if name == "Task":
+        return import_module("jobboard._app").Task
+    raise AttributeError(f"module {__name__!r} has no attribute {name!r}")

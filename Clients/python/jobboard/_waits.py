@@ -19,7 +19,16 @@ _KINDS = {"value": "a result", "sleep": "a sleep", "signal": "a wait for a signa
 
 
 class Suspended(BaseException):
-    """Unwinds a task whose job has to wait. Let it pass: the job is suspended even if it is caught."""
+    """Unwinds a task whose job has to wait. Let it pass: the job is suspended even if it is caught.
+
+    `except Exception` doesn't catch it, but `finally` blocks, context managers and middleware end at every suspension. No step
+    starts while the task unwinds, and what it returns or raises then is ignored. A task's `timeout` limits each run, not the
+    waits between them.
+
+    Under `gather` or a `TaskGroup`, the job is suspended when no branch can go on, and wakes when any can. Open steps end first.
+    Keep slow work inside steps: a branch that spends over 2 s between them, also behind a lock or a semaphore, is left behind
+    until the job wakes. In threads, the first wait suspends the job for all of them.
+    """
 
 
 def used_twice(name: str) -> InvalidArgument:

@@ -1,7 +1,10 @@
 """Real nodes for tests. The pytest fixtures are made of these; other test frameworks can use them directly:
 
-with LocalCluster() as cluster, TestBoard(cluster) as job_board:
-    ...
+    with LocalCluster() as cluster, TestBoard(cluster) as job_board:
+        ...
+
+The fixture `job_board` is a `TestBoard` on one node, or on the cluster at JOBBOARD_URL if the `jobboard` program is not
+installed. `replicated_job_board` has three nodes of its own.
 """
 
 from __future__ import annotations
@@ -53,6 +56,8 @@ def _failing_with(kind: type[JobboardError]) -> Iterator[None]:
 class LocalCluster:
     """Nodes on free loopback ports with their data in a temporary folder, from `with` to the end of its block.
 
+    `size`: the number of nodes.
+    `program`: the server. Default: JOBBOARD_PROGRAM, the package jobboard-server, or `jobboard` on the path.
     `secure`: with TLS and tokens. `tls_ca` is then their CA file, and `token_file` has a token with the role admin.
     """
 
@@ -146,6 +151,8 @@ class TestBoard:
 
     It stands in for the first board that an app or task uses. Each further one gets its own; see `client_for`.
     Those start with the first one's settings and policies. All schedules are deleted at the end of the block.
+
+    `client` reads and changes the board. After `client.configure(first_backoff=0)`, failed jobs are retried at once.
     """
 
     __test__ = False
@@ -219,6 +226,9 @@ class TestBoard:
 
         With `skip_sleeps`, sleeps end at once. With `skip_timeouts`, a `wait_for` with a time limit times out at once, unless
         its signal was sent before. Both apply only to those that begin during this call.
+
+        To wait for delayed jobs, raise `idle`. Send signals before or between calls. Tasks run in threads of the test's process,
+        so `isolated` has no effect and a `timeout` can't stop them.
         """
         skipped = frozenset(kind for kind, is_skipped in (("sleep", skip_sleeps), ("signal", skip_timeouts)) if is_skipped)
         served: list[str] = []
@@ -242,6 +252,7 @@ class TestBoard:
         return handle
 
     def kill_leader(self) -> int:
+        """Kills the leader and returns its number. It needs three nodes, as the fixture `replicated_job_board` has."""
         if isinstance(self._nodes, str) or self._nodes.size < 3:
             raise JobboardError("kill_leader needs three nodes; use the fixture replicated_job_board")
         return self._nodes.kill_leader()

@@ -56,14 +56,18 @@ def _check_who(who: object) -> None:
 
 
 class JobboardJobBoard(base.NotifyingJobBoard):
-    """A job board on a jobboard cluster, for any number of threads.
+    """A TaskFlow job board, for any number of threads. These are the keys of its `conf`.
 
-    `conf`: `hosts` (a list, or "host:port,host:port"; default JOBBOARD_URL), `path` (the board; default /taskflow/jobs),
-    `ttl` (how long a dead process keeps its claims; 30 s) and `timeout` (how long a call keeps trying; 10 s).
-    `tls_ca`, and `token` or `token_file`, are as for `jobboard.Client`.
-    `client`: a `jobboard.Client` to use instead of `hosts` and the credentials. The board doesn't close it.
+    `hosts`: the HTTP addresses of all nodes, as a list or separated by commas. Default: JOBBOARD_URL, or 127.0.0.1:7301.
+    `path`: the board, with slashes for its dots. Default: /taskflow/jobs, which is the board `taskflow.jobs`.
+    `ttl`: how long a dead process keeps its claims. Use 10 s or more. Default: 30 s.
+    `timeout`: how long a call keeps trying before it raises `JobFailure`. Conductors keep retrying. Default: 10 s.
+    `tls_ca`: a PEM file with the only authorities to trust. Default: JOBBOARD_TLS_CA, or the system's.
+    `token`: the access token.
+    `token_file`: a file with the token; instead of `token`. Default: JOBBOARD_TOKEN_FILE.
 
     Other keys are ignored. As a URI, write jobboard://node1:7301?path=/taskflow/jobs, since TaskFlow drops a URI's own path.
+    The argument `client` is a `jobboard.Client` to use instead of `hosts` and the credentials. The board doesn't close it.
 
     Lists and states are always fresh, and waits don't poll. Only the process that claimed a job can end the claim. Each lost
     claim delays the job, by 1 s, then 2 s and so on. A job prints only the keys of its details, since they may hold secrets.
@@ -73,6 +77,8 @@ class JobboardJobBoard(base.NotifyingJobBoard):
     `JobFailure` is raised for details over 1 MiB, a name over 255 bytes, a book whose uuid is not a canonical UUID, and
     more than 16 entities. For a refused token, its `cause` is `Unauthorized` or `Forbidden`; that also ends notifications,
     and the `run` of the jobboard conductor.
+
+    If the token has a `who_prefix`, the names of the board object and the conductor must both start with it.
     """
 
     def __init__(

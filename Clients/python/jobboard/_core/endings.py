@@ -96,6 +96,8 @@ def check_follow_up(claim: Claim | Job, job: NewJob) -> None:
 
 
 class Consume(Ending):
+    """For `finish`: completes a claimed job, like `Client.consume`."""
+
     def __init__(self, claim: Claim | Job, result: Any = None, *, post: Iterable[NewJob] = ()) -> None:
         follow_ups = [] if post in ([], ()) else new_jobs(post, "post")
         for job in follow_ups:
@@ -112,6 +114,8 @@ class Consume(Ending):
 
 
 class Abandon(Ending):
+    """For `finish`: returns a claimed job to the board, like `Client.abandon`."""
+
     def __init__(
         self, claim: Claim | Job, *, delay: Duration | None = None, failure: str | None = None, unstarted: bool = False
     ) -> None:
@@ -123,6 +127,8 @@ class Abandon(Ending):
 
 
 class Trash(Ending):
+    """For `finish`: moves a claimed job to the trash, like `Client.trash`."""
+
     def __init__(self, claim: Claim | Job, reason: str | None = None) -> None:
         super().__init__(claim, "trash", {"reason": values.failure_text(reason)}, {})
 

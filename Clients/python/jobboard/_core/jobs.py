@@ -179,7 +179,7 @@ def _related(cluster: Cluster, route: str) -> Stream[Job]:
 def parents(cluster: Cluster, job: JobRef) -> Stream[Job]:
     """The jobs of `after`, then the parts of `after_group`; without either, the job that posted it as a follow-up.
 
-    Raises `Forgotten` rather than leave one out.
+    Raises `Forgotten` if the cluster knows that one is missing.
     """
     return _related(cluster, f"{path(cluster, job)}/parents")
 

@@ -115,10 +115,12 @@ class BaseClient:
 
     @property
     def urls(self) -> tuple[str, ...]:
+        """The nodes' addresses."""
         return self._cluster.nodes.urls
 
     @property
     def board(self) -> str:
+        """The board that calls go to."""
         return self._cluster.board
 
     def using(self: _C, *, board: str | None = None, timeout: Duration | None = None) -> _C:

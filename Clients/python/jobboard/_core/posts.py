@@ -54,7 +54,7 @@ class JobOptions(TypedDict, total=False):
     `after_group`: a group that must have no unclaimed or claimed jobs first.
     `after_failed`: what happens to the job if a dependency is trashed. Default: "trash".
     `on_trash`: a job that the cluster posts to the same board if this one is trashed, with up to 256 KiB of details. A task
-    can name another task, which is then called with the same arguments.
+      can name another task, which is then called with the same arguments.
     """
 
     uuid: str | UUID | None

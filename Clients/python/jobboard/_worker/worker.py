@@ -40,7 +40,9 @@ MOST_BOARDS = 16
 class Worker:
     """Runs an app's tasks under one session, in the caller's process. Unlike `jobboard-worker`, it can't end a thread.
 
-    A cancelled thread keeps its slot until it returns, and a thread can outlast `grace`.
+    A cancelled thread keeps its slot until it returns, and a thread can outlast `grace`. A timeout still fails the job, but
+    `isolated` only logs a warning. A crash costs every job in the process a lost claim, and so does holding the GIL for longer
+    than `ttl`. On Windows, `jobboard-worker` works this way too.
 
     `app`: the app whose tasks it runs.
     `boards`: names, or names with weights. Default: the boards of the app and its tasks.

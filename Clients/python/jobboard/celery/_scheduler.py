@@ -25,6 +25,7 @@ class Scheduler(beat.PersistentScheduler):  # type: ignore[misc]
     cron's rules. Routes are applied once, and publishing signals are not sent.
 
     Entries that the cluster can't run are left to this beat, with a warning, so they need exactly one beat:
+
     - solar, relative and custom schedules, and intervals under 1 s;
     - crontabs with both a day of the month and a day of the week, or with a `beat_cron_starting_deadline` over 60 s;
     - entries with `BeatLazyFunc`, a serializer other than JSON, a broadcast queue, or options such as `countdown` and `link`;

@@ -24,7 +24,7 @@ class Transport(base.Transport):
     `timeout`: how long a request keeps trying. Default: 10 s.
     `tls_ca`: a PEM file with the only authorities to trust. Default: JOBBOARD_TLS_CA, or the system's.
     `token_file`: a file with the access token. Default: JOBBOARD_TOKEN_FILE.
-    `prefix`: is put in front of each board's name, which keeps apps on one cluster apart.
+    `prefix`: a prefix for board names, in place of a database number or virtual host. Default: `global_keyprefix`, or none.
     `priority_order`: "amqp" if priority 9 runs first, or "redis" if 0 does. Default: "amqp".
 
     Connecting takes at most `broker_connection_timeout`; Celery retries both that and requests. `broker_use_ssl` turns on TLS.

@@ -130,7 +130,8 @@ def task(function: Any = None, **options: Any) -> Any:
 
     With `on_commit`, a result has its `id` at once, but can't be refreshed before the commit. If the job's `key` turns out to be
     taken, the result takes the `id` of the job that holds it. Outside a transaction, the post is immediate. Only `enqueue`
-    observes `on_commit` and sends `task_enqueued`; follow-ups, schedules and `job` don't.
+    observes `on_commit` and sends `task_enqueued`; follow-ups, schedules and `job` don't. For a database other than
+    "default", give its alias, as in `on_commit="orders"`.
 
     Workers find a task under its function's name, so `enqueue` raises `InvalidTask` for `other = task(function)`.
     """

@@ -26,19 +26,36 @@ _OPTIONS = ("URL", "TIMEOUT", "TLS_CA", "TOKEN", "TOKEN_FILE", "CONVERT", "ON_CO
 
 
 class JobboardBackend(BaseTaskBackend):
-    """OPTIONS: "URL", "TIMEOUT", "TLS_CA", and "TOKEN" or "TOKEN_FILE", like the arguments of `jobboard.Client`.
+    """The backend for `django.tasks`. These are its `OPTIONS`.
 
-    "CONVERT" and "ON_COMMIT" are defaults for the tasks' options of these names.
+    `URL`: the nodes' HTTP addresses. Default: JOBBOARD_URL, or 127.0.0.1:7301.
+    `TIMEOUT`: how long a call keeps trying. Default: 10 s.
+    `TLS_CA`: a PEM file with the only authorities to trust. Default: JOBBOARD_TLS_CA, or the system's.
+    `TOKEN`: the access token.
+    `TOKEN_FILE`: a file with the token; instead of `TOKEN`. Default: JOBBOARD_TOKEN_FILE.
+    `CONVERT`: the default for the tasks' option `convert`. Default: False.
+    `ON_COMMIT`: the default for the tasks' option `on_commit`. Default: False.
 
-    A job's details are `{"args": [...], "kwargs": {...}}`; other programs may also post just the keyword arguments.
-    `task.app.handle(result.id).cancel()` cancels a job.
+    Django tasks as jobs:
+    - A job is named after its task, such as `shop.tasks.ship`, and its details are `{"args": [...], "kwargs": {...}}`. Keys that
+      a hook adds to the details are not passed to the task.
+    - Another program can post such a job, also with just the keyword arguments as details. That job doesn't get the task's job
+      options, so give it a `max_failures`.
+    - Priorities from 1 to 50 become HIGH, and higher ones VERY_HIGH. Negative numbers likewise become LOW and VERY_LOW.
+    - `task.app.handle(result.id).cancel()` cancels a job, and `task.client.signal(result.id, name, value)` sends it a signal.
+    - `call` gives a child's return value, while a parent's is `parent.result["return_value"]`.
+    - Each run starts with the default language and time zone. A coroutine gets its own thread for `sync_to_async`, whose database
+      connections are closed afterwards.
 
-    In a result's `errors`, a timeout is a `TimeoutError`, and a crash or a cancel is a `jobboard.JobFailed`. Earlier attempts
-    are read from the job's events. Once those are discarded, or in a worker without the role read, `errors` has only the last
-    failure, and the times and `worker_ids` of earlier attempts are empty. `task_finished` is sent before the outcome is stored.
-
-    Each run starts with the default language and time zone. A coroutine gets its own thread for `sync_to_async`, whose database
-    connections are closed afterwards.
+    Django results and signals:
+    - `status` is READY between attempts, RUNNING while the job is suspended, and FAILED once it is in the trash.
+    - `attempts` counts all claims, including those that ended in `Retry` or a crash, but not those that were abandoned unstarted.
+      Resuming after a wait is no new attempt.
+    - `errors` has one for each failure. A timeout is a `TimeoutError`, and a crash or a cancel is a `jobboard.JobFailed`.
+    - Earlier attempts are read from the job's events. Once those are discarded, or in a worker without the role read, `errors`
+      has only the last failure, and the times and `worker_ids` of earlier attempts are empty.
+    - `task_started` is sent for each attempt.
+    - `task_finished` is sent for the last attempt, before the outcome is stored, but not after a timeout, a crash or a cancel.
     """
 
     task_class = JobboardTask

@@ -19,6 +19,14 @@ from jobboard.errors import JobboardError
 
 
 class Command(BaseCommand):
+    """Works like `jobboard-worker`, for the backend whose key in `TASKS` is `--backend`.
+
+    It imports tasks only from installed apps and the package of your settings. Configure its logs with Django's `LOGGING`.
+
+    The command sets up Django once before it becomes the supervisor, so `AppConfig.ready` runs an extra time. Its ports, locks
+    and threads are freed before a worker process starts. With `call_command` and one process, there is no supervisor.
+    """
+
     help = "Runs the tasks of a jobboard backend. Each queue is a board; the default is all of the backend's QUEUES."
 
     def add_arguments(self, parser: CommandParser) -> None:
