@@ -1,7 +1,7 @@
 import Primitives
 
 /// What earlier formats did differently. Their logs are replayed under these rules, and a cluster keeps them until it is
-/// finalized. `Docs/Compatibility.md` describes those that users can notice.
+/// finalized. `Docs/Upgrading.md` describes those that users can notice.
 enum OldRule {
     /// There are no groups, schedules or dependencies.
     case hasNoFlow

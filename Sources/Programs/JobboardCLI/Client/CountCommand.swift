@@ -13,6 +13,9 @@ struct CountCommand: AsyncParsableCommand {
             Without a filter, the count is exact and takes constant time; with one, the jobs are read page by page. It covers \
             unclaimed and claimed jobs unless you specify a state. Prints only the number, unless -o selects JSON.
 
+            --state complete counts every job that the board has consumed, including those no longer kept. It restarts from 0 if \
+            the board is removed.
+
             Examples:
               jobboard count --state unclaimed
               jobboard count 'state=trashed failure~timeout' -o json

@@ -9,7 +9,7 @@ struct ExtendCommand: AsyncParsableCommand, JobCommand {
         commandName: "extend",
         abstract: "Extend the lease of a claim.",
         discussion: """
-            No claim outlasts its job's --max-run.
+            The new lease counts from now, so without --lease it may shorten a long one. No claim outlasts its job's --max-run.
 
             Examples:
               jobboard extend 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 --who me --fence 812 --lease 5m

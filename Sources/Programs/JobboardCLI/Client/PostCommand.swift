@@ -27,12 +27,21 @@ struct PostCommand: AsyncParsableCommand {
             another cluster; 'jobboard board copy' copies more, such as policies and schedules.
 
             Options such as --priority are defaults for all rows, and --details adds the keys that a row's details lack. With a \
-            name, the other keys of JSON rows go into the details too, and so does a row's own "name" if it differs.
+            name, the other keys of JSON rows go into the details too, and so does a row's own "name" if it differs. A key that \
+            only the board sets, such as "owner", becomes a detail only if another key of this or an earlier row does. --uuid, \
+            --key and --idempotency-key are refused with --from, and a "schedule" key can't make a job repeat.
+
+            Posting a listing drops each job's finished parents, and the checkpoint of a job without steps. Steps that it shows \
+            only in the checkpoint are dropped too, with a note. --keep-state has the limits of 'jobboard board copy', and also \
+            refuses all callers and children, and a listing with "omitted_steps".
 
             Posting the same uuid with the same content again has no effect, so a file with uuids can be posted again after an \
             interruption. Lines are posted in order until one is refused; the error names the line to continue from. With \
             --skip-bad, refused lines are written to a new file instead, and the exit code is 4 if there are any. With -o, the \
             posted jobs are printed; -o id prints their uuids.
+
+            If --after-group names an unknown group or closes a cycle, the post succeeds with a warning. The search for cycles \
+            needs the role read, and gives up on large workflows.
 
             --on-conflict replace also overwrites the traceparent and --on-trash, removes a delay or expiry that the post \
             lacks, and clears the job's failures, lost claims, progress, checkpoint and steps. replace and extend-delay are \

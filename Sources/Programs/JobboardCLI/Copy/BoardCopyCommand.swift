@@ -14,11 +14,18 @@ struct BoardCopyCommand: AsyncParsableCommand {
             pauses, group policies and schedules. Stop the posters and workers of both boards first. The other cluster is only \
             read, so its schedules keep running.
 
-            Steps, signals, children and --on-trash are copied too, and no --on-trash fires. A copy gets its steps under a \
-            claim, so this cluster's board must have no workers, pause of claims or policy for its group. Nothing is changed, \
-            and the exit code is 4, if a family would be split or has members on other boards.
+            Steps, signals, children and --on-trash are copied too, and no --on-trash fires. Steps get new times, and a complete \
+            child is posted and consumed again. Finished parents are dropped, as is the checkpoint of a job without steps. A \
+            copy gets its steps under a claim, so this cluster's board must have no workers, pause of claims or policy for its \
+            group. Nothing is changed, and the exit code is 4, if:
+            - the filter selects only part of a family, or only one of a trashed job and its --on-trash job;
+            - a family spans boards, or a job has called an unfinished one that it did not post;
+            - a job with steps, or a child, waits for other jobs;
+            - a restored job has not called its failed children again.
 
-            Jobs whose steps are all plain results are never refused for them, but copied without them, with a note.
+            Steps that are all plain results cause no refusal, unless their job has signals, a caller or --on-trash. If they \
+            would, or if this cluster lacks format 4, all such jobs of the board are copied without steps and checkpoints, with \
+            a note. Those steps then run again. A backup has none of these limits.
 
             With a filter, only the matching jobs are copied, and the dependants of the trashed ones among them. This cluster's \
             workers can keep running if all of them are in the trash and have no steps.

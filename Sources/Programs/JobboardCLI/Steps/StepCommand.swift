@@ -13,8 +13,12 @@ struct StepCommand: AsyncParsableCommand {
         discussion: """
             Each command prints the value of its step if that is settled. Otherwise it exits with 9, and the script should end, \
             as it does with 'set -e'. The job is then suspended, whatever the script's exit code, and later steps do nothing. \
-            When it wakes, the script runs again from the top. Exit code 10 means that the step failed or timed out. If \
-            that is recorded, and the script ends with 10 too, the job is trashed, since a retry would find the same.
+            When it wakes, the script runs again from the top. Exit code 10 means that the step failed or timed out. If that is \
+            recorded, and the script ends with 10 too, the job is trashed, since a retry would find the same.
+
+            The command of 'step run' gets JOBBOARD_IN_STEP, under which that job's sleep, wait, call and call-all exit with 10. \
+            Without 'jobboard work', pass --job, --who and --fence: a step that has to wait then suspends the job itself, and \
+            each wait in a loop needs its own name.
 
             Example:
               set -e
