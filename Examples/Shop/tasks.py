@@ -67,7 +67,7 @@ def checkout(order: Order) -> Receipt:
         try:
             is_approved = run.wait_for("approval", timeout=APPROVAL_DEADLINE)
         except TimeoutError:
-            raise jobboard.Reject("nobody approved the order in time") from None
+            raise jobboard.Reject("the order was not approved in time") from None
         if not is_approved:
             raise jobboard.Reject("the order was declined")
 

@@ -22,7 +22,7 @@ ROOT = Path(__file__).parents[2]
 BUILT = ROOT / ".build-clients"
 RUNTIMES = {"node": [], "bun": ["run"], "deno": ["run", "--allow-all"]}
 RUNTIME = os.environ.get("CONFORMANCE_RUNTIME", "node")
-#: Outlasts the stalls of an overloaded machine, yet two heartbeats come within a test's patience.
+#: Outlasts the stalls of an overloaded machine, yet two heartbeats come within a test's timeout.
 TTL_MS = 60_000
 
 

@@ -62,7 +62,7 @@ def test_signals(start, proxy):
 @pytest.mark.long
 @together
 def test_claims(start, proxy):
-    # The library repeats the claim, or gives the job back after two heartbeats. Its session would hold it for ever.
+    # The library repeats the claim, or gives the job back after two heartbeats. Its session would hold it forever.
     worker = start(proxy.cluster, **proxy.variables).work(ttl_ms=3000)
     board, options = worker.board, {"max_lost_claims": 0}
     board.complete(board.post(job("echo", options)))

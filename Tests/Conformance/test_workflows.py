@@ -152,7 +152,7 @@ HANDED_OVER = [
 STEPS = ["charge", "nothing", "card", "nap", "never", "failed", "parts[0]", "parts[1]", "vote", "vote#2", "nap#2", "ship"]
 
 
-def hand_over(node, poster, first, second):
+def move_workflow(node, poster, first, second):
     board = Board(node)
     with ExitStack() as stack:
         starter, finisher = (stack.enter_context(Driver(language, board)) for language in (first, second))
@@ -177,10 +177,10 @@ PAIRS = [pytest.param(*pair, marks=() if pair in RING else pytest.mark.long) for
 
 @pytest.mark.parametrize(("first", "second"), PAIRS)
 def test_mixed_pair(node, first, second):
-    hand_over(node, second, first, second)
+    move_workflow(node, second, first, second)
 
 
 @pytest.mark.long
 @pytest.mark.parametrize(("poster", "first", "second"), [(LANGUAGES * 2)[n : n + 3] for n in range(len(LANGUAGES))])
 def test_mixed_trio(node, poster, first, second):
-    hand_over(node, poster, first, second)
+    move_workflow(node, poster, first, second)

@@ -40,7 +40,7 @@ class Load:
         found = self._ask(f"check {before or time.time()}")
         assert found["results"] and not found["faults"], found
         print(f"all {found['jobs']} acknowledged jobs and {found['results']} results are there")
-        # So many reads slow the clients down, which must not count for the next step.
+        # These reads slow the clients down, which must not count for the next step.
         self._ask("report")
 
     def finish(self, before=None):

@@ -35,7 +35,7 @@ class Cluster(Nodes):
     def __init__(self, program, nodes=1, **settings):
         # The recorded answers of releases have this name.
         super().__init__(program, nodes, **{"cluster": "released"} | SETTINGS | settings)
-        # The locale and the time zone of whoever runs the tests must not change what commands print.
+        # The developer's locale and time zone must not change what commands print.
         self.environment = {"PATH": os.environ["PATH"], "JOBBOARD_NODES": self.addresses}
         self.http_port = self.nodes[min(self.nodes)]["http_port"]
 

@@ -268,7 +268,7 @@ class Operator:
             wait_for(lambda: cluster.call(kept, "/livez"), "the emptied node")
 
         def is_refused():
-            """If it could ask nobody at its start, it waits for a new cluster, leads nothing, and the others raise the alert."""
+            """If it could ask no peer at its start, it waits for a new cluster, leads nothing, and the others raise the alert."""
             own = json.loads(cluster.call(kept, "/v1/cluster", seconds=1) or "{}")
             return own.get("last_index") == 0 and own["role"] != "repairing" and all(map(cluster.has_rivals, others))
 

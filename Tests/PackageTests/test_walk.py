@@ -41,7 +41,7 @@ class WalkTests(unittest.TestCase):
         self.assertEqual(readable.split(), ["ca.pem", "cluster.json", "node-1.pem"])
 
         # The running nodes learn a token for the worker, and one for checks on their own machines.
-        add, distribute, hand_over = blocks("The worker's token")
+        add, distribute, deliver = blocks("The worker's token")
         own.run(add + "jobboard tokens add checks --roles read --access-file access.json --file checks.token")
         for machine in machines:
             own.copy_to(machine, "access.json", "checks.token")
@@ -52,7 +52,7 @@ class WalkTests(unittest.TestCase):
         # On a node's machine, a worker needs only its token.
         (worker,) = blocks("A worker as a service")
         own.copy_to(first, "resize.token")
-        first.run(hand_over.splitlines()[0])
+        first.run(deliver.splitlines()[0])
         first.run(worker.replace("jobboard post", "# jobboard post"))
         own.run("jobboard post resize --details '{\"width\":160}'")
         first.wait("journalctl --unit jobboard-worker@resize | grep 'resizing {.width.:160}'")
@@ -60,7 +60,7 @@ class WalkTests(unittest.TestCase):
 
         # Elsewhere it needs no cluster file.
         own.variables["JOBBOARD_NODES"] = "10.0.0.1:7201,10.0.0.2:7201"
-        own.run("rm /etc/jobboard/cluster.json; cp pki/ca.pem .\n" + hand_over + worker)
+        own.run("rm /etc/jobboard/cluster.json; cp pki/ca.pem .\n" + deliver + worker)
         own.wait("journalctl --unit jobboard-worker@resize | grep 'resizing {.width.:320}'")
 
         # A worker's program can use its token, and a restart lets its job finish.

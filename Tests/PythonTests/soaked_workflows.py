@@ -52,7 +52,7 @@ def noting_loss(key, name):
 def step(key, name):
     def work():
         token = note("ran", key, name, uuid4().hex[:12])
-        # So that kills find steps under way.
+        # So that kills find running steps.
         time.sleep(random.choice([0, 0, 0.01, 0.05]))
         return token
 

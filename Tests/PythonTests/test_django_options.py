@@ -9,7 +9,6 @@ pytest.importorskip("django.tasks", reason="Django 6 needs Python 3.12")
 pytestmark = pytest.mark.long
 
 SETTINGS = """
-    import os
     SECRET_KEY = "test"
     INSTALLED_APPS = ["jobboard.django", "shop"]
     DATABASES = {name: {"ENGINE": "django.db.backends.sqlite3", "NAME": f"{name}.db"} for name in ("default", "other")}
@@ -275,7 +274,7 @@ def test_hooks_coroutines_and_what_runs_share(check):
 
 @pytest.mark.proof
 def test_the_supervised_command(check, project, job_board):
-    project.write("settings.py", SETTINGS + '    DEBUG, TASKS["default"]["QUEUES"] = True, []\n    os.chdir("/")\n')
+    project.write("settings.py", SETTINGS + '    DEBUG, TASKS["default"]["QUEUES"] = True, []\n    import os\n    os.chdir("/")\n')
     project.write("manage.py", "from django.core.management import execute_from_command_line\nexecute_from_command_line()")
     project.write(
         "shop/tasks.py",

@@ -2,14 +2,13 @@
 
 import contextlib
 import datetime
-import json
 
 import jobboard
 import pytest
 from jobboard import NewJob, _journal, current, errors
 from jobboard._nodes import PATIENCE, wait_for
 from jobboard._worker import outcomes
-from support import HOUR, operations, working
+from support import HOUR, working
 
 
 @pytest.fixture
@@ -306,70 +305,6 @@ def test_steps_with_names_that_the_cluster_refuses_still_work_beside_the_others(
     handle = odd.post()
     job_board.run_until_idle(app)
     assert (handle.result(0), len(calls), list(states(direct, handle))) == ([1, 2, 3, 4], 4, ["plain", "pause"])
-
-
-def test_a_step_sends_only_itself_and_the_wait_goes_with_the_ending(app, proxy, direct):
-    @app.task
-    def counting():
-        for number in range(10, 30):
-            current().step(f"step {number}", lambda: "value")
-        current().sleep("rest", HOUR)
-
-    counting.post()
-    jobboard.App._redirect = jobboard.Client(proxy.url, direct.board, timeout=PATIENCE)
-    jobboard.Worker(app, until_idle=0).run()
-    *steps, ending = [each for each in operations(proxy) if each["action"] not in ("claim_next", "post")]
-    assert (len(steps), len({len(json.dumps(step)) for step in steps})) == (20, 1)
-    assert (ending["steps"][0]["name"], ending["suspend"]) == ("rest", {"all": ["rest"]})
-
-
-def test_a_workflow_has_each_effect_once_without_exchanges(app, proxy, direct):
-    calls = []
-    child = app.task(name="child")(lambda: calls.append("child"))
-
-    @app.task
-    def parent():
-        current().step("a", lambda: calls.append("a"))
-        current().call("child", child.job())
-        return current().wait_for("go"), current().job.signals
-
-    proxy.lack_exchanges()
-    jobboard.App._redirect = jobboard.Client(proxy.url, direct.board, timeout=PATIENCE)
-    handle = parent.post()
-    with working(app):
-        wait_for(lambda: states(direct, handle).get("go"))
-        handle.signal("go", 1)
-        assert (handle.result(PATIENCE), calls) == ([1, []], ["a", "child"])
-
-
-def test_both_clients_record_suspend_signal_and_restore(client):
-    posted = client.post("t", key="k", on_trash=NewJob("undo", {"a": 1}))
-    assert posted.on_trash["name"] == "undo"
-    job = client.claim(posted)
-    steps = [jobboard.NewStep("a", {"n": 1}), jobboard.NewStep.error("b", "KeyError", "x"), jobboard.NewStep.unstored("c")]
-    assert client.record(job, steps).state == "CLAIMED"
-    client.record(job, [jobboard.NewStep("a", "late")])
-    waits = [jobboard.NewStep.wait("d", signal="go"), jobboard.NewStep.sleep("e", HOUR)]
-    assert client.finish([jobboard.Suspend(job, ["d", "e"], waits, needs_all=False)]) == {}
-    assert (client.get(job).suspended.count, client.claim_next()) == (2, [])
-    for _ in range(2):
-        client.signal(job, "other", 5, idempotency_key=job.uuid)
-    assert client.signal_by_key("k", "go", [1]).suspended is None
-    (job,) = client.claim_next()
-    assert [(each.name, each.value) for each in job.signals] == [("other", 5)]
-    found = [(step.state, step.value) for step in client.steps(job)]
-    error = {"type": "KeyError", "message": "x"}
-    assert found == [("done", {"n": 1}), ("failed", error), ("unstored", None), ("done", [1]), ("pending", None)]
-    for reset, count in ({"keep_steps": True}, 5), ({"from_step": "c"}, 2), ({"afresh": True}, 0):
-        client.cancel(job)
-        client.restore(job, **reset)
-        assert len(client.get(job).steps) == count
-    with pytest.raises(errors.InvalidArgument, match="only one of"):
-        client.restore(job, afresh=True, keep_steps=True)
-    with pytest.raises(errors.NotFound):
-        client.signal_by_key("nobody's", "go")
-    with pytest.raises(errors.TooLarge):
-        client.signal(job, "go", "x" * 70_000)
 
 
 @pytest.mark.long

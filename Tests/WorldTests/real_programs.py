@@ -187,7 +187,7 @@ def test_a_name_that_means_loopback_here_is_found(shell, tmp_path):
 def test_a_program_with_capabilities_starts(tmp_path):
     program = shutil.copy(find_program(), tmp_path)
     run("/usr/sbin/setcap", "cap_net_bind_service=+ep", program)
-    # By its descriptor, since nobody may not enter the folder.
+    # By its descriptor, since that user may not enter the folder.
     with open(program, "rb") as file:
         assert "OVERVIEW" in run(f"/proc/self/fd/{file.fileno()}", "serve", "--help", user="nobody", pass_fds=[file.fileno()])
 

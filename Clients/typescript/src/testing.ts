@@ -19,7 +19,7 @@ import { pause } from "./values/waiting.js";
 import { Worker } from "./worker/worker.js";
 
 /** Anything that takes longer is stuck, even on an overloaded machine. */
-const PATIENCE = 120_000;
+const TIMEOUT = 120_000;
 
 /** The options of `TestBoard.runUntilIdle`. */
 export interface IdleOptions extends Pick<WorkOptions, "concurrency" | "signal"> {
@@ -109,7 +109,7 @@ export class TestNode {
       return name;
     };
     const link = new Link(
-      { ...app.options, url: this.url, timeout: PATIENCE, tlsCa: "", tokenFile: "", token: undefined },
+      { ...app.options, url: this.url, timeout: TIMEOUT, tlsCa: "", tokenFile: "", token: undefined },
       rename,
     );
     this.#links.get(app)?.cluster.close();
@@ -122,7 +122,7 @@ export class TestNode {
       // A task may post to a board that was not known before.
       for (let served = 0; served < boards.size; ) {
         served = boards.size;
-        const options = { boards: [...boards], concurrency, untilIdle: idle, ttl: PATIENCE, signal };
+        const options = { boards: [...boards], concurrency, untilIdle: idle, ttl: TIMEOUT, signal };
         await new Worker(app, options, { sleeps: skipSleeps, timeouts: skipTimeouts }).run();
       }
     };
@@ -151,7 +151,7 @@ export class TestNode {
     const connections = new Connections();
     const attempt = { url: this.url, method: "GET", target: "/readyz", headers: {}, ca: undefined, timeout: 10_000 };
     try {
-      for (const end = now() + PATIENCE; !this.#hasExited && now() < end; await pause(20)) {
+      for (const end = now() + TIMEOUT; !this.#hasExited && now() < end; await pause(20)) {
         if ((await connections.send(attempt)).status === 200) return true;
       }
       return false;

@@ -54,8 +54,8 @@ func TestMain(m *testing.M) {
 	attributes := &syscall.SysProcAttr{Pdeathsig: syscall.SIGQUIT}
 	if os.Getuid() == 0 {
 		// PostgreSQL refuses to run as root.
-		nobody := must(user.Lookup("nobody"))
-		uid, gid := must(strconv.Atoi(nobody.Uid)), must(strconv.Atoi(nobody.Gid))
+		account := must(user.Lookup("nobody"))
+		uid, gid := must(strconv.Atoi(account.Uid)), must(strconv.Atoi(account.Gid))
 		check(os.Chown(socketFolder, uid, gid))
 		attributes.Credential = &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}
 	}

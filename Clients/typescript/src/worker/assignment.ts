@@ -24,7 +24,7 @@ import type { Claim } from "./ledger.js";
 import type { Session } from "./session.js";
 
 /** A handler that has been told to end gets this long. Then its job is reported without it. */
-const PATIENCE = 5000;
+const END_TIMEOUT = 5000;
 
 /** What an assignment tells its worker. */
 export interface Office extends Surroundings {
@@ -112,7 +112,7 @@ export class Assignment implements Claim, Observer, Receiver {
     if (this.#verdict || !this.#execution || this.#isSettled) return;
     this.#verdict = { ending: verdict };
     if (reason.code === "claim_lost") this.#office.link.log.warn(`${this.#title} is told to stop, since ${reason.message}`);
-    this.#cancelTimer = afterRealTime(PATIENCE, () => {
+    this.#cancelTimer = afterRealTime(END_TIMEOUT, () => {
       this.#office.link.log.warn(`${this.#title} ignores run.signal; this worker won't start the job again until it returns`);
       this.isStuck = true;
       this.#report(verdict);

@@ -41,11 +41,11 @@ export class Ledger {
     return known.filter((claim) => !held.has(claim.fence) && !claim.isEnding && this.claims.delete(claim.fence));
   }
 
-  /** The claims to give back: they have been unknown for `patience`, so their answer was lost. */
-  takeStrays(named: readonly ClaimName[], now: number, patience: number): (ClaimName & { isUnstarted: boolean })[] {
+  /** The claims to give back: they have been unknown for `timeout`, so their answer was lost. */
+  takeStrays(named: readonly ClaimName[], now: number, timeout: number): (ClaimName & { isUnstarted: boolean })[] {
     const unknown = named.filter(({ fence }) => !this.claims.has(fence));
     this.#unknown = new Map(unknown.map(({ fence }) => [fence, this.#unknown.get(fence) ?? now]));
-    const strays = unknown.filter(({ fence }) => now - (this.#unknown.get(fence) ?? now) >= patience);
+    const strays = unknown.filter(({ fence }) => now - (this.#unknown.get(fence) ?? now) >= timeout);
     for (const { fence } of strays) this.#disowned.add(fence);
     for (const oldest of this.#disowned) {
       if (this.#disowned.size <= MOST_DISOWNED) break;
