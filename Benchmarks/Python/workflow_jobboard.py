@@ -8,7 +8,7 @@ from contextlib import contextmanager
 
 import jobboard
 import servers
-from nodes import PATIENCE, wait_for
+from nodes import TIMEOUT, wait_for
 from workflow_system import System, Variant
 from workflow_tasks import app
 
@@ -42,6 +42,6 @@ class Jobboard(System):
         self._client.signal(workflow, "go", value)
 
     def results(self, workflows: Sequence[str]) -> list[object]:
-        wait_for(lambda: not self._client.count(), "jobboard's workflows don't end", PATIENCE)
+        wait_for(lambda: not self._client.count(), "jobboard's workflows don't end", TIMEOUT)
         recent = {job.uuid: job for job in self._client.jobs(state="complete")}
         return [(recent.get(uuid) or self._client.get(uuid)).result for uuid in workflows]

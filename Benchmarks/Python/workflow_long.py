@@ -9,7 +9,7 @@ from collections import defaultdict
 import jobboard
 import servers
 from Comparison.ratios import spread
-from nodes import PATIENCE, Failure
+from nodes import TIMEOUT, Failure
 from workflow_jobboard import WORKER
 from workflow_steps import Runs, expected
 from workflow_tasks import long
@@ -17,7 +17,7 @@ from workflow_tasks import long
 
 def measure(client: jobboard.Client, runs: Runs, steps: int) -> list[float]:
     """Microseconds for each step: of all, of the first hundred, and of the last hundred."""
-    job = client.wait(client.post_many([long.job(steps)])[0], PATIENCE)
+    job = client.wait(client.post_many([long.job(steps)])[0], TIMEOUT)
     if job.result != sum(expected(index, 1) for index in range(steps)) or runs.count() != steps:
         raise Failure(f"a job of {steps:,} steps is {job.state} after {runs.count():,}: {job.last_failure or job.result}")
     times = runs.times()

@@ -17,7 +17,7 @@ from typing import Any
 import servers
 from Comparison import processes
 from Comparison.systems.jobboard import Jobboard
-from nodes import PATIENCE, Failure, wait_for
+from nodes import TIMEOUT, Failure, wait_for
 
 BATCH = 1000
 #: The jobs that are timed on a cluster of their own, to choose the end of the sleeps.
@@ -34,7 +34,7 @@ class Board:
 
     def call(self, path: str, body: object = None) -> Any:
         self._stage.check()
-        connection = http.client.HTTPConnection("127.0.0.1", self._port, timeout=PATIENCE)
+        connection = http.client.HTTPConnection("127.0.0.1", self._port, timeout=TIMEOUT)
         try:
             headers = {"Content-Type": "application/json", "Jobboard-Steps": "1"}
             connection.request("POST" if body else "GET", path, json.dumps(body).encode() if body else None, headers)

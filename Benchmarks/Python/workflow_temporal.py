@@ -13,7 +13,7 @@ from uuid import uuid4
 
 import servers
 from Comparison import builds, tools
-from nodes import PATIENCE, Failure, free_port
+from nodes import TIMEOUT, Failure, free_port
 from temporalio import activity, workflow
 from temporalio.client import Client
 from temporalio.worker import PollerBehaviorAutoscaling, UnsandboxedWorkflowRunner, Worker
@@ -114,7 +114,7 @@ class Temporal(System):
 
             async def limited(call: Awaitable[Any]) -> Any:
                 async with slots:
-                    return await asyncio.wait_for(call, PATIENCE)
+                    return await asyncio.wait_for(call, TIMEOUT)
 
             return await asyncio.gather(*map(limited, calls))
 

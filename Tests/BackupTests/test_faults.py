@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 from Harness.backups import Board
 from Harness.cluster import Cluster, contents, gives_up, in_time, program
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 from ReleasedTests.releases import UNNUMBERED
 
 pytestmark = pytest.mark.long
@@ -37,7 +37,7 @@ def stopped_midway(board, slowness):
     if backup.poll() is None and (source := serving(board)):
         return backup, source
     backup.send_signal(signal.SIGCONT)
-    assert backup.wait(PATIENCE) == 0, backup.stderr.read()
+    assert backup.wait(TIMEOUT) == 0, backup.stderr.read()
     return None
 
 
@@ -49,7 +49,7 @@ class DyingNodes(unittest.TestCase):
             backup, source = in_time(lambda slowness: stopped_midway(board, slowness), "a backup in progress")
             board.kill(leader, source)
             backup.send_signal(signal.SIGCONT)
-            _, errors = backup.communicate(timeout=PATIENCE)
+            _, errors = backup.communicate(timeout=TIMEOUT)
             self.assertEqual(backup.returncode, 0, errors)
             (contents,) = board.ask("backup", "verify", "jobs.backup")
             self.assertEqual((contents["unclaimed"], {leader, source, contents["node"]}), (30, {1, 2, 3}))
@@ -75,7 +75,7 @@ class DyingNodes(unittest.TestCase):
                 backup = board.begin("backup", "-", "--rate", "10KB")
                 self.assertEqual(backup.stdout.read(4), "jbak")
                 end(backup)
-                self.assertGreater(backup.wait(PATIENCE), 0)
+                self.assertGreater(backup.wait(TIMEOUT), 0)
                 self.assertIn(cause, backup.stderr.read())
 
     @pytest.mark.proof
@@ -106,7 +106,7 @@ class DyingNodes(unittest.TestCase):
             reader.join()
             self.assertTrue(oldest.exists())
             (board.folder / "slow.backup").write_bytes(data + backup.stdout.buffer.read())
-            self.assertEqual(backup.wait(PATIENCE), 0)
+            self.assertEqual(backup.wait(TIMEOUT), 0)
             self.assertEqual(board.ask("backup", "verify", "slow.backup")[0]["unclaimed"], 1300)
             wait_for(lambda: not oldest.exists(), "the log to be released")
 

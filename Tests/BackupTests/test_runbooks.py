@@ -13,7 +13,7 @@ import pytest
 from Harness import flows
 from Harness.backups import Board
 from Harness.cluster import gives_up
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 
 PAGE = (Path(__file__).resolve().parents[2] / "Docs/Backups.md").read_text()
 
@@ -163,7 +163,7 @@ class Runbooks(unittest.TestCase):
             generation = board.restore("jobs.backup", nodes=[1, 2])
             self.assertEqual(board.start(1, 2).jobs(), jobs)
             board.launch(3)
-            self.assertEqual(board.running.pop(3).wait(PATIENCE), 2)
+            self.assertEqual(board.running.pop(3).wait(TIMEOUT), 2)
             self.assertIn("its cluster was replaced by a restore", board.log(3))
             self.assertEqual(board.run([*board.serve_arguments(3), "--check"]).returncode, 2)
             board.set_aside(3)

@@ -29,7 +29,7 @@ BOARD = re.search(r"the board `(.*?)`", SECTION)[1]
 FAN_OUT = 12
 TASKS = sorted(["first", "last", *(f"part_{number}" for number in range(FAN_OUT))])
 #: Seconds. Airflow starts slowly on a busy machine.
-PATIENCE = 900
+TIMEOUT = 900
 
 
 def start_postgres(stack):
@@ -40,7 +40,7 @@ def start_postgres(stack):
     options = {"user": None if os.getuid() else "postgres", "cwd": folder, "stdout": subprocess.DEVNULL, "check": True}
     shutil.chown(folder, options["user"] or os.getuid())
     subprocess.run([programs / "initdb", "-D", "data", "-U", "airflow", "-A", "trust", "-E", "UTF8", "--no-sync"], **options)
-    control = [programs / "pg_ctl", "-D", "data", "-l", "log", "-t", str(PATIENCE)]
+    control = [programs / "pg_ctl", "-D", "data", "-l", "log", "-t", str(TIMEOUT)]
     subprocess.run([*control, "-o", f"-h 127.0.0.1 -p {port} -k {folder} -F", "start"], **options)
     stack.callback(subprocess.run, [*control, "-m", "immediate", "stop"], **options)
     return f"airflow@127.0.0.1:{port}/postgres"
@@ -59,7 +59,7 @@ def small_installation(home, database, port):
         "CORE__LOAD_EXAMPLES": False,
         "CORE__DAGS_ARE_PAUSED_AT_CREATION": False,
         "CORE__HOSTNAME_CALLABLE": "socket.gethostname",
-        "CORE__DAGBAG_IMPORT_TIMEOUT": PATIENCE,
+        "CORE__DAGBAG_IMPORT_TIMEOUT": TIMEOUT,
         "API__HOST": "127.0.0.1",
         "API__PORT": port,
         "API__BASE_URL": f"http://127.0.0.1:{port}",
@@ -67,7 +67,7 @@ def small_installation(home, database, port):
         "API_AUTH__JWT_SECRET": os.urandom(64).hex(),
         "DAG_PROCESSOR__PARSING_PROCESSES": 1,
         "DAG_PROCESSOR__MIN_FILE_PROCESS_INTERVAL": 3600,
-        "DAG_PROCESSOR__DAG_FILE_PROCESSOR_TIMEOUT": PATIENCE,
+        "DAG_PROCESSOR__DAG_FILE_PROCESSOR_TIMEOUT": TIMEOUT,
         "CELERY__WORKER_CONCURRENCY": 2,
         # As on a larger machine: the scheduler publishes a single task itself, and forks new processes for each batch.
         "CELERY__SYNC_PARALLELISM": 2,
@@ -106,7 +106,7 @@ class Airflow:
         self._stack.callback(_end, process)
         if line.endswith("&"):
             self._services[words[1]] = process
-        elif process.wait(PATIENCE):
+        elif process.wait(TIMEOUT):
             raise Failure(f"{line} failed:\n{ending(self.log(words[1]))}")
 
     def log(self, name):
@@ -125,7 +125,7 @@ class Airflow:
             # Less often than `wait_for` would ask, since Airflow needs the processor.
             return condition() or time.sleep(0.5)
 
-        return wait_for(is_met, what, PATIENCE)
+        return wait_for(is_met, what, TIMEOUT)
 
     def _serves(self):
         with suppress(OSError), build_opener(ProxyHandler({})).open(f"http://127.0.0.1:{self._port}/execution/health"):

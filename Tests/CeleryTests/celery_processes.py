@@ -12,7 +12,7 @@ from uuid import uuid4
 import celery
 from celery.result import AsyncResult
 from celery_worker_app import make_app
-from jobboard._nodes import PATIENCE, inherited_environment, wait_for
+from jobboard._nodes import TIMEOUT, inherited_environment, wait_for
 
 #: Before 5.7, the prefork pool forgets its tasks when it reconnects, and other pools run prefetched ones at shutdown.
 IS_OLD = celery.VERSION < (5, 7)
@@ -51,7 +51,7 @@ class Process:
         return self.wait_for_log(" ready.")
 
     def exits_cleanly(self):
-        assert self.popen.wait(PATIENCE) == 0
+        assert self.popen.wait(TIMEOUT) == 0
         assert "Traceback" not in self.log
 
     def kill(self):
@@ -70,7 +70,7 @@ class Shop:
         url = "jobboard://" + ",".join(url.partition("://")[2] for url in cluster.urls)
         self.settings = {"broker_url": url, "broker_transport_options": {"prefix": self.prefix, **options}, **(settings or {})}
         self.app = make_app(self.settings)
-        self.board = cluster._client(cluster.urls, PATIENCE, f"{self.prefix}celery")
+        self.board = cluster._client(cluster.urls, TIMEOUT, f"{self.prefix}celery")
         (folder / "runs").touch()
 
     def __enter__(self):
@@ -118,7 +118,7 @@ class Shop:
         The prefork pool learns that after the start. If it stops or reconnects in between, it never acknowledges the task.
         """
         self.started(task)
-        inspect = self.app.control.inspect(limit=1, timeout=PATIENCE)
+        inspect = self.app.control.inspect(limit=1, timeout=TIMEOUT)
         wait_for(lambda: any(each["id"] == task.id for tasks in inspect.active().values() for each in tasks), f"{task} is active")
         return task
 

@@ -8,7 +8,7 @@ from urllib.request import ProxyHandler, build_opener
 
 import pytest
 from celery_processes import IS_OLD, Shop
-from jobboard._nodes import PATIENCE, free_port, wait_for
+from jobboard._nodes import TIMEOUT, free_port, wait_for
 from jobboard.testing import LocalCluster
 
 pytestmark = pytest.mark.long
@@ -88,7 +88,7 @@ class TestAShortTtl:
         shop.let_go(running)
         cluster.start()
         assert shop.counts(running, *prefetched) == [2, 1, 1]
-        assert shop.app.control.ping(limit=1, timeout=PATIENCE)
+        assert shop.app.control.ping(limit=1, timeout=TIMEOUT)
 
 
 @pytest.mark.skipif(not IS_OLD, reason="this Celery forgets no task")
@@ -129,7 +129,7 @@ class TestALongTtl:
     @pytest.fixture(scope="class")
     @staticmethod
     def shop(cluster, tmp_path_factory):
-        with Shop(cluster, tmp_path_factory.mktemp("shop"), ttl=PATIENCE, timeout=PATIENCE) as shop:
+        with Shop(cluster, tmp_path_factory.mktemp("shop"), ttl=TIMEOUT, timeout=TIMEOUT) as shop:
             options = shop.settings["broker_transport_options"] | {"timeout": 1}
             # Celery's loop would wait out an outage in sending a heartbeat event.
             shop.worker("-E", "--without-heartbeat", broker_transport_options=options).ready()
@@ -175,7 +175,7 @@ class TestALongTtl:
 
 @pytest.mark.skipif(find_spec("gevent") is None, reason="gevent is not installed")
 def test_a_green_worker_takes_commands_after_an_outage_that_its_claims_survive(tmp_path):
-    with LocalCluster() as cluster, Shop(cluster, tmp_path, ttl=PATIENCE, timeout=PATIENCE) as shop:
+    with LocalCluster() as cluster, Shop(cluster, tmp_path, ttl=TIMEOUT, timeout=TIMEOUT) as shop:
         options = shop.settings["broker_transport_options"] | {"timeout": 1}
         worker = shop.worker(pool="gevent", broker_transport_options=options).ready()
         running = shop.started(shop.send("hold"))

@@ -6,7 +6,7 @@ import pytest
 from celery.exceptions import TaskRevokedError
 from celery.result import GroupResult
 from celery_processes import Shop
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 from jobboard.testing import LocalCluster
 
 HOUR = 3600
@@ -92,11 +92,11 @@ def test_a_worker_that_never_heard_the_command_reports_the_task_as_revoked(tmp_p
         shop.app.control.revoke([task.id, whole.parent.results[0].id])
         shop.worker(pool="solo")
         with pytest.raises(TaskRevokedError, match="revoked"):
-            task.get(PATIENCE, interval=0.05)
+            task.get(TIMEOUT, interval=0.05)
         wait_for(whole.failed, "the chord's end")
 
         retried = shop.send("later")
         wait_for(lambda: any(job.not_before for job in shop.jobs(retried)), "the retry")
-        shop.start("control", "revoke", retried.id).popen.wait(PATIENCE)
+        shop.start("control", "revoke", retried.id).popen.wait(TIMEOUT)
         wait_for(lambda: not shop.board.count(), "an empty board")
         assert [len(shop.runs(each)) for each in (task, "part", "body", retried)] == [0, 0, 0, 1]

@@ -12,7 +12,7 @@ import kombu
 import pytest
 from celery_processes import Process, Shop
 from celery_worker_app import make_app
-from jobboard._nodes import PATIENCE, free_port, wait_for
+from jobboard._nodes import TIMEOUT, free_port, wait_for
 from jobboard.testing import LocalCluster
 
 OURS = "jobboard.celery:Transport"
@@ -66,7 +66,7 @@ class TestWithoutAnApp:
             yield shop
 
     def test_inspect(self, shop):
-        command = ["inspect", "ping", "-d", "one@shop", "-t", str(PATIENCE)]
+        command = ["inspect", "ping", "-d", "one@shop", "-t", str(TIMEOUT)]
         assert "pong" in python("-m", "celery", "-b", shop.settings["broker_url"], *command)
 
     @pytest.mark.proof

@@ -10,7 +10,7 @@ import pytest
 from celery.exceptions import TaskRevokedError
 from celery_processes import IS_OLD, Shop
 from celery_worker_app import make_app
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 from jobboard.testing import LocalCluster
 
 pytestmark = pytest.mark.long
@@ -30,7 +30,7 @@ def shop(cluster, tmp_path):
 
 
 def ask(shop, command, replies=1, **arguments):
-    return shop.app.control.broadcast(command, arguments, reply=True, limit=replies, timeout=PATIENCE)
+    return shop.app.control.broadcast(command, arguments, reply=True, limit=replies, timeout=TIMEOUT)
 
 
 @pytest.mark.parametrize("pool", ["prefork", "threads", "solo", "gevent", pytest.param("eventlet", marks=pytest.mark.proof)])
@@ -53,15 +53,15 @@ def test_a_pool_from_start_to_warm_shutdown(shop, pool):
             worker = shop.worker("-E", pool=pool).ready()
             wait_for(lambda: has_event("worker-online"))
             task = shop.send("mark")
-            assert task.get(PATIENCE)["fence"] > 0
+            assert task.get(TIMEOUT)["fence"] > 0
             # An old Celery drops the events that a thread adds while it sends others.
             wait_for(lambda: has_event("task-received" if IS_OLD and pool == "threads" else "task-succeeded"))
     wait_for(lambda: shop.app.control.ping(limit=1) == [{"one@shop": {"ok": "pong"}}])
 
     due = time.time() + 0.3
-    assert shop.send("mark", countdown=0.3).get(PATIENCE)["time"] >= due
+    assert shop.send("mark", countdown=0.3).get(TIMEOUT)["time"] >= due
     retried = shop.send("second_try", jobboard_group="tenant")
-    retried.get(PATIENCE)
+    retried.get(TIMEOUT)
     assert [job.group for job in shop.jobs(retried)] == ["tenant", "tenant"]
     assert len({run["fence"] for run in shop.runs(retried)}) == 2
 
@@ -106,7 +106,7 @@ class TestTwoWorkersWithOneName:
         wait_for(lambda: {task["id"] for reply in ask(shop, "active", 2) for task in reply["one@shop"]} == set(map(str, running)))
         assert shop.job(waiting).state == "UNCLAIMED"
         shop.let_go(*running)
-        waiting.get(PATIENCE)
+        waiting.get(TIMEOUT)
 
     def test_a_broadcast_task_runs_on_each(self, shop):
         task = shop.started(shop.send("mark", queue="everyone", ignore_result=True), times=2)
@@ -115,32 +115,32 @@ class TestTwoWorkersWithOneName:
     def test_an_expired_task_is_revoked_without_waiting_for_its_countdown(self, shop):
         task = shop.send("mark", countdown=3600, expires=0.1)
         with pytest.raises(TaskRevokedError):
-            task.get(PATIENCE)
+            task.get(TIMEOUT)
         assert not shop.runs(task)
 
     def test_threads_that_follow_each_other_get_their_results(self, shop):
         for _ in range(3):
             with ThreadPoolExecutor(1) as thread:
-                assert thread.submit(lambda: shop.send("mark").get(PATIENCE)).result()["fence"] > 0
+                assert thread.submit(lambda: shop.send("mark").get(TIMEOUT)).result()["fence"] > 0
 
     def test_a_task_that_celery_cannot_read_ends_no_worker(self, shop):
         job = shop.board.post("mark", {"args": ["x"], "expires": 600, "headers": {"stamped_headers": 1, "stamps": 1}})
-        assert shop.board.wait(job, PATIENCE).state == "TRASHED"
+        assert shop.board.wait(job, TIMEOUT).state == "TRASHED"
         assert len(ask(shop, "ping", 2)) == 2
 
     def test_a_queue_is_added_and_cancelled(self, shop):
         task = shop.send("mark", queue="extra")
         ask(shop, "add_consumer", 2, queue="extra")
-        task.get(PATIENCE)
+        task.get(TIMEOUT)
         ask(shop, "cancel_consumer", 2, queue="extra")
         left = shop.send("mark", queue="extra")
-        shop.send("mark").get(PATIENCE)
+        shop.send("mark").get(TIMEOUT)
         wait_for(lambda: shop.board.using(board=f"{shop.prefix}extra").count("UNCLAIMED") == 1)
         assert not shop.runs(left)
 
     def test_a_replaced_child_leaves_its_parents_claims_alone(self, shop):
         tasks = [shop.send("mark") for _ in range(13)]
-        assert len({task.get(PATIENCE)["pid"] for task in tasks}) > 2
+        assert len({task.get(TIMEOUT)["pid"] for task in tasks}) > 2
         shop.reach("COMPLETE", *tasks)
         assert {shop.job(task).claims for task in tasks} == {1}
 
@@ -150,7 +150,7 @@ def test_a_task_stays_revoked_after_a_rolling_deployment(cluster, tmp_path):
         old = shop.worker(pool="solo", name="old@shop").ready()
         task = shop.send("mark", countdown=3600)
         # With a destination, the job is not cancelled.
-        assert shop.app.control.revoke(task.id, destination=["old@shop"], reply=True, timeout=PATIENCE)
+        assert shop.app.control.revoke(task.id, destination=["old@shop"], reply=True, timeout=TIMEOUT)
         # A starting worker waits only a second for the others' answers.
         while "mingle: all alone" in (new := shop.worker(pool="solo", name="new@shop", mingle=True).ready()).log:
             new.kill()
@@ -169,7 +169,7 @@ def test_tls_with_the_least_roles(tmp_path):
             process = shop.worker("-E", mingle=True, broker_transport_options=options).ready()
             shop.started(shop.send("second_try"), times=2)
             with make_app(shop.settings | {"broker_transport_options": options}) as operator:
-                assert operator.control.ping(limit=1, timeout=PATIENCE)
+                assert operator.control.ping(limit=1, timeout=TIMEOUT)
             process.popen.terminate()
             process.exits_cleanly()
             assert shop.board.count("COMPLETE") == 2
@@ -201,4 +201,4 @@ def test_chords_and_chains_pass_on_results_of_400_kb(cluster, tmp_path):
         chord = celery.chord([noise.s(20_000) for _ in range(20)], measure.s(), app=shop.app).delay()
         chain = (noise.s(400_000) | measure.s()).delay()
         shop.worker(pool="solo")
-        assert [each.get(PATIENCE, interval=0.05) for each in (chord, chain)] == [400_000, 400_000]
+        assert [each.get(TIMEOUT, interval=0.05) for each in (chord, chain)] == [400_000, 400_000]

@@ -10,7 +10,7 @@ from uuid import uuid4
 from Conformance.samples import instant
 from jobboard import _nodes
 
-PATIENCE = int(os.environ.get("CONFORMANCE_TIMEOUT", _nodes.PATIENCE))
+TIMEOUT = int(os.environ.get("CONFORMANCE_TIMEOUT", _nodes.TIMEOUT))
 HOUR_MS = 3_600_000
 
 
@@ -19,7 +19,7 @@ def wait_for(condition, what):
     began = time.monotonic()
     while not (result := condition()):
         waited = time.monotonic() - began
-        assert waited < PATIENCE, f"timed out after {PATIENCE} s: {what}"
+        assert waited < TIMEOUT, f"timed out after {TIMEOUT} s: {what}"
         time.sleep(min(0.02 + waited / 4, 0.25))
     return result
 
@@ -63,7 +63,7 @@ class Board:
         headers = {"Content-Type": "application/json", "Jobboard-Steps": "1"}
         if body is not None and path != "/v1/sessions":
             headers["Idempotency-Key"] = new_uuid()
-        end = time.monotonic() + PATIENCE
+        end = time.monotonic() + TIMEOUT
         while True:
             for node in list(self.cluster.running):
                 try:
@@ -79,10 +79,10 @@ class Board:
     def _ask(self, node, path, body, headers):
         address = "127.0.0.1", self.cluster.nodes[node]["http_port"]
         if "tls" in self.cluster.settings:
-            connection = http.client.HTTPSConnection(*address, timeout=PATIENCE, context=self.cluster.context())
+            connection = http.client.HTTPSConnection(*address, timeout=TIMEOUT, context=self.cluster.context())
             headers = headers | {"Authorization": f"Bearer {self.cluster.admin}"}
         else:
-            connection = http.client.HTTPConnection(*address, timeout=PATIENCE)
+            connection = http.client.HTTPConnection(*address, timeout=TIMEOUT)
         with closing(connection):
             connection.request("GET" if body is None else "POST", path, None if body is None else json.dumps(body), headers)
             response = connection.getresponse()

@@ -14,7 +14,7 @@ from concurrent.futures import Future
 from contextlib import suppress
 from pathlib import Path
 
-from Conformance.board import PATIENCE, wait_for
+from Conformance.board import TIMEOUT, wait_for
 from jobboard._nodes import ending, inherited_environment
 
 LANGUAGES = ("python", "swift", "typescript", "go")
@@ -78,7 +78,7 @@ class Refused(Exception):
 
 
 class Driver:
-    def __init__(self, language, board, timeout_ms=PATIENCE * 1000, **variables):
+    def __init__(self, language, board, timeout_ms=TIMEOUT * 1000, **variables):
         self.language, self.board = language, board
         #: The lines that answer no request.
         self.events = []
@@ -142,7 +142,7 @@ class Driver:
         return answer
 
     def ask(self, op, **keys):
-        return self.send(op, **keys).result(PATIENCE)
+        return self.send(op, **keys).result(TIMEOUT)
 
     def refusal(self, op, **keys):
         try:
@@ -156,11 +156,11 @@ class Driver:
         return posted["uuid"]
 
     def work(self, **keys):
-        self._begin_work(keys).result(PATIENCE)
+        self._begin_work(keys).result(TIMEOUT)
         return self
 
     def _begin_work(self, keys):
-        usual = {"who": self.language, "concurrency": 16, "ttl_ms": TTL_MS, "grace_ms": PATIENCE * 1000}
+        usual = {"who": self.language, "concurrency": 16, "ttl_ms": TTL_MS, "grace_ms": TIMEOUT * 1000}
         return self.send("work", **usual | keys)
 
     def failure(self):
@@ -202,7 +202,7 @@ class Driver:
 
     def status(self):
         """Waits for the driver's exit."""
-        status = self.process.wait(PATIENCE)
+        status = self.process.wait(TIMEOUT)
         self._reader.join()
         return status
 

@@ -3,7 +3,7 @@
 from contextlib import closing
 
 import pytest
-from Conformance.board import PATIENCE, do, flow, job, new_uuid, wait_for
+from Conformance.board import TIMEOUT, do, flow, job, new_uuid, wait_for
 from Conformance.proxy import Proxy
 from Conformance.together import together
 from Harness.cluster import Cluster, program
@@ -26,7 +26,7 @@ def test_posts(start, proxy):
         with proxy.losing(text := new_uuid()):
             answers = [client.send("post", jobs=[job("echo", value=text)]) for _ in range(count)]
             wait_for(lambda: board.posts() != before, "a post")  # noqa: B023
-        posted = [answer.result(PATIENCE)[0] for answer in answers]
+        posted = [answer.result(TIMEOUT)[0] for answer in answers]
         assert sorted(board.posts()) == sorted(before + [each["uuid"] for each in posted])
         assert not any(each["duplicate"] for each in posted)
 
@@ -42,7 +42,7 @@ def test_a_post_that_met_the_holder_of_its_key(start, proxy):
         wait_for(lambda: len(board.kinds(holder)) > 1, "the replacement")
         # With the key free, a retry that is not recognised would post another job.
         board.act(latest := board.posts()[-1], "consume")
-    assert answer.result(PATIENCE)[0]["uuid"] == latest == board.posts()[-1]
+    assert answer.result(TIMEOUT)[0]["uuid"] == latest == board.posts()[-1]
 
 
 @together
@@ -55,7 +55,7 @@ def test_signals(start, proxy):
             answer = client.send("signal", name="s", value=text, **address)
             sent.append(text)
             board.until(uuid, lambda found: len(found.get("signals", ())) >= len(sent), "the signal")
-        answer.result(PATIENCE)
+        answer.result(TIMEOUT)
     assert [each["value"] for each in board.get(uuid)["signals"]] == sent
 
 

@@ -4,7 +4,7 @@ import signal
 from contextlib import suppress
 
 import pytest
-from Conformance.board import PATIENCE, Board, do, flow, job, leader, new_uuid, wait_for
+from Conformance.board import TIMEOUT, Board, do, flow, job, leader, new_uuid, wait_for
 from Conformance.differences import differs
 from Conformance.driver import ROOT, Refused, addresses
 from Conformance.together import together
@@ -26,21 +26,21 @@ def through_the_loss_of_a_leader(start, cluster, lose):
     running, waiting = worker.post(job("hang")), worker.post(flow(do("step", "a", value=1), do("wait", "w")))
     board.suspended(waiting, "w")
     worker.await_printed("started", running)
-    result = worker.send("result", uuid=waiting, timeout_ms=PATIENCE * 1000)
+    result = worker.send("result", uuid=waiting, timeout_ms=TIMEOUT * 1000)
     # Each echo has at least three events, so this watch ends only after the fault.
     count = len(board.events()) + 3 * 20
     watched = worker.send("watch", count=count, **{"from": "0"})
     answers = [worker.send("post", jobs=[job("echo", value=n)]) for n in range(5)]
-    answers[0].result(PATIENCE)
+    answers[0].result(TIMEOUT)
     yield lambda: lose(leader(cluster))
     answers += [worker.send("post", jobs=[job("echo", value=n)]) for n in range(5, 20)]
     worker.ask("signal", uuid=waiting, name="w", value=2)
-    echoes = [answer.result(PATIENCE)[0]["uuid"] for answer in answers]
+    echoes = [answer.result(TIMEOUT)[0]["uuid"] for answer in answers]
     assert [board.result(uuid) for uuid in echoes] == list(range(20))
-    assert result.result(PATIENCE) == [1, 2] and worker.steps_run(waiting) == ["a"]
+    assert result.result(TIMEOUT) == [1, 2] and worker.steps_run(waiting) == ["a"]
     assert board.kinds(running) == ["POSTED", "CLAIMED"] and not worker.printed("stopped", running)
     assert sorted(board.posts()) == sorted([running, waiting, *echoes])
-    assert [each["position"] for each in watched.result(PATIENCE)] == [each["position"] for each in board.events()[:count]]
+    assert [each["position"] for each in watched.result(TIMEOUT)] == [each["position"] for each in board.events()[:count]]
 
 
 @together

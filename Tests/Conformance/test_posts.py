@@ -4,7 +4,7 @@ import json
 from pathlib import Path
 
 import pytest
-from Conformance.board import HOUR_MS, PATIENCE, do, flow, job, ms_between, new_uuid
+from Conformance.board import HOUR_MS, TIMEOUT, do, flow, job, ms_between, new_uuid
 from Conformance.differences import OMITTED, differs
 from Conformance.driver import Refused
 from Conformance.samples import HOOK, LATER, PLAIN, TRACE, agrees
@@ -132,17 +132,17 @@ def test_concurrent_posts_each_get_their_own_answer(client):
     jobs = [{"name": "idle", "details": n, **({"after": [new_uuid()]} if n % 5 == 0 else {})} for n in range(1, 41)]
     for new, answer in [(new, client.send("post", jobs=[new])) for new in jobs]:
         if "after" in new:
-            assert answer.exception(PATIENCE).code == "not_found"
+            assert answer.exception(TIMEOUT).code == "not_found"
         else:
-            assert client.board.get(answer.result(PATIENCE)[0]["uuid"])["details"] == new["details"]
+            assert client.board.get(answer.result(TIMEOUT)[0]["uuid"])["details"] == new["details"]
 
 
 def test_a_result_is_awaited(client):
     uuid = client.post({"name": "idle"})
-    awaited = client.send("result", uuid=uuid, timeout_ms=PATIENCE * 1000)
+    awaited = client.send("result", uuid=uuid, timeout_ms=TIMEOUT * 1000)
     assert client.refusal("result", uuid=uuid, timeout_ms=50).code == "timeout"
     client.board.act(uuid, "consume", result={"sum": 7})
-    assert awaited.result(PATIENCE) == client.ask("result", uuid=uuid, timeout_ms=PATIENCE * 1000) == {"sum": 7}
+    assert awaited.result(TIMEOUT) == client.ask("result", uuid=uuid, timeout_ms=TIMEOUT * 1000) == {"sum": 7}
     assert client.refusal("cancel", uuid=uuid).code == "unclaimable"
     assert client.refusal("signal", uuid=uuid, name="late", value=1).code == "unclaimable"
 
@@ -150,11 +150,11 @@ def test_a_result_is_awaited(client):
 def test_the_result_of_a_trashed_job_is_its_failure(client):
     failed, cancelled = (client.post({"name": "idle", "max_failures": 1}) for _ in range(2))
     client.board.act(failed, "abandon", failure="out of paper")
-    error = client.refusal("result", uuid=failed, timeout_ms=PATIENCE * 1000)
+    error = client.refusal("result", uuid=failed, timeout_ms=TIMEOUT * 1000)
     assert error.code == "job_failed" and "out of paper" in error.message
     client.ask("cancel", uuid=cancelled)
     assert client.board.trashed(cancelled)["last_failure"] == "cancelled"
-    assert client.refusal("result", uuid=cancelled, timeout_ms=PATIENCE * 1000).code == "job_failed"
+    assert client.refusal("result", uuid=cancelled, timeout_ms=TIMEOUT * 1000).code == "job_failed"
 
 
 def test_signals_by_id_and_by_key(client):
@@ -183,7 +183,7 @@ def test_a_watch_has_past_and_new_events_and_resumes_from_a_cursor(client):
     past = board.events()
     watched = client.send("watch", count=len(past) + 3, **{"from": "0"})
     board.act(board.post({"name": "after"}), "consume")
-    events, expected = watched.result(PATIENCE), [(each["position"], each["event"], each["uuid"]) for each in board.events()]
+    events, expected = watched.result(TIMEOUT), [(each["position"], each["event"], each["uuid"]) for each in board.events()]
     assert [(each["position"], each["event"], each.get("uuid")) for each in events] == expected
     assert client.ask("watch", count=2, **{"from": events[-3]["cursor"]}) == events[-2:]
 
@@ -193,7 +193,7 @@ def test_durations(client):
         assert client.refusal("duration", text="1s").code == "unmapped"
         return
     answers = {text: client.send("duration", text=text) for text in DURATIONS}
-    read = {text: error.code if (error := each.exception(PATIENCE)) else each.result() for text, each in answers.items()}
+    read = {text: error.code if (error := each.exception(TIMEOUT)) else each.result() for text, each in answers.items()}
     assert read == {text: "invalid_argument" if ms is None else ms for text, ms in DURATIONS.items()}
     assert not any("\n" in each.exception().message for each in answers.values() if each.exception())
 
@@ -224,7 +224,7 @@ def test_values_pass_unchanged_through_details_steps_signals_children_and_result
     uuid = worker.post(flow(*program))
     assert board.suspended(uuid, "w")["details"] == worker.ask("get", uuid=uuid)["details"] == {"program": program}
     worker.ask("signal", uuid=uuid, name="w", value=values)
-    assert board.result(uuid) == worker.ask("result", uuid=uuid, timeout_ms=PATIENCE * 1000) == [values] * 3
+    assert board.result(uuid) == worker.ask("result", uuid=uuid, timeout_ms=TIMEOUT * 1000) == [values] * 3
 
 
 @pytest.mark.long
@@ -232,7 +232,7 @@ def test_values_pass_unchanged_as_whole_results(worker):
     values = VECTORS["numbers"] + VECTORS["values"]
     for value, posted in zip(values, worker.ask("post", jobs=[job("echo", value=value) for value in values]), strict=True):
         uuid = posted["uuid"]
-        assert worker.ask("result", uuid=uuid, timeout_ms=PATIENCE * 1000) == worker.board.result(uuid) == value
+        assert worker.ask("result", uuid=uuid, timeout_ms=TIMEOUT * 1000) == worker.board.result(uuid) == value
 
 
 def test_awkward_names_of_jobs_keys_and_groups(client):

@@ -4,7 +4,7 @@ import itertools
 from contextlib import ExitStack
 
 import pytest
-from Conformance.board import HOUR_MS, PATIENCE, Board, do, flow, job, ms_between
+from Conformance.board import HOUR_MS, TIMEOUT, Board, do, flow, job, ms_between
 from Conformance.driver import LANGUAGES, Driver
 from Conformance.samples import PLAIN, agrees
 from Conformance.together import together
@@ -165,7 +165,7 @@ def move_workflow(node, poster, first, second):
         finisher.work().ask("signal", uuid=uuid, name="vote", value="second")
         found = board.complete(uuid)
         assert found["result"] == [result for _, result in HANDED_OVER] and (found["claims"], found["failures"]) == (1, 0)
-        assert client.ask("result", uuid=uuid, timeout_ms=PATIENCE * 1000) == found["result"]
+        assert client.ask("result", uuid=uuid, timeout_ms=TIMEOUT * 1000) == found["result"]
         assert (starter.steps_run(uuid), finisher.steps_run(uuid)) == (["charge", "nothing", "card"], ["ship"])
         assert list(board.steps(uuid)) == STEPS and len(board.posts()) == 4
 

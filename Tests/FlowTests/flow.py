@@ -9,7 +9,7 @@ import uuid
 from concurrent.futures import ThreadPoolExecutor
 
 from Harness.members import Changing
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 
 
 class Flowing(Changing):
@@ -21,9 +21,9 @@ class Flowing(Changing):
         """Returns the status and the answer. With a `body` it is a POST; {} sends none."""
         address = ("127.0.0.1", self.nodes[node]["http_port"])
         if tls:
-            connection = http.client.HTTPSConnection(*address, timeout=PATIENCE, context=tls)
+            connection = http.client.HTTPSConnection(*address, timeout=TIMEOUT, context=tls)
         else:
-            connection = http.client.HTTPConnection(*address, timeout=PATIENCE)
+            connection = http.client.HTTPConnection(*address, timeout=TIMEOUT)
         try:
             headers = {"Content-Type": "application/json", **(headers or {})}
             connection.request("GET" if body is None else "POST", path, json.dumps(body) if body else None, headers)
@@ -35,7 +35,7 @@ class Flowing(Changing):
     def call(self, path, body=None, board="default"):
         """Repeats a request at any node until it is answered. It takes effect once."""
         headers = {} if body is None else {"Idempotency-Key": str(uuid.uuid4())}
-        deadline = time.monotonic() + PATIENCE
+        deadline = time.monotonic() + TIMEOUT
         while True:
             try:
                 status, answer = self.request(random.choice(list(self.nodes)), f"/v1/boards/{board}/{path}", body, headers)

@@ -20,7 +20,7 @@ from itertools import count
 from typing import Any, NamedTuple
 
 from flow import Flowing
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 
 BATCH = 1000
 
@@ -39,7 +39,7 @@ QUICK = Sizes(jobs=40_000, kills=2, samples=100, parts=5000, groups=3000)
 
 def send(cluster: Flowing, path: str, body: object) -> Any:
     """Like `Flowing.call`, but without an idempotency key, whose memory would hide that of the jobs."""
-    deadline = time.monotonic() + PATIENCE
+    deadline = time.monotonic() + TIMEOUT
     while True:
         status, answer = 503, "no answer"
         with suppress(OSError, http.client.HTTPException):

@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 from Harness.backups import Board
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 from test_result_commands import claim, post, show
 
 
@@ -25,7 +25,7 @@ def working(cluster: Board, script: str) -> Iterator[list[str]]:
     worker = cluster.spawn(arguments, variables=variables, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE)
     yield log
     worker.terminate()
-    log += worker.communicate(timeout=PATIENCE)[1].splitlines()
+    log += worker.communicate(timeout=TIMEOUT)[1].splitlines()
     assert worker.returncode == 0 and not list(temporary.iterdir())
 
 

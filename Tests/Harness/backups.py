@@ -7,7 +7,7 @@ import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
 from Harness.cluster import Cluster, in_time, program
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 
 
 class Board(Cluster):
@@ -29,7 +29,7 @@ class Board(Cluster):
 
     def get(self, node, path):
         try:
-            with urllib.request.urlopen(f"{self.url(node)}{path}", timeout=PATIENCE) as response:
+            with urllib.request.urlopen(f"{self.url(node)}{path}", timeout=TIMEOUT) as response:
                 return response.status, response.read().decode()
         except urllib.error.HTTPError as error:
             return error.code, error.read().decode()

@@ -12,7 +12,7 @@ from itertools import count, permutations
 
 from Harness.backups import Board
 from Harness.members import Changing
-from jobboard._nodes import PATIENCE, ending, wait_for
+from jobboard._nodes import TIMEOUT, ending, wait_for
 
 JOBS = "/v1/boards/default/jobs"
 
@@ -97,7 +97,7 @@ class Machines(Changing):
             for process in processes:
                 process.send_signal(signal.SIGCONT)
 
-    def call(self, node, path, body=None, seconds=PATIENCE):
+    def call(self, node, path, body=None, seconds=TIMEOUT):
         """The text of a successful answer, or else None."""
         connection = http.client.HTTPConnection("127.0.0.1", self.machines[node]["http_port"], timeout=seconds)
         with suppress(OSError, http.client.HTTPException), closing(connection):
@@ -123,7 +123,7 @@ class Machines(Changing):
 
     def await_stop(self, node):
         """Returns the last line of a node that has found itself on the wrong side."""
-        status = self.running.pop(node).wait(PATIENCE)
+        status = self.running.pop(node).wait(TIMEOUT)
         line = self.log(node).splitlines()[-1]
         assert status == 2 and "has stopped serving" in line, ending(self.log(node))
         return line

@@ -4,7 +4,7 @@ import json
 import signal
 
 from Harness.backups import Board
-from jobboard._nodes import PATIENCE, ending, wait_for
+from jobboard._nodes import TIMEOUT, ending, wait_for
 
 
 class Changing(Board):
@@ -37,7 +37,7 @@ class Changing(Board):
         """Waits until these nodes have learned of their removal, unless they are dead, and deletes them from the file."""
         for node in nodes:
             if process := self.running.pop(node, None):
-                assert process.wait(PATIENCE) == 2 and "was removed from the cluster" in self.log(node), ending(self.log(node))
+                assert process.wait(TIMEOUT) == 2 and "was removed from the cluster" in self.log(node), ending(self.log(node))
             del self.nodes[node]
         self.write_file()
 

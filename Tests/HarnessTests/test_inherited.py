@@ -9,7 +9,7 @@ import sys
 import time
 import urllib.request
 
-from jobboard._nodes import PATIENCE
+from jobboard._nodes import TIMEOUT
 
 
 def test_a_program_starts_clean():
@@ -36,7 +36,7 @@ def run_pytest(test, processes):
     script = """umask 077; ulimit -Sn 256; export TERMINAL_GROUP=$$
         exec nohup env --ignore-signal=INT,QUIT,TERM,CHLD --block-signal=USR1,ALRM "$@" <&-"""
     command = ["sh", "-c", script, "sh", sys.executable, "-m", "pytest", "-n", processes, f"{__file__}::{test.__name__}"]
-    done = subprocess.run(command, env=variables, capture_output=True, text=True, timeout=PATIENCE, start_new_session=True)
+    done = subprocess.run(command, env=variables, capture_output=True, text=True, timeout=TIMEOUT, start_new_session=True)
     assert done.returncode == 0 and "1 passed" in done.stdout, done.stdout + done.stderr
 
 

@@ -17,7 +17,7 @@ from itertools import pairwise
 from pathlib import Path
 
 from Harness.members import Changing
-from jobboard._nodes import PATIENCE
+from jobboard._nodes import TIMEOUT
 from ReleasedTests.upgrade import Upgrade, require
 
 
@@ -32,9 +32,9 @@ class Rivals:
         called, key = time.monotonic_ns() // 1000, str(uuid.uuid4())
         headers = {"Content-Type": "application/json"} | ({} if op == "show" else {"Idempotency-Key": key})
         while True:
-            require(time.monotonic_ns() // 1000 - called < PATIENCE * 1e6, f"{op} has failed for too long")
+            require(time.monotonic_ns() // 1000 - called < TIMEOUT * 1e6, f"{op} has failed for too long")
             port = random.choice(list(self.cluster.nodes.values()))["http_port"]
-            connection = http.client.HTTPConnection("127.0.0.1", port, timeout=PATIENCE)
+            connection = http.client.HTTPConnection("127.0.0.1", port, timeout=TIMEOUT)
             try:
                 connection.request("POST" if body else "GET", f"/v1/boards/rivals/{path}", body and json.dumps(body), headers)
                 response = connection.getresponse()

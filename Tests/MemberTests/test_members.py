@@ -10,7 +10,7 @@ from Harness import flows
 from Harness.cluster import contents
 from Harness.members import Changing
 from jobboard import Client
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 
 
 class Growing(unittest.TestCase):
@@ -96,7 +96,7 @@ class Growing(unittest.TestCase):
             cluster.succeed("certs", "node", "--dir", "pki", "--config", "cluster.json", "--node", 2)
             cluster.launch(2)
             files = {"tls_ca": cluster.folder / "pki/ca.pem", "token_file": cluster.folder / "ops.token"}
-            with Client(f"127.0.0.1:{cluster.nodes[2]['http_port']}", timeout=PATIENCE, **files) as client:
+            with Client(f"127.0.0.1:{cluster.nodes[2]['http_port']}", timeout=TIMEOUT, **files) as client:
                 post = pool.submit(client.post, "resize")
                 wait_for(lambda: post.done() or "it is node 2" in cluster.log(1), "node 1 to refuse the gateway")
                 cluster.write_file(hangup=[1])

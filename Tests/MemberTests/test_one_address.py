@@ -3,7 +3,7 @@
 import pytest
 from Harness.members import Changing
 from Harness.surroundings import only_through
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 
 pytestmark = pytest.mark.long
 
@@ -41,5 +41,5 @@ def test_adding_waits_for_the_cluster_file_and_for_the_new_nodes():
         cluster.launch(4)
         assert any("node 5 is not connected" in line for line in adding.stderr)
         cluster.launch(5)
-        assert adding.wait(PATIENCE) == 0, adding.stderr.read()
+        assert adding.wait(TIMEOUT) == 0, adding.stderr.read()
         cluster.start()

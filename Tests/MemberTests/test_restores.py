@@ -5,7 +5,7 @@ import pty
 
 import pytest
 from Harness.machines import Machines
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 from MemberTests.restores import abandon_restore, list_rehearsal
 
 
@@ -78,7 +78,7 @@ def test_resuming_asks_on_a_terminal_and_warns_otherwise():
             keyboard, terminal = pty.openpty()
             os.write(keyboard, answer)
             command = ["--ctty", "--wait", cluster.program, "resume-node", ".", *options]
-            assert cluster.spawn(command, "setsid", stdin=terminal, stderr=terminal).wait(PATIENCE) == status
+            assert cluster.spawn(command, "setsid", stdin=terminal, stderr=terminal).wait(TIMEOUT) == status
             assert marker.exists() == bool(status)
             os.close(keyboard)
             os.close(terminal)

@@ -8,7 +8,7 @@ import threading
 
 import jobboard
 import pytest
-from jobboard._nodes import PATIENCE
+from jobboard._nodes import TIMEOUT
 from support import Blocking, Proxy
 
 
@@ -36,7 +36,7 @@ def proxy(job_board):
 
 @pytest.fixture
 def client(connect, proxy, job_board):
-    return connect(proxy.url, job_board.name, timeout=PATIENCE)
+    return connect(proxy.url, job_board.name, timeout=TIMEOUT)
 
 
 @pytest.fixture
@@ -65,7 +65,7 @@ class Project:
     def run(self, *arguments, **variables):
         """Returns the exit code and the output."""
         (self.folder / "output").unlink(missing_ok=True)
-        return self.start(*arguments, **variables).wait(PATIENCE), self.output
+        return self.start(*arguments, **variables).wait(TIMEOUT), self.output
 
     @property
     def output(self):

@@ -22,7 +22,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 import unruly
-from jobboard._nodes import PATIENCE, Failure, wait_for
+from jobboard._nodes import TIMEOUT, Failure, wait_for
 from jobboard.testing import LocalCluster, TestBoard
 
 #: Task, and its share of the healthy jobs.
@@ -140,7 +140,7 @@ class Soak:
             wait_for(lambda: not client.count())
         # Neither a deploy nor a culprit ends the process of this one.
         self.leaks.append(self.post("leak", {}))
-        client.wait(self.leaks[-1], PATIENCE)
+        client.wait(self.leaks[-1], TIMEOUT)
         record.notes = unruly.notes(self.folder)
         leaked = {note.pid for note in record.notes if note.uuid in self.leaks}
         with contextlib.suppress(Failure):
@@ -149,7 +149,7 @@ class Soak:
         for worker in serving.values():
             wait_for(lambda worker=worker: has_children(worker), "a worker starts")
             worker.terminate()
-        record.exit_codes = [worker.wait(PATIENCE) for worker in self.workers]
+        record.exit_codes = [worker.wait(TIMEOUT) for worker in self.workers]
         record.left = unruly.processes(marker)
         record.jobs = [client.get(uuid) for uuid in record.expected]
 

@@ -19,7 +19,7 @@ from urllib.parse import urlsplit
 
 import jobboard
 from jobboard._core.calls import Request
-from jobboard._nodes import PATIENCE
+from jobboard._nodes import TIMEOUT
 
 #: Seconds that no test outlasts, for sessions, leases and delays whose end is not the subject.
 HOUR = 3600
@@ -74,7 +74,7 @@ def working(app, **options):
             yield worker
         finally:
             worker.stop()
-            running.result(PATIENCE)
+            running.result(TIMEOUT)
 
 
 class Proxy(ThreadingHTTPServer):
@@ -105,7 +105,7 @@ class Proxy(ThreadingHTTPServer):
     def __enter__(self):
         # Tests count requests and hold answers, so a client in this process must not repeat a request that is merely slow.
         def patiently(request, node, security, wait, limit, attempt=Request.attempt):
-            return attempt(request, node, security, wait, PATIENCE if node == self.url else limit)
+            return attempt(request, node, security, wait, TIMEOUT if node == self.url else limit)
 
         self._patch = mock.patch.object(Request, "attempt", patiently)
         self._patch.start()
@@ -152,7 +152,7 @@ class _Forward(BaseHTTPRequestHandler):
         if (own := self.server.answers(self.command, self.path)) is not None:
             status, answer = own
         else:
-            with contextlib.closing(self.server.connect(timeout=PATIENCE)) as node:
+            with contextlib.closing(self.server.connect(timeout=TIMEOUT)) as node:
                 node.request(self.command, self.path, body or None, dict(self.headers))
                 reply = node.getresponse()
                 status, answer = reply.status, reply.read()

@@ -5,7 +5,7 @@ import threading
 
 import jobboard
 import pytest
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 from jobboard._worker import command, prefetch
 from jobboard._worker.prefetch import AdaptivePrefetch
 from support import HOUR, operations, working
@@ -50,7 +50,7 @@ def test_not_with_prefetch_0_or_for_a_limited_group(eager, proxy, direct, argume
     app = jobboard.App()
     direct.set_group("g", **policy)
     direct.post_many([app.task(name="t", group="g")(lambda: None).job()] * 12)
-    jobboard.App._redirect = jobboard.Client(proxy.url, direct.board, timeout=PATIENCE)
+    jobboard.App._redirect = jobboard.Client(proxy.url, direct.board, timeout=TIMEOUT)
     with working(app, concurrency=2, prefetch=parser.parse_args(arguments).prefetch):
         wait_for(lambda: direct.count() == 0)
     assert (max(each.get("count", 0) for each in operations(proxy)) > 2) == is_ahead
@@ -58,7 +58,7 @@ def test_not_with_prefetch_0_or_for_a_limited_group(eager, proxy, direct, argume
 
 def test_jobs_that_wait_behind_a_long_one_are_abandoned(eager, direct, monkeypatch):
     app, release = jobboard.App(), threading.Event()
-    short, long = app.task(name="short")(lambda: None), app.task(name="long")(lambda: release.wait(PATIENCE))
+    short, long = app.task(name="short")(lambda: None), app.task(name="long")(lambda: release.wait(TIMEOUT))
     direct.post_many([*[short.job()] * 20, long.job(), *[short.job()] * 20])
     with working(app, concurrency=1):
         try:

@@ -16,7 +16,7 @@ import jobboard
 import pytest
 from jobboard import Abandon, Consume, NewJob, errors
 from jobboard._core import calls, ledger, sessions, values
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 from support import HOUR, refusing_url
 
 
@@ -103,7 +103,7 @@ def test_an_unreachable_cluster_names_each_node(connect, monkeypatch):
 
 def test_dead_and_silent_nodes_are_passed_over_once(connect, proxy, job_board):
     with refusing_url() as dead, socket.create_server(("127.0.0.1", 0)) as silent:
-        client = connect([dead, f"127.0.0.1:{silent.getsockname()[1]}", proxy.url], job_board.name, timeout=PATIENCE)
+        client = connect([dead, f"127.0.0.1:{silent.getsockname()[1]}", proxy.url], job_board.name, timeout=TIMEOUT)
         client.post("x")
         silent.accept()[0].close()
         silent.setblocking(False)
@@ -164,7 +164,7 @@ def test_closing_a_session_ends_its_waiting_claim(client, direct):
         waiting = thread.submit(session.claim_next, wait=None)
         wait_for(lambda: direct.explain_claim().waiting_claims)
         session.close()
-        assert isinstance(waiting.exception(PATIENCE), errors.SessionExpired)
+        assert isinstance(waiting.exception(TIMEOUT), errors.SessionExpired)
 
 
 def test_a_heartbeat_is_due_a_quarter_of_the_ttl_after_the_last_answered_one(monkeypatch):
@@ -202,7 +202,7 @@ def test_unanswered_heartbeats_end_the_claims_and_a_new_session_is_opened(client
         assert wait_for(lambda: lost) == [claim]
         proxy.drops = lambda *_: False
         wait_for(lambda: [entity for entity in direct.entities() if entity.session != claim.session])
-        (again,) = session.claim_next(wait=PATIENCE)
+        (again,) = session.claim_next(wait=TIMEOUT)
         assert again.uuid == job.uuid and again.fence > claim.fence
 
 

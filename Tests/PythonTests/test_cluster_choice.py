@@ -11,7 +11,7 @@ from Harness.backups import Board
 from jobboard import errors
 from jobboard._core import calls, history
 from jobboard._core.history import Pin, Sighting
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 from jobboard.testing import LocalCluster
 from support import HOUR, Proxy, refusing_url, working
 
@@ -116,7 +116,7 @@ def test_answers_from_before_a_move_do_not_undo_it():
 
 @pytest.fixture(autouse=True)
 def patient_surveys(monkeypatch):
-    monkeypatch.setattr(calls, "SURVEY_TIME", PATIENCE)
+    monkeypatch.setattr(calls, "SURVEY_TIME", TIMEOUT)
 
 
 @pytest.fixture
@@ -127,7 +127,7 @@ def node():
 
 def started(node):
     node.start()
-    wait_for(lambda: named(jobboard.Client(node.url(), timeout=PATIENCE)), "a history")
+    wait_for(lambda: named(jobboard.Client(node.url(), timeout=TIMEOUT)), "a history")
     return node
 
 
@@ -146,7 +146,7 @@ def empty(node):
 def gives_up(client, monkeypatch):
     """The error of a post after one round."""
     with monkeypatch.context() as patch:
-        patch.setattr(calls, "backoff", lambda _: 2 * PATIENCE)
+        patch.setattr(calls, "backoff", lambda _: 2 * TIMEOUT)
         # The first may be sent on an open connection to a killed node, and then its outcome is unknown.
         for _ in range(2):
             with pytest.raises(errors.Unavailable) as raised:
@@ -158,7 +158,7 @@ def gives_up(client, monkeypatch):
 def test_of_two_clusters_one_is_used_also_while_it_is_down(connect, node, direct, caplog, monkeypatch):
     wait_for(lambda: named(direct))
     other = direct.urls[0]
-    client = connect([node.url(), other], direct.board, timeout=PATIENCE)
+    client = connect([node.url(), other], direct.board, timeout=TIMEOUT)
     with ThreadPoolExecutor(4) as threads:
         list(threads.map(client.post, "x" * 20))
     assert client.count() == 20
@@ -174,7 +174,7 @@ def test_only_several_addresses_are_surveyed_and_only_once(connect, proxy, direc
     with refusing_url() as dead:
         for urls, expected in [([proxy.url], [None, pin]), ([dead, proxy.url], [None, pin, pin])]:
             proxy.requests.clear()
-            client = connect(urls, direct.board, timeout=PATIENCE)
+            client = connect(urls, direct.board, timeout=TIMEOUT)
             assert client.count() == client.using(timeout=HOUR).count() == 0
             assert [headers.get(history.HEADER) for _, _, headers, _ in proxy.requests] == expected
 
@@ -182,7 +182,7 @@ def test_only_several_addresses_are_surveyed_and_only_once(connect, proxy, direc
 def test_nodes_without_a_history_are_used_and_surveyed_once(connect, proxy):
     proxy.answers = lambda _, path: (404, b"") if path == "/v1/whoami" else (200, b'{"count":3}')
     with refusing_url() as dead:
-        client = connect([dead, proxy.url], timeout=PATIENCE)
+        client = connect([dead, proxy.url], timeout=TIMEOUT)
         assert [client.count(), client.count(), len(proxy.requests)] == [3, 3, 3]
 
 
@@ -190,7 +190,7 @@ def test_an_answer_of_another_cluster_is_not_used_if_the_pin_was_lost_on_the_way
     wait_for(lambda: named(direct))
     with Proxy(direct.urls[0]) as proxy:
         proxy.omitted = history.HEADER
-        client = connect([node.url(), proxy.url], direct.board, timeout=PATIENCE)
+        client = connect([node.url(), proxy.url], direct.board, timeout=TIMEOUT)
         client.count()
         client._cluster.nodes.current = proxy.url
         job = client.post("x")
@@ -198,7 +198,7 @@ def test_an_answer_of_another_cluster_is_not_used_if_the_pin_was_lost_on_the_way
 
 
 def test_a_restore_and_a_new_development_node_are_followed(connect, node, caplog):
-    client = connect(node.url(), timeout=PATIENCE)
+    client = connect(node.url(), timeout=TIMEOUT)
     client.post("kept")
     node.succeed("backup", "jobs.backup")
     client.post("lost")
@@ -215,23 +215,23 @@ def test_a_restore_and_a_new_development_node_are_followed(connect, node, caplog
 
 
 def test_a_worker_follows_a_new_development_node_that_repeats_the_fence_of_a_running_job(node):
-    app, fences, release = jobboard.App(urls=node.url(), timeout=PATIENCE), [], threading.Event()
+    app, fences, release = jobboard.App(urls=node.url(), timeout=TIMEOUT), [], threading.Event()
 
     @app.task
     def hold():
         fences.append(jobboard.current().fence)
-        release.wait(PATIENCE)
+        release.wait(TIMEOUT)
 
     hold.post()
     with working(app):
         try:
             wait_for(lambda: fences)
             empty(node)
-            with jobboard.Client(started(node).url(), timeout=PATIENCE) as client:
+            with jobboard.Client(started(node).url(), timeout=TIMEOUT) as client:
                 job = client.post("hold", {})
                 wait_for(lambda: len(fences) == 2)
                 release.set()
-                assert client.wait(job, PATIENCE).state == "COMPLETE" and fences[0] == fences[1]
+                assert client.wait(job, TIMEOUT).state == "COMPLETE" and fences[0] == fences[1]
         finally:
             release.set()
 
@@ -239,9 +239,9 @@ def test_a_worker_follows_a_new_development_node_that_repeats_the_fence_of_a_run
 def test_a_token_that_can_only_post_is_enough_and_its_refusal_elsewhere_is_not_final(connect, monkeypatch, tmp_path):
     with LocalCluster(secure=True) as other, LocalCluster(secure=True) as own:
         (tmp_path / "ca.pem").write_text("".join((each.folder / "ca.pem").read_text() for each in (other, own)))
-        wait_for(lambda: named(own._client(own.urls, PATIENCE)))
+        wait_for(lambda: named(own._client(own.urls, TIMEOUT)))
         token_file = own.add_token("poster", "post", boards=["b"])
-        client = connect(other.urls + own.urls, "b", timeout=PATIENCE, tls_ca=tmp_path / "ca.pem", token_file=token_file)
+        client = connect(other.urls + own.urls, "b", timeout=TIMEOUT, tls_ca=tmp_path / "ca.pem", token_file=token_file)
         client.post("x")
         own.kill(1)
         assert f"{other.urls[0]}: it doesn't accept the token" in gives_up(client, monkeypatch)

@@ -10,7 +10,7 @@ import pytest
 from jobboard import _connections
 from jobboard._core.calls import Request
 from jobboard._core.security import Credentials, Security
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 
 OK = b"HTTP/1.1 200 OK\r\n"
 PLAIN = OK + b"Content-Length: 2\r\n\r\n{}"
@@ -35,7 +35,7 @@ def serving(answer, *, closes=False):
                     return
 
     def attempt(path="/", body=None):
-        return pool.attempt(Request("POST", path, body=body).attempt(url, Security(Credentials("", None, "")), 0, PATIENCE))
+        return pool.attempt(Request("POST", path, body=body).attempt(url, Security(Credentials("", None, "")), 0, TIMEOUT))
 
     seen, is_over = [], threading.Event()
     with socket.create_server(("127.0.0.1", 0)) as listener, ThreadPoolExecutor(1) as thread:

@@ -274,7 +274,7 @@ def test_hooks_coroutines_and_what_runs_share(check):
 
 @pytest.mark.proof
 def test_the_supervised_command(check, project, job_board):
-    project.write("settings.py", SETTINGS + '    DEBUG, TASKS["default"]["QUEUES"] = True, []\n    import os\n    os.chdir("/")\n')
+    project.write("settings.py", SETTINGS + '    DEBUG, TASKS["default"]["QUEUES"] = True, []\n    import os; os.chdir("/")\n')
     project.write("manage.py", "from django.core.management import execute_from_command_line\nexecute_from_command_line()")
     project.write(
         "shop/tasks.py",

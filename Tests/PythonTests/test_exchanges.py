@@ -15,7 +15,7 @@ import pytest
 from Harness.cluster import Cluster, program
 from jobboard import Abandon, Consume, NewJob, errors
 from jobboard._core import calls, numbering
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 from jobboard.testing import LocalCluster
 from support import HOUR, Proxy, operations, working
 
@@ -126,7 +126,7 @@ def test_an_overloaded_operation_is_sent_again_under_a_new_number_until_the_time
     client.post("x")
     assert identities(proxy) == [(2, False), (3, False), (4, False)]
     proxy.answers = lambda *_: (200, b'{"outcomes":[%s]}' % error)
-    monkeypatch.setattr(calls, "backoff", lambda _: PATIENCE)
+    monkeypatch.setattr(calls, "backoff", lambda _: TIMEOUT)
     with pytest.raises(errors.Overloaded) as raised:
         client.post("x")
     assert (raised.value.outcome, direct.count()) == ("not_applied", 1)
@@ -147,7 +147,7 @@ def test_a_post_that_has_met_its_keys_holder_posts_nothing_once_the_key_is_free(
     assert {job.uuid for job in any_client.post_many([NewJob("x", key="k")] * 20)} == {holder.uuid} and direct.count() == 0
 
 
-@pytest.mark.parametrize("wait", [0, PATIENCE])
+@pytest.mark.parametrize("wait", [0, TIMEOUT])
 def test_a_lease_on_several_boards_gets_the_jobs_whose_answer_was_lost(any_client, proxy, direct, wait):
     boards = [direct.using(board=f"{direct.board}.{name}") for name in "ab"]
     for board in boards:
@@ -178,10 +178,10 @@ def test_finish_claims_follow_ups_but_not_what_it_abandons(client, direct):
 
 def test_claims_that_may_wait_use_exchanges_only_while_jobs_are_plenty(client, proxy, direct):
     direct.post_many([NewJob("x")] * 10)
-    assert [len(client.claim_next(wait=PATIENCE, lease=HOUR)) for _ in range(10)] == [1] * 10
+    assert [len(client.claim_next(wait=TIMEOUT, lease=HOUR)) for _ in range(10)] == [1] * 10
     assert client.claim_next(wait=0.2) == [] and len(operations(proxy)) == 3
     direct.post("x")
-    assert client.claim_next(wait=PATIENCE) and len(operations(proxy)) == 3
+    assert client.claim_next(wait=TIMEOUT) and len(operations(proxy)) == 3
 
 
 def test_a_session_that_has_ended_is_no_error(client, proxy, direct):
@@ -220,17 +220,17 @@ def test_a_signal_is_not_doubled_if_its_session_has_dropped_the_answer(client, p
 
 def test_cancelled_calls_do_not_use_up_sessions(proxy, direct):
     async def main():
-        client = jobboard.AsyncClient(proxy.url, direct.board, timeout=PATIENCE)
+        client = jobboard.AsyncClient(proxy.url, direct.board, timeout=TIMEOUT)
         for _ in range(4):
             await client.post("x")
         post = asyncio.create_task(client.post("held"))
-        await asyncio.to_thread(is_held.wait, PATIENCE)
+        await asyncio.to_thread(is_held.wait, TIMEOUT)
         post.cancel()
         await asyncio.wait([post])
         return await client.post("last")
 
     is_held, is_over = threading.Event(), threading.Event()
-    proxy.drops = lambda _, __, body, ___: b"held" in body and (is_held.set() or is_over.wait(PATIENCE))
+    proxy.drops = lambda _, __, body, ___: b"held" in body and (is_held.set() or is_over.wait(TIMEOUT))
     try:
         assert asyncio.run(main()) == list(direct.jobs())[-1]
     finally:
@@ -239,14 +239,14 @@ def test_cancelled_calls_do_not_use_up_sessions(proxy, direct):
 
 
 def test_a_forked_child_uses_neither_its_parents_session_nor_its_queue(proxy, direct):
-    client, is_held, is_over = jobboard.Client(proxy.url, direct.board, timeout=PATIENCE), threading.Event(), threading.Event()
+    client, is_held, is_over = jobboard.Client(proxy.url, direct.board, timeout=TIMEOUT), threading.Event(), threading.Event()
     make_busy(client)
-    proxy.drops = lambda _, __, body, ___: b"held" in body and (is_held.set() or not is_over.wait(PATIENCE))
+    proxy.drops = lambda _, __, body, ___: b"held" in body and (is_held.set() or not is_over.wait(TIMEOUT))
     for is_in_flight in (False, True):
         with ThreadPoolExecutor(1) as thread:
             if is_in_flight:
                 thread.submit(client.post, "held")
-                assert is_held.wait(PATIENCE)
+                assert is_held.wait(TIMEOUT)
             if not (child := os.fork()):
                 try:
                     with client:
@@ -267,11 +267,11 @@ def test_a_forked_child_uses_neither_its_parents_session_nor_its_queue(proxy, di
 @pytest.mark.long
 @pytest.mark.parametrize("is_busy", [False, True])
 def test_the_next_leader_repeats_the_answer_of_one_that_was_killed(connect, is_busy):
-    with LocalCluster(3) as cluster, jobboard.Client(cluster.urls, timeout=PATIENCE) as direct:
+    with LocalCluster(3) as cluster, jobboard.Client(cluster.urls, timeout=TIMEOUT) as direct:
         leader = cluster.leader()
         direct.post_many([NewJob("x")] * 6)
         with Proxy(cluster.urls[leader % 3]) as proxy:
-            client = connect(proxy.url, timeout=PATIENCE)
+            client = connect(proxy.url, timeout=TIMEOUT)
             if is_busy:
                 make_busy(client)
             with client.session(ttl=HOUR) as session:
@@ -310,7 +310,7 @@ def test_a_retry_passes_over_an_older_gateway(connect, proxy, direct):
     direct.post_many([NewJob("x")] * 2)
     with Proxy(direct.urls[0]) as older:
         older.lack_exchanges()
-        client = connect([proxy.url, older.url], direct.board, timeout=PATIENCE)
+        client = connect([proxy.url, older.url], direct.board, timeout=TIMEOUT)
         client.count()
         client._cluster.nodes.current = proxy.url
         proxy.drops = lambda _, path, *__: path == "/v1/exchange" and not proxy.dropped
@@ -323,13 +323,13 @@ def test_a_retry_passes_over_an_older_gateway(connect, proxy, direct):
 def test_a_cluster_of_format_3_works_before_and_after_it_is_finalized():
     with Cluster.stored(program(), Path(__file__).parents[1] / "ReleasedTests/Releases/format-3/compacted.tar.xz") as cluster:
         cluster.start()
-        app = jobboard.App("tasks", urls=cluster.url(), timeout=PATIENCE)
-        task, client = app.task(name="t")(lambda: 7), jobboard.Client(cluster.url(), "calls", timeout=PATIENCE)
+        app = jobboard.App("tasks", urls=cluster.url(), timeout=TIMEOUT)
+        task, client = app.task(name="t")(lambda: 7), jobboard.Client(cluster.url(), "calls", timeout=TIMEOUT)
         with working(app):
-            assert (use_every_operation(client), task.post().result(PATIENCE)) == ([1, 1], 7)
+            assert (use_every_operation(client), task.post().result(TIMEOUT)) == ([1, 1], 7)
             cluster.succeed("upgrade", "finalize", "--yes")
             client._cluster.nodes.lack_exchanges_until = app.client._cluster.nodes.lack_exchanges_until = 0
-            assert (use_every_operation(client), task.post().result(PATIENCE)) == ([0, 0], 7)
+            assert (use_every_operation(client), task.post().result(TIMEOUT)) == ([0, 0], 7)
 
 
 def test_only_a_claim_that_has_not_failed_can_be_unstarted(client, direct):

@@ -6,7 +6,7 @@ from uuid import uuid4
 import jobboard
 import pytest
 from jobboard import NewJob, Rate, errors
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 from jobboard.testing import TestBoard
 
 # So far away that no run comes by itself during a test.
@@ -61,7 +61,7 @@ def test_dependants_wait_fail_and_are_restored(client):
     assert (first.after, client.status().dependent) == ((), 2)
     assert client.explain(second).reasons[0].waits_for == (first.uuid,)
     client.trash(first)
-    assert client.wait(second, PATIENCE).state == "TRASHED"
+    assert client.wait(second, TIMEOUT).state == "TRASHED"
     client.restore(first, with_dependants=True)
     wait_for(lambda: client.get(second).state == "UNCLAIMED")
 

@@ -12,7 +12,7 @@ from urllib.parse import urlsplit
 import jobboard
 import pytest
 from jobboard import errors
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 from jobboard.testing import LocalCluster
 
 LOGIN = b"Proxy-Authorization: Basic YW5uOnBAc3M=\r\n"
@@ -63,7 +63,7 @@ def variable(url):
 
 
 def test_the_proxy_is_used_only_on_request(seen, connect, node, monkeypatch):
-    def post(timeout=PATIENCE):
+    def post(timeout=TIMEOUT):
         connect(url, "proxied", timeout=timeout, **credentials).post("a")
 
     url, credentials = node

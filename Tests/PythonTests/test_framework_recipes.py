@@ -13,7 +13,7 @@ from uuid import uuid4
 
 import httpx
 import pytest
-from jobboard._nodes import PATIENCE, free_port, wait_for
+from jobboard._nodes import TIMEOUT, free_port, wait_for
 
 pytestmark = pytest.mark.long
 
@@ -118,7 +118,7 @@ def test_watchfiles_restarts_a_busy_worker_and_leaves_no_process(project, direct
         assert not any(map(is_running, first)) and all(map(is_running, second))
     finally:
         watcher.terminate()
-        watcher.wait(PATIENCE)
+        watcher.wait(TIMEOUT)
     assert not any(map(is_running, second)) and "SIGKILL" not in project.output, project.output
     job = direct.get(job)
     assert (job.state, job.claims, job.failures, job.lost_claims) == ("UNCLAIMED", 2, 0, 0)
@@ -138,7 +138,7 @@ def test_the_shop_charges_once_despite_kill_9_and_refunds_what_is_not_approved(p
         lines = map(str.split, (project.folder / "charges.txt").read_text().splitlines())
         return [(payment, what) for payment, who, what in lines if who == customer]
 
-    with httpx.Client(base_url=f"http://127.0.0.1:{port}", timeout=PATIENCE, trust_env=False) as http:
+    with httpx.Client(base_url=f"http://127.0.0.1:{port}", timeout=TIMEOUT, trust_env=False) as http:
 
         def place(**changes):
             return http.post("/orders", json=order | changes).json()["id"]

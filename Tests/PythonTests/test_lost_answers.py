@@ -12,7 +12,7 @@ from datetime import datetime, timedelta, timezone
 import pytest
 from jobboard import Abandon, Book, Consume, NewJob, NewStep, Suspend, Trash, errors
 from jobboard._core import calls
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 from support import HOUR
 
 
@@ -40,7 +40,7 @@ def test_every_route_has_a_method_and_acts_once(is_older, client, proxy, direct,
     claim = client.claim(job, who="w", lease=HOUR)
     assert client.owner(job) == "w" and HOUR * 5 / 6 < client.expires_in(job) <= HOUR
     client.abandon(claim, failure="no", delay=0)
-    (claim,) = client.claim_next(wait=PATIENCE)
+    (claim,) = client.claim_next(wait=TIMEOUT)
     client.release(job, "stuck")
     with pytest.raises(errors.NotClaimed):
         client.consume(claim)
@@ -165,14 +165,14 @@ def test_a_heartbeat_that_is_older_than_a_claim_does_not_end_it(client, proxy, d
     def delay(method, *_):
         if method == "PUT":
             answered.set()
-            claimed.wait(PATIENCE)
+            claimed.wait(TIMEOUT)
 
     direct.post("x")
     proxy.drops = delay
     with client.session(ttl=HOUR, on_lost=lost.append) as session:
         session.claim_next(name="other")
         heartbeats.set()
-        assert answered.wait(PATIENCE)
+        assert answered.wait(TIMEOUT)
         (claim,) = session.claim_next()
         claimed.set()
         wait_for(lambda: sum(method == "PUT" for method, *_ in proxy.requests) >= 2)

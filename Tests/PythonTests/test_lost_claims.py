@@ -5,7 +5,7 @@ from uuid import uuid4
 
 import jobboard
 import pytest
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 from support import working
 
 TASKS = """
@@ -49,7 +49,7 @@ def let_pass(client, seconds):
     """By the cluster's clock."""
     client = client.using(board=f"{client.board}-clock")
     client.post("tick", delay=seconds)
-    client.consume(*client.claim_next(wait=PATIENCE))
+    client.consume(*client.claim_next(wait=TIMEOUT))
 
 
 def finish_later(project, direct, jobs, seconds):
@@ -82,8 +82,8 @@ def test_a_cancelled_task_without_a_time_limit_has_the_grace_period_to_clean_up(
 
 def test_a_job_does_not_run_beside_its_run_that_has_lost_the_claim(direct):
     app, release, fences = jobboard.App(), threading.Event(), []
-    handle = app.task(name="t")(lambda: fences.append(jobboard.current().fence) or release.wait(PATIENCE)).post()
-    with working(app, grace=PATIENCE):
+    handle = app.task(name="t")(lambda: fences.append(jobboard.current().fence) or release.wait(TIMEOUT)).post()
+    with working(app, grace=TIMEOUT):
         try:
             wait_for(lambda: fences)
             direct.release(handle, "stuck")
@@ -91,7 +91,7 @@ def test_a_job_does_not_run_beside_its_run_that_has_lost_the_claim(direct):
             assert len(fences) == 1
         finally:
             release.set()
-        handle.result(PATIENCE)
+        handle.result(TIMEOUT)
     assert len(fences) == 2
 
 
@@ -101,7 +101,7 @@ def lose_claims(direct, job, count):
         wait_for(lambda lost=lost: direct.get(job).lost_claims == lost)
 
 
-@pytest.mark.parametrize("options", [{}, {"timeout": PATIENCE}])
+@pytest.mark.parametrize("options", [{}, {"timeout": TIMEOUT}])
 def test_a_job_that_keeps_losing_claims_is_the_worker_s_only_job(direct, options):
     app = jobboard.App()
     claimed = app.task(name="claimed", **options)(lambda: direct.count("claimed"))
@@ -110,8 +110,8 @@ def test_a_job_that_keeps_losing_claims_is_the_worker_s_only_job(direct, options
     for suspect in suspects:
         lose_claims(direct, suspect, 2)
     with working(app):
-        assert [suspect.result(PATIENCE) for suspect in suspects] == [1, 1]
-        before.result(PATIENCE), after.result(PATIENCE)
+        assert [suspect.result(TIMEOUT) for suspect in suspects] == [1, 1]
+        before.result(TIMEOUT), after.result(TIMEOUT)
 
 
 def test_a_suspect_may_wait_for_another_job(direct):
@@ -120,7 +120,7 @@ def test_a_suspect_may_wait_for_another_job(direct):
     direct.configure(first_backoff=0)
     lose_claims(direct, parent := app.task(name="parent")(lambda: child.post().result(30)).post(), 2)
     with working(app):
-        assert parent.result(PATIENCE) == 1
+        assert parent.result(TIMEOUT) == 1
     assert parent.job.failures == 0
 
 
@@ -144,6 +144,6 @@ def test_a_follow_up_that_is_refused_for_now_is_posted_later(job_board, direct, 
         wait_for(lambda: direct.get(handle).failures)
         direct.consume(holder)
         direct.post("child", uuid=uuid)
-        assert len(handle.result(PATIENCE)) == size
+        assert len(handle.result(TIMEOUT)) == size
     # The checkpoint has no room for a large outcome.
     assert (len(runs) == 1) == (size == 10) and len(handle.job.follow_ups) == 1

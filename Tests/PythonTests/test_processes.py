@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 from Harness.cluster import in_time
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 from jobboard.errors import Unavailable
 from jobboard.testing import LocalCluster
 from support import refusing_url
@@ -84,7 +84,7 @@ def test_sigterm_lets_a_job_finish(tasks, direct, processes):
     worker.terminate()
     wait_for(lambda: "stopping" in tasks.output)
     tasks.write("release", "")
-    assert worker.wait(PATIENCE) == 0
+    assert worker.wait(TIMEOUT) == 0
     assert direct.get(job).state == "COMPLETE"
     wait_for(lambda: not list(direct.entities()))
 
@@ -96,7 +96,7 @@ def test_a_second_interrupt_abandons_the_job(tasks, direct):
     worker.send_signal(signal.SIGINT)
     wait_for(lambda: "stopping" in tasks.output)
     worker.send_signal(signal.SIGINT)
-    assert worker.wait(PATIENCE) == 0
+    assert worker.wait(TIMEOUT) == 0
     wait_for(lambda: direct.get(job).state == "UNCLAIMED")
     job = direct.get(job)
     assert (job.failures, job.lost_claims) == (0, 0)
@@ -116,7 +116,7 @@ def test_a_killed_process_is_replaced_and_its_job_runs_again(tasks, direct):
     os.kill(victim := started(tasks), signal.SIGKILL)
     started(tasks, besides=victim)
     tasks.write("release", "")
-    assert direct.wait(job, PATIENCE).result not in (None, victim)
+    assert direct.wait(job, TIMEOUT).result not in (None, victim)
     os.kill(stopped := two_without(victim).pop(), signal.SIGTERM)
     two_without(stopped)
     parent.kill()
@@ -188,7 +188,7 @@ def test_an_unhandled_sighup_ends_the_worker_and_blames_no_job(tasks, direct):
     worker = tasks.start(*WORKER, "tasks", "--ttl", "1h")
     started(tasks)
     worker.send_signal(signal.SIGHUP)
-    assert worker.wait(PATIENCE) == 128 + signal.SIGHUP
+    assert worker.wait(TIMEOUT) == 128 + signal.SIGHUP
     job = direct.get(job)
     assert (job.state, job.failures, job.last_progress) == ("UNCLAIMED", 0, None)
 
@@ -236,14 +236,14 @@ def test_green_threads(project, direct, patch):
         import jobboard
         from jobboard._cli import main
         from jobboard._core import calls, sessions
-        from jobboard._nodes import PATIENCE, wait_for
+        from jobboard._nodes import TIMEOUT, wait_for
 
         app, everyone = jobboard.App(), threading.Barrier(20)
         sessions.Pause = lambda _: calls.Pause(0.1)
 
         @app.task
         def meet(number):
-            everyone.wait(PATIENCE)
+            everyone.wait(TIMEOUT)
             # Heartbeats are answered while another thread waits for a job.
             ledger = jobboard.current()._session._keeper.get().state.ledger
             wait_for(lambda before=ledger.expires: ledger.expires > before)

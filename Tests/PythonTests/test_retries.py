@@ -10,7 +10,7 @@ from uuid import uuid4
 import jobboard
 import pytest
 from jobboard import Backoff, Reject, Retry, errors
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 from support import HOUR, working
 
 
@@ -133,7 +133,7 @@ def test_a_timeout_in_a_worker_is_a_failure_with_the_stack(direct):
 
     @app.task(timeout=0.05, backoff=HOUR)
     def deaf():
-        release.wait(PATIENCE)
+        release.wait(TIMEOUT)
 
     handles = [thread.post(), coroutine.post(), deaf.post()]
     with working(app):

@@ -12,7 +12,7 @@ import jobboard
 import pytest
 from jobboard import errors
 from jobboard._core import calls
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 from jobboard.testing import LocalCluster
 from support import Proxy
 
@@ -25,7 +25,7 @@ def node():
 
 @pytest.fixture
 def admin(node):
-    with node._client(node.urls, PATIENCE, uuid4().hex) as client:
+    with node._client(node.urls, TIMEOUT, uuid4().hex) as client:
         yield client
 
 
@@ -43,7 +43,7 @@ class Tokens:
         old_id = hashlib.sha256(self.old.strip().encode()).hexdigest()[:8]
         self.node._nodes.succeed("tokens", "revoke", self.name, "--id", old_id, "--access-file", "access.json", "--yes")
         self.node.processes[1].send_signal(signal.SIGHUP)
-        with jobboard.Client(self.node.urls, timeout=PATIENCE, tls_ca=self.node.tls_ca, token=self.old) as client:
+        with jobboard.Client(self.node.urls, timeout=TIMEOUT, tls_ca=self.node.tls_ca, token=self.old) as client:
             wait_for(lambda: not self.node._knows(client))
 
 
@@ -61,9 +61,9 @@ def test_a_claim_that_waits_with_the_old_token_continues_with_the_new(connect, n
     waits = []
     monkeypatch.setattr(calls.Request, "attempt", attempt)
     monkeypatch.setattr(calls, "WAIT_SLICE", 50)
-    client = connect(node.urls, admin.board, timeout=PATIENCE, tls_ca=node.tls_ca, token_file=tokens.file)
+    client = connect(node.urls, admin.board, timeout=TIMEOUT, tls_ca=node.tls_ca, token_file=tokens.file)
     with client.session() as session, ThreadPoolExecutor(1) as thread:
-        claims = thread.submit(session.claim_next, wait=PATIENCE)
+        claims = thread.submit(session.claim_next, wait=TIMEOUT)
         wait_for(lambda: admin.explain_claim().waiting_claims)
         tokens.replace_and_revoke()
         # The node ends the first wait a moment later.
@@ -87,7 +87,7 @@ def test_authorities_are_added_and_removed(connect, node, admin, tmp_path):
     node._nodes.succeed("certs", "ca", "--dir", tmp_path)
     file, ours = tmp_path / "ca.pem", Path(node.tls_ca).read_text()
     other = file.read_text()
-    client = connect(node.urls, admin.board, timeout=PATIENCE, tls_ca=file, token_file=node.token_file)
+    client = connect(node.urls, admin.board, timeout=TIMEOUT, tls_ca=file, token_file=node.token_file)
     with pytest.raises(errors.CertificateError):
         client.count()
     file.write_text(other + ours)
@@ -99,7 +99,7 @@ def test_authorities_are_added_and_removed(connect, node, admin, tmp_path):
 
 def test_a_missing_or_bad_file_leaves_its_content_in_force(node, admin, tmp_path, caplog):
     files = [Path(shutil.copy(path, tmp_path)) for path in (node.tls_ca, node.token_file)]
-    with jobboard.Client(node.urls, admin.board, timeout=PATIENCE, tls_ca=files[0], token_file=files[1]) as client:
+    with jobboard.Client(node.urls, admin.board, timeout=TIMEOUT, tls_ca=files[0], token_file=files[1]) as client:
         for damage in (lambda file: file.write_text(""), Path.unlink):
             for file in files:
                 damage(file)
@@ -113,7 +113,7 @@ def test_a_relative_path_through_a_link_follows_the_link(node, admin, tmp_path, 
         (tmp_path / folder / "token").write_text(token)
     (tmp_path / "data").symlink_to("first")
     monkeypatch.chdir(tmp_path)
-    with jobboard.Client(node.urls, admin.board, timeout=PATIENCE, tls_ca=node.tls_ca, token_file="data/token") as client:
+    with jobboard.Client(node.urls, admin.board, timeout=TIMEOUT, tls_ca=node.tls_ca, token_file="data/token") as client:
         monkeypatch.chdir(tmp_path / "first")
         (tmp_path / "data").unlink()
         (tmp_path / "data").symlink_to("second")
@@ -124,7 +124,7 @@ def test_a_pipe_is_read_once(node, admin, tmp_path):
     os.mkfifo(pipe := tmp_path / "pipe")
     with ThreadPoolExecutor(1) as thread:
         thread.submit(pipe.write_text, Path(node.token_file).read_text())
-        client = jobboard.Client(node.urls, admin.board, timeout=PATIENCE, tls_ca=node.tls_ca, token_file=pipe)
+        client = jobboard.Client(node.urls, admin.board, timeout=TIMEOUT, tls_ca=node.tls_ca, token_file=pipe)
     with client:
         pipe.chmod(0o600)
         assert client.count() == 0
@@ -149,6 +149,6 @@ def test_a_worker_outlives_its_first_token(project, node, admin, tokens, command
         post = "import tasks; tasks.one.post()"
     wait_for(lambda: admin.explain_claim().waiting_claims)
     tokens.replace_and_revoke()
-    assert project.start("-c", post, **variables).wait(PATIENCE) == 0, project.output
+    assert project.start("-c", post, **variables).wait(TIMEOUT) == 0, project.output
     wait_for(lambda: admin.count("complete") or worker.poll() is not None)
     assert worker.poll() is None, project.output

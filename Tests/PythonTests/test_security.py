@@ -11,7 +11,7 @@ from uuid import uuid4
 import jobboard
 import pytest
 from jobboard import errors
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 from jobboard.testing import LocalCluster, TestBoard
 from support import HOUR, Proxy, refusing_url
 
@@ -44,7 +44,7 @@ def nodes():
 
 @pytest.fixture
 def admin(nodes):
-    with nodes._client(nodes.urls, PATIENCE, uuid4().hex) as client:
+    with nodes._client(nodes.urls, TIMEOUT, uuid4().hex) as client:
         yield client
 
 
@@ -184,7 +184,7 @@ def test_a_refusal_after_a_lost_answer_has_an_unknown_outcome(connect, admin, gr
 
 
 def test_posting_needs_only_post(admin, grant, failing_urls):
-    app = jobboard.App(admin.board, urls=failing_urls, timeout=PATIENCE, **grant("post"))
+    app = jobboard.App(admin.board, urls=failing_urls, timeout=TIMEOUT, **grant("post"))
     echo = app.task(name="echo")(lambda n: n)
     handles = [echo.post(n=1), echo.using(key="k").post(n=1), asyncio.run(echo.apost(n=1))]
     assert [(each.job.details, each.job.duplicate) for each in handles] == [({"n": 1}, False)] * 3 and admin.count() == 3
@@ -215,7 +215,7 @@ def test_claims_get_a_name_with_the_tokens_prefix(connect, nodes, admin, grant):
 
 @pytest.mark.parametrize("suffixes", [[""], ["", "-b"]])
 def test_a_worker_needs_only_work(admin, grant, failing_urls, proxy, suffixes, caplog, heartbeats):
-    app = jobboard.App(admin.board, urls=failing_urls, timeout=PATIENCE, **grant("work", who_prefix="w-"))
+    app = jobboard.App(admin.board, urls=failing_urls, timeout=TIMEOUT, **grant("work", who_prefix="w-"))
 
     @app.task
     def step(last=False):
@@ -279,7 +279,7 @@ def test_a_revoked_worker_exits(tasks, nodes, admin, grant, is_busy):
         admin.post("hold")
         wait_for((tasks.folder / "started").exists)
     revoke(nodes, credentials)
-    assert worker.wait(PATIENCE) == 6, tasks.output
+    assert worker.wait(TIMEOUT) == 6, tasks.output
     assert tasks.output.splitlines()[-1].startswith("jobboard-worker: ") and "Traceback" not in tasks.output
 
 
@@ -311,7 +311,7 @@ def test_django_with_limited_tokens(tasks, nodes, admin, grant):
 
 def test_least_privilege_survives_the_leader():
     with LocalCluster(3, secure=True) as nodes:
-        arguments = {"urls": nodes.urls, "timeout": PATIENCE, "tls_ca": nodes.tls_ca}
+        arguments = {"urls": nodes.urls, "timeout": TIMEOUT, "tls_ca": nodes.tls_ca}
         poster = jobboard.Client(board="mail", token_file=nodes.add_token("shop", "post", boards="mail"), **arguments)
         app = jobboard.App("mail", token_file=nodes.add_token("mailers", "work", boards="mail", who_prefix="m-"), **arguments)
 
@@ -324,16 +324,16 @@ def test_least_privilege_survives_the_leader():
         poster.post("kill")
         jobboard.Worker(app, until_idle=0).run()
         with TestBoard(nodes):
-            assert jobboard.Client(board="mail", timeout=PATIENCE).count("complete") == 2
+            assert jobboard.Client(board="mail", timeout=TIMEOUT).count("complete") == 2
 
 
 def test_a_workflow_needs_only_work_and_a_child_on_a_forbidden_board_fails_only_its_parent(nodes, admin, grant):
-    app = jobboard.App(admin.board, urls=nodes.urls, timeout=PATIENCE, **grant("work"))
+    app = jobboard.App(admin.board, urls=nodes.urls, timeout=TIMEOUT, **grant("work"))
     large = app.task(name="large")(lambda: "x" * 20_000)
     far = app.task(name="far")(lambda: jobboard.current().call("c", large.using(board="elsewhere").job()))
     near = app.task(name="near")(lambda: [len(jobboard.current().call("c", large.job())), jobboard.current().wait_for("go")])
     refused, allowed = admin.post_many([far.using(max_failures=1).job(), near.job()])
-    jobboard.Client(nodes.urls, timeout=PATIENCE, **grant("signal")).signal(allowed, "go", 1)
+    jobboard.Client(nodes.urls, timeout=TIMEOUT, **grant("signal")).signal(allowed, "go", 1)
     jobboard.Worker(app, until_idle=0).run()
     assert admin.get(allowed).result == [20_000, 1]
     assert "the cluster refused what the job waits for" in admin.get(refused).last_failure

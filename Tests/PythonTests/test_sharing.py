@@ -12,7 +12,7 @@ import jobboard
 import pytest
 from jobboard import NewJob, errors
 from jobboard._core import sharing
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 from support import HOUR, Interrupted, operations
 
 
@@ -47,7 +47,7 @@ def holding(proxy, text, is_lost=False):
         if text not in body:
             return is_lost and not proxy.dropped
         is_held.set()
-        return not release.wait(PATIENCE)
+        return not release.wait(TIMEOUT)
 
     is_held, release, proxy.drops = threading.Event(), threading.Event(), drops
     try:
@@ -61,7 +61,7 @@ def together(client, proxy, calls, is_lost=False, meanwhile=lambda: None):
     futures = []
     with ThreadPoolExecutor(len(calls) + 1) as threads, holding(proxy, b"first", is_lost) as is_held:
         threads.submit(client.post, "first")
-        assert is_held.wait(PATIENCE)
+        assert is_held.wait(TIMEOUT)
         for call in calls:
             futures.append(threads.submit(call))
             wait_for(lambda: waiting() + sum(each.done() for each in futures) == len(futures))
@@ -140,7 +140,7 @@ def test_a_bad_operation_gets_the_error_of_its_own_route_and_fails_no_other(conn
     assert good.result().name == "good" and direct.count() == 3
     proxy.lack_exchanges()
     with ThreadPoolExecutor(1) as thread:
-        alone = [thread.submit(call) for call in bad_calls(connect(proxy.url, direct.board, timeout=PATIENCE))]
+        alone = [thread.submit(call) for call in bad_calls(connect(proxy.url, direct.board, timeout=TIMEOUT))]
     assert list(map(described, shared)) == list(map(described, alone))
 
 
@@ -166,14 +166,14 @@ def test_some_calls_neither_wait_for_others_nor_hold_them_up(client, proxy, dire
             partial(client.post, name, "x" * 10_000),
             partial(client.post_many, [NewJob(name)], idempotency_key=f"{direct.board}-{name}"),
             partial(client.using(timeout=HOUR).post, name),
-            partial(client.claim_next, name=name, wait=PATIENCE),
+            partial(client.claim_next, name=name, wait=TIMEOUT),
         ]
 
     together(client, proxy, posts(client, "a"), meanwhile=lambda: [call() for call in calls("prompt")])
     for call in calls("slow"):
         with ThreadPoolExecutor(1) as thread, holding(proxy, b"slow") as is_held:
             slow = thread.submit(call)
-            assert is_held.wait(PATIENCE) and client.post("small") and not slow.done()
+            assert is_held.wait(TIMEOUT) and client.post("small") and not slow.done()
 
 
 def test_claims_of_large_jobs_go_alone_and_those_that_a_full_answer_leaves_over_are_sent_again(client, proxy, direct):
@@ -189,7 +189,7 @@ def test_callers_that_post_again_at_once_keep_sharing(proxy, direct):
             for _ in range(2):
                 await client.post("x")
 
-        client = jobboard.AsyncClient(proxy.url, direct.board, timeout=PATIENCE)
+        client = jobboard.AsyncClient(proxy.url, direct.board, timeout=TIMEOUT)
         await asyncio.gather(*(post_twice() for _ in range(8)))
 
     asyncio.run(main())
@@ -198,7 +198,7 @@ def test_callers_that_post_again_at_once_keep_sharing(proxy, direct):
 
 def test_a_crowd_is_split_into_requests_that_the_cluster_takes(proxy, direct):
     async def main():
-        client = jobboard.AsyncClient(proxy.url, direct.board, timeout=PATIENCE)
+        client = jobboard.AsyncClient(proxy.url, direct.board, timeout=TIMEOUT)
         return await asyncio.gather(*(client.post("x", number) for number in range(1500)))
 
     assert [job.details for job in asyncio.run(main())] == list(range(1500)) and direct.count() == 1500
@@ -208,14 +208,14 @@ def test_a_crowd_is_split_into_requests_that_the_cluster_takes(proxy, direct):
 @pytest.mark.parametrize("is_older", [False, True])
 def test_a_cancelled_coroutine_neither_stops_nor_doubles_the_calls_that_it_was_sending(proxy, direct, is_older):
     async def main():
-        client = jobboard.AsyncClient(proxy.url, direct.board, timeout=PATIENCE)
+        client = jobboard.AsyncClient(proxy.url, direct.board, timeout=TIMEOUT)
         await client.claim_next()
         proxy.requests.clear()
         first, sender, early, other, last = (asyncio.create_task(client.post(name)) for name in "abcde")
         await asyncio.sleep(0)
         early.cancel()
         await first
-        await asyncio.to_thread(is_held.wait, PATIENCE)
+        await asyncio.to_thread(is_held.wait, TIMEOUT)
         proxy.drops = lambda *_: False
         sender.cancel()
         return await other, await last
@@ -230,12 +230,12 @@ def test_a_cancelled_coroutine_neither_stops_nor_doubles_the_calls_that_it_was_s
 @pytest.mark.parametrize("cancelled", [0, 1], ids=["the sender", "another"])
 def test_the_jobs_of_a_cancelled_claim_are_given_back_by_a_call_that_shared_its_request(proxy, direct, cancelled):
     async def main():
-        client = jobboard.AsyncClient(proxy.url, direct.board, timeout=PATIENCE)
+        client = jobboard.AsyncClient(proxy.url, direct.board, timeout=TIMEOUT)
         first = asyncio.create_task(client.post("other"))
         claims = [asyncio.create_task(client.claim_next(name="x", lease=HOUR, boards=[direct.board])) for _ in range(2)]
         with holding(proxy, b"claim_next") as is_held:
             await first
-            await asyncio.to_thread(is_held.wait, PATIENCE)
+            await asyncio.to_thread(is_held.wait, TIMEOUT)
             claims[cancelled].cancel()
             await asyncio.wait([claims[cancelled]])
         kept = await claims[1 - cancelled]
@@ -260,10 +260,10 @@ def test_a_thread_gets_its_claim_although_the_one_that_sent_it_is_interrupted(pr
             wait_for(lambda: waiting() == 2)
             return False
         signal.pthread_kill(threading.main_thread().ident, signal.SIGUSR1)
-        return is_over.wait(PATIENCE)
+        return is_over.wait(TIMEOUT)
 
     direct.post_many([NewJob("x")] * 2)
-    client, claims, is_over = jobboard.Client(proxy.url, direct.board, timeout=PATIENCE), [], threading.Event()
+    client, claims, is_over = jobboard.Client(proxy.url, direct.board, timeout=TIMEOUT), [], threading.Event()
     proxy.drops, handler = drops, signal.signal(signal.SIGUSR1, interrupt)
     with ThreadPoolExecutor(2) as threads:
         try:

@@ -6,7 +6,7 @@ import jobboard
 import pytest
 from jobboard._core import calls, shortcut
 from jobboard._core.attempts import NoReply, Reply
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 from jobboard.testing import LocalCluster
 
 OURS, OTHER = "1.5.7.0.1.3", "2.5.8.0.1.1"
@@ -58,7 +58,7 @@ def test_the_leader_is_followed_but_not_back_and_forth(world):
 
 def test_waits_and_stale_reads_stay_with_the_first_node(world):
     world.calls()
-    assert world.calls(1, call=lambda client: client.claim_next(wait=PATIENCE)) == "a"
+    assert world.calls(1, call=lambda client: client.claim_next(wait=TIMEOUT)) == "a"
     assert world.calls(1, call=lambda client: client.count(fresh=False)) == "a"
     assert world.calls(1, call=lambda client: client.claim_next()) == "c"
 
@@ -101,7 +101,7 @@ def test_real_nodes_say_enough_and_a_survey_in_the_background_finds_the_leader(c
 
     with LocalCluster(3) as cluster:
         leader = cluster.urls[cluster.leader() - 1]
-        client = connect(sorted(cluster.urls, key=lambda url: url == leader), timeout=PATIENCE)
+        client = connect(sorted(cluster.urls, key=lambda url: url == leader), timeout=TIMEOUT)
         client.count()
         (nodes := client._cluster.nodes).failed(leader)
         wait_for(is_at_the_leader)

@@ -13,7 +13,7 @@ import pytest
 from jobboard import errors
 from jobboard._core import calls, silence
 from jobboard._core.attempts import Reply
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 from jobboard.testing import LocalCluster
 from support import HOUR, Interrupted, Proxy, deadline, frozen
 from test_shortcut import OURS, World
@@ -28,10 +28,10 @@ def _no_timeouts(monkeypatch):
     """With the timeout `HOUR`, the client never leaves a silent node of its own accord."""
 
     def attempt(request, node, security, wait, limit, make=calls.Request.attempt):
-        return make(request, node, security, wait, PATIENCE if limit >= 1 else limit)
+        return make(request, node, security, wait, TIMEOUT if limit >= 1 else limit)
 
     monkeypatch.setattr(calls.Request, "attempt", attempt)
-    monkeypatch.setattr(calls, "SURVEY_TIME", PATIENCE)
+    monkeypatch.setattr(calls, "SURVEY_TIME", TIMEOUT)
     # Each test begins without the silences of the one before.
     monkeypatch.setattr(silence, "_times", memoryview(mmap.mmap(-1, silence._times.nbytes)).cast("d"))
 
@@ -120,7 +120,7 @@ def test_a_new_client_does_not_take_another_cluster_for_answering_sooner(monkeyp
         if step.node not in own:
             return Reply(quick, b'{"count":0}', None, OTHER_OF_THREE if quick == 200 else None, "1", "1")
         if step.target == "/v1/whoami":
-            is_awaited.wait(PATIENCE)
+            is_awaited.wait(TIMEOUT)
         return Reply(200, b'{"count":7}', None, OURS, "1", "1")
 
     def wait(signal, seconds, make=calls.Wait):
@@ -174,7 +174,7 @@ def test_a_node_that_is_only_slow_gets_no_further_request_and_stays_the_first(cl
     with ExitStack() as stack:
         proxies = [stack.enter_context(Proxy(url)) for url in beginning_with(cluster, cluster.leader())]
         is_released = threading.Event()
-        proxies[0].drops = lambda *_: not is_released.wait(PATIENCE)
+        proxies[0].drops = lambda *_: not is_released.wait(TIMEOUT)
         client = connect([proxy.url for proxy in proxies], timeout=HOUR)
         # A fresh read would go to the leader, which may change.
         client.count(fresh=False)

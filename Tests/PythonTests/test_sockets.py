@@ -9,7 +9,7 @@ from importlib.util import find_spec
 import jobboard
 import pytest
 from jobboard import errors
-from jobboard._nodes import PATIENCE
+from jobboard._nodes import TIMEOUT
 from jobboard.testing import LocalCluster
 from support import refusing_url
 
@@ -73,7 +73,7 @@ def resolve(monkeypatch, *ports):
 
 def test_a_proxy_that_offers_http_2_is_spoken_to_in_http_1(connect, secure, tls):
     with serving(tls=tls) as (port, _):
-        assert connect(f"https://127.0.0.1:{port}", timeout=PATIENCE, tls_ca=secure.tls_ca).count() == 7
+        assert connect(f"https://127.0.0.1:{port}", timeout=TIMEOUT, tls_ca=secure.tls_ca).count() == 7
 
 
 def test_ipv6(connect):
@@ -82,7 +82,7 @@ def test_ipv6(connect):
     except OSError:
         pytest.skip("this machine has no IPv6")
     with serving("::1") as (port, requests):
-        assert connect(f"[::1]:{port}", timeout=PATIENCE).count() == 7
+        assert connect(f"[::1]:{port}", timeout=TIMEOUT).count() == 7
         assert f"\r\nHost: [::1]:{port}\r\n".encode() in requests[0]
 
 
@@ -93,7 +93,7 @@ def test_ipv6(connect):
 def test_each_address_of_a_name_is_tried(monkeypatch, url, name, host):
     with refusing_url() as down, serving() as (port, requests), monkeypatch.context() as patch:
         names = resolve(patch, int(down.rpartition(":")[2]), port)
-        assert jobboard.Client(url, timeout=PATIENCE).count() == 7 and names == [name]
+        assert jobboard.Client(url, timeout=TIMEOUT).count() == 7 and names == [name]
         assert requests[0].startswith(b"GET /a%7Bb/v1/") and f"\r\nHost: {host}\r\n".encode() in requests[0]
 
 
@@ -103,7 +103,7 @@ def test_the_certificate_must_have_the_name_of_the_url(monkeypatch, secure, tls)
     with serving(tls=tls) as (port, requests), monkeypatch.context() as patch:
         resolve(patch, port)
         with pytest.raises(errors.CertificateError, match=r"not valid for 'nodes\.test'"):
-            jobboard.Client("https://nodes.test.", timeout=PATIENCE, tls_ca=secure.tls_ca).count()
+            jobboard.Client("https://nodes.test.", timeout=TIMEOUT, tls_ca=secure.tls_ca).count()
         assert (asked, requests) == (["nodes.test"], [])
 
 

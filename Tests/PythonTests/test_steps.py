@@ -7,7 +7,7 @@ import jobboard
 import pytest
 from jobboard import Retry, current
 from jobboard._core import workflows
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 from support import working
 
 
@@ -94,7 +94,7 @@ def test_a_step_is_stored_after_an_outage_that_outlasts_the_client_s_timeout(app
 
     def impatiently(send, cluster, *args):
         attempts.append(1)
-        return send(cluster.using(timeout=0.05 if len(attempts) < 3 else PATIENCE), *args)
+        return send(cluster.using(timeout=0.05 if len(attempts) < 3 else TIMEOUT), *args)
 
     def charge():
         calls.append(1)
@@ -104,9 +104,9 @@ def test_a_step_is_stored_after_an_outage_that_outlasts_the_client_s_timeout(app
     for name, send in senders.items():
         monkeypatch.setattr(workflows, name, functools.partial(impatiently, send))
     handle = app.task(name="t")(lambda: current().step("charge", charge)).post()
-    jobboard.App._redirect = jobboard.Client(proxy.url, direct.board, timeout=PATIENCE)
+    jobboard.App._redirect = jobboard.Client(proxy.url, direct.board, timeout=TIMEOUT)
     with working(app):
-        assert handle.result(PATIENCE) == "paid"
+        assert handle.result(TIMEOUT) == "paid"
     assert (calls, len(attempts), handle.job.claims) == ([1], 3, 1)
 
 

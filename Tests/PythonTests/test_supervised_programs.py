@@ -9,7 +9,7 @@ import sys
 
 import pytest
 import unruly
-from jobboard._nodes import PATIENCE, free_port, wait_for
+from jobboard._nodes import TIMEOUT, free_port, wait_for
 from jobboard.testing import LocalCluster, TestBoard
 from test_supervision import Site, site  # noqa: F401
 
@@ -90,7 +90,7 @@ def test_credentials_from_pipes_reach_every_process(project, secure, request, li
 
 def test_a_pipe_without_a_token_gets_one_line(site):
     start_in_shell(site, "WORKER --token-file /dev/stdin < <(true)")
-    assert site.worker.wait(PATIENCE) == 2
+    assert site.worker.wait(TIMEOUT) == 2
     assert "token file /dev/stdin must contain" in site.project.output and site.project.output.count("\n") == 1
 
 
@@ -104,7 +104,7 @@ def test_tasks_get_the_descriptors_that_the_worker_was_given(site):
 def test_programs_outlive_a_clean_exit_but_only_detached_ones_a_replacement(site, options, survivors):
     job = site.post("leave_programs")
     site.start("--until-idle", "0", *options)
-    assert site.worker.wait(PATIENCE) == 0
+    assert site.worker.wait(TIMEOUT) == 0
     assert len(site.processes()) == survivors and (site.result(job) in site.processes()) == (not options)
 
 
@@ -116,7 +116,7 @@ def test_a_task_that_signals_its_own_process_stops_the_worker(site, kind, how):
     job = site.running(f"signal_itself{kind}", how=how, gate="gate")
     site.wait_for_log("stopping")
     site.open("gate")
-    assert site.worker.wait(PATIENCE) == 0
+    assert site.worker.wait(TIMEOUT) == 0
     site.result(job)
 
 
@@ -140,7 +140,7 @@ def test_isolated_tasks_and_their_programs_clean_up(site, end):
     thread, coroutine = jobs = [site.running(name + kind) for name in ("tidy", "ahang")]
     if end == "grace":
         site.worker.terminate()
-        assert site.worker.wait(PATIENCE) == 0
+        assert site.worker.wait(TIMEOUT) == 0
         assert {(job.state, job.failures) for job in map(site.client.get, jobs)} == {("UNCLAIMED", 0)}
     for job in jobs:
         if end == "timeout":
@@ -164,7 +164,7 @@ def test_the_program_of_a_thread_can_clean_up_after_the_grace_period(site):
     site.start("--grace", "0")
     site.running("tidy")
     site.worker.terminate()
-    assert site.worker.wait(PATIENCE) == 0
+    assert site.worker.wait(TIMEOUT) == 0
     assert (site.project.folder / "trapped").exists() and not site.processes()
 
 

@@ -6,7 +6,7 @@ from uuid import uuid4
 
 import pytest
 import unruly
-from jobboard._nodes import PATIENCE, free_port, wait_for
+from jobboard._nodes import TIMEOUT, free_port, wait_for
 from jobboard.testing import LocalCluster, TestBoard
 
 long = pytest.mark.long
@@ -41,7 +41,7 @@ class Site:
         self.project.write(gate, "")
 
     def result(self, job):
-        job = self.client.wait(job, PATIENCE)
+        job = self.client.wait(job, TIMEOUT)
         assert (job.state, job.failures, job.lost_claims) == ("COMPLETE", 0, 0), job.last_failure
         return job.result
 
@@ -50,7 +50,7 @@ class Site:
         return self.result(self.post("work"))["pid"]
 
     def assert_trashed(self, job, *causes):
-        job = self.client.wait(job, PATIENCE)
+        job = self.client.wait(job, TIMEOUT)
         assert job.state == "TRASHED" and all(cause in job.last_failure for cause in causes), job.last_failure
 
     def processes(self):
@@ -66,7 +66,7 @@ class Site:
         """By the cluster's clock."""
         client = self.client.using(board=f"{self.client.board}-clock")
         client.post("tick", delay=seconds)
-        client.consume(*client.claim_next(wait=PATIENCE))
+        client.consume(*client.claim_next(wait=TIMEOUT))
 
     def crash_beside_others(self, name, *causes, **details):
         gate, later = uuid4().hex, uuid4().hex
@@ -233,7 +233,7 @@ def test_a_slow_import_does_not_use_up_the_time_of_an_isolated_job(site):
 def test_a_process_is_replaced_after_its_number_of_jobs(site):
     jobs = [site.post("work") for _ in range(7)]
     site.start("--max-jobs-per-process", "3", "--until-idle", "0")
-    assert site.worker.wait(PATIENCE) == 0
+    assert site.worker.wait(TIMEOUT) == 0
     pids = [site.result(job)["pid"] for job in jobs]
     assert sorted(map(pids.count, set(pids))) == [1, 3, 3]
 
@@ -255,7 +255,7 @@ def test_after_the_grace_period_work_ends_before_its_job_returns(site, names):
     site.worker.terminate()
     wait_for(lambda: site.client.count("unclaimed"))
     assert site.processes() <= {site.worker.pid}
-    assert site.worker.wait(PATIENCE) == 0
+    assert site.worker.wait(TIMEOUT) == 0
     assert {(job.state, job.failures, job.lost_claims) for job in map(site.client.get, jobs)} == {("UNCLAIMED", 0, 0)}
 
 

@@ -9,7 +9,7 @@ import jobboard
 import pytest
 from Harness.cluster import Cluster, program
 from jobboard import errors
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 from jobboard.testing import TestBoard
 from support import HOUR, working
 
@@ -44,7 +44,7 @@ def by_context(task, client):
     parent = app.task(name="parent", board=client.board)(lambda: jobboard.current().post(task)).post()
     client.pause(name=task.name)
     with working(app, boards=[client.board]):
-        parent.result(PATIENCE)
+        parent.result(TIMEOUT)
     client.resume(name=task.name)
     return follow_up(client, parent)
 
@@ -245,4 +245,4 @@ def check_an_earlier_format(url, finalize):
             assert "steps need format 3" in job.last_failure and (job.claims, calls) == (1, [])
             finalize()
             board.client.restore(job)
-            assert (board.client.wait(job, PATIENCE).state, calls) == ("COMPLETE", [1])
+            assert (board.client.wait(job, TIMEOUT).state, calls) == ("COMPLETE", [1])

@@ -6,7 +6,7 @@ import threading
 import jobboard
 import pytest
 from jobboard import NewJob, errors
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 from support import HOUR, working
 
 
@@ -30,7 +30,7 @@ def test_a_fan_in_sees_all_parts_also_beyond_a_page_and_keep_complete(app, job_b
     while parts := direct.claim_next(500, name="part", lease=HOUR):
         assert direct.finish(jobboard.Consume(part, part.details) for part in parts) == {}
     with working(app):
-        assert [handle.result(PATIENCE) for handle in handles] == [sum(range(1100))] * 2
+        assert [handle.result(TIMEOUT) for handle in handles] == [sum(range(1100))] * 2
     assert handles[0].job.parent_group == "parts"
 
 
@@ -71,7 +71,7 @@ def test_a_worker_notices_a_cancel_and_max_run_long_before_its_next_heartbeat(ap
 
     cancelled, limited = coroutine.post(), thread.post()
     with working(app):
-        assert started.wait(PATIENCE)
+        assert started.wait(TIMEOUT)
         cancelled.cancel()
         wait_for(lambda: len(noticed) == 2)
     with pytest.raises(jobboard.JobCancelled, match="was cancelled"):
@@ -107,7 +107,7 @@ def test_an_unknown_after_group_is_logged(direct, caplog):
 def test_bulk_cancel_and_restore_with_dependants(direct):
     child = direct.post("child", after=direct.post("root"))
     direct.start_bulk("cancel", "name=root")
-    assert direct.wait(child, PATIENCE).state == "TRASHED"
+    assert direct.wait(child, TIMEOUT).state == "TRASHED"
     direct.start_bulk("restore", "name=root", with_dependants=True)
     wait_for(lambda: direct.count() == 2)
 

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import jobboard
 import pytest
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 from support import HOUR, working
 
 tenant = contextvars.ContextVar("tenant", default=None)
@@ -92,23 +92,23 @@ def test_slots_that_all_wait_for_results_are_reported(direct, caplog, monkeypatc
     monkeypatch.setattr("jobboard._worker.watch._DEADLOCK", 0)
     app = jobboard.App()
     child = app.task(name="child")(lambda: None)
-    app.task(name="parent")(lambda: child.post().result(PATIENCE)).post()
+    app.task(name="parent")(lambda: child.post().result(TIMEOUT)).post()
     with working(app, concurrency=1):
         wait_for(lambda: "all 1 slots wait for other jobs (in parent)" in caplog.text)
-        direct.consume(*direct.claim_next(name="child", wait=PATIENCE))
+        direct.consume(*direct.claim_next(name="child", wait=TIMEOUT))
 
 
 def test_a_job_with_a_rate_does_not_wait_in_a_prefetching_worker(direct):
     """It would start together with others, long after the claims that the rate has spaced."""
     app, release = jobboard.App(), threading.Event()
-    busy = app.task(name="busy")(lambda: release.wait(PATIENCE)).post()
+    busy = app.task(name="busy")(lambda: release.wait(TIMEOUT)).post()
     direct.set_group("api", rates=jobboard.Rate(1000, 1))
     with working(app, concurrency=1, prefetch=4):
         wait_for(lambda: direct.get(busy).state == "CLAIMED")
         call = app.task(name="call", group="api")(lambda: None).post()
         wait_for(lambda: any(event.failure == "unstarted" for event in direct.history(call).events))
         release.set()
-        call.result(PATIENCE)
+        call.result(TIMEOUT)
     assert (call.job.claims, call.job.failures) == (1, 0)
 
 
@@ -132,7 +132,7 @@ def test_what_a_task_says_is_seen_at_once(project, direct, level, is_shown):
     wait_for(lambda: "printed" in project.output)
     assert (f"INFO shop [talk {job.uuid}]: logged" in project.output) == is_shown
     worker.terminate()
-    worker.wait(PATIENCE)
+    worker.wait(TIMEOUT)
 
 
 def test_the_core_needs_only_the_standard_library(project, direct):

@@ -7,7 +7,7 @@ import jobboard
 import pytest
 from jobboard import errors
 from jobboard._core import calls
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 from jobboard.testing import LocalCluster
 from support import HOUR, Proxy, refusing_url, working
 
@@ -138,7 +138,7 @@ def test_coroutines_share_one_loop_and_can_post(app):
 
     async def main():
         handles = [await meet.apost(number) for number in range(50)]
-        return [await handle.aresult(PATIENCE) for handle in handles]
+        return [await handle.aresult(TIMEOUT) for handle in handles]
 
     with working(app, concurrency=50):
         assert asyncio.run(main()) == list(range(50))
@@ -152,7 +152,7 @@ def test_only_free_slots_are_claimed_and_stopping_lets_running_jobs_finish(app, 
     @app.task
     def hold():
         started.append(1)
-        release.wait(PATIENCE)
+        release.wait(TIMEOUT)
 
     direct.post_many([hold.job()] * 10)
     with working(app, concurrency=2, prefetch=prefetch, who="w") as worker:
@@ -205,10 +205,10 @@ def test_jobs_that_outlast_the_grace_period_are_abandoned_without_a_failure(app,
 
     job = endless.post().job
     with working(app, grace=0):
-        started.wait(PATIENCE)
+        started.wait(TIMEOUT)
     wait_for(lambda: direct.get(job).state == "UNCLAIMED")
     job = direct.get(job)
-    assert (job.failures, job.lost_claims, cleaned.wait(PATIENCE)) == (0, 0, True)
+    assert (job.failures, job.lost_claims, cleaned.wait(TIMEOUT)) == (0, 0, True)
 
 
 def test_an_idle_worker_adds_nothing_to_the_log(heartbeats, monkeypatch):
@@ -224,7 +224,7 @@ def test_an_idle_worker_adds_nothing_to_the_log(heartbeats, monkeypatch):
     heartbeats.set()
     # Its own node, since the leases of earlier tests end on the shared one.
     with LocalCluster() as node, Proxy(node.urls[0]) as proxy, working(jobboard.App("idle", urls=proxy.url)):
-        direct = jobboard.Client(node.urls, "idle", timeout=PATIENCE)
+        direct = jobboard.Client(node.urls, "idle", timeout=TIMEOUT)
         wait_for(lambda: direct.explain_claim().waiting_claims)
         requests = len(proxy.requests)
         # A new node logs its plan for the archive, so the first period may have an entry.
@@ -236,7 +236,7 @@ def test_a_worker_loses_no_job_when_answers_are_lost(proxy, direct, heartbeats):
     app, runs = jobboard.App(), []
     task = app.task(name="t")(lambda number: runs.append(number))
     direct.post_many(task.job(number) for number in range(100))
-    jobboard.App._redirect = jobboard.Client(proxy.url, direct.board, timeout=PATIENCE)
+    jobboard.App._redirect = jobboard.Client(proxy.url, direct.board, timeout=TIMEOUT)
     proxy.drops = lambda *_: len(proxy.requests) % 3 == 0
     heartbeats.set()
     with working(app):
@@ -247,10 +247,10 @@ def test_a_worker_loses_no_job_when_answers_are_lost(proxy, direct, heartbeats):
 def test_a_proxy_error_neither_fails_a_job_nor_ends_the_worker(proxy, direct):
     app, failed = jobboard.App(), set()
     job = direct.post_many([app.task(name="t", max_failures=1)(lambda: 7).job()])[0]
-    jobboard.App._redirect = jobboard.Client(proxy.url, direct.board, timeout=PATIENCE)
+    jobboard.App._redirect = jobboard.Client(proxy.url, direct.board, timeout=TIMEOUT)
     proxy.answers = lambda method, path: None if path in failed else failed.add(path) or (500, b"oops")
     with working(app):
-        assert direct.wait(job, PATIENCE).result == 7
+        assert direct.wait(job, TIMEOUT).result == 7
     assert {"/v1/claim", "/v1/exchange"} <= failed
 
 

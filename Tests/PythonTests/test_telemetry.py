@@ -3,7 +3,7 @@
 import json
 
 import pytest
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 
 pytestmark = pytest.mark.long
 
@@ -117,7 +117,7 @@ def test_runs_are_spans_and_failures_are_events(project, post, direct):
     known.append(post("thread", "counted"))
     failures[known[-1]] = "KeyError"
     # It starts six processes that import both SDKs, which is slow on a busy machine.
-    status, output = project.start(*WORKER, "--until-idle", "0").wait(3 * PATIENCE), project.output
+    status, output = project.start(*WORKER, "--until-idle", "0").wait(3 * TIMEOUT), project.output
     assert status == 0 and "can't report" not in output and "opentelemetry" not in output, output
 
     spans = read(project, "spans")

@@ -5,7 +5,7 @@ import json
 import jobboard
 import pytest
 from jobboard import NewJob, current, errors
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 from support import HOUR, operations, working
 
 
@@ -23,7 +23,7 @@ def test_a_step_sends_only_itself_and_the_wait_goes_with_the_ending(app, proxy, 
         current().sleep("rest", HOUR)
 
     counting.post()
-    jobboard.App._redirect = jobboard.Client(proxy.url, direct.board, timeout=PATIENCE)
+    jobboard.App._redirect = jobboard.Client(proxy.url, direct.board, timeout=TIMEOUT)
     jobboard.Worker(app, until_idle=0).run()
     *steps, ending = [each for each in operations(proxy) if each["action"] not in ("claim_next", "post")]
     assert (len(steps), len({len(json.dumps(step)) for step in steps})) == (20, 1)
@@ -41,12 +41,12 @@ def test_a_workflow_has_each_effect_once_without_exchanges(app, proxy, direct):
         return current().wait_for("go"), current().job.signals
 
     proxy.lack_exchanges()
-    jobboard.App._redirect = jobboard.Client(proxy.url, direct.board, timeout=PATIENCE)
+    jobboard.App._redirect = jobboard.Client(proxy.url, direct.board, timeout=TIMEOUT)
     handle = parent.post()
     with working(app):
         wait_for(lambda: any(step.name == "go" for step in direct.steps(handle)))
         handle.signal("go", 1)
-        assert (handle.result(PATIENCE), calls) == ([1, []], ["a", "child"])
+        assert (handle.result(TIMEOUT), calls) == ([1, []], ["a", "child"])
 
 
 def test_both_clients_record_suspend_signal_and_restore(client):

@@ -6,7 +6,7 @@ import datetime
 import jobboard
 import pytest
 from jobboard import NewJob, _journal, current, errors
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 from jobboard._worker import outcomes
 from support import HOUR, working
 
@@ -68,7 +68,7 @@ def test_sleeps_and_timeouts_end_by_the_cluster_s_clock_and_a_late_signal_change
         return answer
 
     with working(app):
-        assert impatient.post().result(PATIENCE) == "too late"
+        assert impatient.post().result(TIMEOUT) == "too late"
 
 
 @pytest.mark.parametrize("is_early", [False, True])
@@ -179,7 +179,7 @@ def test_children_beyond_a_quota_are_called_in_parts_and_a_pause_postpones_their
     with working(app):
         wait_for(lambda: "is postponed" in caplog.text)
         part.client.resume()
-        assert handle.result(PATIENCE) == list(range(8))
+        assert handle.result(TIMEOUT) == list(range(8))
     assert (handle.job.failures, handle.job.claims) == (0, 1)
 
 
@@ -335,7 +335,7 @@ def test_supervised_processes_and_isolated_tasks_are_suspended_too(project, dire
     for job in jobs:
         wait_for(lambda job=job: states(direct, job) == {"one": "done", "child": "done", "go": "pending"})
         direct.signal(job, "go", job.name)
-    ends = [direct.wait(job, PATIENCE) for job in jobs]
+    ends = [direct.wait(job, TIMEOUT) for job in jobs]
     assert [(job.result, job.claims, job.failures) for job in ends] == [([2, job.name], 1, 0) for job in jobs]
     worker.terminate()
-    assert worker.wait(PATIENCE) == 0 and "Traceback" not in project.output
+    assert worker.wait(TIMEOUT) == 0 and "Traceback" not in project.output

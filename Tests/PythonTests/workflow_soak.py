@@ -25,7 +25,7 @@ from pathlib import Path
 import jobboard
 import soaked_workflows as tasks
 import unruly
-from jobboard._nodes import PATIENCE, Failure, wait_for
+from jobboard._nodes import TIMEOUT, Failure, wait_for
 from jobboard.testing import LocalCluster
 from soak import has_children, server
 from workflow_verdict import Record
@@ -153,13 +153,13 @@ class Soak:
         for seat in SEATS:
             self.stop_worker(seat)
         record, states = self.record, ("unclaimed", "claimed", "complete", "trashed")
-        record.exit_codes = [process.wait(PATIENCE) for process in self.deployed]
+        record.exit_codes = [process.wait(TIMEOUT) for process in self.deployed]
         record.left, record.notes = unruly.processes(str(self.folder)), tasks.notes(self.folder)
         record.jobs = [job for client in self.boards.values() for state in states for job in client.jobs(state=state)]
 
 
 def soak(folder, seed, workflows, seconds, factor=1, program=None):
-    with LocalCluster(3, program) as nodes, jobboard.Client(nodes.urls, timeout=PATIENCE) as client:
+    with LocalCluster(3, program) as nodes, jobboard.Client(nodes.urls, timeout=TIMEOUT) as client:
         run = Soak(nodes, client, folder, seed, workflows, factor)
         try:
             run.run(seconds)

@@ -9,7 +9,7 @@ import threading
 from contextlib import contextmanager
 
 from Harness.cluster import SETTINGS, program
-from jobboard._nodes import PATIENCE, Nodes, wait_for
+from jobboard._nodes import TIMEOUT, Nodes, wait_for
 
 TLS = {"ca_file": "pki/ca.pem", "cert_file": "pki/node-{node}.pem", "key_file": "pki/node-{node}.key"}
 SECURE = {"tls": TLS, "access_file": "access.json"}
@@ -48,7 +48,7 @@ class Cluster(Nodes):
     def output(self, *arguments, status=0):
         """What a command prints, on both streams."""
         process = self.spawn(arguments, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-        output = process.communicate(timeout=PATIENCE)[0]
+        output = process.communicate(timeout=TIMEOUT)[0]
         assert process.returncode == status, output
         return output
 
@@ -68,13 +68,13 @@ class Cluster(Nodes):
         return context
 
     def connect(self, port, certificate=None, node=1):
-        plain = socket.create_connection(("127.0.0.1", self.nodes[node][port]), timeout=PATIENCE)
+        plain = socket.create_connection(("127.0.0.1", self.nodes[node][port]), timeout=TIMEOUT)
         return self.context(certificate).wrap_socket(plain, server_hostname="127.0.0.1")
 
     def open(self, path, token=None, body=None, *, method=None, node=1, port=None, plain=False, headers=()):
         address = ("127.0.0.1", port or self.nodes[node]["http_port"])
         kind = http.client.HTTPConnection if plain else http.client.HTTPSConnection
-        connection = kind(*address, timeout=PATIENCE, **({} if plain else {"context": self.context()}))
+        connection = kind(*address, timeout=TIMEOUT, **({} if plain else {"context": self.context()}))
         fields = {"Connection": "close", **dict(headers)}
         fields |= {"Authorization": f"Bearer {token}"} if token else {}
         fields |= {} if body is None else {"Content-Type": "application/json"}

@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 from Harness.backups import Board
-from jobboard._nodes import PATIENCE
+from jobboard._nodes import TIMEOUT
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="only root can run a command as another user")
 NODE = "--config cluster.json --node 1 --data"
@@ -44,7 +44,7 @@ def test_a_denial_names_the_uid_and_the_chown(cluster, command, remedy):
         user = {"user": 1234, "group": 5678, "extra_groups": [], "pass_fds": [program.fileno()]}
         path = f"/proc/self/fd/{program.fileno()}"
         process = cluster.spawn(command.split(), path, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, **user)
-    output, _ = process.communicate(timeout=PATIENCE)
+    output, _ = process.communicate(timeout=TIMEOUT)
     # The node may run as another user than its check.
     assert (process.returncode == 0) == (command == f"serve --check {NODE} mount"), output
     assert "Permission denied for uid 1234" in output and remedy in output, output

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 from Harness.cluster import gives_up
-from jobboard._nodes import PATIENCE, PORTS, wait_for
+from jobboard._nodes import PORTS, TIMEOUT, wait_for
 from secure import SECURE, TLS, Cluster
 
 pytestmark = pytest.mark.long
@@ -77,10 +77,10 @@ def test_a_peer_needs_its_own_valid_certificate(cluster, strangers, certificate)
 
 def test_plain_text_is_refused_on_every_port(cluster):
     before = cluster.refused("plain")
-    with socket.create_connection(("127.0.0.1", cluster.nodes[1]["peer_port"]), timeout=PATIENCE) as connection:
+    with socket.create_connection(("127.0.0.1", cluster.nodes[1]["peer_port"]), timeout=TIMEOUT) as connection:
         connection.sendall(peer_hello(2))
         assert connection.recv(100) == b""
-    with socket.create_connection(("127.0.0.1", cluster.nodes[1]["client_port"]), timeout=PATIENCE) as connection:
+    with socket.create_connection(("127.0.0.1", cluster.nodes[1]["client_port"]), timeout=TIMEOUT) as connection:
         connection.sendall(client_hello({3: cluster.admin.encode()}))
         assert b"127.0.0.1" not in read_frame(connection)
     assert cluster.refused("plain") == before + 2

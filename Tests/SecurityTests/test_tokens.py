@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from Harness.cluster import in_time
-from jobboard._nodes import PATIENCE, free_port, wait_for
+from jobboard._nodes import TIMEOUT, free_port, wait_for
 
 
 def test_a_revoked_token_ends_its_connections_waits_and_streams(cluster):
@@ -28,9 +28,9 @@ def test_a_revoked_token_ends_its_connections_waits_and_streams(cluster):
     bystander = cluster.open("/v1/boards/stays/claim", cluster.admin, {"who": "w", "wait_ms": 50_000})
     wait_for(lambda: parked() >= before + 4)
     cluster.revoke("leaver")
-    assert "revoked" in watch.communicate(timeout=PATIENCE)[0] and watch.returncode == 6
+    assert "revoked" in watch.communicate(timeout=TIMEOUT)[0] and watch.returncode == 6
     # An earlier copy of the claim may have been applied, for all the client knows.
-    assert "revoked" in claim.communicate(timeout=PATIENCE)[0] and claim.returncode == 8
+    assert "revoked" in claim.communicate(timeout=TIMEOUT)[0] and claim.returncode == 8
     assert poll.getresponse().status == 401
     stream.read()
     for board in ("left", "stays"):

@@ -10,7 +10,7 @@ from unittest import mock
 import jobboard
 import pytest
 from jobboard._core import calls, sharing
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 from PythonTests.support import Interrupted, deadline, frozen
 from taskflow import exceptions, states
 from taskflow.jobs import backends, base
@@ -66,7 +66,7 @@ def test_consumes_that_share_a_request_have_their_own_outcomes(board, monkeypatc
     for job in jobs:
         board.claim(job, "w")
     board.force_release(lost, "stuck")
-    monkeypatch.setattr(sharing, "GATHERING", PATIENCE)
+    monkeypatch.setattr(sharing, "GATHERING", TIMEOUT)
     monkeypatch.setattr(board._client._transport, "_attempt", attempt)
     with ThreadPoolExecutor(3) as threads:
         consumes = [threads.submit(board.consume, first, "w")]
@@ -159,7 +159,7 @@ def test_details_and_limits(board):
     job = board.post("x", details={"password": "hunter2", "at": datetime.datetime(2030, 1, 1), "id": uuid.UUID(int=1)})
     (listed,) = board.iterjobs()
     assert listed.details["at"].startswith("2030-01-01T") and "password" in str(job) and "hunter2" not in f"{job} {listed!r}"
-    assert abs(listed.created_on - datetime.datetime.now()) < datetime.timedelta(seconds=PATIENCE)
+    assert abs(listed.created_on - datetime.datetime.now()) < datetime.timedelta(seconds=TIMEOUT)
     with pytest.raises(exceptions.JobFailure, match="1048576 bytes"):
         board.post("x", details={"a": "x" * 1_100_000})
     for book in ("first", uuid.uuid4().hex):
@@ -175,17 +175,17 @@ def test_waits_end_when_another_board_acts(board, open_board):
     with ThreadPoolExecutor(1) as thread:
         arrival = thread.submit(lambda: list(board.wait()))
         job = other.post("x")
-        (seen,) = arrival.result(PATIENCE)
+        (seen,) = arrival.result(TIMEOUT)
         end = thread.submit(seen.wait)
         other.claim(job, "w")
         other.consume(job, "w")
-        assert end.result(PATIENCE)
+        assert end.result(TIMEOUT)
 
 
 def listen(board):
     notifications = queue.Queue()
     board.notifier.register("*", lambda kind, details: notifications.put((kind, details["job"].name, details["job"].details)))
-    return lambda: notifications.get(timeout=PATIENCE)
+    return lambda: notifications.get(timeout=TIMEOUT)
 
 
 def test_notifications(board):
@@ -224,11 +224,11 @@ def test_notifications_continue_after_their_events_are_discarded(board, open_boa
 
 def test_the_post_after_an_interrupted_one_avoids_the_frozen_node(cluster, open_board, monkeypatch):
     def attempt(request, node, security, wait, _, make=calls.Request.attempt):
-        return make(request, node, security, wait, PATIENCE)
+        return make(request, node, security, wait, TIMEOUT)
 
     monkeypatch.setattr(calls.Request, "attempt", attempt)
     leader = cluster.leader()
-    board = open_board(hosts=sorted(cluster.urls, key=lambda url: url != cluster.urls[leader - 1]), timeout=PATIENCE)
+    board = open_board(hosts=sorted(cluster.urls, key=lambda url: url != cluster.urls[leader - 1]), timeout=TIMEOUT)
     with frozen(cluster, leader):
         with pytest.raises(Interrupted), deadline(0.5):
             board.post("interrupted")

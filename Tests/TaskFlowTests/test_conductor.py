@@ -4,7 +4,7 @@ from unittest import mock
 
 import pytest
 from jobboard._core import calls
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 from jobboard.testing import LocalCluster
 from taskflow import engines, exceptions, task
 from taskflow.conductors import backends
@@ -19,7 +19,7 @@ steps, release = [], threading.Event()
 class Step(task.Task):
     def execute(self):
         steps.append(self.name)
-        release.wait(PATIENCE)
+        release.wait(TIMEOUT)
 
 
 def two_steps():
@@ -49,7 +49,7 @@ def conducting(board, **options):
     finally:
         release.set()
         conductor.stop()
-        assert conductor.wait(PATIENCE)
+        assert conductor.wait(TIMEOUT)
 
 
 def test_a_lost_claim_suspends_the_engine_and_the_next_owner_resumes(board, heartbeats):
@@ -60,9 +60,9 @@ def test_a_lost_claim_suspends_the_engine_and_the_next_owner_resumes(board, hear
         heartbeats.set()
         wait_for(lambda: future.job.claim_lost)
         release.set()
-        assert future.result(PATIENCE) is False and steps == ["first"]
+        assert future.result(TIMEOUT) is False and steps == ["first"]
         board._client.restore(job.uuid)
-        assert job.wait(PATIENCE) and steps == ["first", "second"]
+        assert job.wait(TIMEOUT) and steps == ["first", "second"]
 
 
 def test_an_idle_conductor_only_sends_heartbeats(open_board, heartbeats, monkeypatch):
@@ -107,7 +107,7 @@ def test_a_failure_of_the_board_does_not_end_the_conductor(board):
     board.claim_next = fail_once
     release.set()
     with conducting(board, wait_timeout=0.01):
-        assert post(board).wait(PATIENCE) and steps == ["first", "second"]
+        assert post(board).wait(TIMEOUT) and steps == ["first", "second"]
 
 
 def test_a_job_that_is_abandoned_after_a_failure_is_delayed(board):

@@ -6,7 +6,7 @@ import sys
 import uuid
 
 import pytest
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 
 pytestmark = pytest.mark.long
 
@@ -37,7 +37,7 @@ def execute(self, bottles_left):
 example.TakeABottleDown.execute = execute
 example.JB_CONF["ttl"] = 2
 """
-    assert start("99_bottles", setup + "example.run_poster()", tmp_path / "poster").wait(PATIENCE) == 0
+    assert start("99_bottles", setup + "example.run_poster()", tmp_path / "poster").wait(TIMEOUT) == 0
     outputs = [tmp_path / "first", tmp_path / "second"]
     first = start("99_bottles", setup + until_nine + "example.run_conductor()", outputs[0])
     try:
@@ -45,7 +45,7 @@ example.JB_CONF["ttl"] = 2
     finally:
         first.kill()
         first.wait()
-    assert start("99_bottles", setup + "example.run_conductor(only_run_once=True)", outputs[1]).wait(PATIENCE) == 0
+    assert start("99_bottles", setup + "example.run_conductor(only_run_once=True)", outputs[1]).wait(TIMEOUT) == 0
     before, after = ([int(count) for count in re.findall(r"(\d+) bottles of beer", file.read_text())] for file in outputs)
     # The verse that was being sung may be repeated.
     assert after[0] in (before[-1], before[-1] - 1) and sorted({*before, *after}) == list(range(12))
@@ -62,6 +62,6 @@ sys.exit(example.main())
 """
     process = start("jobboard_produce_consume_colors", code, tmp_path / "output")
     try:
-        assert process.wait(PATIENCE) == 0, (tmp_path / "output").read_text()
+        assert process.wait(TIMEOUT) == 0, (tmp_path / "output").read_text()
     finally:
         process.kill()

@@ -4,7 +4,7 @@ import contextlib
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 from jobboard.testing import LocalCluster
 from taskflow import engines, exceptions
 from taskflow.conductors import backends
@@ -38,7 +38,7 @@ def cluster():
 @pytest.fixture
 def board(cluster, open_board):
     cluster.start()
-    return open_board(impl_memory.MemoryBackend(), hosts=cluster.urls, timeout=PATIENCE, ttl=3600)
+    return open_board(impl_memory.MemoryBackend(), hosts=cluster.urls, timeout=TIMEOUT, ttl=3600)
 
 
 @pytest.fixture
@@ -73,15 +73,15 @@ def conducting_in_an_outage(cluster, board, kind, call, caplog):
             yield
         finally:
             conductor.stop()
-        run.result(PATIENCE)
+        run.result(TIMEOUT)
 
 
 @pytest.mark.parametrize(("kind", "call"), OUTAGES)
 def test_a_conductor_continues_after_an_outage(cluster, board, job, kind, call, caplog):
     with conducting_in_an_outage(cluster, board, kind, call, caplog):
-        board._client._cluster.timeout = PATIENCE
+        board._client._cluster.timeout = TIMEOUT
         cluster.start()
-        assert job.wait(PATIENCE) and board._client.get(job.uuid).state == "COMPLETE"
+        assert job.wait(TIMEOUT) and board._client.get(job.uuid).state == "COMPLETE"
         assert [entity.kind for entity in board._client.entities()] == ["conductor"]
 
 
@@ -89,7 +89,7 @@ def test_a_conductor_continues_after_an_outage(cluster, board, job, kind, call, 
 def test_a_conductor_can_be_stopped_during_an_outage(cluster, board, job, kind, call, caplog):
     with conducting_in_an_outage(cluster, board, kind, call, caplog):
         pass
-    board._client._cluster.timeout = PATIENCE
+    board._client._cluster.timeout = TIMEOUT
     cluster.start()
     assert job.state == "UNCLAIMED"
 

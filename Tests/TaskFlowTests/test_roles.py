@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 from jobboard import errors
-from jobboard._nodes import PATIENCE
+from jobboard._nodes import TIMEOUT
 from jobboard.testing import LocalCluster
 from taskflow import engines, exceptions
 from taskflow.conductors import backends
@@ -49,10 +49,10 @@ def test_a_conductor_runs_a_posted_job(board_for, kind, roles):
     conductor = backends.fetch(kind, "test-conductor", board_for(roles), persistence=poster._persistence)
     threading.Thread(target=conductor.run, daemon=True).start()
     try:
-        assert job.wait(PATIENCE) and reader._client.get(job.uuid).state == "COMPLETE"
+        assert job.wait(TIMEOUT) and reader._client.get(job.uuid).state == "COMPLETE"
     finally:
         conductor.stop()
-        assert conductor.wait(PATIENCE)
+        assert conductor.wait(TIMEOUT)
 
 
 def test_claims_need_only_work(board_for):

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import jobboard
 import pytest
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 from jobboard.testing import LocalCluster
 
 PROGRAMS = Path(sys.executable).parent
@@ -64,7 +64,7 @@ def folder(cluster, tmp_path):
 
 
 def run(folder, program, *arguments):
-    return subprocess.run([PROGRAMS / program, *arguments], cwd=folder, capture_output=True, text=True, timeout=2 * PATIENCE)
+    return subprocess.run([PROGRAMS / program, *arguments], cwd=folder, capture_output=True, text=True, timeout=2 * TIMEOUT)
 
 
 def test_the_launcher_makes_octavia_accept_the_driver(folder):

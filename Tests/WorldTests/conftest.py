@@ -4,7 +4,7 @@ from contextlib import ExitStack
 
 import pytest
 from Harness.cluster import program
-from jobboard._nodes import PATIENCE, Nodes
+from jobboard._nodes import TIMEOUT, Nodes
 
 
 class Shell:
@@ -31,7 +31,7 @@ class Shell:
     def __call__(self, *arguments, stdin=b"", status=0, **options):
         """Returns what it printed, on both streams."""
         process = self.start(*arguments, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, **options)
-        output = process.communicate(stdin, timeout=PATIENCE)[0].decode()
+        output = process.communicate(stdin, timeout=TIMEOUT)[0].decode()
         assert process.returncode == status, output
         return output
 

@@ -14,7 +14,7 @@ import jobboard
 import pytest
 from Harness.cluster import Cluster, program
 from jobboard import NewJob
-from jobboard._nodes import PATIENCE, free_port, wait_for
+from jobboard._nodes import TIMEOUT, free_port, wait_for
 from test_http import ask
 
 PLAIN, SECURE = re.findall(r"```nginx\n(.*?)```", (Path(__file__).resolve().parents[2] / "Docs/HTTP.md").read_text(), re.S)
@@ -87,7 +87,7 @@ class SecureSite:
         """As the console at the public name does."""
         trust = ssl.create_default_context(cafile=self.public_ca)
         headers |= {"Host": PUBLIC_NAME, "Origin": f"https://{PUBLIC_NAME}", "Content-Type": "application/json"}
-        with contextlib.closing(http.client.HTTPSConnection("127.0.0.1", self.port, timeout=PATIENCE, context=trust)) as proxy:
+        with contextlib.closing(http.client.HTTPSConnection("127.0.0.1", self.port, timeout=TIMEOUT, context=trust)) as proxy:
             proxy.request("POST", path, json.dumps(body), headers)
             return proxy.getresponse()
 
@@ -100,7 +100,7 @@ def site():
 
 def test_nginx_before_a_secure_cluster(site):
     path, job = "/v1/boards/b/jobs", {"name": "x"}
-    with site.proxy(), jobboard.Client(site.url, "b", timeout=PATIENCE, tls_ca=site.public_ca, token=site.token) as client:
+    with site.proxy(), jobboard.Client(site.url, "b", timeout=TIMEOUT, tls_ca=site.public_ca, token=site.token) as client:
         assert site.post(path, job).status == 401
         cookie = site.post("/v1/login", {"token": site.token}).headers["Set-Cookie"].split(";")[0]
         assert [site.post(path, job, Cookie=cookie).status for _ in site.cluster.nodes] == [201] * 3

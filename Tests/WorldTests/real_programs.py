@@ -15,7 +15,7 @@ from pathlib import Path
 import jobboard
 import pytest
 from jobboard import Consume, NewJob
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 from jobboard.testing import LocalCluster, find_program
 from selenium import webdriver
 
@@ -23,7 +23,7 @@ SECRET = {"insecure": True, "secret": "9f3c1b7e5a2d4c60818f0e6b7d5a3c21"}
 
 
 def run(*command, **options):
-    done = subprocess.run(list(map(str, command)), capture_output=True, text=True, timeout=5 * PATIENCE, **options)
+    done = subprocess.run(list(map(str, command)), capture_output=True, text=True, timeout=5 * TIMEOUT, **options)
     assert done.returncode == 0, done.stdout + done.stderr
     return done.stdout
 
@@ -52,7 +52,7 @@ def browser():
 
 def test_event_source_continues_across_a_repair(tmp_path):
     with LocalCluster(3) as cluster, browser() as driver:
-        client = jobboard.Client(cluster.urls, "b", timeout=PATIENCE)
+        client = jobboard.Client(cluster.urls, "b", timeout=TIMEOUT)
         driver.get(cluster.urls[0] + "/v1/version")
         driver.execute_script("""
             window.seen = []; window.opened = 0; window.source = new EventSource('/v1/events?from=0');
@@ -95,7 +95,7 @@ def mounted(tmp_path):
 def test_jobs_can_be_finished_on_a_full_copy_on_write_disk(shell, mounted, kind):
     disk, cluster = mounted(kind), shell.cluster(segment_bytes=64 << 20, log_level="warning")
     cluster.launch(1, "--data", disk / "data")
-    client = jobboard.Client(cluster.url(), "b", timeout=PATIENCE)
+    client = jobboard.Client(cluster.url(), "b", timeout=TIMEOUT)
     client.post_many([NewJob("x")] * 3000)
     wait_for(lambda: sum(file.stat().st_size >= 64 << 20 for file in (disk / "data").iterdir() if file.name != "lock") >= 3)
     if kind == "xfs":
@@ -117,7 +117,7 @@ def test_a_disk_that_stalls_for_three_seconds_fails_no_call(shell, mounted, froz
     cluster.launch(1, "--data", disk / "1")
     cluster.start()
     del shell.variables["JOBBOARD_NODES"]
-    client = jobboard.Client(cluster.url(3), "b", timeout=PATIENCE)
+    client = jobboard.Client(cluster.url(3), "b", timeout=TIMEOUT)
     client.post("first")
     shell("transfer-leader", 1 if frozen == "leader" else 2, "--config", "cluster.json")
 
@@ -135,14 +135,14 @@ def test_a_disk_that_stalls_for_three_seconds_fails_no_call(shell, mounted, froz
     print(f"the longest wait for a post was {max(waits):.2f} s")
     assert max(waits) < 2.9
     cluster.check()
-    stalled = jobboard.Client(cluster.url(1), "b", timeout=PATIENCE)
+    stalled = jobboard.Client(cluster.url(1), "b", timeout=TIMEOUT)
     wait_for(lambda: len(list(stalled.jobs(fresh=False))) == len(waits) + 1)
 
 
 def test_ramfs_is_not_full(shell, mounted):
     cluster = shell.cluster()
     cluster.launch(1, "--data", mounted("ramfs") / "data")
-    jobboard.Client(cluster.url(), timeout=PATIENCE).post("x")
+    jobboard.Client(cluster.url(), timeout=TIMEOUT).post("x")
 
 
 def isolated(folder, hosts, script):
@@ -158,7 +158,7 @@ def isolated(folder, hosts, script):
     """
     environment = {"PATH": os.environ["PATH"] + ":/usr/sbin"}
     return run(
-        "unshare", "-nmpf", "timeout", PATIENCE, "bash", "-c", textwrap.dedent(prologue + script), cwd=folder, env=environment
+        "unshare", "-nmpf", "timeout", TIMEOUT, "bash", "-c", textwrap.dedent(prologue + script), cwd=folder, env=environment
     )
 
 
@@ -216,6 +216,6 @@ def test_200_deploys_fail_no_job_and_complete_none_falsely(shell, client):
         for pid in commands * (not options):
             with contextlib.suppress(ProcessLookupError):
                 os.killpg(int(pid), signal.SIGTERM)
-        assert worker.wait(PATIENCE) == 0
+        assert worker.wait(TIMEOUT) == 0
     status, finished = client.status(), set((shell.folder / "finished").read_text().split())
     assert (status.trashed, status.claimed) == (0, 0) and {job.uuid for job in client.jobs(state="complete")} <= finished

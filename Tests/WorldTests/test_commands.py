@@ -10,7 +10,7 @@ import subprocess
 import pytest
 from Harness.cluster import gives_up
 from jobboard import NewJob
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 
 
 @pytest.mark.long
@@ -51,7 +51,7 @@ def test_set_delay_and_wait(shell, client):
     waiting = shell.start("wait", job.uuid, "-o", "json", stdout=subprocess.PIPE)
     shell("set", job.uuid, "--now")
     client.consume(client.claim(job), 7)
-    assert json.loads(waiting.communicate(timeout=PATIENCE)[0])["result"] == 7 and waiting.returncode == 0
+    assert json.loads(waiting.communicate(timeout=TIMEOUT)[0])["result"] == 7 and waiting.returncode == 0
     client.trash(trashed := client.post("x"))
     shell("wait", trashed.uuid, status=4)
 
@@ -130,7 +130,7 @@ def test_a_job_is_given_back_even_if_the_signal_handler_runs_late(shell, client)
         shell("wait", job.uuid, "--for", "500ms", status=7)
     finally:
         ptrace(detach, worker.pid, None, ctypes.c_void_p(signal.SIGTERM))
-    assert worker.wait(PATIENCE) == 0
+    assert worker.wait(TIMEOUT) == 0
     assert (client.get(job).state, client.get(job).failures) == ("UNCLAIMED", 0)
 
 

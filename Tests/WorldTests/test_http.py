@@ -9,14 +9,14 @@ from contextlib import closing
 
 import pytest
 from jobboard import errors
-from jobboard._nodes import PATIENCE, free_port, is_ready, wait_for
+from jobboard._nodes import TIMEOUT, free_port, is_ready, wait_for
 from jobboard.testing import LocalCluster
 
 JSON = {"Content-Type": "application/json"}
 
 
 def ask(url, path, body=None, headers=None, method=None):
-    with closing(http.client.HTTPConnection(url.removeprefix("http://"), timeout=PATIENCE)) as connection:
+    with closing(http.client.HTTPConnection(url.removeprefix("http://"), timeout=TIMEOUT)) as connection:
         body = json.dumps(body).encode() if isinstance(body, dict) else body
         connection.request(method or ("POST" if body else "GET"), path, body, (JSON if body else {}) | (headers or {}))
         reply = connection.getresponse()
@@ -59,7 +59,7 @@ def test_an_offer_to_upgrade_is_answered_and_closes_the_connection(board):
 
 def test_http_1_0_gets_no_chunks(client):
     host, port = client.urls[0].removeprefix("http://").split(":")
-    with socket.create_connection((host, port), timeout=PATIENCE) as connection, connection.makefile("rb") as reply:
+    with socket.create_connection((host, port), timeout=TIMEOUT) as connection, connection.makefile("rb") as reply:
         connection.sendall(b"GET /v1/events HTTP/1.0\r\nAccept: application/x-ndjson\r\n\r\n")
         assert b"chunked" not in b"".join(iter(reply.readline, b"\r\n")) and json.loads(reply.readline())
 

@@ -6,7 +6,7 @@ import socket
 from urllib.parse import urlsplit
 
 import pytest
-from jobboard._nodes import PATIENCE, free_port, is_ready, wait_for
+from jobboard._nodes import TIMEOUT, free_port, is_ready, wait_for
 
 CLAIMS = {
     "boards/BOARD/claim": {},
@@ -17,7 +17,7 @@ CLAIMS = {
 
 
 def connect(url):
-    return socket.create_connection(("127.0.0.1", urlsplit(url).port), timeout=PATIENCE)
+    return socket.create_connection(("127.0.0.1", urlsplit(url).port), timeout=TIMEOUT)
 
 
 def request(method, path, body=None, headers=""):
