@@ -20,10 +20,29 @@ struct SizeTests {
         "Values": "what only some jobs have",
     ]
 
-    @Test func `no Swift file has more than 350 lines`() {
-        for file in SourceTree.swift {
+    @Test func `no file of code has more than 350 lines`() {
+        for file in SourceTree.swift + SourceTree.otherCode {
             let count = file.lines.count - (file.text.hasSuffix("\n") ? 1 : 0)
             #expect(count <= Self.mostLines, "\(file.path): split it, each part named after what it is about")
+        }
+    }
+
+    @Test(arguments: [".py", ".go", ".ts", "Scripts/compare-speed"])
+    func `the rules reach the other languages, and scripts without an extension`(ending: String) {
+        let isFound = SourceTree.otherCode.contains { $0.path.hasSuffix(ending) }
+        #expect(isFound)
+    }
+
+    @Test func `the README has fewer than 8,000 bytes`() throws {
+        let size = try #require(SourceTree.file("README.md")).text.utf8.count
+        #expect(size < 8000, "move details into the manual")
+    }
+
+    @Test func `no release has more than 20 entries in the changelog`() throws {
+        for release in try #require(SourceTree.file("CHANGELOG.md")).text.components(separatedBy: "\n## ") {
+            let lines = release.split(separator: "\n")
+            let entries = lines.count { $0.hasPrefix("- ") }
+            #expect(entries <= 20, "\(lines[0])")
         }
     }
 

@@ -20,20 +20,31 @@ struct SourceTree {
 
     /// The files with these endings.
     static func read(_ kinds: [String]) -> [File] {
-        var paths = ["README.md", "ARCHITECTURE.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "Package.swift"]
-        for folder in ["Sources", "Tests", "Benchmarks", "Docs", "Examples", "Clients"] {
-            let all =
-                FileManager.default.enumerator(atPath: root.appending(path: folder).path)?.compactMap { $0 as? String } ?? []
-            paths += all.map { "\(folder)/\($0)" }
-        }
-        let chosen = paths.filter { path in kinds.contains { path.hasSuffix($0) } && !path.contains("/.build/") }
-        return chosen.sorted().compactMap { path in
-            guard let text = try? String(contentsOf: root.appending(path: path), encoding: .utf8) else { return nil }
-            return File(path: path, text: text)
-        }
+        let top = ["README.md", "ARCHITECTURE.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "Package.swift"]
+        let all = top + ["Sources", "Tests", "Benchmarks", "Docs", "Examples", "Clients", "Deploy", "Site"].flatMap(paths)
+        return all.filter { path in kinds.contains { path.hasSuffix($0) } }.sorted().compactMap(file)
+    }
+
+    static func file(_ path: String) -> File? {
+        (try? String(contentsOf: root.appending(path: path), encoding: .utf8)).map { File(path: path, text: $0) }
+    }
+
+    /// Everything below a folder, except what tools build or install there.
+    private static func paths(in folder: String) -> [String] {
+        let generated: Set<Substring> = [".build", ".venv", "dist", "node_modules"]
+        let all = FileManager.default.enumerator(atPath: root.appending(path: folder).path)?.compactMap { $0 as? String } ?? []
+        return all.filter { generated.isDisjoint(with: $0.split(separator: "/")) }.map { "\(folder)/\($0)" }
     }
 
     static let swift = files.filter(\.isSwift)
+
+    /// Python, Go and TypeScript, except the files that `Scripts/lint` skips.
+    static let otherCode: [File] = {
+        let scripts = ["Scripts", "Benchmarks"].flatMap(paths).filter { !$0.contains(".") }.compactMap(file)
+        let all = read([".py", ".go", ".ts"]) + scripts.filter { $0.text.hasPrefix("#!/usr/bin/env python") }
+        let exempt = Set(file("Scripts/lint-exempt.txt")!.lines.map { String($0) })
+        return all.filter { !exempt.contains($0.path) }
+    }()
 
     /// The document with a table that has this header, and the table's rows, each as its cells.
     static func table(_ header: String) -> [[String]] {

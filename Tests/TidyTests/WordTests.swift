@@ -47,7 +47,8 @@ struct WordTests {
     @Test func `sources, tests and documents use the words of the glossary`() throws {
         let starts = Dictionary(grouping: Self.banned) { $0.words[0] }
         var findings: [(path: String, what: String)] = []
-        for file in SourceTree.files where file.path != "Docs/Glossary.md" && !file.path.hasPrefix("Tests/TidyTests/") {
+        let files = SourceTree.files + SourceTree.otherCode
+        for file in files where file.path != "Docs/Glossary.md" && !file.path.hasPrefix("Tests/TidyTests/") {
             let words = Self.words(of: file.text)
             for start in words.indices {
                 guard let candidates = starts[words[start].word] else { continue }
