@@ -16,8 +16,8 @@ struct BoardSetCommand: AsyncParsableCommand {
             --keep-complete and --keep-complete-bytes limit the jobs in memory. Older ones are read from the nodes' disks, \
             within finished_bytes and journal_days, unless either option is 0. --keep-complete-for applies to both.
 
-            Raising a limit brings no job back. The trash is checked at intervals of a sixteenth of --keep-trashed-for, so with \
-            16d, a job may stay for 17 days.
+            Deleted jobs don't return if you raise a limit. The trash is checked at intervals of a sixteenth of \
+            --keep-trashed-for, so with 16d, a job may stay for 17 days.
 
             Examples:
               jobboard board set reports --keep-complete 100000 --keep-complete-for 7d

@@ -14,7 +14,7 @@ struct CancelCommand: AsyncParsableCommand, JobCommand {
             with exit code 4. The role cancel is enough if you give the whole uuid. For many jobs, use 'jobboard bulk \
             cancel-jobs'.
 
-            A job that is already in the trash keeps its last failure.
+            A job that is already in the trash keeps its last failure, so purge it to keep it out of a bulk retry.
 
             A cancelled job's command may take six seconds to stop. Its 'jobboard work' counts it against the group's --running \
             until then, but other workers don't. If the group's next job has a --max-run, it waits on the board meanwhile, \
