@@ -1,6 +1,6 @@
 package import BoardRules
 
-// The encoding of the archive's plans, records and status. See `Docs/Formats/Archive.md`.
+// The encoding of the archive's plans, records and status. `Docs/Formats/Archive.md` has those that are stored.
 
 extension ByteWriter {
     package mutating func archivePlan(_ plan: ArchivePlan, of part: ArchivePart) {
