@@ -21,6 +21,7 @@ import record_programs
 import record_stopped
 import record_stored
 import scenarios
+import scenarios_http
 import scenarios_results
 import wire
 from Harness.cluster import Cluster
@@ -35,7 +36,7 @@ CLIENT_COMMANDS = scenarios.CLIENT_COMMANDS + scenarios.FLOW_COMMANDS + scenario
 # Each has a name, the number of nodes, and steps.
 CONVERSATIONS = [
     ("commands", 1, CLIENT_COMMANDS + scenarios.OTHER_COMMANDS + scenarios_results.OTHER_COMMANDS),
-    ("http", 1, scenarios.ROUTES + scenarios_results.ROUTES),
+    ("http", 1, scenarios_http.ROUTES + scenarios_results.ROUTES),
     ("security", 1, scenarios.SECURITY + scenarios_results.ROLES),
     ("members", 4, scenarios.MEMBERS),
     ("copy", 2, scenarios_results.COPY),
@@ -83,7 +84,7 @@ def binary_conversation(program):
             talk.perform(step)
         cluster.spawn(["gateway", "--port", talk.http_port], stderr=subprocess.DEVNULL)
         wait_for(lambda: is_ready(talk.http_port), "the gateway")
-        for step in scenarios.THROUGH_GATEWAY:
+        for step in scenarios_http.THROUGH_GATEWAY:
             talk.perform(step)
         # A wait whose HTTP client goes away is cancelled.
         waits = tags(proxy.frames).count(WAIT_FOR_END)
