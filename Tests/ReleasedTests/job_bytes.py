@@ -6,15 +6,25 @@ _FLOW = 1 << 22
 # A job's length, and four bytes of flags that announce flow fields.
 _JOB = re.compile(rb"(?s)..\0\0[\x80-\xff]{3}[\x02\x03]")
 # The optional fields in their order, by flag. s: a text; v: a varint; b: a byte; i: an id; e: a time or none; p: parents;
-# (…): a list.
+# w: a workflow; j: a posted job; f: its flow; t: a step; (…): a list.
 _JOB_FIELDS = {
     0: "s", 1: "v", 2: "v", 20: "v", 3: "is", 4: "s", 5: "v", 6: "v", 7: "v", 8: "v", 9: "s", 10: "s", 12: "v", 13: "v",
     14: "(s)", 15: "s", 16: "s", 17: "s", 18: "e", 19: "(i)v",
 }
-_FLOW_FIELDS = {0: "s", 1: "(iv)", 2: "s", 3: "b", 5: "s", 6: "v", 7: "v", 8: "v", 9: "p", 10: "v", 11: "s", 12: "vv", 13: "b"}
-_PARENTS_FIELDS = {0: "iv", 1: "svvv", 2: "v"}
+_FLOW_FIELDS = {
+    0: "s", 1: "(iv)", 2: "s", 3: "b", 5: "s", 6: "v", 7: "v", 8: "v", 9: "p", 10: "v", 11: "s", 12: "vv", 13: "b", 14: "w",
+}
+_POSTED_FIELDS = dict(enumerate(["is", "s", "v", "v", "v", "v", "v", "v", "(s)", "s", "e", "v", "b", "f"]))
+# The values that begin with flags: their optional fields, and those that always come before them.
+_FLAGGED = {
+    "p": ({0: "iv", 1: "svvv", 2: "v"}, "(iv)"),
+    "w": ({0: "j", 1: "i", 2: "(t)", 3: "(ssv)", 4: "vtvb(v)", 5: "sivbb", 7: "v"}, ""),
+    "j": (_POSTED_FIELDS, "biss"),
+    "f": (_FLOW_FIELDS, ""),
+    "t": ({0: "v", 1: "v", 2: "s", 3: "siv"}, "bbssv"),
+}
 # The flow fields that the release with a data format knows.
-_KNOWN = {2: 0xFF, 3: 0x3FFF}
+_KNOWN = {2: 0xFF, 3: 0x3FFF, 4: 0x7FFF}
 
 
 class Reader:
@@ -44,8 +54,8 @@ def _skip(reader, layout):
             _skip(reader, field[1:-1] * reader.varint())
         elif field == "e":
             reader.varints(reader.take(1)[0])
-        elif field == "p":
-            _read(reader, reader.varint(), _PARENTS_FIELDS, always="(iv)")
+        elif field in _FLAGGED:
+            _read(reader, reader.varint(), *_FLAGGED[field])
         elif field == "v":
             reader.varint()
         else:

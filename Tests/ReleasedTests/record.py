@@ -16,13 +16,14 @@ from pathlib import Path
 
 import interface
 import python_api
-import record_gaps
 import record_programs
+import record_restored
 import record_stopped
 import record_stored
 import scenarios
 import scenarios_http
 import scenarios_results
+import scenarios_workflows
 import wire
 from Harness.cluster import Cluster
 from jobboard._nodes import free_port, is_ready, wait_for
@@ -30,16 +31,17 @@ from releases import RELEASES, ROOT, full_hash, save
 from steps import Conversation, marked_port
 
 # Docs/Formats/Messages.md lists them.
-REQUEST_TAGS = {*range(1, 14), 20, 21, 22, 30, 40, 50, 51, 60, 61, 70, 71, 72, 80, 90, 100}
+REQUEST_TAGS = {*range(1, 14), 20, 21, 22, 30, 40, 50, 51, 60, 61, 70, 71, 72, 73, 80, 90, 100}
 WAIT_FOR_END, CANCEL = 8, 10
-CLIENT_COMMANDS = scenarios.CLIENT_COMMANDS + scenarios.FLOW_COMMANDS + scenarios_results.COMMANDS
+CLIENT_COMMANDS = scenarios.CLIENT_COMMANDS + scenarios.FLOW_COMMANDS + scenarios_results.COMMANDS + scenarios_workflows.COMMANDS
+OTHER_COMMANDS = scenarios.OTHER_COMMANDS + scenarios_results.OTHER_COMMANDS + scenarios_workflows.OTHER_COMMANDS
 # Each has a name, the number of nodes, and steps.
 CONVERSATIONS = [
-    ("commands", 1, CLIENT_COMMANDS + scenarios.OTHER_COMMANDS + scenarios_results.OTHER_COMMANDS),
-    ("http", 1, scenarios_http.ROUTES + scenarios_results.ROUTES),
-    ("security", 1, scenarios.SECURITY + scenarios_results.ROLES),
+    ("commands", 1, CLIENT_COMMANDS + OTHER_COMMANDS),
+    ("http", 1, scenarios_http.ROUTES + scenarios_results.ROUTES + scenarios_workflows.ROUTES),
+    ("security", 1, scenarios.SECURITY + scenarios_results.ROLES + scenarios_workflows.ROLES),
     ("members", 4, scenarios.MEMBERS),
-    ("copy", 2, scenarios_results.COPY),
+    ("copy", 2, scenarios_results.COPY + scenarios_workflows.COPY),
 ]
 # No command sends these to a single node, or not in the same way twice. Each is a tag and a body.
 SPELLED_OUT = [
@@ -50,6 +52,7 @@ SPELLED_OUT = [
     (80, b"\x00"),  # Ask who the caller is.
     (90, b"\x00\x01backup-1\x01\x00"), (90, b"\x00\x02backup-1\x00\x08"),  # Start a backup, and read 8 bytes.
     (90, b"\x00\x03backup-1"), (90, b"\x00\x04"),  # Close it, and report it as stored.
+    (73, b"\x00\x03"), (73, b"\x00\x04"),  # Take a snapshot, and declare losses.
 ]
 # `serve` and `gateway` run in the conversations, and `demo` starts a cluster of its own.
 NEED_NO_STEP = {"serve", "gateway", "demo"}
@@ -61,7 +64,7 @@ CLUSTER_FILES = [
         "secret_file": "secret", "http_hosts": ["jobs.example"], "http_origins": ["https://tools.example"], "data": "data",
         "insecure": True, "log_level": "warning", "heartbeat_ms": 100, "election_timeout_ms": 1000, "segment_bytes": 8 << 20,
         "journal_bytes": 1 << 20, "journal_days": 7, "memory_bytes": 64 << 20, "snapshot_bytes": 1 << 16,
-        "finished_bytes": 1 << 20,
+        "finished_bytes": 1 << 20, "http_idle_ms": 120_000,
     },
 ]
 
@@ -84,7 +87,7 @@ def binary_conversation(program):
             talk.perform(step)
         cluster.spawn(["gateway", "--port", talk.http_port], stderr=subprocess.DEVNULL)
         wait_for(lambda: is_ready(talk.http_port), "the gateway")
-        for step in scenarios_http.THROUGH_GATEWAY:
+        for step in scenarios_http.THROUGH_GATEWAY + scenarios_workflows.EXCHANGES:
             talk.perform(step)
         # A wait whose HTTP client goes away is cancelled.
         waits = tags(proxy.frames).count(WAIT_FOR_END)
@@ -163,7 +166,7 @@ def record(program, sources, folder):
     for name, value in records.items():
         save(folder / f"{name}.json.xz", value)
     record_stored.record(program, folder)
-    record_gaps.record(program, folder)
+    record_restored.record(program, folder)
     record_stopped.record(program, folder / "stopped")
     record_programs.record(program, sources / "Clients/python", folder / "programs")
 

@@ -1,20 +1,27 @@
-"""Has a release's Python package leave unfinished work in two stored clusters, and records how that release finishes it.
+"""Has a release's Python package leave unfinished work in stored clusters, and records how that release finishes it.
 
-`tasks` has jobs between their steps. `celery` has Celery's messages, bindings and schedules. Each archive also has its program
-from Programs, and the `calls` that it had made. In each, a worker was running a job when the node stopped.
+`tasks` has jobs between their steps, `workflows` suspended jobs, and `celery` Celery's messages, bindings and schedules.
+Each archive also has the Programs, and the `calls` that they had made. Except in `workflows`, a worker was running a job when the
+node stopped.
 """
 
 import shutil
+from contextlib import contextmanager, nullcontext
 from datetime import UTC, datetime
 from pathlib import Path
 
 from Harness.cluster import Cluster
-from record_stored import Writer, fail, put_clock_ahead
+from jobboard._nodes import wait_for
+from record_stored import Writer, put_clock_ahead
 from releases import save
-from stored_programs import CELERY, CELERY_WORKER, TASK_WORKER, TASKS, Programs
+from stored_programs import CELERY, CELERY_WORKER, TASK_WORKER, TASKS, WORKFLOW_WORKER, WORKFLOWS, Programs
 
 # In the past, so that whenever a cluster is opened, its backoffs and countdowns are over and its schedules are due.
 CLOCK = datetime(2024, 6, 15, 10, tzinfo=UTC)
+
+
+def runs_alone(programs, last_call):
+    return last_call in programs.calls() and len(programs.jobs("claimed")) == 1
 
 
 def begin_tasks(programs):
@@ -27,27 +34,39 @@ def begin_tasks(programs):
     programs.run(*TASK_WORKER, *alone, "--board", "shop", "--board", "full", "--until-idle", "3s")
     cluster.succeed("board", "set", "full", "--max-jobs", 10, "--yes")
     # The next worker has to wait for the ttl.
-    return [*TASK_WORKER, *alone, "--board", "running", "--ttl", "3s"], "interrupted second"
+    worker = [*TASK_WORKER, *alone, "--board", "running", "--ttl", "3s"]
+    return programs.working(worker, until=lambda: runs_alone(programs, "interrupted second"))
 
 
+def begin_workflows(programs):
+    programs.run(f"{WORKFLOWS}.py")
+    programs.run(*WORKFLOW_WORKER, "--until-idle", "3s")
+    return nullcontext()
+
+
+@contextmanager
 def begin_celery(programs):
     programs.run(f"{CELERY}.py", "publish")
     programs.run(f"{CELERY}.py", "beat")
-    return [*CELERY_WORKER, "--queues", "begun", "--prefetch-multiplier", 1], "'held' False"
+    # The solo pool acknowledges tasks that it gets together only after the last one, and `held` never ends.
+    worker = [*CELERY_WORKER, "--queues", "begun"]
+    with programs.working(worker, until=lambda: any(job["name"] == "retried" for job in programs.jobs("complete"))):
+        programs.run(f"{CELERY}.py", "publish_held")
+        wait_for(lambda: runs_alone(programs, "'held' False"), "the task to begin")
+        yield
 
 
-def record_one(program, package, archive, source, begin, resume):
+def record_one(program, package, archive, begin, resume):
+    """`begin` returns a context in which the node is stopped."""
+    sources = sorted(Path(__file__).parent.glob("Programs/*.py"))
     with Cluster(program) as cluster:
         put_clock_ahead(cluster, CLOCK)
-        shutil.copy(Path(__file__).parent / f"Programs/{source}.py", cluster.folder)
+        for source in sources:
+            shutil.copy(source, cluster.folder)
         programs = Programs(cluster.start(), package)
         programs.run("-c", f"import jobboard; assert jobboard.__file__.startswith({str(package)!r})")
-        worker, last_call = begin(programs)
-        with programs.working(worker, until=lambda: last_call in programs.calls()):
-            jobs = [programs.ask("show", job["uuid"], "--board", job["board"])[0] for job in programs.jobs("claimed")]
-            if len(jobs) != 1:
-                fail(f"one job should be running, not {jobs}")
-            Writer(cluster).store(archive, [1], f"{source}.py", "calls")
+        with begin(programs):
+            Writer(cluster).store(archive, [1], *(source.name for source in sources), "calls")
     with Cluster.stored(program, archive) as cluster:
         expected = resume(Programs(cluster.start(), package))
     save(archive.with_name(archive.name.replace(".tar.xz", ".expected.json.xz")), expected)
@@ -55,5 +74,6 @@ def record_one(program, package, archive, source, begin, resume):
 
 def record(program, package, folder):
     folder.mkdir()
-    record_one(program, package, folder / "tasks.tar.xz", TASKS, begin_tasks, Programs.resume_tasks)
-    record_one(program, package, folder / "celery.tar.xz", CELERY, begin_celery, Programs.resume_celery)
+    record_one(program, package, folder / "tasks.tar.xz", begin_tasks, Programs.resume_tasks)
+    record_one(program, package, folder / "workflows.tar.xz", begin_workflows, Programs.resume_workflows)
+    record_one(program, package, folder / "celery.tar.xz", begin_celery, Programs.resume_celery)

@@ -1,4 +1,8 @@
-"""Has a release write the folder of a node that has stopped because it founded a second cluster, and records how it resumes."""
+"""Has a release write the folders of nodes that must not serve.
+
+`node` has stopped because it founded a second cluster, and the record says how it resumes. In `retired`, node 2 was restored from
+a backup of node 1, which has retired that generation.
+"""
 
 import shutil
 
@@ -10,14 +14,26 @@ from scenarios import SUCCESS, A, run, serve
 
 RESUMING = [
     run("serve --config cluster.json --node 1 --data n1", shows=['"exit": 2']),
-    run("resume-node n1"),
+    run("resume-node n1 --yes"),
     serve(1),
     run(f"show {A}", varies=["created_on", "last_modified"]),
 ]
 
 
+def record_retired(program, folder):
+    with Cluster(program) as kept, Cluster(program, [2]) as restored:
+        kept.start().succeed("backup", restored.folder / "stored.backup")
+        restored.succeed("restore-backup", "stored.backup", *restored.serve_arguments(2)[1:])
+        restored.start().stop(2)
+        (note,) = restored.folder.glob("n2/generation-*")
+        kept.succeed("retire-generation", note.name.partition("-")[2], "n1", "--yes")
+        shutil.move(restored.folder / "n2", kept.folder)
+        Writer(kept).store(folder / "retired.tar.xz", [1, 2])
+
+
 def record(program, folder):
     folder.mkdir()
+    record_retired(program, folder)
     archive = folder / "node.tar.xz"
     with Cluster(program, 3) as cluster:
         writer = Writer(cluster)

@@ -8,9 +8,9 @@ Each topic in the files stored_*.py is stored twice: on a board whose name start
 on one that starts with `log` after it.
 
 `compacted` has lost the start of its log: node 1 has released its first segment, and nodes 3 and 4 have joined from a snapshot.
-So only node 1 has the finished jobs of the boards `snapshot`. The backup is of this cluster.
+So they have copied the archive of the boards `snapshot`. The backup is of this cluster.
 
-`upgraded` is the cluster `compacted` of 0.2.0, finalized. Its older snapshot still has format 2.
+`upgraded` is the cluster `compacted` of 0.3.0, finalized. Its older snapshot still has format 3.
 """
 
 import json
@@ -23,26 +23,27 @@ import tempfile
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
+import stored_archive
 import stored_control
+import stored_exchanges
 import stored_flow
 import stored_results
 import stored_upgrade
+import stored_workflows
 from Harness.cluster import Cluster
 from jobboard._nodes import wait_for
 from releases import RELEASES, full_hash, load, save
-from scenarios import NODES, SUCCESS, get, run, serve
+from scenarios import NODES, SUCCESS, get, post, run, serve
 from steps import Conversation
-from stored_steps import FILLER, LOST, NOT_FOUND, Board, job, phase
+from stored_steps import FILLER, LOST, Board, job, phase
 
-PLACES = ("snapshot", "log")
 # FILLER causes a snapshot, and the boards `log` don't. It also completes a file of finished jobs.
 SETTINGS = {"snapshot_bytes": 1 << 17, "journal_days": 36500, "finished_bytes": 1 << 20}
 # Log time never goes back, so whenever a cluster is opened, its leases still run and no schedule is due.
 CLOCK = datetime(2076, 6, 15, 10, tzinfo=UTC)
-OLD_CLUSTER = RELEASES / "0.2.0/compacted.tar.xz"
+OLD_CLUSTER = RELEASES / "0.3.0/compacted.tar.xz"
 # What a write changes with the time of the test, or with a restore.
-WRITTEN = ["created_on", "last_modified", "lease_until", "fence", "position"]
-# A write finds finished jobs only on the leader's disk.
+WRITTEN = ["created_on", "last_modified", "lease_until", "fence", "position", "started_on", "ended_on", "sent_on", "since"]
 LEAD = run("transfer-leader 1", until=SUCCESS, varies=["out"], **LOST)
 ABOUT_NODES = [run("members list -o json", varies=NODES), run("members replace 4 2 --dry-run", shows=["invalid_argument"])]
 
@@ -51,8 +52,15 @@ def fail(message):
     sys.exit(f"record_stored.py: {message}")
 
 
-def new_topics(place):
-    return stored_results.topics(place) + stored_control.topics(place)
+def old_topics(place):
+    """OLD_CLUSTER has these already."""
+    return [stored_flow.topic(place), *stored_results.topics(place), *stored_control.topics(place)]
+
+
+def new_topics(place, writer):
+    """Their filling must begin within a minute, or the session expires."""
+    session = writer.perform(post("/v1/exchange/sessions", None))["out"][0]["session"]
+    return stored_exchanges.topics(place, session) + stored_workflows.topics(place) + stored_archive.topics(place)
 
 
 def put_clock_ahead(cluster, clock):
@@ -140,29 +148,30 @@ def record_writes(program, archive, reads, topics):
         return [
             writer.record(step | {"varies": WRITTEN + step.get("varies", [])})
             | ({"above": {key: highest[key] for key in step["above"]}} if "above" in step else {})
-            for step in [LEAD, *phase("writes", topics)]
+            for step in phase("writes", topics)
         ]
 
 
 def record_backup(program, backup, topics):
-    """What the backup says about itself, and that a cluster restored from it lacks the jobs that were only on disk."""
+    """What the backup says about itself, and that a cluster restored from it has the events."""
     with Cluster(program) as cluster:
         (cluster.folder / "stored.backup").write_bytes(backup)
         writer = Writer(cluster)
         about = [writer.record(run(f"backup {verb} stored.backup -o json")) for verb in ("inspect", "verify")]
         cluster.succeed("restore-backup", "stored.backup", *cluster.serve_arguments(1)[1:])
         cluster.start()
-        lost = [get(step["http"][1], shows=[NOT_FOUND]) for step in phase("reads", topics) if "lost_by_restore" in step]
-        return {"backup": about, "restored": list(map(writer.record, lost))}
+        histories = [step for step in phase("reads", topics) if "/history" in str(step.get("http"))]
+        return {"backup": about, "restored": list(map(writer.record, histories))}
 
 
 def record_compacted(program, folder):
-    early, late = ([stored_flow.topic(place), *new_topics(place)] for place in PLACES)
     archive = folder / "compacted.tar.xz"
     with Cluster(program, 4, **SETTINGS) as cluster:
         put_clock_ahead(cluster, CLOCK)
         writer = Writer(cluster)
-        writer.do(serve(1), *phase("filling", early))
+        writer.do(serve(1))
+        early = new_topics("snapshot", writer) + old_topics("snapshot")
+        writer.do(*phase("filling", early))
         writer.complete_file()
         wait_for(lambda: writer.grow_log() or not (cluster.folder / "n1/segment-00000001").exists(), "the log to be released")
         writer.do(serve(1, 2, 3), run("members add 2 3 --yes", until=SUCCESS))
@@ -172,6 +181,7 @@ def record_compacted(program, folder):
         wait_for(lambda: min(writer.snapshots()) > before, "a snapshot")
         writer.do(*phase("pending", early))
         writer.do(serve(1, 2, 3, 4), run("members replace 2 4 --yes", until=SUCCESS), serve(1, 3, 4), LEAD)
+        late = new_topics("log", writer) + old_topics("log")
         writer.write_log(early, late)
         writer.do(run("backup stored.backup"))
         expected = writer.record_reads(early + late)
@@ -186,32 +196,47 @@ def record_compacted(program, folder):
 
 def check_crowd(cluster, snapshot):
     """Fails unless the crowd's work began so shortly before the snapshot that some of it is left."""
-    first = snapshot - stored_upgrade.BUSY_ENTRIES + 1
-    dump = cluster.succeed("log", "dump", "n1", "--from", first, "--to", snapshot).stdout
-    kinds = {event["event"] for event in map(json.loads, dump.splitlines()) if event["board"] == stored_upgrade.CROWDED.name}
-    if not kinds >= {"CONSUMED", "CHANGED"}:
+    events = map(json.loads, cluster.succeed("log", "dump", "n1", "--from", snapshot + 1).stdout.splitlines())
+    left = sum((each["board"], each["event"]) == (stored_upgrade.CROWDED.name, "TRASHED") for each in events)
+    if not 0 < left <= stored_upgrade.CROWD:
         fail("the snapshot has missed the work on the crowd; record again")
 
 
+def old_answers():
+    """What OLD_CLUSTER must still answer once it is finalized."""
+    expected = load(OLD_CLUSTER.with_name("compacted.expected.json.xz"))
+    for step in expected["reads"] + expected["writes"]:
+        if "http" in step and "headers" not in step:
+            # Backups now have the finished jobs.
+            step.pop("lost_by_restore", None)
+    for step in expected["reads"]:
+        if step["exit"] == 404 and "-floor/" in step["http"][1]:
+            # Format 4 removes the jobs below a floor from the files, and then can't say why they are gone.
+            del step["out"][0]["error"]["reason"]
+    return expected
+
+
 def record_upgraded(program, folder):
-    early, late = ([stored_upgrade.old_jobs(place), *new_topics(place)] for place in PLACES)
-    early.append(stored_upgrade.crowd())
-    archive = folder / "upgraded.tar.xz"
+    archive, old = folder / "upgraded.tar.xz", old_answers()
     with Cluster.stored(program, OLD_CLUSTER) as cluster:
         put_clock_ahead(cluster, CLOCK + timedelta(minutes=30))
         writer = Writer(cluster.start())
         writer.do(LEAD, run("upgrade finalize --yes", until=SUCCESS))
-        writer.confirm(load(OLD_CLUSTER.with_name("compacted.expected.json.xz"))["reads"])
+        writer.do(run("check lag", until=SUCCESS))
+        writer.confirm(old["reads"])
+        early = [*new_topics("snapshot", writer), stored_upgrade.crowd()]
         before = max(writer.snapshots())
         writer.do(*phase("filling", early), *phase("starts", early))
         wait_for(lambda: min(writer.snapshots()) > before, "a snapshot", stored_control.SECONDS)
         writer.do(*phase("pending", early))
+        late = new_topics("log", writer)
         writer.write_log(early, late)
         expected = writer.record_reads(early + late)
         snapshot = max(writer.snapshots())
         writer.store(archive, (1, 3, 4))
         check_crowd(cluster, snapshot)
-    expected["writes"] = record_writes(program, archive, expected["reads"], early + late)
+    expected["reads"] += old["reads"]
+    expected["writes"] = record_writes(program, archive, expected["reads"], early + late) + old["writes"]
     save(folder / "upgraded.expected.json.xz", expected)
 
 

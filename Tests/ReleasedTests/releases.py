@@ -14,12 +14,21 @@ NUMBERED = sorted(RELEASES.glob("*.*.*"))
 SINCE_0_2 = [release for release in NUMBERED if release.name != "0.1.0"]
 # These also have work that their Python package has begun, and a stopped node.
 SINCE_0_3 = [release for release in SINCE_0_2 if release.name != "0.2.0"]
+# These also have suspended workflows of their Python package, and a retired generation.
+SINCE_0_4 = [release for release in SINCE_0_3 if release.name != "0.3.0"]
 # Stored clusters that a commit between two releases wrote.
 FORMATS = sorted(RELEASES.glob("format-*"))
 # record_stored.py wrote these, so they have the cluster `compacted` and its backup.
 COMPACTED = SINCE_0_2 + [folder for folder in FORMATS if folder.name != "format-2"]
-# These also have finished jobs on disk, a mark, and the cluster `upgraded` that 0.2.0 began.
+# These also have finished jobs on disk, a mark, and the cluster `upgraded` that began in the format before theirs.
 SINCE_FORMAT_3 = [folder for folder in COMPACTED if folder.name != "0.2.0"]
+
+
+def data_format(folder):
+    """The newest format of the program that wrote a record."""
+    if folder in FORMATS:
+        return int(folder.name.removeprefix("format-"))
+    return {"0.1.0": 1, "0.2.0": 2, "0.3.0": 3, "0.4.0": 4}[folder.name]
 
 
 def load(path):

@@ -243,8 +243,9 @@ SECURITY = [
     run(f"tokens add mailer --roles post,work --boards web --who-prefix mailer- --file mailer.token {ACCESS}"),
     run(f"tokens add support --roles cancel --file support.token {ACCESS}"),
     run(f"tokens add planner --roles schedule --boards web --file planner.token {ACCESS}"),
+    run(f"tokens add approver --roles signal --file approver.token {ACCESS}"),
     # From here on, the tokens and the access file are those of the release.
-    {"files": ["access.json", "ops.token", "support.token", "planner.token", "mailer.token"]},
+    {"files": ["access.json", "ops.token", "support.token", "planner.token", "approver.token", "mailer.token"]},
     run(f"tokens add guest --roles read --valid-for 5h {ACCESS}", varies=["<string>"]),
     run(f"tokens list {ACCESS}", varies=["id"]),
     run(f"tokens revoke guest --id {{id}} --yes {ACCESS}", varies=["id"]),

@@ -15,7 +15,7 @@ from wire import described
 _HELLO = b"JBCL\x01\x00\x01\x00\x00\x00\x00\x00\x00"
 _WRITE, _PRESENT = b"\x01", b"\x0c"
 _CONSUME, _FLOW = b"\x08", b"\x32"
-_SET_POLICY, _CANCEL = b"\x01", b"\x08"
+_CANCEL = b"\x08"
 _LONGEST_TTL = 3_600_000
 
 
@@ -33,11 +33,6 @@ def consume(board, job, who, result):
 
 def cancel(board, job):
     return _FLOW + _string(board) + _CANCEL + _id(job)
-
-
-def stop_groups(board, pattern):
-    """Sets `running` to 0."""
-    return _FLOW + _string(board) + _SET_POLICY + b"\x01" + _string(pattern) + b"\x00\x00\x00"
 
 
 def together(session, *commands, sequence=1, **more):

@@ -2,8 +2,8 @@
 
 A step is a command (`run`, with `stdin` and `variables`) or a request (`http`, with `body`, `headers`, and `tls_ca` for HTTPS).
 `lines` ends a stream after that many lines, and `until` repeats a step until its answer has that text. In a step, `{fence}`,
-`{token}`, `{cursor}`, `{id}` and `{uuid}` stand for the last value that an answer had under that key. A step with `commands`
-sends these to the leader in the binary protocol; see session_commands.py.
+`{token}`, `{cursor}`, `{id}`, `{uuid}` and `{session}` stand for the last value that an answer had under that key. A step with
+`commands` sends these to the leader in the binary protocol; see session_commands.py.
 
 Three kinds of step have no answer. `serve` writes a cluster file, has the running nodes reload it, and starts its other nodes.
 `beside` starts a node as a cluster of its own, with the cluster file `file`. `files` writes files that the release wrote; one
@@ -25,8 +25,8 @@ import session_commands
 from jobboard._nodes import PATIENCE, wait_for
 from matching import differences, masked
 
-_REMEMBERED = ("fence", "token", "cursor", "id", "uuid")
-_FIELDS = {"content-type", "location", "allow", "idempotency-replayed", "jobboard-read", "www-authenticate"}
+_REMEMBERED = ("fence", "token", "cursor", "id", "uuid", "session")
+_FIELDS = {"content-type", "location", "allow", "idempotency-replayed", "jobboard-read", "www-authenticate", "preference-applied"}
 
 
 def _parsed(text):

@@ -6,8 +6,9 @@ from contextlib import contextmanager
 
 from jobboard._nodes import PATIENCE, Failure, ending, wait_for
 
-TASKS, CELERY = "tasks_program", "celery_program"
+TASKS, WORKFLOWS, CELERY = "tasks_program", "workflows_program", "celery_program"
 TASK_WORKER = ["-m", "jobboard", f"{TASKS}:app"]
+WORKFLOW_WORKER = ["-m", "jobboard", f"{WORKFLOWS}:app"]
 CELERY_WORKER = ["-m", "celery", "-A", CELERY, "worker", "--pool", "solo", "--without-mingle", "--loglevel", "info"]
 
 
@@ -62,7 +63,15 @@ class Programs:
     def resume_tasks(self):
         (self.cluster.folder / "resumed").touch()
         self.cluster.succeed("restore", "--where", "name=rejected", "--board", "shop", "--yes", "--wait")
-        calls = self._resume(TASK_WORKER, is_left=lambda _: False)
+        return self._finish(TASK_WORKER)
+
+    def resume_workflows(self):
+        (self.cluster.folder / "resumed").touch()
+        self.run(f"{WORKFLOWS}.py")
+        return self._finish(WORKFLOW_WORKER)
+
+    def _finish(self, worker):
+        calls = self._resume(worker, is_left=lambda _: False)
         ends = [[job["name"], job["state"], job["result"]] for job in self.jobs()]
         return {"calls": sorted(calls), "ends": sorted(ends, key=str)}
 

@@ -3,7 +3,7 @@
 A board with `keep_complete` 1 forgets a job when the next one is consumed. It is then only on disk, unless it is pinned.
 """
 
-from stored_steps import CLAIMED, FORGOTTEN, LOST, NOT_FOUND, TRASHED, Board, Topic, job, names, total
+from stored_steps import CLAIMED, FORGOTTEN, NOT_FOUND, TRASHED, Board, Topic, job, names, total
 
 ONE_IN_MEMORY = {"keep_complete": 1}
 IN_MEMORY = {"shows": ['"state": "COMPLETE"', '"details": null']}
@@ -11,7 +11,7 @@ IN_MEMORY = {"shows": ['"state": "COMPLETE"', '"details": null']}
 
 def on_disk(name):
     """Only the disk has the details of a complete job."""
-    return {"shows": ['"state": "COMPLETE"', f'"details": {{"of": "{name}"}}'], **LOST}
+    return {"shows": ['"state": "COMPLETE"', f'"details": {{"of": "{name}"}}']}
 
 
 def results(board):
@@ -33,12 +33,12 @@ def results(board):
             board.list(shows=names("pinned", "held", "memory")),
             board.read("disk", **on_disk("disk")),
             *(board.read(name, **IN_MEMORY) for name in ("pinned", "held", "memory")),
-            board.read("stepped", "stored", shows=['"checkpoint": {"step": 2}'], **LOST),
+            board.read("stepped", "stored", shows=['"checkpoint": {"step": 2}']),
             board.read("memory", "stored", **on_disk("memory")),
             board.read("needs", "parents", shows=names("pinned")),
-            board.read("late", "parents", shows=names("disk"), **LOST),
+            board.read("late", "parents", shows=names("disk")),
             board.read("pinned", "dependants", shows=names("needs")),
-            board.read("disk", "dependants", shows=names("late"), **LOST),
+            board.read("disk", "dependants", shows=names("late")),
         ],
         writes=[
             # Each pin holds until its dependant is consumed or purged.
@@ -49,14 +49,14 @@ def results(board):
             board.list(shows=names("memory")),
             board.read("pinned", **on_disk("pinned")),
             board.read("held", **on_disk("held")),
-            board.add(job("new", ["disk"]), **LOST),
-            board.read("new", "parents", shows=names("disk"), **LOST),
+            board.add(job("new", ["disk"])),
+            board.read("new", "parents", shows=names("disk")),
         ],
     )
 
 
 def purges(board):
-    """The disks still have the purged jobs, so only the tombstones hide them."""
+    """A purge hides a job wherever it is."""
     gone = ("from-disk", "from-memory", "by-log", "twice")
     return Topic(
         filling=[
@@ -75,13 +75,13 @@ def purges(board):
         reads=[board.list(), *(board.read(name, shows=[NOT_FOUND]) for name in gone), board.read("spare", **on_disk("spare"))],
         writes=[
             *(board.add(job("new", [name]), shows=[NOT_FOUND]) for name in gone),
-            board.act("spare", "purge", **LOST),
+            board.act("spare", "purge"),
             board.read("spare", shows=[NOT_FOUND]),
         ],
     )
 
 
-def floor(board):
+def purge_all(board):
     """A purge of all complete jobs hides those that were only on disk, and no later ones."""
     return Topic(
         filling=[
@@ -92,8 +92,8 @@ def floor(board):
             board.bulk(until="DONE"),
             *board.finish("above", "last"),
         ],
-        reads=[board.list(), board.read("below", shows=[FORGOTTEN], **LOST), board.read("above", **on_disk("above"))],
-        writes=[board.add(job("new", ["below"]), shows=[NOT_FOUND]), board.add(job("new", ["above"]), **LOST)],
+        reads=[board.list(), board.read("below", shows=[NOT_FOUND]), board.read("above", **on_disk("above"))],
+        writes=[board.add(job("new", ["below"]), shows=[NOT_FOUND]), board.add(job("new", ["above"]))],
     )
 
 
@@ -160,7 +160,7 @@ def batches(board):
         ],
         reads=[
             board.list(shows=['"parent_group"', '"after_unknown_group": true', *names("open-1", "open-2")]),
-            board.read("after-closed", "parents", shows=[total(2), *names("closed-1", "closed-2")], **LOST),
+            board.read("after-closed", "parents", shows=[total(2), *names("closed-1", "closed-2")]),
             board.read("earlier", "parents", shows=[total(1), *names("open-1")]),
             board.read("after-open", "parents", shows=[total(2), *names("open-2", "open-3")]),
             board.read("after-broken", "parents", shows=[total(2), '"gone": true']),
@@ -171,7 +171,7 @@ def batches(board):
             # A new part begins a batch in `closed`, and joins those of `open` and `idle`.
             board.add(*parts("closed", 3), *parts("open", 4), *parts("idle", 2), after("closed", "next"), after("idle")),
             board.read("next", "parents", shows=[total(1), *names("closed-3")]),
-            board.read("after-idle", "parents", shows=[total(2), *names("idle-1", "idle-2")], **LOST),
+            board.read("after-idle", "parents", shows=[total(2), *names("idle-1", "idle-2")]),
             *board.finish("open-3"),
             board.claim("after-open", shows=['"reason": "after"']),
             *board.finish("open-4", "broken-2", "retried-2"),
@@ -184,4 +184,4 @@ def batches(board):
 
 
 def topics(place):
-    return [topic(Board(f"{place}-{topic.__name__}")) for topic in (results, purges, floor, parents, batches)]
+    return [topic(Board(f"{place}-{topic.__name__}")) for topic in (results, purges, purge_all, parents, batches)]

@@ -3,7 +3,7 @@
 Besides the keys that steps.py describes, a step may have these:
 
 - `shows`: texts that the answer must have when it is recorded. A step without them must succeed.
-- `lost_by_restore`: it needs the finished jobs on disk, a client's session or the cluster's generation.
+- `lost_by_restore`: it needs a client's session or the cluster's generation.
 """
 
 import random
@@ -11,6 +11,7 @@ import zlib
 from dataclasses import dataclass, field
 
 from scenarios import DETAILS, HOUR, get, post, uuid
+from scenarios_workflows import SEES_STEPS
 
 DAY = 24 * HOUR
 # It repeats at a distance that xz sees, and the log's LZ4 does not.
@@ -50,6 +51,15 @@ def job(name, after=(), **fields):
     return {"name": name, "uuid": id_of(name), "details": {"of": name}, **awaited, **fields}
 
 
+def child(name, **fields):
+    """A workflow's step that calls the job of its name."""
+    return {"name": name, "kind": "child", "job": job(name, **fields)}
+
+
+def wait(name, **fields):
+    return {"name": name, "kind": "signal", **fields}
+
+
 def names(*jobs):
     """For `shows`: the answer has these jobs."""
     return [f'"name": "{name}"' for name in jobs]
@@ -87,16 +97,26 @@ class Board:
         return get(f"/v1/bulk?board={self.name}", **more)
 
     def claim(self, name, **more):
-        return self.act(name, "claim", {"who": "w1", "lease_ms": DAY}, **more)
+        return self.act(name, "claim", {"who": "w1", "lease_ms": DAY}, **SEES_STEPS, **more)
 
     def claim_all(self, **more):
-        return self.post("claim", {"who": "w1", "lease_ms": DAY, "count": 20}, **more)
+        return self.post("claim", {"who": "w1", "lease_ms": DAY, "count": 20}, **SEES_STEPS, **more)
 
     def consume(self, name, **more):
         return self.act(name, "consume", {"who": "w1", "result": {"of": name, **DETAILS}}, **more)
 
     def finish(self, *jobs):
         return [step for name in jobs for step in (self.claim(name), self.consume(name))]
+
+    def record(self, name, *steps, **fields):
+        return self.act(name, "record", {"who": "w1", "steps": steps, **fields})
+
+    def call(self, name, *steps):
+        """Suspends the job until all these steps are settled."""
+        return self.record(name, *steps, suspend={"all": [step["name"] for step in steps]})
+
+    def signal(self, name, signal, value=None):
+        return self.act(name, "signal", {"name": signal, "value": value})
 
     def trash(self, name):
         return self.act(name, "trash", {"who": "me", "reason": "unwanted"})

@@ -2,57 +2,38 @@
 
 import json
 
-import stored_flow
 from scenarios import get, uuid
-from session_commands import consume, stop_groups, together
-from stored_steps import FILLER, FORGOTTEN, Board, Topic, id_of, job, names, total
+from session_commands import cancel, consume, together
+from stored_steps import FILLER, TRASHED, Board, Topic, id_of
 
-# A new policy applies to 2,000 groups at once. An entry visits 1,000 dependants, and then further groups if none is left.
-CROWD, ROOTS = 2100, ("first", "second")
-BUSY_ENTRIES = CROWD * len(ROOTS) // 1000
+# An entry cancels 1,000 children, and a request calls as many.
+PER_ENTRY = 1000
+CROWD = 5 * PER_ENTRY + 1
 CROWDED = Board("crowd")
 
 
-def old_jobs(name):
-    """Format 3 meets the jobs that 0.2.0 left on a board."""
-    board = Board(name)
-    return Topic(
-        filling=[
-            board.add(job("audit", after_group="import"), job("notify") | {"after": [stored_flow.CALLED]}),
-            board.add(job("entry", group="ledger")),
-        ],
-        reads=[
-            *stored_flow.reads(name),
-            board.get(f"jobs/{stored_flow.DEPLOY}/parents", shows=[FORGOTTEN]),
-            board.read("audit", "parents", shows=[FORGOTTEN]),
-            board.read("notify", "parents", shows=[total(1), *names("called")]),
-        ],
-        writes=[
-            # The count of this group began too late.
-            board.add(job("balance", after_group="ledger")),
-            board.read("balance", "parents", shows=[FORGOTTEN]),
-            *stored_flow.writes(name),
-        ],
-    )
-
-
 def crowd():
-    """The snapshot is taken while a new policy and the end of a dependency are on their way through many jobs.
+    """The snapshot is taken while a cancel is on its way through many children.
 
     Its `starts` make the log grow by enough for a snapshot. It is too large to be in the backup as well.
     """
-    board, last = CROWDED, uuid(CROWD - 1)
-    roots = list(map(id_of, ROOTS))
-    jobs = [{"name": "j", "uuid": uuid(number), "group": f"g{number:04}", "after": roots} for number in range(CROWD)]
-    ends = [consume(board.name, root, "w1", json.dumps(result)) for root, result in zip(roots, (FILLER, 1), strict=True)]
+    board = CROWDED
+    calls = [{"name": str(number), "kind": "child", "job": {"name": "j", "uuid": uuid(number)}} for number in range(CROWD)]
+    ends = [cancel(board.name, id_of("caller")), consume(board.name, id_of("filler"), "w1", json.dumps(FILLER))]
     return Topic(
-        filling=[board.add(*ROOTS), board.claim_all(), board.post("jobs", jobs)],
-        starts=[together(id_of(board.name), *ends, stop_groups(board.name, "g*"))],
-        settled=[board.get(f"jobs/{last}/explain", until="group_limit"), get(board.path, until='"dependent": 0')],
-        reads=[get(board.path), board.get(f"groups?pattern=g{CROWD - 1}"), board.get(f"jobs/{last}/explain")],
+        filling=[
+            board.post("set", {"keep_complete": 0}),
+            board.add("caller", "filler"),
+            board.claim_all(),
+            *(board.record("caller", *calls[start : start + PER_ENTRY]) for start in range(0, CROWD, PER_ENTRY)),
+        ],
+        starts=[together(id_of(board.name), *ends)],
+        settled=[get(board.path, until='"ready": 0')],
+        reads=[get(board.path), board.get(f"jobs/{uuid(CROWD - 1)}", shows=[TRASHED])],
         writes=[
-            board.claim_all(shows=['"jobs": []']),
-            board.post("groups/set", {"pattern": f"g{CROWD - 1}", "running": 1}),
-            board.claim_all(shows=[last]),
+            board.act("caller", "restore"),
+            board.claim("caller", varies=["out"]),
+            board.record("caller", calls[-1]),
+            board.claim_all(shows=[uuid(CROWD - 1)]),
         ],
     )

@@ -5,7 +5,7 @@ import unittest
 import pytest
 import wire
 from Harness.cluster import Cluster, program
-from releases import NUMBERED, SINCE_0_2, SINCE_0_3, load
+from releases import NUMBERED, SINCE_0_2, SINCE_0_3, data_format, load
 from steps import Conversation, marked_port
 
 
@@ -54,7 +54,7 @@ class Conversations(unittest.TestCase):
     @staticmethod
     def check_frames(frames, cluster, release):
         # The record of 0.1.0 has no flow fields, so it reads like that of format 2.
-        return wire.replay(frames, marked_port(cluster), 3 if release in SINCE_0_3 else 2)
+        return wire.replay(frames, marked_port(cluster), max(data_format(release), 2))
 
     @pytest.mark.long
     def test_command_line(self):

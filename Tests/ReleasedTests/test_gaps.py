@@ -1,4 +1,9 @@
-"""A finished job that a release has left on any node can be read through all of them. record_gaps.py describes the records."""
+"""A finished job that 0.3.0 has left on any node can be read through all of them.
+
+In `downtime`, each node was down for a while and caught up from a snapshot. In `new-disks`, one node after another started with
+an empty folder. Each entry of a record's `finished` is one run of a job: the `job` as it was stored, the position at which it was
+`consumed`, the `nodes` that have it, and its `fate`: `kept`, `purged`, or `repeated` if its uuid has a later run.
+"""
 
 import pytest
 from finished_files import holders

@@ -2,14 +2,18 @@
 
 import pytest
 from Harness.cluster import Cluster, program
-from releases import SINCE_0_3, load
+from releases import SINCE_0_3, SINCE_0_4, load
 from stored_programs import CELERY, Programs
 
-pytestmark = pytest.mark.parametrize("release", SINCE_0_3, ids=lambda release: release.name)
 # These change whenever a schedule runs.
 COUNTERS = {"next", "last_run", "runs", "missed", "skipped", "live"}
 
 
+def each_of(releases):
+    return pytest.mark.parametrize("release", releases, ids=[release.name for release in releases])
+
+
+@each_of(SINCE_0_3)
 def test_a_worker_resumes_tasks_without_repeating_a_recorded_step(release):
     with Cluster.stored(program(), release / "programs/tasks.tar.xz") as cluster:
         programs = Programs(cluster.start())
@@ -20,13 +24,24 @@ def test_a_worker_resumes_tasks_without_repeating_a_recorded_step(release):
     assert resumed == load(release / "programs/tasks.expected.json.xz")
 
 
+@each_of(SINCE_0_4)
+def test_a_worker_finishes_suspended_workflows_without_repeating_a_step_or_a_child(release):
+    with Cluster.stored(program(), release / "programs/workflows.tar.xz") as cluster:
+        programs = Programs(cluster.start())
+        before, resumed = programs.calls(), programs.resume_workflows()
+    assert before and not set(before) & set(resumed["calls"])
+    assert resumed == load(release / "programs/workflows.expected.json.xz")
+
+
 @pytest.mark.long
+@each_of(SINCE_0_3)
 def test_a_celery_worker_runs_the_stored_messages_and_schedules(release):
     with Cluster.stored(program(), release / "programs/celery.tar.xz") as cluster:
         assert Programs(cluster.start()).resume_celery() == load(release / "programs/celery.expected.json.xz")
 
 
 @pytest.mark.long
+@each_of(SINCE_0_3)
 def test_beat_keeps_its_stored_schedules(release):
     def definitions():
         return [{key: value for key, value in each.items() if key not in COUNTERS} for each in programs.schedules()]

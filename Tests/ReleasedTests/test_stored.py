@@ -9,9 +9,13 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from Harness.cluster import Cluster, contents, program
-from releases import COMPACTED, FORMATS, NUMBERED, SINCE_0_3, SINCE_FORMAT_3, UNNUMBERED, load
+from jobboard._nodes import wait_for
+from releases import COMPACTED, FORMATS, NUMBERED, SINCE_0_3, SINCE_0_4, SINCE_FORMAT_3, UNNUMBERED, data_format, load
 from scenarios import get
 from steps import Conversation
+
+# The last release, unless a later format has been recorded since.
+NEWEST = max([NUMBERED[-1], *FORMATS], key=data_format)
 
 
 def expected_of(archive):
@@ -19,7 +23,7 @@ def expected_of(archive):
 
 
 def holds_after_restore(step):
-    """A restored cluster has no old events, and its own members."""
+    """A restored cluster has its own members, and before format 4 no old events."""
     if step.get("lost_by_restore"):
         return False
     if "http" in step:
@@ -75,19 +79,16 @@ class StoredClusters(StoredCase):
                 with self.subTest(release=release.name, cluster=archive.name), Cluster.stored(program(), archive) as cluster:
                     self.check_whole(cluster.start(), expected_of(archive))
 
-    def test_clusters_of_the_last_release_open_whole(self):
-        self.check_open_whole(NUMBERED[-1:])
-
     def test_clusters_of_the_newest_format_open_whole(self):
-        self.check_open_whole(FORMATS[-1:])
+        self.check_open_whole([NEWEST])
 
     def test_the_backup_of_the_newest_format_verifies_and_restores(self):
-        self.check_stored_backups(FORMATS[-1:])
+        self.check_stored_backups([NEWEST])
 
     @pytest.mark.long
     def test_earlier_clusters_open_whole(self):
         self.check_open_whole(NUMBERED[:1], "one-node-snapshot.tar.xz")
-        self.check_open_whole(NUMBERED[1:-1] + FORMATS[:-1])
+        self.check_open_whole(folder for folder in NUMBERED[1:] + FORMATS if folder != NEWEST)
 
     @pytest.mark.long
     @pytest.mark.proof
@@ -108,7 +109,7 @@ class StoredClusters(StoredCase):
 
     @pytest.mark.long
     def test_other_stored_backups_verify_and_restore(self):
-        self.check_stored_backups(release for release in COMPACTED if release != FORMATS[-1])
+        self.check_stored_backups(release for release in COMPACTED if release != NEWEST)
 
     @pytest.mark.long
     def test_a_node_without_the_finished_jobs_gets_them_from_another(self):
@@ -123,13 +124,22 @@ class StoredClusters(StoredCase):
                 self.check_answers(cluster, [], expected_of(archive))
 
     @pytest.mark.long
-    def test_upgraded_clusters_open_whole_from_their_snapshot_of_format_2(self):
+    def test_a_retired_generation_stops_instead_of_the_cluster_that_it_was_to_replace(self):
+        for archive in (release / "stopped/retired.tar.xz" for release in SINCE_0_4):
+            with self.subTest(archive=archive), Cluster.stored(program(), archive) as cluster:
+                kept, restored = cluster.start(1).running[1], cluster.launch(2)
+                wait_for(lambda nodes=(kept, restored): any(node.poll() for node in nodes), "a node to stop")
+                self.assertEqual((kept.poll(), restored.poll()), (None, 2))
+                self.assertIn("retired", cluster.log(2))
+
+    @pytest.mark.long
+    def test_upgraded_clusters_open_whole_from_their_snapshot_of_the_earlier_format(self):
         """The nodes then replay the entry that finalizes the upgrade, and all that follows it."""
         for archive in (release / "upgraded.tar.xz" for release in SINCE_FORMAT_3):
             with self.subTest(archive=archive), Cluster.stored(program(), archive) as cluster:
                 for node in cluster.nodes:
                     older, newer = sorted(cluster.folder.glob(f"n{node}/snapshot-*"))
-                    self.assertIn(b"jsnp\x02", older.read_bytes()[:32])
+                    self.assertIn(b"jsnp%c" % (data_format(archive.parent) - 1), older.read_bytes()[:32])
                     newer.unlink()
                 self.check_whole(cluster.start(), expected_of(archive))
 

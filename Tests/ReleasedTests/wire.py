@@ -113,7 +113,9 @@ def _without_last_extension(hello, start):
 def described(body, data_format=2):
     """A node's frame without what varies: times, ports, measurements and the wording of errors."""
     if body.startswith(_HELLO):
-        return {"number": "hello", "body": _text(_without_history(_without_exchanges(body), data_format))}
+        known = _without_exchanges(body)
+        hello = {"number": "hello", "body": _text(_without_history(known, data_format))}
+        return hello | ({"knows exchanges": known != body} if data_format >= 4 else {})
     reader = Reader(without_additions(body, data_format))
     answer = {"tag": reader.take(1)[0], "number": reader.varint()}
     if answer["tag"] == _STATUS:

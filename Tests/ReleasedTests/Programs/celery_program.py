@@ -83,6 +83,7 @@ def held(self):
 def publish():
     note.delay("plain", "grüß 😀", [1.5, None], amount=Decimal("12.50"), time=TIME)
     note.apply_async(["countdown"], countdown=3600)
+    app.control.revoke(note.apply_async(["revoked"], countdown=3600).id)
     note.apply_async(["eta"], eta=TIME + timedelta(days=2))
     note.apply_async(["far eta"], eta=TIME.replace(year=2099))
     note.apply_async(["expired"], expires=60)
@@ -96,6 +97,9 @@ def publish():
     group(add.s(number, 20) for number in range(2)).delay()
     chord(add.s(number, 30) for number in range(2))(total.s())
     retried.apply_async(queue="begun")
+
+
+def publish_held():
     held.apply_async(queue="begun")
 
 
