@@ -3,6 +3,8 @@
 import re
 from typing import NamedTuple
 
+from releases import SINCE_0_3
+
 BREAK = "KNOWN BREAK"  # A program of that release no longer works. Fix it, and remove the row.
 PRIVATE = "private"  # The test uses names or files that were never promised.
 ALLOWED = "allowed"  # Docs/Compatibility.md allows the change, such as another wording or a new key.
@@ -77,9 +79,12 @@ DIFFERENCES = [
         "0.3.0", "CeleryTests/test_celery_workers.py::test_a_task_stays_revoked", "too many values to unpack", ALLOWED,
         "revoke now cancels a delayed task's job, so there is none left to make due",
     ),
-    Difference(
-        "0.3.0", "CeleryTests/test_celery_faults.py::test_a_task_that_celery_forgets", "this Celery forgets no task", SKIPPED,
-        "it is for older versions of Celery",
+    *(
+        Difference(
+            release.name, "CeleryTests/test_celery_faults.py::test_a_task_that_celery_forgets", "this Celery forgets no task",
+            SKIPPED, "it is for older versions of Celery",
+        )
+        for release in SINCE_0_3
     ),
     Difference(
         "0.3.0", "PythonTests/test_task_surroundings.py::test_a_job_with_a_rate_does_not_wait", "timed out after", ALLOWED,

@@ -1,6 +1,7 @@
 """Runs each release's own Python tests and examples, from git, against today's packages and the program JOBBOARD.
 
-Arguments choose releases or suites, such as 0.2.0 or 0.2.0/PythonTests. The logs are in .build-python/releases.
+Arguments choose releases or suites, such as 0.2.0 or 0.2.0/PythonTests. The default is the releases that Scripts/last-release
+lists. The logs are in .build-python/releases.
 """
 
 import ast
@@ -111,6 +112,11 @@ def summary(counts):
     return ", ".join(f"{count} {name}" for name, count in counts.most_common())
 
 
+def earlier_releases():
+    commits = subprocess.check_output([ROOT / "Scripts/last-release", "--all"], text=True).split()
+    return [release.name for release in NUMBERED if (release / "commit").read_text().strip() in commits]
+
+
 def main(chosen):
     inherited.reset()
     inherited.restore_hangup()
@@ -125,11 +131,11 @@ def main(chosen):
             if not any(name in (key, release) for key, (release, _, _) in suites.items()):
                 print(f"jobboard: there is no release or suite '{name}'; known: {' '.join(suites)}", file=sys.stderr)
                 return 2
-        results = [prove(*suite) for key, suite in suites.items() if not chosen or {key, suite[0]} & set(chosen)]
+        results = [prove(*suite) for key, suite in suites.items() if {key, suite[0]} & set(chosen)]
     bad, counts = sum(found for found, _ in results), sum((each for _, each in results), Counter())
     print(f"{bad} problems" if bad else "every difference is explained", f"({summary(counts)})")
     return int(bool(bad))
 
 
 if __name__ == "__main__":
-    sys.exit(main(sys.argv[1:]))
+    sys.exit(main(sys.argv[1:] or earlier_releases()))
