@@ -4,7 +4,7 @@ import json
 import re
 import urllib.request
 
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 
 # Options that have no variable (Docs/CommandLine.md).
 _ONLY_TYPED = {"yes", "all", "where", "reset", "rejoin", "insecure", "idempotency-key", "help", "version"}
@@ -42,7 +42,7 @@ def _argument(argument, words):
 
 def _fetch(port, path):
     with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(
-        f"http://127.0.0.1:{port}{path}", timeout=PATIENCE
+        f"http://127.0.0.1:{port}{path}", timeout=TIMEOUT
     ) as response:
         return response.read().decode()
 

@@ -9,7 +9,7 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 
 import pytest
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 
 ROOT = Path(__file__).resolve().parents[2]
 PYTHON, TASKFLOW = ROOT / "Docs/Python.md", ROOT / "Docs/TaskFlow.md"
@@ -62,7 +62,7 @@ if PYTHON.exists():
         for text, name, commands, output in examples:
             (tmp_path / name).write_text(text)
             with running("bash", "-ec", commands, folder=tmp_path) as shell:
-                assert shell.wait(PATIENCE) == 0
+                assert shell.wait(TIMEOUT) == 0
             assert capfd.readouterr().out == f"{output}\n"
 
     @pytest.mark.usefixtures("job_board")
@@ -71,5 +71,5 @@ if PYTHON.exists():
         text, count = re.subn(r"127\.0\.0\.1:7301", os.environ["JOBBOARD_URL"].partition("://")[2], text)
         assert count == 1
         with running(sys.executable, "-c", text) as program:
-            assert program.wait(PATIENCE) == 0
+            assert program.wait(TIMEOUT) == 0
         assert capfd.readouterr().out == "resize CLAIMED\n"

@@ -7,7 +7,7 @@ a backup of node 1, which has retired that generation.
 import shutil
 
 from Harness.cluster import Cluster
-from jobboard._nodes import PATIENCE
+from jobboard._nodes import TIMEOUT
 from record_stored import Writer, fail
 from releases import save
 from scenarios import SUCCESS, A, run, serve
@@ -46,7 +46,7 @@ def record(program, folder):
         emptied = cluster.launch(1, "--config", "alone.json")
         writer.do(run(f"post stranded --uuid {A}", until=SUCCESS))
         cluster.start(2, 3)
-        if emptied.wait(PATIENCE) != 2 or not list(cluster.folder.glob("n1/stopped-*")):
+        if emptied.wait(TIMEOUT) != 2 or not list(cluster.folder.glob("n1/stopped-*")):
             fail(f"node 1 has not stopped as it should:\n{cluster.log(1)}")
         cluster.kill()
         writer.store(archive, [1])

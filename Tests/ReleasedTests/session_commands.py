@@ -9,7 +9,7 @@ import socket
 from contextlib import ExitStack
 
 from job_bytes import Reader, varint
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 from wire import described
 
 _HELLO = b"JBCL\x01\x00\x01\x00\x00\x00\x00\x00\x00"
@@ -48,7 +48,7 @@ def _exchange(connection, stream, bodies):
 def _find_leader(cluster, stack):
     for node in cluster.running:
         with ExitStack() as own:
-            connection = own.enter_context(socket.create_connection(("127.0.0.1", cluster.nodes[node]["client_port"]), PATIENCE))
+            connection = own.enter_context(socket.create_connection(("127.0.0.1", cluster.nodes[node]["client_port"]), TIMEOUT))
             stream = own.enter_context(connection.makefile("rb"))
             hello = Reader(_exchange(connection, stream, [_HELLO])[0][8:])
             hello.string(), hello.varint(), hello.varint() and hello.string()

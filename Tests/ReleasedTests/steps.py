@@ -22,7 +22,7 @@ import subprocess
 import threading
 
 import session_commands
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 from matching import differences, masked
 
 _REMEMBERED = ("fence", "token", "cursor", "id", "uuid", "session")
@@ -152,7 +152,7 @@ class Conversation:
     def _run(self, step):
         if "lines" in step:
             process = self.cluster.spawn(step["run"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
-            watchdog = threading.Timer(PATIENCE, process.kill)
+            watchdog = threading.Timer(TIMEOUT, process.kill)
             watchdog.start()
             output = "".join(process.stdout.readline() for _ in range(step["lines"]))
             process.terminate()
@@ -168,9 +168,9 @@ class Conversation:
         headers = ({"Content-Type": "application/json"} if body else {}) | step.get("headers", {})
         if "tls_ca" in step:
             trust = ssl.create_default_context(cafile=self.cluster.folder / step["tls_ca"])
-            connection = http.client.HTTPSConnection("127.0.0.1", self.http_port, timeout=PATIENCE, context=trust)
+            connection = http.client.HTTPSConnection("127.0.0.1", self.http_port, timeout=TIMEOUT, context=trust)
         else:
-            connection = http.client.HTTPConnection("127.0.0.1", self.http_port, timeout=PATIENCE)
+            connection = http.client.HTTPConnection("127.0.0.1", self.http_port, timeout=TIMEOUT)
         try:
             connection.request(*step["http"], body, headers)
             response = connection.getresponse()

@@ -4,7 +4,7 @@ import json
 import sys
 from contextlib import contextmanager
 
-from jobboard._nodes import PATIENCE, Failure, ending, wait_for
+from jobboard._nodes import TIMEOUT, Failure, ending, wait_for
 
 TASKS, WORKFLOWS, CELERY = "tasks_program", "workflows_program", "celery_program"
 TASK_WORKER = ["-m", "jobboard", f"{TASKS}:app"]
@@ -27,7 +27,7 @@ class Programs:
         return Failure(f"{what}:\n{ending(self._log.read_text())}")
 
     def run(self, *arguments):
-        if self._spawn(arguments).wait(PATIENCE) != 0:
+        if self._spawn(arguments).wait(TIMEOUT) != 0:
             raise self._failure(f"{arguments} failed")
 
     @contextmanager

@@ -8,7 +8,7 @@ import jobboard
 import pytest
 from Harness.cluster import Cluster, program
 from jobboard import NewJob, errors
-from jobboard._nodes import PATIENCE
+from jobboard._nodes import TIMEOUT
 from jobboard.testing import LocalCluster
 from releases import RELEASES, ROOT
 
@@ -46,7 +46,7 @@ def test_workers_of_0_3_0_and_of_today_take_turns_without_repeating_a_step(tmp_p
     subprocess.run(["tar", "-xC", tmp_path], input=archive.stdout, check=True)
     folders = {"0.3.0": tmp_path, jobboard.__version__: ROOT / "Clients/python"}
     turns = [jobboard.__version__, "0.3.0"] * 2
-    with LocalCluster() as cluster, jobboard.Client(cluster.urls, "relay", timeout=PATIENCE) as client:
+    with LocalCluster() as cluster, jobboard.Client(cluster.urls, "relay", timeout=TIMEOUT) as client:
         job, lines = client.post("relay"), []
         for version in turns:
             client.change(job, not_before="2001-01-01T00:00:00Z")
@@ -60,7 +60,7 @@ def test_workers_of_0_3_0_and_of_today_take_turns_without_repeating_a_step(tmp_p
 
 def test_before_format_4_steps_use_the_checkpoint_and_waits_fail_until_the_cluster_is_finalized():
     with Cluster.stored(program(), RELEASES / "0.3.0/compacted.tar.xz") as cluster:
-        app, calls = jobboard.App("fresh", urls=cluster.start().url(1), timeout=PATIENCE), []
+        app, calls = jobboard.App("fresh", urls=cluster.start().url(1), timeout=TIMEOUT), []
 
         @app.task(backoff=3600)
         def flow():

@@ -47,12 +47,12 @@ def test_a_missing_private_name_fails_only_its_tests_and_a_public_one_its_file(r
     private = """
         import subprocess, sys
         from jobboard._nodes import (
-            PATIENCE,
+            TIMEOUT,
             gone, _free_ports,
         )
         def test_gone(): gone()
         def test_stand_in(): assert len(set(_free_ports(2))) == 2
-        def test_fine(): subprocess.run([sys.executable, "-c", "import jobboard"], check=True, timeout=PATIENCE)
+        def test_fine(): subprocess.run([sys.executable, "-c", "import jobboard"], check=True, timeout=TIMEOUT)
     """
     outcomes, importers = run(test_a=private, test_b="from jobboard import gone\ndef test_fine(): pass")
     assert {test: outcome for test, (outcome, _) in outcomes.items()} == {

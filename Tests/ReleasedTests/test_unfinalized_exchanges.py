@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 from Harness.cluster import Cluster, program
-from jobboard._nodes import PATIENCE
+from jobboard._nodes import TIMEOUT
 from releases import RELEASES
 
 pytestmark = pytest.mark.long
@@ -17,7 +17,7 @@ def test_finish_works_in_format_3_and_exchanges_once_it_is_finalized() -> None:
         cluster.start()
 
         def ask(path: str, body: object = None) -> tuple[int, Any]:
-            connection = HTTPConnection("127.0.0.1", cluster.http_port, timeout=PATIENCE)
+            connection = HTTPConnection("127.0.0.1", cluster.http_port, timeout=TIMEOUT)
             text = None if body is None else json.dumps(body)
             connection.request("POST", f"/v1/{path}", text, {"Content-Type": "application/json"})
             with connection.getresponse() as response:

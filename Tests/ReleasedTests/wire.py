@@ -13,7 +13,7 @@ from collections import defaultdict
 from contextlib import ExitStack, suppress
 
 from job_bytes import Reader, without_additions
-from jobboard._nodes import PATIENCE, free_port
+from jobboard._nodes import TIMEOUT, free_port
 from matching import differences, relative_time
 
 _HELLO = b"JBCL"
@@ -175,7 +175,7 @@ def _send(connection, body):
 class _Connection:
     def __init__(self, port, data_format, stack):
         self._format = data_format
-        self._socket = stack.enter_context(socket.create_connection(("127.0.0.1", port), PATIENCE))
+        self._socket = stack.enter_context(socket.create_connection(("127.0.0.1", port), TIMEOUT))
         self._stream = stack.enter_context(self._socket.makefile("rb"))
         self._arrived = defaultdict(list)
         self.last_request = None
@@ -206,7 +206,7 @@ def replay(frames, port, data_format):
             if "sent" in frame:
                 connection.send(_replayed_request(frame["sent"]))
                 continue
-            recorded, deadline = frame["answer"], time.monotonic() + PATIENCE
+            recorded, deadline = frame["answer"], time.monotonic() + TIMEOUT
             while found := list(differences(recorded, connection.answer(recorded["number"]), f"frame {index}")):
                 # A bulk operation ends in the background, so ask again.
                 if recorded.get("tag") != _BULK_OPERATIONS or time.monotonic() > deadline:
@@ -227,7 +227,7 @@ class Proxy:
 
     def ask(self, bodies):
         """Sends frames through the proxy, each after the answer to the one before."""
-        with socket.create_connection(self._listener.getsockname(), PATIENCE) as connection, connection.makefile("rb") as stream:
+        with socket.create_connection(self._listener.getsockname(), TIMEOUT) as connection, connection.makefile("rb") as stream:
             for body in bodies:
                 _send(connection, body)
                 while _is_pending(_receive(stream)):
