@@ -10,7 +10,7 @@ import jobboard
 import pytest
 from jobboard import _run_state, current, errors
 from jobboard._journal import Journal
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 
 
 @pytest.fixture
@@ -33,7 +33,7 @@ class Slow:
 
     def fail(self, run):
         self.events.append("retry") if run.job.failures else None
-        assert self.started.wait(PATIENCE)
+        assert self.started.wait(TIMEOUT)
         if not run.job.failures:
             raise OSError
 
@@ -81,7 +81,7 @@ def test_the_thread_of_a_cancelled_step_ends_before_the_retry(app, job_board):
         if current().job.failures:
             return retried.set()
         step = asyncio.ensure_future(current().astep("slow", lambda: asyncio.to_thread(work)))
-        await asyncio.to_thread(started.wait, PATIENCE)
+        await asyncio.to_thread(started.wait, TIMEOUT)
         await asyncio.wait_for(step, 0)
 
     impatient.post()
@@ -91,7 +91,7 @@ def test_the_thread_of_a_cancelled_step_ends_before_the_retry(app, job_board):
 
 @pytest.mark.parametrize("limit", ["grace", "timeout"])
 def test_a_step_that_never_ends_is_cancelled_and_can_clean_up(app, job_board, monkeypatch, limit):
-    monkeypatch.setattr(_run_state, "_STEP_GRACE", 0 if limit == "grace" else PATIENCE)
+    monkeypatch.setattr(_run_state, "_STEP_GRACE", 0 if limit == "grace" else TIMEOUT)
     events = []
 
     async def endless(started):

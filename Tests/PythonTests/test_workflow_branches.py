@@ -8,7 +8,7 @@ import sys
 import jobboard
 import pytest
 from jobboard import _parking, current
-from jobboard._nodes import PATIENCE, wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 from support import HOUR, working
 
 
@@ -94,7 +94,7 @@ def test_a_child_runs_while_a_step_beside_it_keeps_the_claim(app):
         return await asyncio.gather(current().acall("child", child.job()), step)
 
     with working(app):
-        assert (parent.post().result(PATIENCE), ran) == (["child", 1], [1])
+        assert (parent.post().result(TIMEOUT), ran) == (["child", 1], [1])
 
 
 def test_a_branch_that_waits_for_another_job_s_lock_is_not_left_behind(app, job_board, direct):
@@ -170,7 +170,7 @@ def test_a_wait_that_the_task_has_left_behind_does_not_suspend_it(app, job_board
         return await current().astep("a", lambda: 1)
 
     with working(app):
-        assert hasty.post().result(PATIENCE) == 1
+        assert hasty.post().result(TIMEOUT) == 1
         wait_for(left[0].cancelled)
 
 
@@ -190,7 +190,7 @@ def test_steps_of_the_same_moment_share_an_exchange_also_across_jobs(app, proxy,
         await asyncio.gather(*(current().astep(f"step {number}", together) for number in range(10)))
 
     direct.post_many([wide.job()] * 4)
-    jobboard.App._redirect = jobboard.Client(proxy.url, direct.board, timeout=PATIENCE)
+    jobboard.App._redirect = jobboard.Client(proxy.url, direct.board, timeout=TIMEOUT)
     jobboard.Worker(app, until_idle=0).run()
     exchanges = [json.loads(body)["operations"] for _, path, _, body in proxy.requests if path == "/v1/exchange"]
     assert [len(each) for each in exchanges if each[0]["action"] == "record"] == [40]

@@ -155,7 +155,9 @@ def _text(value):
 def _members(cls):
     """A class's own members. Fields, and the attributes that its methods set, have the value None."""
     members = dict.fromkeys(inspect.get_annotations(cls))
-    for node in ast.walk(ast.parse(textwrap.dedent(inspect.getsource(cls)))):
+    # Models are frozen, so they have only their fields. For pickles, some name a module that doesn't have their source.
+    source = "" if cls.__module__ == "jobboard.models" else inspect.getsource(cls)
+    for node in ast.walk(ast.parse(textwrap.dedent(source))):
         if isinstance(node, ast.Attribute) and isinstance(node.ctx, ast.Store) and ast.unparse(node.value) == "self":
             members[node.attr] = None
     return members | vars(cls)
