@@ -36,12 +36,19 @@ class Runbooks(unittest.TestCase):
             script = script.replace("/etc/jobboard", str(board.folder))
             path = f"{Path(board.program).parent}:{os.environ['PATH']}"
             start = int(time.time())
-            subprocess.run(["sh", "-c", script], env={"PATH": path}, check=True, capture_output=True)
-            (file,) = folder.iterdir()
-            self.assertEqual(file.stat().st_mode & 0o777, 0o600)
-            (contents,) = board.ask("backup", "verify", file)
+
+            def back_up():
+                subprocess.run(["sh", "-c", script], env={"PATH": path}, check=True, capture_output=True)
+                (file,) = folder.iterdir()
+                self.assertEqual(file.stat().st_mode & 0o777, 0o600)
+                (contents,) = board.ask("backup", "verify", file)
+                file.unlink()
+                (status, *_) = board.ask("status", "--digest")
+                # Even an idle leader logs entries, such as plans for the archive.
+                return contents["last_entry"] == status["state_digest_index"] and (contents, status)
+
+            contents, status = wait_for(back_up, "a backup of the last entry")
             self.assertNotEqual(contents["node"], board.leader())
-            (status, *_) = board.ask("status", "--digest")
             self.assertEqual(contents["state_digest"], status["state_digest"])
             board.stop(1)
             board.start(1)
