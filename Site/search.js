@@ -11,6 +11,7 @@ const SYNONYMS = {
   recurring: "schedule",
   cron: "schedule",
   later: "delay",
+  minutes: "delay",
   duplicate: "deduplication",
   dedupe: "deduplication",
   throttle: "rate",
