@@ -106,6 +106,7 @@ class FlowTests(ConsoleCase):
         self.expect(".job", ["third"])
         self.press("a[href*='stored=true']", "Archive")
         self.expect(".job", ["third", "second", "first"])
+        self.find("footer", "--stored")
         self.look("archive")
 
     def test_a_dependant_waits_and_is_restored_with_its_dependency(self) -> None:

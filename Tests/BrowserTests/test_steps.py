@@ -57,12 +57,19 @@ class StepTests(ConsoleCase):
         self.paste(self.offered())
         self.assertEqual([(one["name"], one["value"]) for one in self.read("shop", job)["signals"]][1:], [("-x y", [1])])
 
+    def test_a_cancelled_job_no_longer_waits(self):
+        job = self.record("over", [{"name": "go", "kind": "signal"}], suspend={"all": ["go"]})
+        self.cluster.post(f"v1/boards/over/jobs/{job}/cancel", {})
+        self.show(f"jobs/over/{job}")
+        self.find(".steps li", "was pending when the job ended")
+
     def test_lists_and_counts_keep_suspended_jobs_apart_from_those_that_wait(self):
         self.post("apart", "waiting")
         self.record("apart", [{"name": "nap", "kind": "sleep", "delay_ms": 7_000_000}], suspend={"all": ["nap"]}, name="sleeper")
         self.record("apart", [{"name": "go", "kind": "signal"}], suspend={"all": ["go"]}, name="listener")
         self.show("overview")
         self.find("a.figure", "Suspended")
+        self.find(".charts span.suspended", "suspended")
         self.look("overview-suspended")
         self.show_list("apart")
         self.press(".tabs a", "Waiting 1")

@@ -64,11 +64,11 @@ function moveRow(step) {
 }
 
 /** The command that shows the same as a page. */
-function commandOf({ page, rest, query: { board, filter, from, job, pattern, name } }) {
+function commandOf({ page, rest, query: { board, filter, from, job, pattern, name, stored } }) {
   const isAll = board === allBoards;
   if (job) return commandLine([page === 'jobs' ? 'show' : 'history', job], { board: !isAll && board });
   if (page === 'jobs' && rest.length) return commandLine(['show', rest[1]], { board: rest[0] });
-  if (page === 'jobs') return commandLine(['list', filter], { newest: isNewestFirst(filter), 'all-boards': isAll, board: !isAll && board });
+  if (page === 'jobs') return commandLine(['list', filter], { stored: Boolean(stored), newest: !stored && isNewestFirst(filter), 'all-boards': isAll, board: !isAll && board });
   if (page === 'events') return commandLine(['watch', filter], { board, 'all-boards': !board, from });
   if (page === 'groups') return commandLine(['group', 'list', pattern], { board });
   if (page === 'schedules') return commandLine(['schedule', name ? 'show' : 'list', name], { board });

@@ -185,6 +185,7 @@ export function Overview({ cluster, state }) {
             { label: 'claimed', state: 'claimed', values: recent.jobs_claimed },
             { label: 'ready', state: 'ready', values: recent.jobs_ready },
             { label: 'waiting', state: 'waiting', values: recent.jobs_waiting },
+            ...(recent.jobs_suspended?.some(Boolean) ? [{ label: 'suspended', state: 'suspended', values: recent.jobs_suspended }] : []),
           ]} />
           ${attention}
         </div>`}

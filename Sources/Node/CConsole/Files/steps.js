@@ -41,7 +41,7 @@ const signs = { pending: 'SUSPENDED', done: 'COMPLETE', failed: 'TRASHED', timed
 /** @type {(step: Step, job: Job) => any} What the sign and the value leave unsaid. */
 function remark({ kind, state, until, signal, child, referenced }, job) {
   const isPending = state === 'pending';
-  if (isPending && job.state === 'COMPLETE') return html`${child && html`child <${JobLink} to=${child} /> `}was pending when the job ended`;
+  if (isPending && ['COMPLETE', 'TRASHED'].includes(job.state)) return html`${child && html`child <${JobLink} to=${child} /> `}was pending when the job ended`;
   switch (kind) {
     case 'sleep': return `${isPending ? 'sleeps' : 'slept'} until ${clock(until)}`;
     case 'signal':
