@@ -124,6 +124,7 @@ class StoredClusters(StoredCase):
                 self.check_answers(cluster, [], expected_of(archive))
 
     @pytest.mark.long
+    @pytest.mark.skipif(not SINCE_0_4, reason="no recorded release has a retired generation")
     def test_a_retired_generation_stops_instead_of_the_cluster_that_it_was_to_replace(self):
         for archive in (release / "stopped/retired.tar.xz" for release in SINCE_0_4):
             with self.subTest(archive=archive), Cluster.stored(program(), archive) as cluster:

@@ -38,6 +38,7 @@ struct FuzzSeedTests {
         facts.nodeHistory = NodeHistory(history: history, latest: 4, voters: [NodeID(1), NodeID(2), NodeID(3)])
         (facts.generation, facts.datagramKey) = (3, Array(0..<32))
         (facts.isEmpty, facts.isReceiverRemoved, facts.knowsFounders, facts.receiverEntry.isMissing) = (true, true, true, true)
+        (facts.receiverEntry.hasMoved, facts.retired) = (true, [2])
         let hello = PeerHello(
             formats: FormatRange(1, 3), cluster: "c", from: NodeID(1), to: NodeID(2), nonce: Array(0..<32),
             extensions: facts.extensions)
