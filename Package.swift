@@ -158,7 +158,7 @@ package.targets += [
     .target(name: "DocumentationSnippets", dependencies: ["Jobboard"], path: "Examples/Thumbnails/Sources/Thumbnails"),
     // Every decoder as a fuzz target; tests replay what is in Tests/Fuzz/Corpus.
     .target(
-        name: "FuzzTargets", dependencies: node + ["DiskSimulation", "NodeServer", "Simulation", crypto],
+        name: "FuzzTargets", dependencies: node + ["DiskSimulation", "HTTPGateway", "NodeServer", "Simulation", crypto],
         path: "Tests/Fuzz/Targets", swiftSettings: rules),
 ]
 
@@ -174,7 +174,7 @@ package.targets += [
     tests("TidyTests", exclude: ["Exceptions"]),
     tests(
         "JobboardTests", values + ["Jobboard", "JobboardTesting", "Transport", logging, lifecycle, metrics, testMetrics] + nio),
-    tests("HTTPGatewayTests", node + ["HTTPGateway", "NodeServer", crypto, logging, lifecycle, http1] + nio),
+    tests("HTTPGatewayTests", node + ["FuzzTargets", "HTTPGateway", "NodeServer", crypto, logging, lifecycle, http1] + nio),
     tests("NodeServerTests", node + ["DiskSimulation", "NodeServer", "Transport", crypto, logging, embedded] + nio),
     tests("TransportTLSTests", ["CertificateIssuing", "Transport", "TransportTLS", "WireFormat", embedded] + nio),
     tests("CommandSupportTests", node + ["CommandSupport", "DiskSimulation", logging]),
@@ -239,10 +239,12 @@ if Context.environment["JOBBOARD_STALLS"] != nil {
 // The fuzzer, for `Scripts/fuzz`: our modules with libFuzzer's instrumentation and the address sanitizer's, libraries as
 // they are. It has a scratch path of its own, since these flags change every module of ours.
 if Context.environment["JOBBOARD_FUZZ"] != nil {
-    let instrumented = simulator + ["FuzzTargets", "NodeServer", "Transport"]
+    let instrumented = simulator + ["FuzzTargets", "HTTPGateway", "NodeServer", "Transport"]
     let sanitizers = "-sanitize=fuzzer,address"
     for target in package.targets where instrumented.contains(target.name) {
-        target.swiftSettings = rules + [.unsafeFlags([sanitizers])]
+        // The readers of HTTP bodies are internal to their module.
+        let access = target.name == "HTTPGateway" ? ["-enable-testing"] : []
+        target.swiftSettings = rules + [.define("FUZZING"), .unsafeFlags([sanitizers] + access)]
     }
     package.targets += [
         .systemLibrary(name: "CLibFuzzer", path: "Tests/Fuzz/CLibFuzzer"),

@@ -3,36 +3,19 @@ import Primitives
 import Testing
 import WireFormat
 
+@testable import FuzzTargets
 @testable import HTTPGateway
 
 /// The direct reader may give up on anything, but what it reads must be what the general one reads.
 struct OperationReaderTests {
     private let reader = OperationReader(who: "usual", board: "usual", traceparent: "header", seesSteps: true)
 
-    /// What counts of an operation. Random ids differ between two readings.
-    private struct Reading: Equatable {
-        let command: Result<Command, Problem>
-        let boards: [MultiBoardClaim.Board]
-        let returnsJob: Bool
-
-        init(_ original: OperationFields) {
-            var fields = original
-            fields.newJobs = comparable(fields.newJobs)
-            for index in fields.recording.steps.indices {
-                guard case .child(let job, let isDetached) = fields.recording.steps[index].action else { continue }
-                fields.recording.steps[index].action = .child(comparable([job])[0], isDetached: isDetached)
-            }
-            command = Result { () throws(Problem) in try fields.command() }
-            (boards, returnsJob) = (fields.boards, fields.returnsJob)
-        }
+    private func direct(_ text: [UInt8]) -> ComparableOperation? {
+        try? JSONCursor.read(text) { ComparableOperation(try reader.operation(&$0, as: .operation)) }
     }
 
-    private func direct(_ text: [UInt8]) -> Reading? {
-        try? JSONCursor.read(text) { Reading(try reader.operation(&$0, as: .operation)) }
-    }
-
-    private func general(_ text: [UInt8]) -> Reading? {
-        try? Reading(reader.operation(RequestJSON(text, limits: reader.limits)))
+    private func general(_ text: [UInt8]) -> ComparableOperation? {
+        try? ComparableOperation(reader.operation(RequestJSON(text, limits: reader.limits)))
     }
 
     private func shown(_ text: [UInt8]) -> Comment { "\(String(decoding: text, as: UTF8.self))" }
@@ -70,7 +53,7 @@ struct OperationReaderTests {
             if let (jobs, isList) = try? reader.postDirectly(text) {
                 posts += 1
                 let expected = try reader.post(text)
-                #expect(comparable(jobs) == comparable(expected.jobs) && isList == expected.isList, shown(text))
+                #expect(jobs.map(\.comparable) == expected.jobs.map(\.comparable) && isList == expected.isList, shown(text))
             }
             let finish = #"{"jobs": \#(samples.list { $0.ending() }), "who": "w"}"#
             text = round % 2 == 0 ? Array(finish.utf8) : samples.mutated(finish)
@@ -118,13 +101,5 @@ struct OperationReaderTests {
             #expect(try boards(1, key: "k\(number)") == boards(1, key: "k\(number)"))
         }
         #expect((130...190).contains(try (1...200).count { try boards($0).first == "b" }))
-    }
-}
-
-private func comparable(_ jobs: [NewJob]) -> [NewJob] {
-    jobs.map { original in
-        var job = original
-        if job.hasGeneratedID { job.generate(JobID(high: 1, low: 1)) }
-        return job
     }
 }

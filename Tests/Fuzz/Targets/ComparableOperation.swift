@@ -1,0 +1,32 @@
+#if DEBUG || FUZZING
+    import BoardRules
+
+    @testable import HTTPGateway
+
+    /// What counts of an operation. Random ids differ between two readings.
+    struct ComparableOperation: Equatable {
+        let command: Result<Command, Problem>
+        let boards: [MultiBoardClaim.Board]
+        let returnsJob: Bool
+
+        init(_ original: OperationFields) {
+            var fields = original
+            fields.newJobs = fields.newJobs.map(\.comparable)
+            for index in fields.recording.steps.indices {
+                guard case .child(let job, let isDetached) = fields.recording.steps[index].action else { continue }
+                fields.recording.steps[index].action = .child(job.comparable, isDetached: isDetached)
+            }
+            command = Result { () throws(Problem) in try fields.command() }
+            (boards, returnsJob) = (fields.boards, fields.returnsJob)
+        }
+    }
+
+    extension NewJob {
+        /// The job with a fixed id instead of a random one.
+        var comparable: NewJob {
+            var job = self
+            if job.hasGeneratedID { job.generate(JobID(high: 1, low: 1)) }
+            return job
+        }
+    }
+#endif
