@@ -66,6 +66,23 @@ import Testing
         #expect(isSame)
     }
 
+    /// A block of finished jobs covers all events since the one before, so few bytes can span many positions.
+    @Test(arguments: [false, true]) func `entries are found behind four billion positions`(isCopied: Bool) throws {
+        let blocks = (0..<4 as Range<UInt64>).map { JournalBlock(first: 1 + $0 << 31, count: 1 << 31, time: 0, payload: [1]) }
+        let indexer: EventJournal.Indexer = { [(7, $0.end - 1)] }
+        let (peer, own) = (SimulatedDisk(), SimulatedDisk())
+        var journal = EventJournal(on: peer, cluster: tag, options: JournalOptions(), indexer: indexer)
+        for block in blocks { try journal.append(block, entries: indexer(block) ?? []) }
+        if isCopied {
+            let source = journal
+            journal = EventJournal(on: own, cluster: tag, options: JournalOptions(), indexer: indexer)
+            try fill(1..<source.next, of: journal, from: source)
+        }
+        for block in blocks {
+            #expect(try journal.positions(of: [7], inFileFrom: block.first)?.positions.contains(block.end - 1) == true)
+        }
+    }
+
     @Test func `a peer's damaged or misplaced blocks are refused`() throws {
         let (own, peer) = (try journal(SimulatedDisk(), writing: [9]), try journal(SimulatedDisk(), writing: 0..<10))
         var bytes = try peer.copy(1..<11) { _, _ in nil }

@@ -50,6 +50,7 @@ extension EventJournal {
             else { throw EventLogError(.damaged, "a peer has sent a damaged block for position \(position)") }
             if let file = filling?.segment,
                 file.bytes + UInt64(stored.count) > options.segmentBytes || header.time > file.time + options.segmentAge
+                    || !file.canIndex(upTo: header.end)
             {
                 try endFilling()
             }

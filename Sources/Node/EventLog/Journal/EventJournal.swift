@@ -66,7 +66,7 @@ package final class EventJournal {
     /// than the last one ends, there is a hole. After an error, try again or call `giveUp`.
     package func append(_ block: JournalBlock, entries: [JournalIndex.Entry] = []) throws(EventLogError) {
         if block.first < next { try cut(at: block.first) }
-        if block.first > next { needsNewSegment = true }
+        if block.first > next || segments.last?.canIndex(upTo: block.end) == false { needsNewSegment = true }
         try leaveSpace()
         let bytes = block.stored(cluster: cluster)
         if isFull(for: UInt64(bytes.count), at: block.time) { try beginSegment(with: block) }

@@ -40,6 +40,9 @@ struct JournalSegment {
 
     var held: RangeSet<UInt64> { RangeSet(first..<end).subtracting(damaged) }
 
+    /// Whether the file can grow to this end. Its index counts positions from the first in 32 bits.
+    func canIndex(upTo end: UInt64) -> Bool { end - first <= UInt32.max }
+
     /// Precondition: the position is damaged.
     func endOfDamage(at position: UInt64) -> UInt64 { damaged.ranges.first { $0.contains(position) }?.upperBound ?? end }
 
