@@ -39,6 +39,31 @@ import Testing
         #expect(harness.nodes[NodeID(wanted)]?.commit == 3)
     }
 
+    /// Commits the second entry without node 3.
+    private mutating func leaveThirdBehind() {
+        harness.setCut(NodeID(3), true)
+        harness.step(NodeID(1), .propose(kind: .commands, payload: [1], commandCount: 1))
+        harness.run()
+        harness.setCut(NodeID(3), false)
+        #expect(harness.nodes[NodeID(1)]?.commit == 2 && harness.nodes[NodeID(3)]?.log.lastIndex == 1)
+    }
+
+    @Test mutating func `a transfer to a follower that is behind loses no committed entry`() {
+        leaveThirdBehind()
+        harness.step(NodeID(1), .transferLeadership(to: NodeID(3)))
+        harness.run()
+        pass(400)
+        #expect(harness.nodes.values.filter(\.isLeader).map(\.id) == [NodeID(3)] && harness.halted.isEmpty)
+        #expect(harness.nodes[NodeID(3)]?.log.summary(at: 2)?.term == 1)
+    }
+
+    @Test mutating func `voters compare logs in a transfer too`() {
+        leaveThirdBehind()
+        let request = RequestVote(term: 2, lastIndex: 1, lastTerm: 1, isLeadershipTransfer: true)
+        harness.step(NodeID(2), .message(from: NodeID(3), .requestVote(request)))
+        #expect(harness.nodes[NodeID(2)]?.term == 2 && harness.nodes[NodeID(2)]?.hardState.vote == nil)
+    }
+
     @Test mutating func `a read that the former leader never confirmed is answered by the new one`() {
         harness.setCut(NodeID(2), true)
         harness.step(NodeID(2), .read(7))

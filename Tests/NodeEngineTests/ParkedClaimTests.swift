@@ -78,6 +78,16 @@ import WireFormat
         #expect(served.allSatisfy { $0.claimed?.count == 1 })
     }
 
+    @Test func `a job is offered again if the claim that it woke takes another`() throws {
+        var node = try LoneEngine()
+        let (first, second) = (node.claim(), node.claim("work"))
+        try node.turn([first, second])
+        try node.turn([node.post("work"), node.post("urgent", priority: .high)])
+        let served = node.takeReplies().filter { $0.claimed != nil }
+        #expect(served.map(\.client) == [first.client, second.client])
+        #expect(served.map { $0.claimed?.map(\.name) } == [["urgent"], ["work"]])
+    }
+
     @Test func `a claim that is parked while others may take everything gets what they leave`() throws {
         var node = try LoneEngine()
         try node.turn([node.post("work"), node.post("rare")])

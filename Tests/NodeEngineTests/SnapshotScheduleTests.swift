@@ -1,4 +1,5 @@
 import Consensus
+import PeerProtocol
 import Testing
 
 @testable import NodeEngine
@@ -31,6 +32,15 @@ import Testing
         #expect(!second && schedule.allowsMark(applied: 5))
         let third = schedule.applied(Self.entry(.snapshotMark))
         #expect(third)
+    }
+
+    @Test func `an idle cluster takes a snapshot if the leader lacks a block that a peer has released`() throws {
+        var cluster = try ArchiveCluster()
+        try cluster.pass(1000)
+        #expect(!cluster.nodes.contains { $0.engine.snapshots.schedule.isTaking })
+        let (leader, peer) = (try #require(cluster.leader), cluster.nodes[cluster.followers[0]].engine.replica.id)
+        try cluster.give(.transfer(from: peer, .corruptBlock(index: 1, digest: .zero, nil)), to: leader)
+        try cluster.wait { $0.nodes.allSatisfy(\.engine.snapshots.schedule.isTaking) }
     }
 
     @Test func `a mark can be asked for once in five seconds`() {
