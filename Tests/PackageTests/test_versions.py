@@ -74,8 +74,9 @@ def test_setup_pins_the_versions_and_needs_the_network_only_once(package, upstre
     assert (package / "Package.resolved").read_text() == pinned
     (package / "Deploy/tested-versions.txt").write_text(f"{upstream} 1.1.0\n")
     done = run(package, "Scripts/setup")
-    assert done.returncode == 1
+    assert done.returncode == 0
     assert done.stderr.startswith(f"jobboard: can't find version 1.1.0 of {upstream}: ")
+    assert done.stderr.endswith("jobboard: warning: building with versions that may be untested\n")
 
 
 def test_a_version_that_does_not_exist_is_named(package, upstream):
