@@ -67,7 +67,7 @@ import Testing
     }
 
     /// A block of finished jobs covers all events since the one before, so few bytes can span many positions.
-    @Test(arguments: [false, true]) func `entries are found behind four billion positions`(isCopied: Bool) throws {
+    @Test(arguments: [false, true]) func `entries are found beyond four billion positions`(isCopied: Bool) throws {
         let blocks = (0..<4 as Range<UInt64>).map { JournalBlock(first: 1 + $0 << 31, count: 1 << 31, time: 0, payload: [1]) }
         let indexer: EventJournal.Indexer = { [(7, $0.end - 1)] }
         let (peer, own) = (SimulatedDisk(), SimulatedDisk())

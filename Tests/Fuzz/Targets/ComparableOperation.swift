@@ -3,7 +3,7 @@
 
     @testable import HTTPGateway
 
-    /// What counts of an operation. Random ids differ between two readings.
+    /// The parts of an operation that two readings must agree on. Random ids differ.
     struct ComparableOperation: Equatable {
         let command: Result<Command, Problem>
         let boards: [MultiBoardClaim.Board]

@@ -4,8 +4,10 @@
     import WireFormat
 
     @testable import HTTPGateway
+#endif
 
-    extension FuzzTarget {
+extension FuzzTarget {
+    #if DEBUG || FUZZING
         static let httpBodies = [
             FuzzTarget("http-bodies") { text in
                 let reader = OperationReader(who: "usual", board: "usual", traceparent: "header", seesSteps: true)
@@ -34,9 +36,7 @@
                 hold(direct.map(\.command) == general?.map(\.command), "a request to finish jobs is read in two ways")
             }
         }
-    }
-#else
-    extension FuzzTarget {
+    #else
         static let httpBodies: [FuzzTarget] = []
-    }
-#endif
+    #endif
+}
