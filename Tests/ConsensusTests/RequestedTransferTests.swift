@@ -39,20 +39,21 @@ import Testing
         #expect(harness.nodes[NodeID(wanted)]?.commit == 3)
     }
 
-    /// Commits the second entry without node 3.
+    /// Commits the second entry while it is still on its way to node 3.
     private mutating func leaveThirdBehind() {
-        harness.setCut(NodeID(3), true)
         harness.step(NodeID(1), .propose(kind: .commands, payload: [1], commandCount: 1))
-        harness.run()
-        harness.setCut(NodeID(3), false)
+        for node in [NodeID(1), NodeID(2)] {
+            harness.sync(node)
+            harness.deliver { $0.to != NodeID(3) }
+        }
         #expect(harness.nodes[NodeID(1)]?.commit == 2 && harness.nodes[NodeID(3)]?.log.lastIndex == 1)
     }
 
     @Test mutating func `a transfer to a follower that is behind loses no committed entry`() {
         leaveThirdBehind()
         harness.step(NodeID(1), .transferLeadership(to: NodeID(3)))
+        harness.deliver { if case .timeoutNow = $0.message { true } else { false } }
         harness.run()
-        pass(400)
         #expect(harness.nodes.values.filter(\.isLeader).map(\.id) == [NodeID(3)] && harness.halted.isEmpty)
         #expect(harness.nodes[NodeID(3)]?.log.summary(at: 2)?.term == 1)
     }
