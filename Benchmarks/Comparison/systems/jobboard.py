@@ -137,7 +137,7 @@ class JobboardHTTP(Jobboard):
 class JobboardShared(JobboardHTTP):
     name = "jobboard-http-shared"
     title = "jobboard over HTTP, shared"
-    note = "the calls that are ready share an exchange, in a session; up to three are under way"
+    note = "the calls that are ready share an exchange, in a session; up to three are in flight"
 
     def work(self, level: int) -> tuple[object, ...]:
         return level, *SHARED
