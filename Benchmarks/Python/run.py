@@ -23,7 +23,7 @@ from Comparison import machine, tools
 from Comparison.ratios import spread
 
 TABLES = ("workers", "posting", "taskflow", "celery")
-OTHERS = "The commands `change` and `latency` measure jobboard alone; each has its own --help."
+OTHERS = "The commands `change`, `latency` and `frozen` measure jobboard alone; each has its own --help."
 
 
 def print_table(headings: list[str], runs: dict[str, list[tuple[float, ...]]]) -> None:
