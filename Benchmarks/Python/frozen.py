@@ -15,6 +15,7 @@ import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
+from functools import partial
 
 import jobboard
 from Comparison.ratios import spread
@@ -22,6 +23,8 @@ from nodes import TIMEOUT, Failure, Nodes, wait_for
 
 #: Long enough for every client to start, give up on the leader and finish its post.
 SECONDS = 5
+#: No election is over this soon after the freeze.
+SHORTEST_MS = 400
 
 
 def longest(post: Callable[[], object]) -> float:
@@ -38,8 +41,8 @@ def swift(cluster: Nodes, board: str) -> float:
     return float(result["latencies_us"][0]["max"]["median"]) / 1000
 
 
-def python(cluster: Nodes, board: str) -> float:
-    with jobboard.Client(map(cluster.url, cluster.nodes), board) as client:
+def python(urls: list[str], board: str) -> float:
+    with jobboard.Client(urls, board) as client:
         return longest(lambda: client.post("bench"))
 
 
@@ -57,20 +60,31 @@ def plain_http(port: int, board: str) -> float:
 
 
 def measure() -> dict[str, float]:
-    with Nodes(os.environ["JOBBOARD"], 3) as cluster, ThreadPoolExecutor() as pool:
+    with ThreadPoolExecutor() as pool, Nodes(os.environ["JOBBOARD"], 3) as cluster:
         cluster.start()
         reports = json.loads(cluster.succeed("status", "--config", "cluster.json", "--output", "json").stdout)
         leader = reports[0]["status"]["leader"]
-        follower = next(node for number, node in cluster.nodes.items() if number != leader)
-        loads = {
-            "HTTP": pool.submit(plain_http, follower["http_port"], "HTTP"),
-            "Python": pool.submit(python, cluster, "Python"),
-            "Swift": pool.submit(swift, cluster, "Swift"),
+        followers = [node for node in cluster.nodes if node != leader]
+        urls = [cluster.url(node) for node in (*followers, leader)]
+        clients = {
+            "HTTP, at a follower": partial(plain_http, cluster.nodes[followers[0]]["http_port"]),
+            "Python, with a follower's URL first": partial(python, urls),
+            "Python, with the leader's URL first": partial(python, urls[::-1]),
+            "Swift": partial(swift, cluster),
         }
-        with jobboard.Client(cluster.url(leader)) as client:
-            wait_for(lambda: all(client.using(board=name).count() > 10 for name in loads), "the first posts", SECONDS / 2)
+        loads = {f"b{number}": pool.submit(run, f"b{number}") for number, run in enumerate(clients.values())}
+        with jobboard.Client(urls) as client:
+
+            def have_begun() -> bool:
+                return all(load.done() or client.using(board=board).count() > 10 for board, load in loads.items())
+
+            wait_for(have_begun, "the first posts", SECONDS / 2)
         cluster.running[leader].send_signal(signal.SIGSTOP)
-        return {name: load.result() for name, load in loads.items()}
+        times = [load.result() for load in loads.values()]
+    # `bench` leaves out a post that outlasts its run.
+    if min(times) < SHORTEST_MS:
+        raise Failure("a client measured no pause: the leader had changed, or the pause outlasted the run")
+    return dict(zip(clients, times, strict=True))
 
 
 def main() -> None:
@@ -81,7 +95,7 @@ def main() -> None:
         parser.error("--rounds must be at least 1")
     try:
         rounds = [measure() for _ in range(options.rounds)]
-    except (Failure, OSError, jobboard.JobboardError) as error:
+    except (Failure, OSError, http.client.HTTPException, jobboard.JobboardError) as error:
         sys.exit(f"compare-python: {error}")
     print("| client | longest post, ms |\n|---|--:|")
     for name in rounds[0]:
