@@ -99,6 +99,8 @@ def binary_conversation(program):
         requests = [bytes([tag, number, 0]) + body for number, (tag, body) in enumerate(SPELLED_OUT, 1)]
         proxy.ask([bytes.fromhex(proxy.frames[0]["sent"]), *requests])
         frames = list(proxy.frames)
+    if proxy.errors:
+        sys.exit(f"record.py: the binary conversation lacks frames: {proxy.errors[0]!r}")
     if missing := REQUEST_TAGS - set(tags(frames)):
         sys.exit(f"record.py: no step makes the requests with the tags {sorted(missing)}; add some to scenarios.py")
     return frames

@@ -116,7 +116,8 @@ def described(body, data_format=2):
         known = _without_exchanges(body)
         hello = {"number": "hello", "body": _text(_without_history(known, data_format))}
         return hello | ({"knows exchanges": known != body} if data_format >= 4 else {})
-    reader = Reader(without_additions(body, data_format))
+    # These have no jobs, but their measurements and random bytes can look like the start of one.
+    reader = Reader(body if body[0] in (_STATUS, _DIGEST, _BACKUP) else without_additions(body, data_format))
     answer = {"tag": reader.take(1)[0], "number": reader.varint()}
     if answer["tag"] == _STATUS:
         return answer | _status(reader)
@@ -220,6 +221,8 @@ class Proxy:
 
     def __init__(self, node_port, data_format):
         self.frames = []
+        #: The errors that have cost a frame. A client asks again, so they would go unnoticed.
+        self.errors = []
         self.address = f"127.0.0.1:{(port := free_port())}"
         self._node_port, self._format = node_port, data_format
         self._listener = socket.create_server(("127.0.0.1", port))
@@ -243,6 +246,13 @@ class Proxy:
                 threading.Thread(target=self._pass_on, args=(name, *ends), daemon=True).start()
 
     def _pass_on(self, name, source, target, is_request):
+        try:
+            self._copy(name, source, target, is_request)
+        except Exception as error:
+            self.errors.append(error)
+            raise
+
+    def _copy(self, name: int, source: socket.socket, target: socket.socket, is_request: bool) -> None:
         with suppress(OSError), source.makefile("rb") as stream:
             while (body := _receive(stream)) is not None:
                 if is_request:
