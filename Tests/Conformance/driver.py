@@ -78,7 +78,8 @@ class Refused(Exception):
 
 
 class Driver:
-    def __init__(self, language, board, timeout_ms=TIMEOUT * 1000, **variables):
+    def __init__(self, language, board, timeout_ms=TIMEOUT * 1000, program=None, **variables):
+        """`program`: the command of another driver than today's."""
         self.language, self.board = language, board
         #: The lines that answer no request.
         self.events = []
@@ -86,7 +87,7 @@ class Driver:
         self._log = tempfile.TemporaryFile("a+b")  # noqa: SIM115
         variables = addresses(board.cluster) | {"DRIVER_TIMEOUT_MS": timeout_ms} | variables
         self.process = subprocess.Popen(
-            [*command(language), board.name],
+            [*(program or command(language)), board.name],
             env=inherited_environment() | {name: str(value) for name, value in variables.items()},
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,

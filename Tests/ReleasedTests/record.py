@@ -1,8 +1,8 @@
-"""Records a release: its conversations, its interface, its Python API, stored clusters, a backup and unfinished work.
+"""Records a release: its conversations, its interface, its libraries' APIs, stored clusters, a backup and unfinished work.
 
     Scripts/check-python run Tests/ReleasedTests/record.py PROGRAM COMMIT
 
-PROGRAM is a build of COMMIT. The records go to Releases/VERSION, which must not exist.
+PROGRAM is a build of COMMIT, with its jobboard-lab in the same folder. The records go to Releases/VERSION, which must not exist.
 """
 
 import http.client
@@ -15,7 +15,9 @@ from contextlib import closing
 from pathlib import Path
 
 import interface
+import library_apis
 import python_api
+import record_languages
 import record_programs
 import record_restored
 import record_stopped
@@ -27,7 +29,7 @@ import scenarios_workflows
 import wire
 from Harness.cluster import Cluster
 from jobboard._nodes import free_port, is_ready, wait_for
-from releases import RELEASES, ROOT, full_hash, save
+from releases import RELEASES, full_hash, save, unpack
 from steps import Conversation, marked_port
 
 # Docs/Formats/Messages.md lists them.
@@ -144,8 +146,10 @@ def read_lines(sources, page):
 
 
 def check_versions(version, sources):
-    texts = [path.read_text() for name in ("pyproject.toml", "*/__init__.py") for path in sources.glob(f"Clients/*/{name}")]
-    found = {number for text in texts for number in re.findall(r'(?:version(?:__)? = "|jobboard[-\w]*==)([\d.]+)', text)}
+    files = ("pyproject.toml", "*/__init__.py", "package.json", "jobboard/client.go")
+    texts = [path.read_text() for name in files for path in sources.glob(f"Clients/*/{name}")]
+    pattern = r'(?:[Vv]ersion(?:__)? = "|"version": "|jobboard[-\w]*==)([\d.]+)'
+    found = {number for text in texts for number in re.findall(pattern, text)}
     if found != {version}:
         sys.exit(f"record.py: the program has the version {version}, but the packages in Clients name {sorted(found)}")
 
@@ -162,6 +166,8 @@ def record(program, sources, folder):
     records = {
         "interface": found,
         "python": python_api.promised(python_api.listing(sources / "Clients")),
+        "go": library_apis.go_facts(sources / "Clients/go"),
+        "typescript": library_apis.typescript_declarations(sources / "Clients/typescript"),
         "binary": binary_conversation(program),
         **{name: conversation(program, steps, size) for name, size, steps in CONVERSATIONS},
     }
@@ -171,6 +177,7 @@ def record(program, sources, folder):
     record_restored.record(program, folder)
     record_stopped.record(program, folder / "stopped")
     record_programs.record(program, sources / "Clients/python", folder / "programs")
+    record_languages.record(program, sources, folder / "programs")
 
 
 def main():
@@ -180,9 +187,11 @@ def main():
     version = output(program, "--version", text=True).split()[1]
     if (RELEASES / version).exists():
         sys.exit(f"record.py: {version} is recorded already, and records never change")
+    if not program.with_name("jobboard-lab").exists():
+        sys.exit(f"record.py: {program.parent} lacks jobboard-lab, which has the Swift worker")
     commit = full_hash(sys.argv[2])
     with tempfile.TemporaryDirectory() as sources, tempfile.TemporaryDirectory() as folder:
-        output("tar", "-x", "-C", sources, input=output("git", "-C", ROOT, "archive", commit, "Clients", "Docs"))
+        unpack(commit, Path(sources))
         check_versions(version, Path(sources))
         record(program, Path(sources), Path(folder))
         Path(folder, "commit").write_text(commit + "\n")

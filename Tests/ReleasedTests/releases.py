@@ -14,7 +14,7 @@ NUMBERED = sorted(RELEASES.glob("*.*.*"))
 SINCE_0_2 = [release for release in NUMBERED if release.name != "0.1.0"]
 # These also have work that their Python package has begun, and a stopped node.
 SINCE_0_3 = [release for release in SINCE_0_2 if release.name != "0.2.0"]
-# These also have suspended workflows of their Python package, and a retired generation.
+# These also have libraries for Go and TypeScript, suspended workflows of every library, and a retired generation.
 SINCE_0_4 = [release for release in SINCE_0_3 if release.name != "0.3.0"]
 # Stored clusters that a commit between two releases wrote.
 FORMATS = sorted(RELEASES.glob("format-*"))
@@ -37,6 +37,11 @@ def load(path):
 
 def save(path, value):
     path.write_bytes(lzma.compress(json.dumps(value, indent=1, ensure_ascii=False).encode() + b"\n"))
+
+
+def unpack(commit: str, folder: Path, *paths: str) -> None:
+    archive = subprocess.run(["git", "-C", ROOT, "archive", commit, "--", *paths], stdout=subprocess.PIPE, check=True).stdout
+    subprocess.run(["tar", "-xC", folder], input=archive, check=True)
 
 
 def full_hash(commit):

@@ -1,0 +1,3 @@
+module jobboard.example/api
+
+go 1.23
