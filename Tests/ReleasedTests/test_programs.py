@@ -1,8 +1,10 @@
-"""Today's Python package finishes the work that a release's package has begun. record_programs.py describes the records."""
+"""Today's libraries finish the work that a release's have begun. record_programs.py and record_languages.py made the records."""
 
 import pytest
+from Conformance.driver import LANGUAGES, Driver
 from Harness.cluster import Cluster, program
 from releases import SINCE_0_3, SINCE_0_4, load
+from stored_languages import finish
 from stored_programs import CELERY, Programs
 
 # These change whenever a schedule runs.
@@ -31,6 +33,20 @@ def test_a_worker_finishes_suspended_workflows_without_repeating_a_step_or_a_chi
         before, resumed = programs.calls(), programs.resume_workflows()
     assert before and not set(before) & set(resumed["calls"])
     assert resumed == load(release / "programs/workflows.expected.json.xz")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("language", LANGUAGES)
+@each_of(SINCE_0_4)
+def test_a_worker_finishes_the_workflows_that_each_library_has_suspended(release, language):
+    expected = load(release / "programs/languages.expected.json.xz")
+    waiting = expected["waiting"]
+    assert {f"{each}: {wait}" for each in LANGUAGES for wait in ("sleep", "signal", "children")} <= waiting.keys()
+    with Cluster.stored(program(), release / "programs/languages.tar.xz") as cluster:
+        finished = finish(cluster.start(), lambda board: Driver(language, board), waiting)
+    for name, end in finished["ends"].items():
+        assert waiting[name]["run"] and (end["run"], end["failures"]) == (["ship"], 0), name
+    assert finished == expected["finished"]
 
 
 @pytest.mark.long
