@@ -72,6 +72,10 @@ DIFFERENCES = [
         "it compares its own reference with the package, which has new options and errors",
     ),
     Difference(
+        "0.4.0", "PythonTests/test_reference.py::test_the_reference_says", "Clients/python/jobboard/", PRIVATE,
+        "it reads the source files of its own package",
+    ),
+    Difference(
         "0.3.0", "PythonTests/test_task_options.py::test_mistakes_with_options_are_reported", "DID NOT RAISE", ALLOWED,
         "post_many takes the tasks of two boards again, as in 0.2.0",
     ),

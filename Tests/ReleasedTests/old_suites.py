@@ -1,7 +1,10 @@
-"""Runs each release's own Python tests and examples, from git, against today's packages and the program JOBBOARD.
+"""Runs each release's own tests and examples, from git, against today's libraries and the program JOBBOARD.
 
 Arguments choose releases or suites, such as 0.2.0 or 0.2.0/PythonTests. The default is the releases that Scripts/last-release
 lists. The logs are in .build-python/releases.
+
+old_clients.py runs GoTests and TypeScriptTests. Conformance builds the release's drivers with today's libraries, except that the
+Swift driver is today's: JOBBOARD_LAB, or the jobboard-lab beside JOBBOARD.
 """
 
 import ast
@@ -14,16 +17,20 @@ import tempfile
 from collections import Counter
 from pathlib import Path
 
+import old_clients
+import releases
 from Harness import inherited
 from Harness.suites import run_pytest
 from old_differences import DIFFERENCES, explanation, problems, unexplained
-from releases import NUMBERED, ROOT
+from releases import NUMBERED, ROOT, SINCE_0_4
 
 HERE = Path(__file__).resolve().parent
 BUILT = ROOT / ".build-python"
 # The others test what a release doesn't promise (the console's pages, benchmarks, packaging), or its predecessors.
 SUITES = ["Examples"] + [f"{name}Tests" for name in ("Python", "TaskFlow", "Celery")]
 SUITES += [f"{name}Tests" for name in ("World", "Security", "Flow", "Backup", "Member")]
+# Those of releases with libraries for Go and TypeScript.
+CLIENT_SUITES = [*old_clients.SUITES, "Conformance"]
 #: More unexplained failures in a suite than this are no accidents, so they don't get a second run.
 MOST_REPEATS = 20
 
@@ -50,10 +57,13 @@ def import_statement(module, alias):
     return f"exec({optional!r})"
 
 
+def commit_of(release: str) -> str:
+    return (releases.RELEASES / release / "commit").read_text().strip()
+
+
 def unpack(release, tree):
     """Without the release's packages, so that no test can import them."""
-    command = ["git", "-C", ROOT, "archive", (release / "commit").read_text().strip(), "--", ".", ":!Clients"]
-    subprocess.run(["tar", "-xC", tree], input=subprocess.run(command, stdout=subprocess.PIPE, check=True).stdout, check=True)
+    releases.unpack(commit_of(release.name), tree, ".", ":!Clients")
     for file in tree.glob("Tests/**/*.py"):
         file.write_text(with_optional_private_imports(file.read_text()))
     (tree / "Tests/Examples").mkdir()
@@ -71,11 +81,15 @@ def check_imports(notes):
     return len({process for process, _ in imports})
 
 
+def program_path() -> str:
+    return os.path.abspath(shutil.which(os.environ["JOBBOARD"]) or os.environ["JOBBOARD"])
+
+
 def run(tree, tests, logs, processes):
     """Returns the outcomes, and the number of processes that used our packages."""
     logs.mkdir(parents=True)
     (logs / "imports").touch()
-    program = os.path.abspath(shutil.which(os.environ["JOBBOARD"]) or os.environ["JOBBOARD"])
+    program = program_path()
     variables = {"JOBBOARD": program, "JOBBOARD_PROGRAM": program, "SUITE_IMPORTS": str(logs / "imports")}
     path = [HERE / "Injected"]
     if not (tree / "pytest.ini").exists():
@@ -86,25 +100,37 @@ def run(tree, tests, logs, processes):
     return outcomes, check_imports((logs / "imports").read_text())
 
 
+def run_suite(release: str, suite: str, tree: Path, logs: Path, only: list[str]) -> tuple[old_clients.Outcomes, str]:
+    """Returns the outcomes of the tests in `only`, or else of all, and a remark for the summary."""
+    if suite in old_clients.SUITES:
+        logs.mkdir(parents=True)
+        outcomes = old_clients.SUITES[suite](tree, commit_of(release), logs)
+        return {test: each for test, each in outcomes.items() if not only or test in only}, ""
+    if suite == "Conformance":
+        old_clients.provide_libraries(tree, commit_of(release))
+    # The tests mostly wait, so there are more processes than cores.
+    outcomes, importers = run(tree, only or [f"Tests/{suite}"], logs, 0 if only or suite == "Examples" else 4)
+    return outcomes, f"; today's packages in {importers} processes"
+
+
 def prove(release, suite, tree):
     """Prints what differs. Returns the number of problems, and the number of tests by outcome or kind of difference."""
     rows = [row for row in DIFFERENCES if row.release == release and row.tests.startswith(f"{suite}/")]
     logs = BUILT / "releases" / release / suite
     shutil.rmtree(logs, ignore_errors=True)
-    # The tests mostly wait, so there are more processes than cores.
-    outcomes, importers = run(tree, [f"Tests/{suite}"], logs, 0 if suite == "Examples" else 4)
+    outcomes, remark = run_suite(release, suite, tree, logs, [])
     # Old tests can't be fixed, and some depend on timing.
     again = [test for test in unexplained(rows, outcomes) if outcomes[test][0] == "failed"]
     if 0 < len(again) <= MOST_REPEATS:
         print(*(f"running again: {test}" for test in again), sep="\n", flush=True)
-        outcomes |= run(tree, again, logs / "again", 0)[0]
+        outcomes |= run_suite(release, suite, tree, logs / "again", again)[0]
     counts = Counter()
     for test, (outcome, detail) in sorted(outcomes.items()):
         if row := outcome != "passed" and explanation(rows, test, detail):
             print(f"{row.kind}: {test}: {row.reason}")
         counts[row.kind if row else outcome] += 1
     found = problems(rows, outcomes)
-    print(*found, f"{release}/{suite}: {summary(counts)}; today's packages in {importers} processes", sep="\n", flush=True)
+    print(*found, f"{release}/{suite}: {summary(counts)}{remark}", sep="\n", flush=True)
     return len(found), counts
 
 
@@ -114,18 +140,21 @@ def summary(counts):
 
 def earlier_releases():
     commits = subprocess.check_output([ROOT / "Scripts/last-release", "--all"], text=True).split()
-    return [release.name for release in NUMBERED if (release / "commit").read_text().strip() in commits]
+    return [release.name for release in NUMBERED if commit_of(release.name) in commits]
 
 
 def main(chosen):
     inherited.reset()
     inherited.restore_hangup()
+    os.environ["JOBBOARD"] = program = program_path()
+    os.environ["JOBBOARD_LAB"] = os.path.abspath(os.environ.get("JOBBOARD_LAB") or Path(program).with_name("jobboard-lab"))
     with tempfile.TemporaryDirectory(prefix="jobboard-releases-") as folder:
         suites = {}
         for release in NUMBERED:
             (tree := Path(folder).resolve() / release.name).mkdir()
             unpack(release, tree)
             present = [suite for suite in SUITES if (tree / "Tests" / suite).exists()]
+            present += CLIENT_SUITES if release in SINCE_0_4 else []
             suites |= {f"{release.name}/{suite}": (release.name, suite, tree) for suite in present}
         for name in [*chosen, *(f"{row.release}/{row.tests.partition('/')[0]}" for row in DIFFERENCES)]:
             if not any(name in (key, release) for key, (release, _, _) in suites.items()):

@@ -2,6 +2,7 @@
 
 import textwrap
 
+import old_clients
 import old_suites
 import pytest
 from old_differences import PRIVATE, Difference, problems
@@ -78,3 +79,40 @@ def test_another_package_in_a_subprocess_is_noticed(run):
 def test_a_suite_without_tests_fails(run):
     with pytest.raises(AssertionError, match="could not run the tests"):
         run(test_a="")
+
+
+def kinds(outcomes):
+    return {test: outcome for test, (outcome, _) in outcomes.items()}
+
+
+@pytest.mark.long
+def test_go_tests_that_do_not_compile_hide_no_others(tmp_path):
+    head = 'package {}\nimport "testing"\n'
+    tests = "func TestFine(t *testing.T) {}\nfunc TestSkip(t *testing.T) { t.Skip() }\n"
+    tests += 'func TestBad(t *testing.T) { t.Fatal("boom") }'
+    (tmp_path / "go.mod").write_text("module shop\ngo 1.23\n")
+    (tmp_path / "shop.go").write_text("package shop")
+    (tmp_path / "public_test.go").write_text(head.format("shop_test") + tests)
+    (tmp_path / "private_test.go").write_text(head.format("shop") + "func TestGone(t *testing.T) { gone() }")
+    outcomes = old_clients.go_module_outcomes(tmp_path, "go", tmp_path)
+    expected = {"go::TestFine": "passed", "go::TestSkip": "skipped", "go::TestBad": "failed", "go/inside": "failed"}
+    assert kinds(outcomes) == expected
+    assert "boom" in outcomes["go::TestBad"][1] and "undefined: gone" in outcomes["go/inside"][1]
+
+
+@pytest.mark.long
+def test_typescript_tests_fail_one_by_one_or_with_their_file(tmp_path):
+    tests = 'test("fine", () => {}); test("skip", { skip: true }, () => {}); test("bad", () => { throw Error("boom"); });'
+    suite = f'import {{ describe, test }} from "node:test"; describe("all", () => {{ {tests} }});'
+    outcomes = {}
+    for name, text in {"a": suite, "b": 'import "./gone.js";', "empty": ""}.items():
+        (tmp_path / f"{name}.mjs").write_text(text)
+        outcomes |= old_clients.node_outcomes(tmp_path / f"{name}.mjs", name, tmp_path)
+    assert kinds(outcomes) == {"a::fine": "passed", "a::skip": "skipped", "a::bad": "failed", "b": "failed", "empty": "failed"}
+    assert "boom" in outcomes["a::bad"][1] and "gone.js" in outcomes["b"][1]
+
+    (tmp_path / "tsconfig.json").write_text('{"compilerOptions": {"types": [], "lib": ["es5"], "skipLibCheck": true}}')
+    (tmp_path / "fine.ts").write_text("export const a: number = 1;")
+    (tmp_path / "bad.ts").write_text("export const a: string = 1;")
+    compiled = dict(old_clients.compiler_outcomes(tmp_path, "ts"))
+    assert kinds(compiled) == {"ts/fine.ts::compiles": "passed", "ts/bad.ts::compiles": "failed"}
