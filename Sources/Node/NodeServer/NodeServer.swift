@@ -110,7 +110,7 @@ package final class NodeServer: Service {
         let journal = recovered.journal.map {
             JournalWorker(
                 $0, maxBytes: configuration.journal.bytes, finishedBytes: configuration.finishedOptions?.maxBytes ?? 0,
-                logger: logger
+                memoryBytes: configuration.engineSettings().replica.memoryBytes, logger: logger
             ) { relay.pass($0) }
         }
         let snapshots: SnapshotWorker

@@ -23,6 +23,9 @@ final class JournalWorker: @unchecked Sendable {
     private let unwritten: BudgetMeter
     /// The same for finished jobs, which must not cost events their place.
     private let unstored: BudgetMeter
+    /// The overdraft for finished jobs. All jobs in memory may end before a backlog holds back writes, and their details only
+    /// move from the boards to this queue.
+    private let finishedOverdraft: Int
     private let size: NIOLockedValueBox<(events: BudgetReading, finished: BudgetReading)>
     private let logger: Logger
     private let report: @Sendable (EngineInput) -> Void
@@ -35,14 +38,15 @@ final class JournalWorker: @unchecked Sendable {
 
     /// `report` is called on any thread.
     init(
-        _ service: JournalService, maxBytes: UInt64, finishedBytes: UInt64 = 0, budgets: Budgets = Budgets(), logger: Logger,
-        report: @escaping @Sendable (EngineInput) -> Void
+        _ service: JournalService, maxBytes: UInt64, finishedBytes: UInt64 = 0, memoryBytes: UInt64 = 0,
+        budgets: Budgets = Budgets(), logger: Logger, report: @escaping @Sendable (EngineInput) -> Void
     ) {
         self.service = service
         self.logger = logger
         self.report = report
         unwritten = BudgetMeter(.journalQueueBytes, budgets)
         unstored = BudgetMeter(.journalQueueBytes, budgets)
+        finishedOverdraft = Self.overdraft + Int(min(memoryBytes > 0 ? memoryBytes : .max, 1 << 50)) / budgets[.journalQueueBytes]
         let events = BudgetReading(
             name: Budget.journalBytes.name, used: service.bytes, limit: maxBytes, refused: service.failures)
         size = NIOLockedValueBox(
@@ -132,7 +136,7 @@ final class JournalWorker: @unchecked Sendable {
             if isEnough { flush() }
         case .store(let page):
             let bytes = page.byteCount
-            guard unstored.take(bytes, times: isReplicated ? Self.overdraft : 1) else { return flush() }
+            guard unstored.take(bytes, times: isReplicated ? finishedOverdraft : 1) else { return flush() }
             let isEnough = gathered.withLockedValue { gathered in
                 gathered.finished.append(page)
                 gathered.finishedBytes += bytes
