@@ -13,24 +13,6 @@ package import Primitives
 ///                └─│────┘                                      │
 ///                  └──── abandon, release, or the lease ends ──┘
 package struct BoardMachine: Sendable {
-    private struct RareState {
-        var owningSessions = OwningSessions()
-        var idempotencyKeys = IdempotencyKeys()
-        var bulk = BulkOperations()
-        var groups = GroupTable()
-        var schedules = ScheduleTable()
-        var dependencies = Dependencies()
-        var deferred = DeferredQueue()
-        var parentIndex = ParentIndex()
-        var batches = BatchTable()
-        var deletions = Deletions()
-        var archive: [ArchivePart: ArchivePlan] = [:]
-        var format = DataFormat.one
-        var lastPositionOfOldFormats: UInt64 = 0
-        var calls = CallIndex()
-        var setAside = SortedPages<SetAsideJob>()
-    }
-
     /// Behind a reference, since they take hundreds of bytes and the machine is copied often.
     private final class SharedLimits: Sendable {
         let values: BoardLimits
@@ -57,8 +39,27 @@ package struct BoardMachine: Sendable {
     var timers = SortedPages<Timer>()
     /// The sessions that number requests.
     var sessions = SessionTable()
-    /// What plain jobs don't use.
-    private var rare = RareState()
+
+    /// The sessions that own claims. Both kinds of session share one sequence of ids.
+    var owningSessions = OwningSessions()
+    var idempotencyKeys = IdempotencyKeys()
+    var bulk = BulkOperations()
+    var groups = GroupTable()
+    var schedules = ScheduleTable()
+    var dependencies = Dependencies()
+    var deferred = DeferredQueue()
+    var parentIndex = ParentIndex()
+    var batches = BatchTable()
+    var deletions = Deletions()
+    /// What the cluster keeps of each part, once a leader has logged that.
+    package internal(set) var archive: [ArchivePart: ArchivePlan] = [:]
+    /// The format whose rules apply. Every log starts in format 1, until an entry raises it.
+    package private(set) var format = DataFormat.one
+    /// Events up to here happened under the rules of format 1 or 2.
+    var lastPositionOfOldFormats: UInt64 = 0
+    var calls = CallIndex()
+    var setAside = SortedPages<SetAsideJob>()
+
     /// The slots of jobs that became ready in the current block; see `newlyReady`. Not part of the replicated state.
     var newlyReadySlots: [Slot] = []
     /// The consumed jobs that the node has yet to store on its disk; nil if it stores none. Not part of the replicated state.
@@ -70,101 +71,25 @@ package struct BoardMachine: Sendable {
 
     package var limits: BoardLimits { sharedLimits.values }
 
-    /// The format whose rules apply. Every log starts in format 1, until an entry raises it.
-    package var format: DataFormat { rare.format }
-
     /// A format never falls.
     package mutating func raise(to format: DataFormat) {
-        let old = rare.format
-        rare.format = max(old, format)
+        let old = self.format
+        self.format = max(old, format)
         if old < .three, format >= .three { enterFormatThree() }
     }
 
-    /// Events up to here happened under the rules of format 1 or 2.
-    var lastPositionOfOldFormats: UInt64 {
-        get { rare.lastPositionOfOldFormats }
-        set { rare.lastPositionOfOldFormats = newValue }
-    }
-
-    var parentIndex: ParentIndex {
-        _read { yield rare.parentIndex }
-        _modify { yield &rare.parentIndex }
-    }
-
-    var calls: CallIndex {
-        _read { yield rare.calls }
-        _modify { yield &rare.calls }
-    }
-
-    var setAside: SortedPages<SetAsideJob> {
-        _read { yield rare.setAside }
-        _modify { yield &rare.setAside }
-    }
-
-    var batches: BatchTable {
-        _read { yield rare.batches }
-        _modify { yield &rare.batches }
-    }
-
-    var deletions: Deletions {
-        _read { yield rare.deletions }
-        _modify { yield &rare.deletions }
-    }
-
-    /// What the cluster keeps of each part, once a leader has logged that.
-    package internal(set) var archive: [ArchivePart: ArchivePlan] {
-        get { rare.archive }
-        _modify { yield &rare.archive }
-    }
-
-    /// The sessions that own claims. Both kinds of session share one sequence of ids.
-    var owningSessions: OwningSessions {
-        get { rare.owningSessions }
-        _modify { yield &rare.owningSessions }
-    }
-
-    var idempotencyKeys: IdempotencyKeys {
-        get { rare.idempotencyKeys }
-        _modify { yield &rare.idempotencyKeys }
-    }
-
-    var bulk: BulkOperations {
-        get { rare.bulk }
-        _modify { yield &rare.bulk }
-    }
-
-    var groups: GroupTable {
-        get { rare.groups }
-        _modify { yield &rare.groups }
-    }
-
-    var schedules: ScheduleTable {
-        get { rare.schedules }
-        _modify { yield &rare.schedules }
-    }
-
-    var dependencies: Dependencies {
-        get { rare.dependencies }
-        _modify { yield &rare.dependencies }
-    }
-
-    var deferred: DeferredQueue {
-        get { rare.deferred }
-        _modify { yield &rare.deferred }
-    }
-
-    var hasDeferredWork: Bool { !rare.deferred.isEmpty }
+    var hasDeferredWork: Bool { !deferred.isEmpty }
 
     /// Starts a block of the log: advances the log time, which never goes back, and fires up to `timersPerBlock` due timers.
     package mutating func beginBlock(at time: JobTimestamp, events: inout [JobEvent]) {
         spareSessions(until: time)
         now = max(now, time)
         forgetNewlyReady()
-        if !rare.owningSessions.ended.isEmpty { owningSessions.ended = [] }
+        if !owningSessions.ended.isEmpty { owningSessions.ended = [] }
         if !idempotencyKeys.isEmpty { idempotencyKeys.forgetOld(at: now, limits, most: limits.timersPerBlock) }
         fireTimers(into: &events)
-        if rare.deferred.stepsInBlock > 0 { deferred.beginBlock() }
-        if !rare.deferred.isEmpty { continueDeferredWork(into: &events) }
+        if deferred.stepsInBlock > 0 { deferred.beginBlock() }
+        if !deferred.isEmpty { continueDeferredWork(into: &events) }
     }
 
     /// Applies one command at the time of the block. A refused command changes nothing but the session's state.
