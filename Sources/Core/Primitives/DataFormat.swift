@@ -9,8 +9,10 @@ package enum DataFormat: UInt16, Sendable, Comparable, CustomStringConvertible {
     case three = 3
     /// Replicates finished jobs and old events.
     case four = 4
+    /// Remembers purges until every member has erased them, and which losses an operator has acknowledged.
+    case five = 5
 
-    package static let newest = DataFormat.four
+    package static let newest = DataFormat.five
 
     package static func < (left: DataFormat, right: DataFormat) -> Bool { left.rawValue < right.rawValue }
 

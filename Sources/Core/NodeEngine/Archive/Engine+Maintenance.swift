@@ -23,6 +23,7 @@ extension Engine {
             let isDone = !awaitsArchivePlan && archiveStatus.parts { $0.unavailable > 0 } == nil
             routes.archive.ignoresSilentUntil = isDone ? 0 : turn.now.monotonic + freshness
             return .ready(isDone)
+        case .acknowledgeLoss: return .failed(JobboardError(.unsupported, "this version can't acknowledge losses"))
         }
     }
 

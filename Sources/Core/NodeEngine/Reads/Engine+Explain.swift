@@ -23,7 +23,7 @@ extension Query {
     /// Whether only the leader can answer.
     var needsLeader: Bool {
         switch self {
-        case .explain, .explainClaim, .maintenance(.snapshot), .maintenance(.declareLost): true
+        case .explain, .explainClaim, .maintenance(.snapshot), .maintenance(.declareLost), .maintenance(.acknowledgeLoss): true
         default: false
         }
     }

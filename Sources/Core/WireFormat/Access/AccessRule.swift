@@ -76,6 +76,7 @@ extension Query {
         case .bulkOperations: AccessRule("list bulk operations", [.read, .cancel], .callersBoards)
         case .backup: AccessRule("take backups", .admin, .cluster)
         case .maintenance(.declareLost): AccessRule("declare parts of the archive lost", .admin, .cluster)
+        case .maintenance(.acknowledgeLoss): AccessRule("acknowledge a loss in the archive", .admin, .cluster)
         case .maintenance: AccessRule("erase purged jobs", .admin, .cluster)
         case .status, .digest: AccessRule("read the cluster's status", .read, .cluster)
         }

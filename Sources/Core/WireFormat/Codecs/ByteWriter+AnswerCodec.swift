@@ -112,6 +112,7 @@ extension ByteWriter {
             flag(status.security != nil, 0) | flag(hasBackups, 1) | flag(status.formats != FormatStatus(), 2)
             | flag(status.membership != nil, 3) | flag(status.clocks != nil, 4) | flag(status.history != nil, 5)
             | flag(!status.rivals.isEmpty, 6) | flag(status.finishedSince != nil, 7) | flag(status.archive != ArchiveStatus(), 8)
+            | flag(status.archive.hasDetails, 9)
         if later != 0 { varint(later) }
         if let security = status.security { self.security(security) }
         if hasBackups { for number in [status.generation, status.lastBackup] { varint(number) } }
@@ -129,6 +130,7 @@ extension ByteWriter {
         }
         if let time = status.finishedSince { timestamp(time) }
         if later.has(8) { archiveStatus(status.archive) }
+        if later.has(9) { archiveDetails(status.archive) }
     }
 
     private mutating func repair(_ repair: RepairStatus) {
@@ -258,6 +260,7 @@ extension ByteReader {
         }
         if later.has(7) { status.finishedSince = try timestamp() }
         if later.has(8) { status.archive = try archiveStatus() }
+        if later.has(9) { try archiveDetails(into: &status.archive) }
         return status
     }
 

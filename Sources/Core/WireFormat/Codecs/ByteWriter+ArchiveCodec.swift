@@ -37,6 +37,18 @@ extension ByteWriter {
         varint(status.lastBeforeRestore)
     }
 
+    mutating func archiveDetails(_ status: ArchiveStatus) {
+        for part in ArchivePart.allCases {
+            bool(status[part].details != nil)
+            guard let details = status[part].details else { continue }
+            varint(flag(details.isBacklogged, 0) | flag(details.holdsBackWrites, 1))
+            positions(details.lostPositions)
+            for number in [details.acknowledged, details.underReplicated, details.oldestHeld, details.maxBytes, details.maxAge] {
+                varint(number)
+            }
+        }
+    }
+
     mutating func maintenance(_ step: MaintenanceStep) {
         switch step {
         case .eraseLog(let index):
@@ -47,6 +59,10 @@ extension ByteWriter {
             varint(position)
         case .snapshot: u8(MaintenanceTag.snapshot.rawValue)
         case .declareLost: u8(MaintenanceTag.declareLost.rawValue)
+        case .acknowledgeLoss(let part, let lost):
+            u8(MaintenanceTag.acknowledgeLoss.rawValue)
+            u8(part.rawValue)
+            positions(lost)
         }
     }
 
@@ -107,12 +123,24 @@ extension ByteReader {
         return status
     }
 
+    mutating func archiveDetails(into status: inout ArchiveStatus) throws(WireError) {
+        for part in ArchivePart.allCases where try bool() {
+            var (details, flags) = (ArchiveStatus.Details(), try flags(known: 0b11))
+            (details.isBacklogged, details.holdsBackWrites) = (flags.has(0), flags.has(1))
+            details.lostPositions = try positions(mostRanges: ArchivePlan.mostLosses)
+            (details.acknowledged, details.underReplicated, details.oldestHeld) = (try varint(), try varint(), try varint())
+            (details.maxBytes, details.maxAge) = (try varint(), try varint())
+            status[part].details = details
+        }
+    }
+
     mutating func maintenance() throws(WireError) -> MaintenanceStep {
         switch try tag("step of maintenance") as MaintenanceTag {
         case .eraseLog: .eraseLog(through: try varint())
         case .eraseArchive: .eraseArchive(through: try varint())
         case .snapshot: .snapshot
         case .declareLost: .declareLost
+        case .acknowledgeLoss: .acknowledgeLoss(try archivePart(), try positions(mostRanges: ArchivePlan.mostLosses))
         }
     }
 
@@ -129,4 +157,5 @@ private enum MaintenanceTag: UInt8 {
     case eraseArchive = 2
     case snapshot = 3
     case declareLost = 4
+    case acknowledgeLoss = 5
 }

@@ -11,12 +11,36 @@ package struct ArchiveStatus: Sendable, Equatable {
         package var unavailable: UInt64 = 0
         /// What no member has.
         package var lost: UInt64 = 0
-        /// This node drops its oldest files because its disk is nearly full.
+        /// This node gives up its oldest files because its disk is nearly full.
         package var isShort = false
-        /// A majority does, so the cluster loses its oldest history.
+        /// No reachable node has room, so the cluster loses its oldest history.
         package var isClusterShort = false
         /// This node's limits are lower than another voter's.
         package var isLimited = false
+        /// Nil from a node of 0.4.0.
+        package var details: Details?
+
+        package init() {}
+
+        /// What is lost, and no operator has acknowledged.
+        package var unacknowledged: UInt64 { lost - min(lost, details?.acknowledged ?? 0) }
+    }
+
+    package struct Details: Sendable, Equatable {
+        /// The positions that `lost` counts.
+        package var lostPositions = RangeSet<UInt64>()
+        /// How many of them an operator has acknowledged.
+        package var acknowledged: UInt64 = 0
+        /// What fewer than a majority of the voters have, although their limits allow it.
+        package var underReplicated: UInt64 = 0
+        /// The oldest position in this node's files; 0 if it has none.
+        package var oldestHeld: UInt64 = 0
+        /// This node's limits: 0 bytes if it doesn't store the part, and an age in milliseconds.
+        package var (maxBytes, maxAge): (UInt64, UInt64) = (0, 0)
+        /// This node's disk doesn't keep up, or can't write or sync.
+        package var isBacklogged = false
+        /// That is so for too many nodes, and posts and consumes are refused.
+        package var holdsBackWrites = false
 
         package init() {}
     }
@@ -32,6 +56,8 @@ package struct ArchiveStatus: Sendable, Equatable {
         get { part == .events ? events : finished }
         set { if part == .events { events = newValue } else { finished = newValue } }
     }
+
+    package var hasDetails: Bool { events.details != nil || finished.details != nil }
 
     /// The parts that meet a condition, in words; nil if none does.
     package func parts(where isMeant: (Part) -> Bool) -> String? {

@@ -11,6 +11,8 @@ package enum MaintenanceStep: Sendable, Equatable {
     case snapshot
     /// Asks the leader to record as lost what only silent members may have of the archive.
     case declareLost
+    /// Tells the leader that an operator has seen the loss of these positions.
+    case acknowledgeLoss(ArchivePart, RangeSet<UInt64>)
 
     /// The code of refusals that an operator has to resolve.
     package static let refused = JobboardError.Code(rawValue: "erasure_refused")
