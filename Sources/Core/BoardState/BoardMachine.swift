@@ -51,6 +51,8 @@ package struct BoardMachine: Sendable {
     var parentIndex = ParentIndex()
     var batches = BatchTable()
     var deletions = Deletions()
+    /// Empty before format 5. It has a fixed limit, and is left out of `accountedBytes`, so that a purge never takes memory.
+    package internal(set) var purges = PurgeLedger()
     /// What the cluster keeps of each part, once a leader has logged that.
     package internal(set) var archive: [ArchivePart: ArchivePlan] = [:]
     /// The format whose rules apply. Every log starts in format 1, until an entry raises it.
@@ -76,6 +78,7 @@ package struct BoardMachine: Sendable {
         let old = self.format
         self.format = max(old, format)
         if old < .three, format >= .three { enterFormatThree() }
+        if old < .five, format >= .five, lastPosition > 0 { purges.start = lastPosition + 1 }
     }
 
     var hasDeferredWork: Bool { !deferred.isEmpty }

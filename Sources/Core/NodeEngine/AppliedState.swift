@@ -115,9 +115,11 @@ package struct AppliedState: Sendable {
         if let page = takeFinished(atLeast: 1) { journal.store(page) }
     }
 
-    /// The log is applied. If the journal has later events, they are cut off: the node will apply these entries again.
+    /// The log is applied. If the journal has later events, they are cut off: the node will apply these entries again. From
+    /// format 4 on they stay, since peers may have dropped their copies for them.
     package mutating func endReplay(into journal: any EventRecorder) {
         record(in: journal)
+        guard !machine.hasArchive else { return }
         journal.cutFinished(at: history.nextPosition)
         guard journal.next > history.nextPosition else { return }
         journal.cut(at: history.nextPosition)

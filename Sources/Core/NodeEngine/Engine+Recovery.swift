@@ -99,9 +99,9 @@ extension Engine {
             blockEncoder: blockEncoder, hardState: log.hardState,
             log: ReplicaLog(base: log.base, summaries: summaries, tail: tail), commit: commit,
             snapshot: found?.snapshot, seed: seed, now: now)
-        var engine = Engine(replica: replica, state: state, settings: settings, blockDecoder: blockDecoder, now: now)
         var random = SplitMix64(seed: seed ^ 0x4d41_524b)
-        engine.routes.gate.mark = random.next() | 1
+        var engine = Engine(
+            replica: replica, state: state, settings: settings, blockDecoder: blockDecoder, now: now, mark: random.next() | 1)
         engine.snapshots.schedule = SnapshotSchedule(bytesSinceMark: bytesSinceMark, newestBytes: found?.storedBytes ?? 0)
         if let found { engine.snapshots.comparison = SnapshotComparison(own: [found.snapshot]) }
         return engine

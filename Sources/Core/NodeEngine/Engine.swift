@@ -26,6 +26,7 @@ package struct Engine: Sendable {
     // Peers and disks.
     var routes: PeerRoutes
     var snapshots = Snapshots()
+    var archive: ArchiveReplicator
     /// Repairs corrupt blocks of this node's log with the help of the peers.
     var repair: BlockRepair
     var headroom = Headroom()
@@ -36,7 +37,11 @@ package struct Engine: Sendable {
     var effects: [EngineEffect] = []
 
     /// Starts from a recovered log; `state` must have all entries up to the recovered commit index applied.
-    package init(replica: Replica, state: AppliedState, settings: EngineSettings, blockDecoder: BlockDecoder, now: Moment) {
+    /// `mark`: a random number that is new with each start.
+    package init(
+        replica: Replica, state: AppliedState, settings: EngineSettings, blockDecoder: BlockDecoder, now: Moment,
+        mark: UInt64? = nil
+    ) {
         invariant(state.index == replica.commit, "the state stands at \(state.index), the log at \(replica.commit)")
         self.replica = replica
         self.state = state
@@ -48,6 +53,8 @@ package struct Engine: Sendable {
         routes = PeerRoutes(
             peers: replica.peers, openFor: 3 * settings.replica.heartbeat, startedEmpty: replica.log.lastIndex == 0)
         routes.directory.addresses = settings.clientAddresses
+        archive = ArchiveReplicator(id: replica.id, settings, mark: mark ?? 0)
+        if let mark { routes.gate.mark = mark }
     }
 
     /// Runs one turn.
@@ -65,6 +72,8 @@ package struct Engine: Sendable {
         headroom.memory.refresh(used: state.machine.accountedBytes, limit: replica.clusterMemory)
         for offset in inputs.indices { take(exchange(&inputs[offset], with: .tick)) }
         inputs.removeAll(keepingCapacity: true)
+        if archive.hasNews { archive.sendReport(archiveContext, into: &effects) }
+        if !snapshots.held.isEmpty { releaseHeldSnapshots() }
         removeAbandonedParked()
         expireParked()
         buildNameIndexes()
@@ -189,7 +198,13 @@ package struct Engine: Sendable {
         tendMembers()
         storeFinished(atLeast: 0)
         drive(.tick)
-        if state.machine.hasArchive { tendArchive() }
+        if state.machine.hasArchive {
+            tendArchive()
+            if leader.term > 0 {
+                continueStoredPurge()
+                proposeArchivePlans()
+            }
+        }
         expireSilentSessions()
         proposeTickWhenDue()
         proposeMarkWhenDue()
@@ -253,6 +268,14 @@ package struct Engine: Sendable {
         let reason = report.leaders.note(node, term: term, reason, wall: turn.now.wall)
         effects.append(.notice(.leader(node, term: term, because: reason)))
         if node == replica.id { leader.lead(term) } else { loseLeadership() }
+    }
+
+    /// The cluster's time, as far as this node can tell. Its own clock may be wrong, and log time stands still while the cluster
+    /// is quiet. Before format 4, a follower knows no other clock.
+    var time: JobTimestamp {
+        let voters = state.machine.hasArchive ? replica.configuration.voters : []
+        let time = leader.term > 0 ? replica.stamp() : archive.agreedTime(among: voters, now: turn.now)
+        return max(state.machine.now, JobTimestamp(milliseconds: Int64(clamping: time)))
     }
 
     /// The term that this node leads; 0 while it does not.

@@ -42,6 +42,12 @@ package struct EngineSettings: Sendable {
     package var journalHistories = Budget.journalHistories.limit
     /// How often a node tends its archive and tells its peers what it holds, in milliseconds.
     package var archiveInterval: UInt64 = 500
+    /// The pages of each part that the disk gets at a time. Half as much is a backlog.
+    package var archiveQueueBytes = Budget.journalQueueBytes.limit
+    /// Beyond this many bytes of events, or of finished jobs in addition to the memory limit, only the log keeps further pages.
+    package var archiveOverflowBytes = 8 * Budget.journalQueueBytes.limit
+    /// Purges rewrite a file at most once in this many milliseconds, unless an operator asks for it.
+    package var erasurePause: UInt64 = 600_000
     /// Claims held while an index of names is built, at most; then `overloaded`.
     package var heldClaims = Budget.heldClaims.limit
     /// Sessions that one tick examines for their silence.

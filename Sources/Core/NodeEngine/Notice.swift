@@ -11,6 +11,26 @@ package enum Notice: Sendable, Equatable {
         case missing(UInt64)
         case ownShortage
         case clusterShortage
+        /// Whether this node's disk is behind, when that has changed.
+        case backlog(Bool)
+        /// The same for whether posts and consumes wait for the disks.
+        case holdsBackWrites(Bool)
+        /// The node's disk is behind, so it has dropped these positions, which a majority has synced.
+        case skipped(RangeSet<UInt64>)
+        /// The node's queue is full, so only its log has the next pages.
+        case overflow
+
+        static func all(from old: ArchiveStatus.Part, to new: ArchiveStatus.Part) -> [ArchiveChange] {
+            let (was, now) = (old.details ?? ArchiveStatus.Details(), new.details ?? ArchiveStatus.Details())
+            var changes: [ArchiveChange] = []
+            if new.lost > old.lost { changes.append(.lost(new.lost)) }
+            if new.isShort, !old.isShort { changes.append(.ownShortage) }
+            if new.isClusterShort, !old.isClusterShort { changes.append(.clusterShortage) }
+            if (new.missing > 0) != (old.missing > 0) { changes.append(.missing(new.missing)) }
+            if now.isBacklogged != was.isBacklogged { changes.append(.backlog(now.isBacklogged)) }
+            if now.holdsBackWrites != was.holdsBackWrites { changes.append(.holdsBackWrites(now.holdsBackWrites)) }
+            return changes
+        }
     }
 
     /// Which node leads, and why the one before does not any more.
@@ -48,4 +68,7 @@ package enum Notice: Sendable, Equatable {
     /// Another node has a different state at the same index, and no majority tells which one is right.
     case snapshotsDiffer(NodeID, index: LogIndex)
     case archive(ArchivePart, ArchiveChange)
+    /// Neither this node nor a majority has synced the archive up to a snapshot. `isForced`: it is taken anyway, since the log
+    /// is short of space.
+    case snapshotBeforeArchive(index: LogIndex, isForced: Bool)
 }

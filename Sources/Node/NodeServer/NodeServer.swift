@@ -109,8 +109,8 @@ package final class NodeServer: Service {
             send: { relay.send($1, to: $0) }, noted: { relay.noted($0, $1) }, failed: { ending.yield(.broken($0)) })
         let journal = recovered.journal.map {
             JournalWorker(
-                $0, maxBytes: configuration.journal.bytes, finishedBytes: configuration.finishedOptions?.maxBytes ?? 0,
-                memoryBytes: configuration.engineSettings().replica.memoryBytes, logger: logger
+                $0, folder: dataFolder, maxBytes: configuration.journal.bytes,
+                finishedBytes: configuration.finishedOptions?.maxBytes ?? 0, logger: logger
             ) { relay.pass($0) }
         }
         let snapshots: SnapshotWorker

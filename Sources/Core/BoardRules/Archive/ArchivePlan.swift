@@ -21,8 +21,14 @@ package struct ArchivePlan: Sendable, Equatable {
     /// The positions that restores have jumped over. They have no events.
     package var skipped = RangeSet<UInt64>()
     package var limits: [Limits] = []
+    /// The lost positions that an operator has acknowledged.
+    package var acknowledged = RangeSet<UInt64>()
+    /// Every member has erased the jobs that were purged before this position.
+    package var erased: UInt64 = 0
 
     package init() {}
+
+    package var needsFormatFive: Bool { !acknowledged.isEmpty || erased > 0 }
 
     /// Whether any voter stores this part.
     package var isKept: Bool { limits.contains { $0.bytes > 0 } }
@@ -41,6 +47,7 @@ package struct ArchivePlan: Sendable, Equatable {
     package mutating func begin(at position: UInt64) {
         first = max(first, position)
         lost.remove(contentsOf: 0..<first)
+        acknowledged.remove(contentsOf: 0..<first)
         // A skip stays whole, since its start tells which cursors belong to this history.
         skipped = RangeSet(skipped.ranges.filter { $0.upperBound > first })
     }
@@ -56,6 +63,7 @@ package struct ArchivePlan: Sendable, Equatable {
         first >= 1 && first <= end && limits.count <= Self.mostLimits && lost.ranges.count <= Self.mostLosses
             && lost.ranges.allSatisfy { $0.lowerBound >= first && $0.upperBound <= end }
             && skipped.ranges.count <= Self.mostSkips && skipped.ranges.allSatisfy { $0.lowerBound >= 1 && $0.upperBound <= end }
+            && acknowledged.ranges.count <= Self.mostLosses && acknowledged.isSubset(of: lost) && erased <= end
     }
 }
 

@@ -7,6 +7,8 @@ package struct StoredPurgeStep: Sendable, Equatable {
     package var positions: Range<UInt64>
     /// The outlines of those that match.
     package var jobs: [FinishedJob]
+    /// The same for runs whose ids have newer ones, which must stay. From format 5 on.
+    package var earlierRuns: [FinishedJob] = []
 
     package init(operation: UInt64, positions: Range<UInt64>, jobs: [FinishedJob]) {
         (self.operation, self.positions, self.jobs) = (operation, positions, jobs)

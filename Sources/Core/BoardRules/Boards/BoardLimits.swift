@@ -74,6 +74,8 @@ package struct BoardLimits: Sendable, Equatable {
     /// The maximum number of purged jobs that one board remembers, so that no node serves them from its disk. The cluster has
     /// room for four times as many.
     package var tombstones = 8192
+    /// Purges that the cluster lists until every member has erased them.
+    package var listedPurges = 1 << 16
     /// If a change of a policy concerns at most this many groups, it takes effect at once. Otherwise they follow in turn.
     package var groupsAtOnce = 2000
     /// The maximum number of timers that fire at the start of a block; the others fire in the next blocks.

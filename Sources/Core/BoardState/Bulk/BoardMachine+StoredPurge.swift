@@ -5,16 +5,19 @@ extension BoardMachine {
     package enum StoredMatch: Sendable {
         case onlyStored
         case inMemory
-        /// Its id was posted again. A purge would hide the new run too, so it is skipped.
+        /// Its id was posted again. A mark would hide the new run too, so only the ledger can hide this one.
         case superseded
+        /// It isn't served, since it may have been purged.
+        case withheld
         case deleted
     }
 
     package func purgesArchive(_ want: BulkRequest) -> Bool { want.purgesComplete && archive[.finished]?.isKept == true }
 
     package func match(of stored: Job, at time: JobTimestamp) -> StoredMatch {
-        guard deletion(of: stored, at: time) == nil else { return .deleted }
-        return job(stored.id, on: stored.board).map { $0.position == stored.position ? .inMemory : .superseded } ?? .onlyStored
+        guard orderedDeletion(of: stored, at: time) == nil else { return .deleted }
+        if let job = job(stored.id, on: stored.board) { return job.position == stored.position ? .inMemory : .superseded }
+        return isWithheld(stored) ? .withheld : .onlyStored
     }
 
     /// Whether the archive has this job, up to a position.
@@ -40,7 +43,7 @@ extension BoardMachine {
     func operation(of step: StoredPurgeStep) -> BulkOperation? {
         guard let operation = bulk[step.operation], bulk.inArchive[operation.id] == step.positions.lowerBound,
             step.positions.upperBound <= operation.id, step.jobs.count <= step.positions.count,
-            step.jobs.count <= operation.stepLimit(.max, limits)
+            step.jobs.count <= operation.stepLimit(.max, limits), step.earlierRuns.isEmpty || !follows(.listsNoPurges)
         else { return nil }
         return operation
     }
@@ -52,6 +55,7 @@ extension BoardMachine {
         for stored in step.jobs where stored.job.position <= operation.last {
             let match = match(of: stored.job, at: now)
             guard match != .superseded else {
+                purgeEarlierRun(stored, on: operation.request.board)
                 search.skipped += 1
                 continue
             }
@@ -64,9 +68,16 @@ extension BoardMachine {
             }
             changed += 1
         }
+        for run in step.earlierRuns { purgeEarlierRun(run, on: operation.request.board) }
         search.examined = changed + search.skipped
         operation.advance(search, changed: changed, at: now)
         bulk.inArchive[operation.id] = step.positions.upperBound < operation.id ? step.positions.upperBound : nil
         endStep(of: operation, from: first, in: &events)
+    }
+
+    private mutating func purgeEarlierRun(_ run: FinishedJob, on board: String) {
+        guard run.job.board == board, run.consumed <= lastPosition else { return }
+        // Never a run that is still on the board.
+        if job(run.job.id, on: board)?.position ?? .max > run.consumed { list(run.job, before: run.consumed + 1) }
     }
 }

@@ -45,6 +45,9 @@ enum OldRule {
     /// Jobs have no steps, signals, children or hooks, and details and results have at most 256 KiB.
     case hasNoWorkflows
 
+    /// Only its mark tells of a purge, a bulk purge leaves earlier runs alone, and a loss can't be acknowledged.
+    case listsNoPurges
+
     /// The last format in which the rule holds. There is no `default`, so that a new rule must name its own.
     var lastFormat: DataFormat {
         switch self {
@@ -56,6 +59,7 @@ enum OldRule {
             .ignoresRunOutcomes:
             .two
         case .hasNoArchive, .hasNoWorkflows: .three
+        case .listsNoPurges: .four
         }
     }
 }

@@ -28,11 +28,26 @@ extension BoardMachine {
 
     /// Why a job from a node's disk must not be served at this time; nil if it may.
     package func deletion(of job: Job, at time: JobTimestamp) -> JobboardError? {
+        if let error = orderedDeletion(of: job, at: time) { return error }
+        guard isWithheld(job) else { return nil }
+        let why = "it may have been purged in a part of the archive that all nodes have lost"
+        return JobboardError(.notFound, "job \(job.id) on board \(job.board) is withheld: \(why)", reason: .forgotten)
+    }
+
+    /// Neither the ledger nor the archive can tell whether a stored job was purged.
+    func isWithheld(_ job: Job) -> Bool {
+        guard !purges.unlisted.isEmpty, let lost = archive[.finished]?.lost else { return false }
+        return job.position < purges.doubt(on: job.board, after: lost)
+            && self.job(job.id, on: job.board)?.position != job.position
+    }
+
+    /// The same as `deletion`, but only for what a purge or a setting has deleted.
+    func orderedDeletion(of job: Job, at time: JobTimestamp) -> JobboardError? {
         func gone(_ why: String) -> JobboardError {
             JobboardError(.notFound, "job \(job.id) on board \(job.board) is forgotten: \(why)", reason: .forgotten)
         }
         let (settings, finishedOn) = (currentSettings(of: job.board), job.lastModified.milliseconds)
-        if tombstone(on: job.board, where: { $0.job == job.id && $0.position >= job.position }) != nil {
+        if purges.hides(job) || tombstone(on: job.board, where: { $0.job == job.id && $0.position >= job.position }) != nil {
             return Self.noJob(job.id, on: job.board)
         }
         if settings.keepsNoCompleteJobs { return gone("the board's keep_complete or keep_complete_bytes is 0") }
@@ -43,8 +58,8 @@ extension BoardMachine {
         return gone("a purge, or an earlier keep_complete or keep_complete_for, has deleted the board's jobs of that time")
     }
 
-    /// What floors and tombstones hide, for the nodes to erase. `withSettings`: also what the boards' settings hide now, which
-    /// takes a look at every board.
+    /// What floors, tombstones and the ledger hide, for the nodes to erase. `withSettings`: also what the boards' settings hide
+    /// now, which takes a look at every board, and what is withheld because of an acknowledged loss.
     package func hiddenJobs(withSettings: Bool) -> HiddenJobs {
         var deletions = deletions
         for board in withSettings ? boards.indexes.unorderedIndexes : [] {
@@ -52,7 +67,8 @@ extension BoardMachine {
                 deletions.raiseFloor(of: boards[board].name, to: time, mostBoards: .max)
             }
         }
-        return HiddenJobs(deletions: deletions)
+        let lost = withSettings ? archive[.finished]?.acknowledged : nil
+        return HiddenJobs(deletions: deletions, ledger: purges, lost: lost ?? RangeSet(), next: lastPosition + 1)
     }
 
     func tombstone(on board: String, where fits: (Tombstone) -> Bool) -> Tombstone? {
@@ -77,11 +93,26 @@ extension BoardMachine {
 
     /// Gives the archive the mark of a job whose PURGED event comes next.
     private mutating func mark(_ job: Job, as fate: FinishedJob.Fate) {
+        list(job, before: lastPosition + 1)
         guard !follows(.hasNoArchive), finished != nil else { return }
         var mark = FinishedJob(job, consumed: lastPosition + 1).outline
         (mark.fate, mark.job.lastModified) = (fate, now)
         if let part = job.extras?.values.part { mark.job.changeRare { $0.extras = JobExtras.changing(nil) { $0.part = part } } }
         finished?.append(mark)
+    }
+
+    /// Notes in the ledger that the runs of a job's id before a position are purged.
+    mutating func list(_ job: Job, before position: UInt64) {
+        guard !follows(.listsNoPurges) else { return }
+        // Without a plan, no leader would ever shorten the list.
+        guard archive[.finished]?.isKept == true else { return purges.start = lastPosition + 2 }
+        let purge = PurgeLedger.Purge(board: job.board, job: job.id, before: position, position: lastPosition + 1)
+        purges.add(purge, limit: limits.listedPurges)
+    }
+
+    mutating func adopt(_ plan: ArchivePlan, for part: ArchivePart) {
+        archive[part] = plan
+        if part == .finished, plan.erased > 0 { purges.forget(before: plan.erased) }
     }
 
     /// In format 4 the mark hides the job, and a tombstone only refuses commands that were in flight. So it may be dropped.
@@ -124,7 +155,7 @@ extension BoardMachine {
         // A restore that sets log time back leaves the times in the archive as they are.
         let isPast = job.lastModified <= now || !follows(.hasNoArchive)
         guard isPossible, isPast, job.board == board, self.job(job.id, on: board)?.position != job.position,
-            deletion(of: job, at: now) == nil
+            orderedDeletion(of: job, at: now) == nil
         else { throw Self.noJob(job.id, on: board) }
         return .purgeFinished(finished)
     }

@@ -45,7 +45,8 @@ extension BoardMachine {
         case .purge(let board, let id): return .purge(try purgeable(id, on: board))
         case .purgeFinished(let board, let job): return try planPurge(of: job, on: board)
         case .planArchive(let part, let plan):
-            let fits = !follows(.hasNoArchive) && plan.isPossible(before: lastPosition + 1)
+            let isKnown = !follows(plan.needsFormatFive ? .listsNoPurges : .hasNoArchive)
+            let fits = isKnown && plan.isPossible(before: lastPosition + 1)
             return fits && plan.first >= archive[part]?.first ?? 0 ? .planArchive(part, plan) : .noOp(.done)
         case .set(let board, let id, let changes): return .set(try changeable(id, on: board), changes)
         case .release(let board, let id, let reason, let toTrash):
@@ -129,7 +130,7 @@ extension BoardMachine {
         case .cancel(let slot): return .changed(cancel(slot, into: &events))
         case .purge(let slot): return .changed(purge(slot, byID: true, into: &events))
         case .purgeFinished(let job): return .changed(purge(job, into: &events))
-        case .planArchive(let part, let plan): archive[part] = plan
+        case .planArchive(let part, let plan): adopt(plan, for: part)
         case .set(let slot, let changes): return .changed(change(slot, changes, into: &events))
         case .release(let slot, let reason, let toTrash):
             return .changed(release(slot, because: reason, toTrash: toTrash, into: &events))

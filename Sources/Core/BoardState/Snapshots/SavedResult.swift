@@ -1,6 +1,6 @@
 import DequeModule
 
-/// A part of the state that formats 3 and 4 have added. The `ParentIndex` follows from the jobs.
+/// A part of the state that formats 3 to 5 have added. The `ParentIndex` follows from the jobs.
 package enum SavedResult: Sendable, Equatable {
     /// `board`: the number of the board in the snapshot.
     case batch(board: UInt32, group: String, Batch)
@@ -14,6 +14,10 @@ package enum SavedResult: Sendable, Equatable {
     case archive(ArchivePart, ArchivePlan)
     /// A bulk purge that is going through the archive.
     case storedPurge(operation: UInt64, position: UInt64)
+    /// The parts of the `PurgeLedger`. Its start is left out if it is 0.
+    case ledger(start: UInt64)
+    case unlistedPurges(board: String, Range<UInt64>)
+    case listedPurge(PurgeLedger.Purge)
 }
 
 extension BoardMachine {
@@ -39,8 +43,10 @@ extension BoardMachine {
             parts += [.deletions(board: name, floor: record.floor)] + record.tombstones.map { .tombstone(board: name, $0) }
         }
         parts += ArchivePart.allCases.compactMap { part in archive[part].map { .archive(part, $0) } }
-        return parts
-            + bulk.all.compactMap { purge in bulk.inArchive[purge.id].map { .storedPurge(operation: purge.id, position: $0) } }
+        parts += bulk.all.compactMap { purge in bulk.inArchive[purge.id].map { .storedPurge(operation: purge.id, position: $0) } }
+        if purges.start > 0 { parts.append(.ledger(start: purges.start)) }
+        parts += purges.unlisted.sorted { $0.key < $1.key }.map { .unlistedPurges(board: $0.key, $0.value) }
+        return parts + purges.purges.map { .listedPurge($0) }
     }
 }
 
@@ -81,14 +87,32 @@ extension BoardRestorer {
             machine.deletions.insert(stone, on: name)
         case .archive(let part, let plan):
             let fits = machine.hasArchive && machine.archive[part] == nil && plan.isPossible(before: last + 1)
-            try require(fits, "the archive has an impossible plan")
+            try require(fits && !(plan.needsFormatFive && machine.follows(.listsNoPurges)), "the archive has an impossible plan")
             machine.archive[part] = plan
         case .storedPurge(let id, let position):
             let runs = machine.bulk[id].map { $0.isRunning && $0.request.purgesComplete } ?? false
             let isNew = machine.hasArchive && machine.bulk.inArchive[id] == nil
             try require(runs && isNew && position >= 1 && position <= id, "bulk operation \(id) can't be in the archive")
             machine.bulk.inArchive[id] = position
+        case .ledger(let start):
+            try requireInLedger(start > 0 && start <= last + 2 && machine.purges.start == 0, on: "")
+            machine.purges.start = start
+        case .unlistedPurges(let name, let positions):
+            let isNew = machine.purges.unlisted[name] == nil && machine.purges.unlisted.count <= PurgeLedger.maxBoards
+            try requireInLedger(isNew && !positions.isEmpty && positions.upperBound <= last + 2, on: name)
+            machine.purges.unlisted[name] = positions
+        case .listedPurge(let purge):
+            let (count, previous) = (machine.purges.purges.count, machine.purges.purges.last?.position ?? 0)
+            let isInOrder = purge.position >= max(previous, purge.before) && purge.position <= last + 1
+            try requireInLedger(isInOrder && count < machine.limits.listedPurges, on: purge.board)
+            machine.purges.add(purge, limit: .max)
+            try requireInLedger(machine.purges.purges.count > count, on: purge.board)
         }
+    }
+
+    private func requireInLedger(_ condition: Bool, on board: String) throws(BrokenInvariant) {
+        let fits = !machine.follows(.listsNoPurges) && board.utf8.count <= machine.limits.boardNameBytes
+        try require(condition && fits, "the list of purges is impossible")
     }
 
     /// Checks what format 3 has added to the extras of a job.
@@ -144,6 +168,16 @@ extension Mixer {
             for number in [UInt64(part.rawValue), plan.first, UInt64(plan.limits.count)] { combine(number) }
             for limits in plan.limits { for number in [limits.node, limits.bytes, limits.age] { combine(number) } }
             for range in plan.lost.ranges { for number in [range.lowerBound, range.upperBound] { combine(number) } }
+            for range in plan.acknowledged.ranges { for number in [range.lowerBound, range.upperBound] { combine(number) } }
+            if plan.erased > 0 { combine(plan.erased) }
+        case .ledger(let start): combine(start)
+        case .unlistedPurges(let board, let positions):
+            combine(board)
+            for number in [positions.lowerBound, positions.upperBound] { combine(number) }
+        case .listedPurge(let purge):
+            combine(purge.board)
+            combine(purge.job)
+            for number in [purge.before, purge.position] { combine(number) }
         }
     }
 

@@ -116,7 +116,7 @@ struct TimeRewind {
         case .tombstone(let board, var stone):
             stone.completedOn = stone.completedOn.map { $0 == 0 ? 0 : moved(milliseconds: $0) }
             return .tombstone(board: board, stone)
-        case .formerRule, .archive, .storedPurge: return part
+        case .formerRule, .archive, .storedPurge, .ledger, .unlistedPurges, .listedPurge: return part
         }
     }
 

@@ -15,6 +15,7 @@ package enum ArchiveMessage: Sendable, Equatable {
         case finished = 5
         case copy = 6
         case scan = 7
+        case detailedReport = 8
         case events = 16
         case records = 17
         case blocks = 18
@@ -38,15 +39,22 @@ package enum ArchiveMessage: Sendable, Equatable {
     }
 
     private static func append(_ report: ArchiveReport, to writer: inout ByteWriter) {
-        writer.u8(Tag.report.rawValue)
+        writer.u8((report.details == nil ? Tag.report : .detailedReport).rawValue)
         writer.varint(report.position)
-        writer.bool(report.isBacklogged)
+        writer.bool(report[.events].isBacklogged || report[.finished].isBacklogged)
         for holding in ArchivePart.allCases.map({ report[$0] }) {
             writer.positions(holding.held)
             for number in [holding.end, holding.retired, holding.maxBytes, holding.maxAge, holding.expiry] {
                 writer.varint(number)
             }
             writer.bool(holding.isShort)
+        }
+        guard let details = report.details else { return }
+        for number in [details.number, details.heard, details.clock, details.erased] { writer.varint(number) }
+        writer.bool(details.wantsSync)
+        for part in ArchivePart.allCases {
+            writer.positions(report[part].synced)
+            writer.bool(report[part].isBacklogged)
         }
     }
 
@@ -146,6 +154,7 @@ package enum ArchiveMessage: Sendable, Equatable {
         let message: ArchiveMessage
         switch tag {
         case .report: message = .report(try report(at: number, &reader))
+        case .detailedReport: message = .report(try detailedReport(at: number, &reader))
         case .forward:
             let (positions, board) = (try reader.positions(), try reader.optionalString())
             message = .question(
@@ -189,14 +198,27 @@ package enum ArchiveMessage: Sendable, Equatable {
 
     private static func report(at position: UInt64, _ reader: inout ByteReader) throws(WireError) -> ArchiveReport {
         var report = ArchiveReport()
-        (report.position, report.isBacklogged) = (position, try reader.bool())
+        report.position = position
+        let isBacklogged = try reader.bool()
         for part in ArchivePart.allCases {
             var holding = ArchiveReport.Holding()
             (holding.held, holding.end) = (try reader.positions(mostRanges: mostItems), try reader.varint())
             (holding.retired, holding.maxBytes) = (try reader.varint(), try reader.varint())
             (holding.maxAge, holding.expiry, holding.isShort) = (try reader.varint(), try reader.varint(), try reader.bool())
+            holding.isBacklogged = isBacklogged
             report[part] = holding
         }
+        return report
+    }
+
+    private static func detailedReport(at position: UInt64, _ reader: inout ByteReader) throws(WireError) -> ArchiveReport {
+        var (report, details) = (try report(at: position, &reader), ArchiveReport.Details())
+        (details.number, details.heard) = (try reader.varint(), try reader.varint())
+        (details.clock, details.erased, details.wantsSync) = (try reader.varint(), try reader.varint(), try reader.bool())
+        for part in ArchivePart.allCases {
+            (report[part].synced, report[part].isBacklogged) = (try reader.positions(mostRanges: mostItems), try reader.bool())
+        }
+        report.details = details
         return report
     }
 

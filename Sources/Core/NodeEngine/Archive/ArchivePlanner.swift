@@ -8,19 +8,23 @@ struct ArchivePlanner: Sendable {
     /// What no member seemed to hold, and since when. The reports are of different moments, so a copy may have been in flight.
     private var suspected: (positions: RangeSet<UInt64>, since: UInt64) = (RangeSet(), 0)
 
+    /// An operator has declared lost what silent members have. It holds until this time.
+    var ignoresSilentUntil: UInt64 = 0
+    /// An operator has seen the loss of these positions. It holds until this time.
+    var acknowledgement: (positions: RangeSet<UInt64>, until: UInt64) = (RangeSet(), 0)
+
     struct Facts {
-        /// Those of the members that are at most `freshness` old.
-        var reports: [NodeID: Holding]
-        var configuration: Configuration
+        var survey: ArchiveSurvey
         /// No node has stored a job before this position.
         var start: UInt64
-        /// What only silent members may have counts as lost.
-        var ignoresSilent: Bool
+        var format: DataFormat
+        /// All members have erased the jobs that were purged before this position; 0 if that is not worth logging.
+        var erased: UInt64 = 0
     }
 
     /// The plan to log; nil if there is none yet.
-    mutating func plan(after old: ArchivePlan?, _ facts: Facts, now: UInt64, freshness: UInt64) -> ArchivePlan? {
-        let (reports, configuration) = (facts.reports, facts.configuration)
+    mutating func plan(_ facts: Facts, now: UInt64, freshness: UInt64) -> ArchivePlan? {
+        let (old, reports, configuration) = (facts.survey.plan, facts.survey.holdings, facts.survey.configuration)
         let voters = configuration.members.filter(configuration.isVoter)
         let areAllHeard = configuration.members.allSatisfy { reports[$0] != nil }
         var plan = old ?? ArchivePlan()
@@ -35,15 +39,17 @@ struct ArchivePlanner: Sendable {
         // Before the first plan, nodes dropped their oldest files independently, and a silent member may still have them.
         let dropped =
             isFirst ? (areAllHeard ? end : facts.start) : Self.retired(by: voters.compactMap { reports[$0] }, plan.limits)
-        plan.begin(at: max(min(oldestHeld, dropped), Self.givenUp(by: voters.map { reports[$0] })))
+        plan.begin(at: min(oldestHeld, dropped))
 
         let missing = plan.wanted(before: end).subtracting(held)
         plan.lost = plan.lost.subtracting(held).union(
-            confirm(areAllHeard || facts.ignoresSilent ? missing : RangeSet(), now: now, after: freshness))
+            confirm(areAllHeard || now < ignoresSilentUntil ? missing : RangeSet(), now: now, after: freshness))
         while plan.lost.ranges.count > ArchivePlan.mostLosses {
             let oldest = Array(plan.lost.ranges.prefix(2))
             plan.lost.insert(contentsOf: oldest[0].upperBound..<oldest[1].lowerBound)
         }
+        plan.erased = max(plan.erased, facts.erased)
+        acknowledge(in: &plan, facts.format, areAllHeard: areAllHeard, now: now)
         // Reads begin to rely on the first plan, and must not fail for what was lost long ago.
         return isFirst && !missing.subtracting(plan.lost).isEmpty ? old : plan
     }
@@ -56,10 +62,15 @@ struct ArchivePlanner: Sendable {
         return voters.count < limits.count ? 0 : voters.filter { $0.maxBytes > 0 }.map(\.retired).min() ?? 0
     }
 
-    /// The position before which a majority of the voters has no room; 0 unless a majority is short of space.
-    private static func givenUp(by voters: [Holding?]) -> UInt64 {
-        let firsts = voters.map { $0.map { $0.isShort ? $0.held.ranges.first?.lowerBound ?? $0.end : 0 } ?? 0 }
-        return firsts.sorted()[(voters.count - 1) / 2]
+    private func acknowledge(in plan: inout ArchivePlan, _ format: DataFormat, areAllHeard: Bool, now: UInt64) {
+        let seen = plan.acknowledged.union(now < acknowledgement.until ? acknowledgement.positions : RangeSet())
+        let lost = seen.intersection(plan.lost)
+        if format >= .five {
+            plan.acknowledged = RangeSet(lost.ranges.suffix(ArchivePlan.mostLosses))
+        } else if areAllHeard, let oldest = lost.ranges.first, oldest.lowerBound == plan.first {
+            // Format 4 can only let the archive begin after it.
+            plan.begin(at: oldest.upperBound)
+        }
     }
 
     /// Returns those of the positions that have been missing long enough that all reports were made since.

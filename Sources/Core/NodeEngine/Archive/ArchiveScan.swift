@@ -83,7 +83,7 @@ extension Engine {
         let current = zip(jobs, newest).compactMap { job, newest in newest?.consumed == job.consumed ? (job, newest) : nil }
         switch step.purpose {
         case .purge(let operation, let term):
-            if leader.term == term { propose(current.map(\.0), of: operation, in: step.positions.lowerBound..<next) }
+            if leader.term == term { propose(jobs, newest: newest, of: operation, in: step.positions.lowerBound..<next) }
         case .preview(let client): answerPreview(current.map(\.0.job), next: next, last: step.positions.upperBound - 1, client)
         case .list(let client, let query):
             var page = JobsPage(jobs: [], cursor: nil, position: state.machine.lastPosition)

@@ -20,11 +20,24 @@ extension Engine {
             snapshots.schedule.requestMark()
             return .ready(true)
         case .declareLost:
-            let isDone = !awaitsArchivePlan && archiveStatus.parts { $0.unavailable > 0 } == nil
-            routes.archive.ignoresSilentUntil = isDone ? 0 : turn.now.monotonic + freshness
+            let isDone = !awaitsArchivePlan && archive.status(archiveContext).parts { $0.unavailable > 0 } == nil
+            archive.declareLost(!isDone, now: turn.now.monotonic)
             return .ready(isDone)
-        case .acknowledgeLoss: return .failed(JobboardError(.unsupported, "this version can't acknowledge losses"))
+        case .acknowledgeLoss(let part, let positions): return acknowledge(positions, of: part)
         }
+    }
+
+    private mutating func acknowledge(_ positions: RangeSet<UInt64>, of part: ArchivePart) -> Response {
+        guard let plan = archivePlan(part) else { return .ready(true) }
+        let open = positions.intersection(plan.lost).subtracting(plan.acknowledged)
+        guard !open.isEmpty else { return .ready(true) }
+        if state.machine.format < .five {
+            let isOldest = open.contains(plan.first) && replica.peers.allSatisfy(isReachable)
+            let text = "this loss can be acknowledged only in format 5: upgrade all nodes, then run 'jobboard upgrade finalize'"
+            guard isOldest else { return .failed(JobboardError(.unsupported, text)) }
+        }
+        archive.acknowledge(open, of: part, now: turn.now.monotonic)
+        return .ready(false)
     }
 
     private func refusal(_ reason: String) -> Response {
@@ -36,28 +49,10 @@ extension Engine {
             return refusal("has finished-* files although it stores no finished jobs: delete them and restart it")
         }
         guard position <= state.machine.lastPosition else { return .ready(false) }
-        if position > routes.archive.own.erasure.through { routes.archive.own.erasure = .init(through: position, isNew: true) }
-        guard let own = routes.archive.reports[replica.id]?.report[.finished] else { return .ready(false) }
-        // A hole may have the marks for older files.
-        let end = position + 1
-        let lacksMarks = !archived(.finished, in: min(own.held.ranges.first?.lowerBound ?? end, end)..<end).isSubset(of: own.held)
-        if lacksMarks, own.isShort { return refusal("has no space to copy the archive") }
-        let isErased = routes.archive.own.progress.erased > position && !routes.archive.own.erasure.isNew
-        if isErased, !lacksMarks, !awaitsArchivePlan { return .ready(true) }
-        (routes.archive.erasing, routes.archive.own.erasure.until) = (0, turn.now.monotonic + freshness)
-        return .ready(false)
-    }
-
-    /// What the next round of upkeep should erase. While an operator waits, that is also what settings hide, and lost damage.
-    mutating func takeErasureOrders() -> ArchiveOrders.Erasure {
-        let asked = routes.archive.own.erasure
-        let isAsked = turn.now.monotonic < asked.until
-        var orders = ArchiveOrders.Erasure(hidden: state.machine.hiddenJobs(withSettings: isAsked))
-        guard isAsked else { return orders }
-        if let plan = archivePlan(.finished) { orders.abandoned = plan.lost.union(RangeSet(0..<plan.first)) }
-        if asked.isNew {
-            (orders.startsOver, routes.archive.own.erasure.isNew, routes.archive.own.progress.erased) = (true, false, 0)
+        switch archive.erase(through: position, archiveContext) {
+        case .done: return .ready(!awaitsArchivePlan)
+        case .waiting: return .ready(false)
+        case .refused(let reason): return refusal(reason)
         }
-        return orders
     }
 }

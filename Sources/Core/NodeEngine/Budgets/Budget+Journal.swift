@@ -8,14 +8,14 @@ extension Budget {
         "journal_bytes", per: .node, 1 << 30, .bytes,
         meaning:
             "Size of the event journal on disk (`journal_bytes` in the cluster file). `refused` counts how often "
-            + "events were lost.",
+            + "a file could not be read or written.",
         whenExceeded: "The oldest events are removed.")
 
     package static let finishedBytes = Budget(
         "finished_bytes", per: .node, 1 << 30, .bytes,
         meaning:
             "Size of the finished jobs on disk (`finished_bytes` in the cluster file). `refused` counts how often "
-            + "some were lost.",
+            + "a file could not be read or written.",
         whenExceeded: "The oldest jobs are removed.")
 
     package static let pinnedJobs = Budget(
@@ -26,11 +26,10 @@ extension Budget {
     package static let journalQueueBytes = Budget(
         "journal_queue_bytes", per: .node, 32 << 20, .bytes,
         meaning:
-            "Events waiting to be written to the journal, and as many bytes of finished jobs; more while descriptors are low.",
+            "Events or finished jobs that wait for the archive's disk, whichever are more. `refused` counts dropped pages.",
         whenExceeded:
             "Unless a majority is below half of it, posts and consumes are refused as `overloaded`. "
-            + "At eight times as much, the node drops its queue, and later copies that from its peers. "
-            + "Before format 4, it drops the queue at once.")
+            + "At twice as much, the node drops what a majority has synced, and later copies that from its peers.")
 
     package static let journalReads = Budget(
         "journal_reads", per: .node, 4, .count,

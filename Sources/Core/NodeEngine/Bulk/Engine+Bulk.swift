@@ -43,7 +43,7 @@ extension Engine {
     func preview(_ want: BulkRequest, from cursor: BulkPreview.Cursor?) -> Response {
         do {
             return .bulkPreview(
-                try state.machine.preview(want, from: cursor, at: JobTimestamp(milliseconds: Int64(clamping: turn.now.wall))))
+                try state.machine.preview(want, from: cursor, at: time))
         } catch {
             return .failed(error)
         }

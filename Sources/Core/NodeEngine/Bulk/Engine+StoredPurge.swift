@@ -10,6 +10,8 @@ struct StoredPurgeSteps: Sendable {
     var entry: LogIndex = 0
     /// The operation that the last search was for.
     var last: UInt64 = 0
+    /// The position of the next event when it began.
+    var start: UInt64 = 0
 }
 
 extension Engine {
@@ -21,6 +23,7 @@ extension Engine {
                 after: leader.storedPurges.last, at: JobTimestamp(milliseconds: Int64(clamping: replica.stamp())))
         else { return }
         (leader.storedPurges.due, leader.storedPurges.last) = (nil, operation.id)
+        leader.storedPurges.start = state.history.nextPosition
         let scan = FinishedScan(
             board: operation.request.board, filter: operation.request.filter, time: operation.startedOn, limit: limit)
         let step = ArchiveScan(
@@ -28,19 +31,38 @@ extension Engine {
         if question(of: step) != nil { parked.journal.add(.scan(step)) }
     }
 
-    /// `jobs`: those at these positions that match, and are the newest records of their ids.
-    mutating func propose(_ jobs: [FinishedJob], of operation: UInt64, in positions: Range<UInt64>) {
+    /// `jobs`: those at these positions that match, and `newest` the newest record of each one's id.
+    mutating func propose(_ jobs: [FinishedJob], newest: [FinishedJob?], of operation: UInt64, in positions: Range<UInt64>) {
         leader.storedPurges.due = 0
-        guard mayProposeStep else { return }
+        guard mayProposeStep, let repeated = repeatedRuns(of: jobs, since: leader.storedPurges.start) else { return }
         leader.storedPurges.entry = replica.log.lastIndex + 1
-        let step = StoredPurgeStep(operation: operation, positions: positions, jobs: jobs.map(\.outline))
+        var step = StoredPurgeStep(operation: operation, positions: positions, jobs: [])
+        for (job, newest) in zip(jobs, newest) {
+            if newest?.consumed == job.consumed, !repeated.contains(job.job.id) {
+                step.jobs.append(job.outline)
+            } else if newest?.fate == .complete, state.machine.format >= .five {
+                step.earlierRuns.append(job.outline)
+            }
+        }
         let call = SessionCommand(session: 0, sequence: 0, acknowledgedBelow: 0, command: .stepStoredPurge(step))
         drive(.propose(kind: .commands, payload: CommandCodec.encode([call]), commandCount: 1))
     }
 
+    /// The ids that were consumed again from a position on, or are about to be. The board may forget such a run before the step
+    /// is applied, and a mark would then hide it. Nil if these events have left the memory.
+    private func repeatedRuns(of jobs: [FinishedJob], since position: UInt64) -> Set<JobID>? {
+        guard let board = jobs.first?.job.board else { return [] }
+        guard position >= state.history.oldestInMemory else { return nil }
+        var consumed = leader.writes.proposedConsumes(on: board)
+        for event in (position..<state.history.nextPosition).lazy.map({ state.history[$0] }) {
+            if event.kind == .consumed, event.board == board, let id = event.job { consumed.insert(id) }
+        }
+        return consumed
+    }
+
     mutating func startPreview(_ want: BulkRequest, inArchiveFrom position: UInt64, last: UInt64, _ client: ClientReference) {
         if let refusal = state.machine.validate(.startBulk(want)) { return reply(.failed(refusal), to: client) }
-        let (end, time) = (min(last, state.machine.lastPosition) + 1, max(state.machine.now, time))
+        let (end, time) = (min(last, state.machine.lastPosition) + 1, time)
         let scan = FinishedScan(board: want.board, filter: want.filter, time: time, limit: StoredPurgeStep.mostJobs)
         wait(.scan(ArchiveScan(purpose: .preview(client), scan: scan, positions: min(position, end)..<end)), client)
     }
@@ -48,7 +70,7 @@ extension Engine {
     mutating func answerPreview(_ jobs: [Job], next: UInt64, last: UInt64, _ client: ClientReference) {
         let matches = jobs.map { state.machine.match(of: $0, at: time) }
         let matched = matches.count { $0 != .deleted }
-        let purged = zip(jobs, matches).filter { $1 == .onlyStored || $1 == .inMemory }.map(\.0)
+        let purged = zip(jobs, matches).filter { $1 != .superseded && $1 != .deleted }.map(\.0)
         let preview = BulkPreview(
             examined: matched, expected: 0, matched: matched, skipped: matched - purged.count,
             sample: Array(purged.prefix(BulkPreview.mostSamples)),

@@ -7,10 +7,8 @@ extension Engine {
     /// The most jobs that are looked up for one write.
     private static let mostLookups = 256
 
-    var time: JobTimestamp { JobTimestamp(milliseconds: Int64(clamping: turn.now.wall)) }
-
     mutating func storeFinished(atLeast count: Int) {
-        if let page = state.takeFinished(atLeast: count) { effects.append(.journal(.store(page))) }
+        if let page = state.takeFinished(atLeast: count) { archive.submit(.store(page), into: &effects) }
     }
 
     /// Answers a read of a job that is not in memory.
@@ -118,7 +116,8 @@ extension Engine {
     }
 
     private func mayOthersKnow(_ reach: FinishedReach) -> Bool {
-        !replica.peers.isEmpty && !reach.isFull && reach.position ?? .max > state.machine.finishedStoredAfter + 1
+        !replica.peers.isEmpty && !hasNoStoredJobs && !reach.isFull
+            && reach.position ?? .max > state.machine.finishedStoredAfter + 1
     }
 
     private static func text(of reach: FinishedReach) -> String {

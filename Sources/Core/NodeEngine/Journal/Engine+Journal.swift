@@ -1,4 +1,5 @@
 import BoardState
+import Consensus
 import WireFormat
 
 // The node's event journal has the events that are no longer in memory. The engine gives it all events, and asks it for old
@@ -6,7 +7,7 @@ import WireFormat
 extension Engine {
     /// Gives the journal the events that it lacks.
     mutating func recordEvents() {
-        while let page = state.takePage() { effects.append(.journal(.write(page))) }
+        while let page = state.takePage() { archive.submit(.write(page), into: &effects) }
         storeFinished(atLeast: 64)
     }
 
@@ -28,9 +29,9 @@ extension Engine {
             }
             if question.start.part == .finished {
                 let page = state.takeFinishedForRead()
-                effects.append(.journal(.store(page)))
+                archive.submit(.store(page), into: &effects)
             }
-            effects.append(.journal(.read(parked.journal.begin(reader, question), question)))
+            archive.submit(.read(parked.journal.begin(reader, question), question), into: &effects)
         }
     }
 
@@ -78,9 +79,11 @@ extension Engine {
         case .reach(let reach): parked.journal.finished = reach
         case .answer(let number, let answer):
             if let (reader, question) = parked.journal.end(number) { take(ownAnswer: answer, to: question, for: reader) }
-        case .tended(let report, let progress): tended(report, progress)
-        case .backlog(let isBacklogged): noteBacklog(isBacklogged)
-        case .filled(let position): filled(to: position)
+        case .tended(let holdings, let progress): archive.tended(holdings, progress, archiveContext, into: &effects)
+        case .stored(let bytes, let stuck): archive.stored(bytes, stuck: stuck, into: &effects)
+        case .synced(let held, let synced, let stuck):
+            archive.synced(held: held, synced: synced, stuck: stuck, archiveContext, into: &effects)
+        case .filled(let position): archive.filled(to: position, now: turn.now.monotonic, into: &effects)
         }
     }
 
@@ -100,7 +103,7 @@ extension Engine {
         case .backup(let client, let part, _):
             guard case .blocks(let bytes) = answer else { return reply(.failed(unreadable(part)), to: client) }
             reply(.backup(bytes), to: client)
-        case .peer(let peer, let number, _): send(.answer(number, answer), to: peer)
+        case .peer(let peer, let number, _): effects.append(.archive(.answer(number, answer), to: peer))
         }
     }
 

@@ -3,7 +3,8 @@ import Primitives
 
 /// What the engine asks of the node's event journal, in order.
 package enum JournalWork: Sendable {
-    /// Append consecutive events. If they do not follow the last one, there is a gap.
+    /// Append consecutive events. If they do not follow the last one, there is a gap. `JournalReport.stored` answers this and
+    /// the next.
     case write(EventPage)
     case store(FinishedPage)
     /// `JournalReport.answer` answers under the same number.
@@ -12,6 +13,8 @@ package enum JournalWork: Sendable {
     case tend(ArchiveOrders)
     /// Store what a peer has copied for the start of a hole. `JournalReport.filled` answers.
     case fill(ArchivePart, hole: Range<UInt64>, [UInt8])
+    /// Make all pages so far durable. `JournalReport.synced` answers.
+    case sync
 }
 
 /// The jobs that were consumed at some consecutive positions.
@@ -126,9 +129,11 @@ package enum JournalReport: Sendable, Equatable {
     case oldest(UInt64?)
     case reach(FinishedReach)
     case answer(UInt64, JournalAnswer)
-    case tended(ArchiveReport, ArchiveProgress)
-    /// Whether much more waits to be written than usual, when that has changed.
-    case backlog(Bool)
+    case tended(PerPart<ArchiveReport.Holding>, ArchiveProgress)
+    /// It has taken pages of this size. `stuck`: the bytes that its disk has failed to write or to sync.
+    case stored(PerPart<Int>, stuck: PerPart<Int>)
+    /// The sync has ended, or failed.
+    case synced(held: PerPart<RangeSet<UInt64>>, synced: PerPart<RangeSet<UInt64>>, stuck: PerPart<Int>)
     /// The position after the blocks; nil if they could not be stored.
     case filled(UInt64?)
 }

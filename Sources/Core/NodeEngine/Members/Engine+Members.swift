@@ -73,6 +73,8 @@ extension Engine {
             case .behind: "node \(node) is catching up"
             case .shortOfDisk: "node \(node) is short of disk space"
             case .shortOfMemory: "node \(node) has too little memory for the jobs"
+            case .lacksArchive where ArchivePart.allCases.contains(where: { archive.holding($0, of: node)?.isShort == true }):
+                "node \(node) has no disk space for the archive of the nodes that leave"
             case .lacksArchive: "node \(node) is still copying the archive"
             case .clock(let offset): ClockStatus.text(node: node.rawValue, offset: offset)
             }

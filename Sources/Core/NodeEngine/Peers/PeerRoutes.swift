@@ -29,7 +29,6 @@ struct PeerRoutes: Sendable {
     private let openFor: UInt64
     var gate: FormatGate
     var directory = NodeListing()
-    var archive = ArchiveUpkeep()
 
     /// A channel counts as open for `openFor` milliseconds after the last proof.
     init(peers ids: [NodeID], openFor: UInt64, startedEmpty: Bool = false) {

@@ -155,7 +155,7 @@ extension Engine {
             return .owner(job.state == .claimed ? job.owner : nil)
         case .jobs(let query):
             do {
-                return .jobs(try state.machine.jobs(query, at: JobTimestamp(milliseconds: Int64(clamping: turn.now.wall))))
+                return .jobs(try state.machine.jobs(query, at: time))
             } catch {
                 return .failed(error)
             }
@@ -220,6 +220,7 @@ extension Engine {
         (status.headroom, status.clusterHeadroom) = (replica.headroom, replica.clusterHeadroom)
         status.isShortOfMemory = headroom.memory.isShort
         (status.budgets, status.finishedSince) = (budgetReadings, parked.journal.finished.time)
+        if state.history.hasJournal { status.budgets.append(archive.queueReading) }
         if state.machine.hasArchive { addArchive(to: &status) }
         if let snapshot = replica.snapshot { (status.snapshotIndex, status.snapshotDigest) = (snapshot.index, snapshot.digest) }
         return status

@@ -61,7 +61,7 @@ extension Engine {
 
     func answer(_ query: FlowQuery, on board: String) -> Response {
         var planner = planner
-        let now = max(state.machine.now, JobTimestamp(milliseconds: Int64(clamping: turn.now.wall)))
+        let now = time
         do {
             return .flow(try planner.answer(query, on: board, in: state.machine, at: now))
         } catch {

@@ -10,6 +10,10 @@ private enum SavedResultTag: UInt8 {
     case tombstone = 6
     case archive = 7
     case storedPurge = 8
+    case fullArchive = 9
+    case ledger = 10
+    case unlistedPurges = 11
+    case listedPurge = 12
 }
 
 extension ByteWriter {
@@ -48,11 +52,23 @@ extension ByteWriter {
             if let number = stone.part { self.part(number) }
             if let time = stone.completedOn { signedVarint(time) }
         case .archive(let part, let plan):
-            u8(SavedResultTag.archive.rawValue)
+            u8((plan.needsFormatFive ? SavedResultTag.fullArchive : .archive).rawValue)
             archivePlan(plan, of: part)
         case .storedPurge(let operation, let position):
             u8(SavedResultTag.storedPurge.rawValue)
             for number in [operation, position] { varint(number) }
+        case .ledger(let start):
+            u8(SavedResultTag.ledger.rawValue)
+            varint(start)
+        case .unlistedPurges(let board, let range):
+            u8(SavedResultTag.unlistedPurges.rawValue)
+            string(board)
+            positions(range)
+        case .listedPurge(let purge):
+            u8(SavedResultTag.listedPurge.rawValue)
+            string(purge.board)
+            jobID(purge.job)
+            for number in [purge.before, purge.position] { varint(number) }
         }
     }
 }
@@ -87,6 +103,11 @@ extension ByteReader {
             return .tombstone(board: board, stone)
         case .archive: return .archive(try archivePart(), try archivePlan())
         case .storedPurge: return .storedPurge(operation: try varint(), position: try varint())
+        case .fullArchive: return .archive(try archivePart(), try fullArchivePlan())
+        case .ledger: return .ledger(start: try varint())
+        case .unlistedPurges: return .unlistedPurges(board: try string(), try positions())
+        case .listedPurge:
+            return .listedPurge(.init(board: try string(), job: try jobID(), before: try varint(), position: try varint()))
         }
     }
 }

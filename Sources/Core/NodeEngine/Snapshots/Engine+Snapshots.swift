@@ -32,8 +32,36 @@ extension Engine {
     /// An entry was applied.
     mutating func countForSnapshots(_ entry: Entry) {
         guard snapshots.schedule.applied(entry) else { return }
+        holdForArchive(.takeSnapshot(state.history.hasJournal ? state.forSaving : state, upTo: entry.summary))
+    }
+
+    /// No replay reaches behind a snapshot, so the effect that makes one waits until the pages before it are safe.
+    private mutating func holdForArchive(_ effect: EngineEffect) {
+        guard state.history.hasJournal else { return effects.append(effect) }
         storeFinished(atLeast: 0)
-        effects.append(.takeSnapshot(state, upTo: entry.summary))
+        snapshots.held.append((effect, archive.prepareSnapshot(now: turn.now.monotonic, into: &effects)))
+    }
+
+    mutating func releaseHeldSnapshots() {
+        let context = archiveContext
+        for (effect, ticket) in exchange(&snapshots.held, with: []) {
+            var own: LogIndex?
+            if case .takeSnapshot(_, let last) = effect { own = last.index }
+            let verdict = archive.verdict(on: ticket, isOwn: own != nil, context)
+            if let own, verdict == .skip || verdict == .force {
+                effects.append(.notice(.snapshotBeforeArchive(index: own, isForced: verdict == .force)))
+            }
+            switch verdict {
+            case .wait: snapshots.held.append((effect, ticket))
+            case .skip: snapshots.schedule.ended()
+            case .proceed, .force: effects.append(effect)
+            }
+        }
+    }
+
+    /// A snapshot that waits to be finished belongs to a fetch that has ended.
+    private mutating func dropHeldFetch() {
+        snapshots.held.removeAll { if case .finishSnapshot = $0.effect { true } else { false } }
     }
 
     /// This node's own snapshot is durable; nil if it could not be written.
@@ -116,11 +144,14 @@ extension Engine {
             guard let fetch = snapshots.fetch else { return }
             switch action {
             case .ask(let peer, let question): effects.append(.transfer(to: peer, question))
-            case .open(let table): effects.append(.openSnapshot(fetch.snapshot, table: table))
+            case .open(let table):
+                dropHeldFetch()
+                effects.append(.openSnapshot(fetch.snapshot, table: table))
             case .store(let number, let bytes): effects.append(.storeChunk(fetch.snapshot, number: number, bytes))
             case .finish:
                 let readsState = !snapshots.repair.isRepairing(fetch.snapshot)
-                effects.append(.finishSnapshot(fetch.snapshot, readingState: readsState))
+                let finish = EngineEffect.finishSnapshot(fetch.snapshot, readingState: readsState)
+                if readsState { holdForArchive(finish) } else { effects.append(finish) }
             case .giveUp: giveUpFetch(of: fetch.snapshot, noPeerHasIt: true)
             }
         }
@@ -162,7 +193,7 @@ extension Engine {
         state = fetched
         state.continueRecording(of: history, storesFinished: storesFinished)
         recordEvents()
-        routes.archive.own.installed = state.history.nextPosition
+        archive.installedSnapshot(before: state.history.nextPosition)
         snapshots.fetchedState = nil
         snapshots.schedule.installed()
         effects.append(.notice(.installedSnapshot(index: snapshot.index)))

@@ -144,7 +144,9 @@ package struct SnapshotDecoder: Sendable {
             try reader.finish()
             records += 1
             offset = start + length
-            guard bytes + UInt64(offset) <= accounted.state &+ accounted.events else {
+            // The list of purges is not accounted.
+            let purges = format < .five ? 0 : UInt64((limits.listedPurges + 100) * (limits.boardNameBytes + 64))
+            guard bytes + UInt64(offset) <= accounted.state &+ accounted.events &+ purges else {
                 throw SnapshotError("the snapshot is longer than its declared \(accounted.state &+ accounted.events) bytes")
             }
         }

@@ -11,6 +11,8 @@ struct Snapshots: Sendable {
     var fetch: SnapshotFetch?
     /// The state of a fetched snapshot, while the replica decides whether to install it.
     var fetchedState: AppliedState?
+    /// Snapshots that wait for the archive: at most one of this node's, and one that was fetched.
+    var held: [(effect: EngineEffect, ticket: SnapshotTicket)] = []
     /// No file has anything of the entries up to this one.
     var erasedLog: LogIndex = 0
 }

@@ -22,7 +22,7 @@ extension Engine {
             growth = write.call.command.facts.growth
         }
         guard needsEntry(write), !answeredAsNoOp(write, waited: false) else { return }
-        if !headroom.disk.isShort, !routes.archive.holdsBackWrites, !state.machine.hasUnbuiltNames,
+        if !headroom.disk.isShort, !archive.holdsBackWrites, !state.machine.hasUnbuiltNames,
             headroom.memory.hasRoomForPost(of: UInt64(growth), isOfSmallBoard: false)
         {
             headroom.memory.reserve(UInt64(growth))
@@ -61,7 +61,7 @@ extension Engine {
         if case .claimNext(let want) = operation, state.machine.isBuildingIndex(for: want) {
             return BoardMachine.buildingNameIndex(of: want.board)
         }
-        let waitsForArchive = routes.archive.holdsBackWrites && operation.feedsArchive
+        let waitsForArchive = archive.holdsBackWrites && operation.feedsArchive
         guard let refusal = waitsForArchive ? Self.archiveIsBehind : reserveRoom(for: facts, growth: growth) else { return nil }
         // Alone, an operation without an effect would have been answered before these limits applied.
         switch prospect {

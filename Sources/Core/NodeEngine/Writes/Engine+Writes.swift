@@ -29,7 +29,7 @@ extension Engine {
         case .answered: return answerAgain(write)
         }
         if answeredAsNoOp(write, waited: waited) { return }
-        if facts.table == .bulkOperations || routes.archive.holdsBackWrites, refusesForArchive(write) { return }
+        if facts.table == .bulkOperations || archive.holdsBackWrites, refusesForArchive(write) { return }
         if facts.table == .schedules, let refusal = refusal(ofTimingIn: write.call.command) {
             return answerNoOp(write, .refused(refusal))
         }

@@ -13,6 +13,8 @@ struct LeaderRequests: Sendable {
     var bulk = BulkSteps()
     var storedPurges = StoredPurgeSteps()
     var schedules = ScheduleSteps()
+    /// The last entry that it has proposed for the archive.
+    var archiveEntry: LogIndex = 0
 
     /// Whose requests ended with the leadership, in the order in which they are told.
     struct Ended {
@@ -38,6 +40,7 @@ struct LeaderRequests: Sendable {
         heartbeats = Heartbeats()
         (bulk, storedPurges) = (BulkSteps(), StoredPurgeSteps())
         schedules = ScheduleSteps()
+        archiveEntry = 0
         let (unproposed, proposed) = writes.loseLeadership()
         var ended = Ended()
         for write in unproposed { ended.unproposed += clients(of: write) }

@@ -57,6 +57,15 @@ struct PendingWrites: Sendable {
 
     var hasProposed: Bool { !proposed.isEmpty }
 
+    /// The jobs of a board that the proposed writes would consume.
+    func proposedConsumes(on board: String) -> Set<JobID> {
+        var jobs: Set<JobID> = []
+        for operation in proposed.lazy.flatMap(\.writes).flatMap(\.call.command.operations) {
+            if case .consume(let claim, _, _) = operation, claim.board == board { jobs.insert(claim.job) }
+        }
+        return jobs
+    }
+
     /// Takes out the next batch, to be proposed as entry `index`. Nil if none waits, or if the proposed blocks reach a limit.
     mutating func propose(as index: LogIndex, term: Term) -> Batch? {
         guard proposedBytes < limits.proposedBytes, proposedClaims < limits.claimedJobs, let batch = batches.popFirst() else {

@@ -10,6 +10,9 @@ extension ByteWriter {
         positions(plan.skipped)
         varint(UInt64(plan.limits.count))
         for limits in plan.limits { for number in [limits.node, limits.bytes, limits.age] { varint(number) } }
+        guard plan.needsFormatFive else { return }
+        positions(plan.acknowledged)
+        varint(plan.erased)
     }
 
     package mutating func positions(_ range: Range<UInt64>) {
@@ -27,6 +30,9 @@ extension ByteWriter {
         positions(step.positions)
         varint(UInt64(step.jobs.count))
         for job in step.jobs { finished(job) }
+        guard !step.earlierRuns.isEmpty else { return }
+        varint(UInt64(step.earlierRuns.count))
+        for run in step.earlierRuns { finished(run) }
     }
 
     mutating func archiveStatus(_ status: ArchiveStatus) {
@@ -87,6 +93,14 @@ extension ByteReader {
         return plan
     }
 
+    /// The same with the fields of format 5.
+    package mutating func fullArchivePlan() throws(WireError) -> ArchivePlan {
+        var plan = try archivePlan()
+        (plan.acknowledged, plan.erased) = (try positions(mostRanges: ArchivePlan.mostLosses), try varint())
+        guard plan.needsFormatFive else { throw WireError("a plan has empty fields of format 5") }
+        return plan
+    }
+
     package mutating func positions() throws(WireError) -> Range<UInt64> {
         let (first, count) = (try varint(), try varint())
         guard count <= .max - first else { throw WireError("a range of positions is too long") }
@@ -108,6 +122,13 @@ extension ByteReader {
     mutating func storedPurgeStep() throws(WireError) -> StoredPurgeStep {
         var step = StoredPurgeStep(operation: try varint(), positions: try positions(), jobs: [])
         for _ in 0..<(try count(minimumSize: 17, maximum: StoredPurgeStep.mostJobs)) { step.jobs.append(try finished()) }
+        return step
+    }
+
+    mutating func storedPurgeStepWithEarlierRuns() throws(WireError) -> StoredPurgeStep {
+        var step = try storedPurgeStep()
+        for _ in 0..<(try count(minimumSize: 17, maximum: StoredPurgeStep.mostJobs)) { step.earlierRuns.append(try finished()) }
+        guard !step.earlierRuns.isEmpty else { throw WireError("a step of a purge has no earlier runs") }
         return step
     }
 

@@ -41,6 +41,8 @@ package enum CommandCodec {
         case stepSchedule = 142
         case planArchive = 143
         case stepStoredPurge = 144
+        case planFullArchive = 145
+        case stepStoredPurgeWithEarlierRuns = 146
     }
 
     /// The size of the smallest command in bytes: its tag, the flags and the three session numbers.
@@ -224,8 +226,8 @@ package enum CommandCodec {
         case .flow, .revive, .cancel, .purgeFinished: .flow
         case .workflow(let command): tag(command)
         case .stepSchedule: .stepSchedule
-        case .planArchive: .planArchive
-        case .stepStoredPurge: .stepStoredPurge
+        case .planArchive(_, let plan): plan.needsFormatFive ? .planFullArchive : .planArchive
+        case .stepStoredPurge(let step): step.earlierRuns.isEmpty ? .stepStoredPurge : .stepStoredPurgeWithEarlierRuns
         }
     }
 
@@ -312,6 +314,8 @@ package enum CommandCodec {
         case .stepSchedule: return .stepSchedule(try reader.scheduleStep())
         case .planArchive: return .planArchive(try reader.archivePart(), try reader.archivePlan())
         case .stepStoredPurge: return .stepStoredPurge(try reader.storedPurgeStep())
+        case .planFullArchive: return .planArchive(try reader.archivePart(), try reader.fullArchivePlan())
+        case .stepStoredPurgeWithEarlierRuns: return .stepStoredPurge(try reader.storedPurgeStepWithEarlierRuns())
         }
     }
 }

@@ -33,7 +33,9 @@ extension EventJournal {
     /// at the end of the hole, or after `endFilling`. Returns the position after them.
     package func fill(_ hole: Range<UInt64>, with bytes: [UInt8]) throws(EventLogError) -> UInt64 {
         if filling?.segment.end != hole.lowerBound { try endFilling() }
-        guard hole.lowerBound >= retired, !isShort else { throw EventLogError(.noSpace, "the journal has no room for more") }
+        guard hole.lowerBound >= retired, !isShort, unwritten.all.isEmpty else {
+            throw EventLogError(.noSpace, "the journal has no room for more")
+        }
         guard try freeSpace() >= neededSpace + 2 * options.reservedBytes else {
             space.isShort = true
             throw EventLogError(.noSpace, "the disk has no room for more")
@@ -81,7 +83,7 @@ extension EventJournal {
         do throws(DiskError) {
             try writer.complete()
             try insert(new, draft: 0)
-            try disk.syncFolder()
+            try syncName(of: new)
         } catch {
             throw EventLogError(error)
         }
@@ -97,7 +99,7 @@ extension EventJournal {
         try disk.rename(FileNames.journalDrafts(options.kind)[draft], to: FileNames.journal(new.first, options.kind))
         forgetCached()
         close(new.first)
-        foreign.removeAll { $0.first == new.first }
+        space.foreign.removeAll { $0.first == new.first }
         segments.removeAll { $0.first == new.first }
         let slot = segments.firstIndex { $0.first > new.first } ?? segments.count
         if slot == segments.count {
@@ -108,6 +110,13 @@ extension EventJournal {
             needsNewSegment = false
         }
         segments.insert(new, at: slot)
+    }
+
+    /// Makes an inserted draft durable.
+    private func syncName(of new: JournalSegment) throws(DiskError) {
+        try disk.syncFolder()
+        guard let slot = segments.firstIndex(where: { $0.first == new.first }) else { return }
+        segments[slot].sync = JournalSegment.SyncState(end: new.end, bytes: new.bytes, isDue: false)
     }
 
     // MARK: Rewriting
@@ -121,6 +130,7 @@ extension EventJournal {
         // The last run first: each new file ends the old one, so a crash in between loses nothing.
         while let slot = segments.firstIndex(where: { $0.first == first }) {
             guard let run = segments[slot].held.ranges.last else { return try remove(slot) }
+            space.rewrittenBytes += segments[slot].bytes
             guard var new = try rewritten(run, change) else {
                 throw EventLogError(.damaged, "a file is damaged, and was not rewritten")
             }
@@ -137,7 +147,7 @@ extension EventJournal {
                     (segments[slot].end, segments[slot].index) = (new.first, nil)
                     segments[slot].damaged.remove(contentsOf: new.first..<UInt64.max)
                 }
-                try disk.syncFolder()
+                try syncName(of: new)
             } catch {
                 throw EventLogError(error)
             }
@@ -169,9 +179,13 @@ extension EventJournal {
 
     package var hasDamage: Bool { segments.contains { !$0.damaged.isEmpty } }
 
-    /// Rewrites one file that has damage at these positions, without it. Returns false if none has.
+    /// Files have bytes that no read finds, such as the blocks behind a damaged header.
+    package var hasSurplus: Bool { segments.contains(where: \.hasSurplus) }
+
+    /// Rewrites one file that has damage at these positions, or only a surplus, without it. Returns false if none has.
     package func dropDamage(in positions: RangeSet<UInt64>) throws(EventLogError) -> Bool {
-        guard let file = segments.first(where: { !$0.damaged.intersection(positions).isEmpty }) else { return false }
+        let file = segments.first { $0.damaged.isEmpty ? $0.hasSurplus : !$0.damaged.intersection(positions).isEmpty }
+        guard let file else { return false }
         try rewrite(fileWith: file.first)
         return true
     }
@@ -190,7 +204,7 @@ extension EventJournal {
         for slot in segments.indices where !segments[slot].damaged.isEmpty {
             guard let range = segments[slot].damaged.ranges.first,
                 let (block, _) = try? readBlock(at: range.lowerBound, in: slot),
-                indexer(block) != nil
+                reader.entries(block) != nil
             else { continue }
             // The rest of the range is found again if it is damaged, and the index in memory lacks the block.
             segments[slot].damaged.remove(contentsOf: range)

@@ -31,13 +31,15 @@ extension EventJournal {
                     headers[first] = header
                     if header == nil { notes.append("\(name): its header is damaged, but its events are still used") }
                 case .foreign(let bytes, let refusal):
-                    foreign.append((first, bytes))
+                    space.foreign.append((first, bytes))
                     let whose = refusal == .newer ? "a newer version of jobboard" : "another cluster"
                     notes.append("\(name): written by \(whose); kept until its space is needed")
                 case .useless(let isBlank):
                     if first != all.last || !isBlank { notes.append("\(name): damaged, so it was removed") }
                     try? disk.remove(name)
-                case .ignored(let reason): notes.append("\(name): skipped: \(reason)")
+                case .ignored(let reason):
+                    space.unread.append(name)
+                    notes.append("\(name): skipped: \(reason)")
                 }
             }
             for slot in segments.indices.reversed() { if let note = try findEnd(slot, headers) { notes.append(note) } }
@@ -101,10 +103,12 @@ extension EventJournal {
                 locations.removeLast()
             }
             segments[slot].end = min(end, later ?? .max)
+            segments[slot].hasSurplus = bytes != segment.bytes || end > segments[slot].end
             if later == nil { needsNewSegment = bytes != segment.bytes }
         } catch {
             if error.reason == .transient { throw error }
             segments.remove(at: slot)
+            space.unread.append(name)
             return "\(name): skipped: \(error.description)"
         }
         let isTruncated = link != nil && segments[slot].end != later
@@ -127,6 +131,12 @@ extension Disk {
         try list().contains { FileNames.journalPosition($0, kind) != nil }
     }
 
+    /// The same as `sync(journalFiles:)`, but returns the error.
+    package func failure(syncing names: [String]) -> DiskError? {
+        do { try sync(journalFiles: names) } catch { return error }
+        return nil
+    }
+
     /// Makes a journal's files and their names durable. It skips removed ones, and tries all before it throws.
     package func sync(journalFiles names: [String]) throws(DiskError) {
         var failure: DiskError?
@@ -136,10 +146,10 @@ extension Disk {
                 defer { close(file) }
                 try sync(file)
             } catch {
-                if error.reason != .notFound { failure = error }
+                if error.reason != .notFound, failure == nil || failure?.reason == .transient { failure = error }
             }
         }
-        if !names.isEmpty { try syncFolder() }
         if let failure { throw failure }
+        if !names.isEmpty { try syncFolder() }
     }
 }

@@ -15,6 +15,11 @@ extension EventJournal {
         _ hashes: [UInt32], in range: Range<UInt64>, skipsHoles: Bool, isDone: (JournalBlock) -> Bool?
     ) throws(EventLogError) -> UInt64 {
         var (before, blocks, rebuilds) = (range.upperBound, Self.searchedBlocks, Self.searchedRebuilds)
+        for (block, entries) in unwritten.all.reversed() where block.first < before && before > range.lowerBound {
+            guard block.end >= before || skipsHoles else { return before }
+            before = max(block.first, range.lowerBound)
+            if entries.contains(where: { hashes.contains($0.hash) }), isDone(block) == true { return before }
+        }
         runs: while before > range.lowerBound {
             guard let (slot, run) = run(before: before), run.upperBound > range.lowerBound else {
                 return skipsHoles ? range.lowerBound : before
@@ -138,7 +143,7 @@ extension EventJournal {
         while let run = segments[slot].held.ranges.first(where: { $0.upperBound > position }) {
             position = max(position, run.lowerBound)
             guard let block = try read(at: position)?.block else { continue }
-            guard let entries = indexer(block) else {
+            guard let entries = reader.entries(block) else {
                 lose(position, because: "they can't be decoded")
                 continue
             }

@@ -3,28 +3,34 @@
 ///
 /// It knows which positions it holds. What was never written, or can't be read, is a *hole*, and costs only its own positions.
 /// Appending doesn't sync, since the log has the same facts until the next snapshot. A process never writes behind a torn end: it
-/// begins a new file.
+/// begins a new file. Readable positions leave it only with a `Discard`.
 package final class EventJournal {
     /// Returns the entries that a block adds to its file's index; nil if it can't be decoded.
     package typealias Indexer = (JournalBlock) -> [JournalIndex.Entry]?
 
+    /// Returns the time of a block's newest record; nil if it can't be decoded.
+    package typealias Clock = (JournalBlock) -> UInt64?
+
+    /// How a journal reads the payloads of its blocks.
+    struct Reader {
+        let entries: Indexer
+        let newestTime: Clock
+    }
+
     /// Files that are open at the same time, the last one included.
     private static let openFiles = 8
 
-    let disk: any Disk
+    package let disk: any Disk
     let cluster: UInt64
     package let options: JournalOptions
-    let indexer: Indexer
+    let reader: Reader
     /// In order of their positions. Blocks are appended to the last one.
     var segments: [JournalSegment] = []
-    /// Files that this version can't read: of a newer version, or of another cluster. They stay until their space is needed.
-    var foreign: [(first: UInt64, bytes: UInt64)] = []
+    var unwritten = UnwrittenBlocks()
     /// The last file can't be continued: it has a torn end, or positions that were cut off.
     var needsNewSegment = false
-    /// The first positions of the open files but the last, the longest unused one first.
-    private var opened: [UInt64] = []
-    /// The last block that was read.
-    private var cached: JournalBlock?
+    /// The first positions of the open files but the last, the longest unused one first; and the last block that was read.
+    private var cache: (opened: [UInt64], block: JournalBlock?) = ([], nil)
     var space = JournalSpace()
     /// The file that takes blocks from a peer.
     var filling: JournalFileWriter?
@@ -33,37 +39,43 @@ package final class EventJournal {
     /// The cluster has format 4. The first block after a sync then begins a new page, so that a torn write can't damage durable
     /// ones.
     package var isReplicated = false
-    /// How often positions were lost.
-    package private(set) var failures: UInt64 = 0
-    private var failure: String?
+    /// Told before the journal lets go of any position, for the simulator to check.
+    package var willDiscard: ((Discard) -> Void)?
+    private var trouble: (count: UInt64, last: String?) = (0, nil)
 
-    package init(on disk: any Disk, cluster: UInt64, options: JournalOptions, indexer: @escaping Indexer = { _ in [] }) {
+    package init(
+        on disk: any Disk, cluster: UInt64, options: JournalOptions, indexer: @escaping Indexer = { _ in [] },
+        newestTime: @escaping Clock = { _ in nil }
+    ) {
         self.disk = disk
         self.cluster = cluster
         self.options = options
-        self.indexer = indexer
+        reader = Reader(entries: indexer, newestTime: newestTime)
     }
 
-    /// The position after the last block; 0 if there is none.
+    /// The position after the last written block; 0 if there is none.
     package var next: UInt64 { segments.last?.end ?? 0 }
 
-    package var held: RangeSet<UInt64> { segments.reduce(into: RangeSet()) { $0.formUnion($1.held) } }
+    package var held: RangeSet<UInt64> { segments.reduce(into: unwritten.positions) { $0.formUnion($1.held) } }
 
     /// The first position behind the last hole; nil if there is none.
-    package var oldest: UInt64? { held.ranges.last.flatMap { $0.upperBound == next ? $0.lowerBound : nil } }
+    package var oldest: UInt64? { held.ranges.last.flatMap { $0.upperBound == end ? $0.lowerBound : nil } }
 
     /// The size of all files.
-    package var bytes: UInt64 { segments.reduce(0) { $0 + $1.bytes + $1.indexBytes } + foreign.reduce(0) { $0 + $1.bytes } }
+    package var bytes: UInt64 { segments.reduce(space.foreign.reduce(0) { $0 + $1.bytes }) { $0 + $1.bytes + $1.indexBytes } }
+
+    /// How often a file could not be read or written.
+    package var failures: UInt64 { trouble.count }
 
     /// Returns the last failure, once.
-    package func takeFailure() -> String? { failure.take() }
+    package func takeFailure() -> String? { trouble.last.take() }
 
-    package func failed(_ error: EventLogError) { (failures, failure) = (failures + 1, error.description) }
+    package func failed(_ error: EventLogError) { trouble = (failures + 1, error.description) }
 
     // MARK: Writing
 
     /// Appends a block with its entries for the index. It replaces what is at its positions and after them. If it begins later
-    /// than the last one ends, there is a hole. After an error, try again or call `giveUp`.
+    /// than the last one ends, there is a hole. After an error it can be tried again.
     package func append(_ block: JournalBlock, entries: [JournalIndex.Entry] = []) throws(EventLogError) {
         if block.first < next { try cut(at: block.first) }
         if block.first > next || segments.last?.canIndex(upTo: block.end) == false { needsNewSegment = true }
@@ -72,9 +84,11 @@ package final class EventJournal {
         if isFull(for: UInt64(bytes.count), at: block.time) { try beginSegment(with: block) }
         let (last, offset) = (segments.count - 1, nextOffset)
         do throws(DiskError) {
-            segments[last].isSynced = false
+            segments[last].sync.isDue = true
             try disk.write(try open(last), at: offset, bytes)
         } catch {
+            if error.reason != .transient { (needsNewSegment, segments[last].hasSurplus) = (true, true) }
+            if segments[last].end == segments[last].first { try? remove(last) }
             throw EventLogError(error)
         }
         segments[last].blocks.append(.init(first: block.first, offset: offset))
@@ -82,18 +96,6 @@ package final class EventJournal {
         segments[last].end = block.end
         segments[last].index?.add(entries)
         removeIndex(last)
-    }
-
-    /// A block could not be appended, and leaves a hole. On a full disk the oldest file goes too, even if it is the last, since
-    /// the log needs its space; while there are no files, that is no new failure.
-    package func giveUp(after error: EventLogError) {
-        if error.code != .noSpace || next > 0 || failures == 0 { failed(error) }
-        needsNewSegment = true
-        // Files that can't be removed now are found at the next start.
-        if let last = segments.last, last.end == last.first { try? remove(segments.count - 1) }
-        guard error.code == .noSpace else { return }
-        space.isShort = true
-        if !segments.isEmpty { try? remove(0) }
     }
 
     private var nextOffset: UInt64 {
@@ -110,7 +112,7 @@ package final class EventJournal {
         let name = FileNames.journal(block.first, options.kind)
         let file: FileID
         // What has the name can't be one of `segments`. Nothing of it may remain behind the new blocks.
-        foreign.removeAll { $0.first == block.first }
+        space.foreign.removeAll { $0.first == block.first }
         try? disk.remove(name)
         do {
             file = try disk.open(name, create: true)
@@ -144,20 +146,16 @@ package final class EventJournal {
         return JournalHeader(first: first, time: time, former: former).encoded(cluster: cluster)
     }
 
-    /// The names of the files that were written since the last call. The caller syncs them, on any thread.
-    package func takeUnsynced() -> [String] {
-        defer { for slot in segments.indices { (segments[slot].isSynced, segments[slot].isAppending) = (true, false) } }
-        return segments.filter { !$0.isSynced }.map { FileNames.journal($0.first, options.kind) }
-    }
-
     /// The last file has bytes behind its last block.
     package var hasTornEnd: Bool { needsNewSegment && !segments.isEmpty }
 
     /// Removes everything from the first hole at or after a position, which the caller is about to replay. A power loss can
     /// damage any block that was not synced, and that is no failure.
     package func cutDamage(from start: UInt64) throws(EventLogError) {
-        let before = (failures, failure)
-        defer { (failures, failure) = before }
+        let before = trouble
+        defer { trouble = before }
+        // After a failed sync of an earlier process, the kernel's cache has blocks that the disk lacks.
+        for slot in segments.indices where segments[slot].end > start { try? disk.refresh(try open(slot)) }
         var position = start
         while position < next {
             guard let block = try block(at: position) else { return try cut(at: position) }
@@ -169,13 +167,15 @@ package final class EventJournal {
 
     /// The block that covers a position; nil if that is in a hole, which may be found only now. Throws only `transient`.
     package func block(at position: UInt64) throws(EventLogError) -> JournalBlock? {
-        if let cached, (cached.first..<cached.end).contains(position) { return cached }
-        cached = try read(at: position)?.block
-        return cached
+        if let block = unwritten.block(at: position) { return block }
+        if let block = cache.block, block.positions.contains(position) { return block }
+        cache.block = try read(at: position)?.block
+        return cache.block
     }
 
     /// The same with the block's stored bytes, and without the cache.
     func read(at position: UInt64) throws(EventLogError) -> (block: JournalBlock, stored: [UInt8])? {
+        if let block = unwritten.block(at: position) { return (block, block.stored(cluster: cluster)) }
         guard let slot = slot(of: position), !segments[slot].damaged.contains(position) else { return nil }
         var reason = "it is damaged"
         do throws(DiskError) {
@@ -216,7 +216,7 @@ package final class EventJournal {
         let end = min(segments[slot].blockAfter(position) ?? .max, segments[slot].end)
         let first = segments[slot].location(of: position)?.first ?? segments[slot].first
         segments[slot].damaged.insert(contentsOf: first..<end)
-        cached = nil
+        cache.block = nil
         let name = FileNames.journal(segments[slot].first, options.kind)
         failed(EventLogError(.damaged, "\(name): events \(first) to \(end - 1) are lost: \(reason)"))
     }
@@ -225,14 +225,14 @@ package final class EventJournal {
     private func open(_ slot: Int) throws(DiskError) -> FileID {
         let first = segments[slot].first
         if let file = segments[slot].file {
-            if let at = opened.firstIndex(of: first) { opened.append(opened.remove(at: at)) }
+            if let at = cache.opened.firstIndex(of: first) { cache.opened.append(cache.opened.remove(at: at)) }
             return file
         }
-        if opened.count >= Self.openFiles - 1 { close(opened[0]) }
+        if cache.opened.count >= Self.openFiles - 1 { close(cache.opened[0]) }
         do {
             let file = try disk.open(FileNames.journal(first, options.kind), create: false)
             segments[slot].file = file
-            opened.append(first)
+            cache.opened.append(first)
             let found = try blocks(in: file, of: segments[slot])
             // A read from there on fails, without taking the last good block with it.
             let rest = found.next < segments[slot].end ? [JournalSegment.Location(first: found.next, offset: found.bytes)] : []
@@ -271,12 +271,12 @@ package final class EventJournal {
 
     /// Closes the file that begins at this position.
     func close(_ first: UInt64) {
-        opened.removeAll { $0 == first }
+        cache.opened.removeAll { $0 == first }
         guard let slot = segments.firstIndex(where: { $0.first == first }), let file = segments[slot].file else { return }
         disk.close(file)
         segments[slot].file = nil
         segments[slot].blocks = []
     }
 
-    func forgetCached() { cached = nil }
+    func forgetCached() { cache.block = nil }
 }

@@ -21,6 +21,7 @@ package struct JournalBlock: Sendable, Equatable {
 
     /// The position after the last event.
     package var end: UInt64 { first + UInt64(count) }
+    package var positions: Range<UInt64> { first..<end }
 
     /// The block as it is stored: a header, and the payload, compressed if that makes it smaller.
     func stored(cluster: UInt64) -> [UInt8] {

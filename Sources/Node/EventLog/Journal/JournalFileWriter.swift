@@ -31,6 +31,6 @@ final class JournalFileWriter {
         guard let file else { return }
         try disk.sync(file)
         disk.close(file)
-        (self.file, segment.isSynced) = (nil, true)
+        self.file = nil
     }
 }

@@ -20,6 +20,8 @@ package struct JournalOptions: Sendable, Equatable {
     package var freeBytes: UInt64
     package var kind = Kind.events
     package var mostSegmentBytes: UInt64 = 64 << 20
+    /// Before format 4, this much may wait in memory while descriptors are short.
+    package var maxUnwrittenBytes = 0
 
     package init(maxBytes: UInt64 = 1 << 30, maxAge: UInt64 = 30 * 86_400_000, freeBytes: UInt64 = 0) {
         self.maxBytes = maxBytes
@@ -32,5 +34,5 @@ package struct JournalOptions: Sendable, Equatable {
     /// What the last file and its index may still take.
     var reservedBytes: UInt64 { segmentBytes + segmentBytes / 4 + UInt64(JournalIndexPage.byteCount) }
     /// A file ends when its first event is this old.
-    var segmentAge: UInt64 { max(maxAge / 32, 1) }
+    package var segmentAge: UInt64 { max(maxAge / 32, 1) }
 }

@@ -14,14 +14,28 @@ struct JournalSegment {
     var index: JournalIndex?
     /// The positions that were found unreadable.
     var damaged = RangeSet<UInt64>()
-    /// An earlier process may have left it unsynced.
-    var isSynced = false
+    var sync: SyncState
+    /// The file has bytes behind its last block.
+    var hasSurplus = false
+    /// The time of its newest record, as long as the file has this end.
+    var newest: (time: UInt64, end: UInt64)?
     /// Its last bytes were appended by this process, after the last sync.
     var isAppending = false
     /// Nil while it is closed.
     var file: FileID?
     /// Where each block begins, by the position of its first event. Only known while the file is open.
     var blocks: [Location] = []
+
+    struct SyncState {
+        /// The position and the size up to which the file is durable.
+        var end: UInt64
+        var bytes: UInt64 = 0
+        /// What the running sync covers.
+        var running: (end: UInt64, bytes: UInt64)?
+        /// It was written since the last sync began, perhaps by an earlier process.
+        var isDue = true
+        var hasFailed = false
+    }
 
     struct Location: Equatable {
         var first: UInt64
@@ -33,6 +47,7 @@ struct JournalSegment {
         self.time = time
         self.bytes = bytes
         end = first
+        sync = SyncState(end: first)
     }
 
     /// The first offset from this one on at which a page begins.

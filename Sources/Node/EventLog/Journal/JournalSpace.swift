@@ -6,12 +6,21 @@ struct JournalSpace {
     var retired: UInt64 = 0
     /// The disk has no room for more files.
     var isShort = false
+    /// Files that this version can't read: of a newer version, or of another cluster. They stay until their space is needed.
+    var foreign: [(first: UInt64, bytes: UInt64)] = []
+    /// Files that could not be read when the journal was opened.
+    var unread: [String] = []
+    var rewrittenBytes: UInt64 = 0
 }
 
 /// Which files a journal removes.
 extension EventJournal {
     package var retired: UInt64 { space.retired }
     package var isShort: Bool { space.isShort }
+    /// A file that may have records, but could not be read when the journal was opened.
+    package var unreadFile: String? { space.unread.first }
+    /// The size of all files that it has rewritten.
+    package var rewrittenBytes: UInt64 { space.rewrittenBytes }
     /// The time of the first file after the last hole, in milliseconds since the Unix epoch.
     package var oldestTime: UInt64? { oldest.flatMap { oldest in segments.first { $0.first >= oldest }?.time } }
     package var firstTime: UInt64? { segments.first?.time }
@@ -25,16 +34,25 @@ extension EventJournal {
         return bytes + 3 * options.reservedBytes > options.maxBytes || first.time + options.maxAge < time
     }
 
-    /// The log time after which the oldest file is too old. `lastEvent`: the time of the cluster's last event.
-    package func expiry(lastEvent: UInt64) -> UInt64? {
-        segments.isEmpty ? nil : (segments.dropFirst().first?.time ?? lastEvent) + options.maxAge
+    /// The log time after which the oldest file is too old, or should be looked at again. `lastEvent`: the time of the cluster's
+    /// last event.
+    package func expiry(at time: UInt64, lastEvent: UInt64) -> UInt64? {
+        guard let oldest = segments.first else { return nil }
+        let latest = segments.dropFirst().first?.time ?? lastEvent
+        guard oldest.time + options.maxAge < time else { return min(oldest.time, latest) + options.maxAge }
+        // After a long pause, the next file begins much later than this one ends.
+        if oldest.newest?.end != oldest.end, let last = try? block(at: oldest.end - 1) {
+            segments[0].newest = reader.newestTime(last).map { (max($0, last.time), oldest.end) }
+        }
+        return min(latest, segments[0].newest.flatMap { $0.end == oldest.end ? $0.time : nil } ?? .max) + options.maxAge
     }
 
     /// Removes the files before a position and those over the journal's limits, also if nothing is written.
     package func trim(before first: UInt64, at time: UInt64, lastEvent: UInt64) throws(EventLogError) {
-        while let oldest = segments.first, oldest.end <= first { try remove(0) }
+        while let oldest = segments.first, oldest.end <= first { try discard(0, because: .plan) }
+        discardUnwritten { $0.upperBound <= first ? .plan : nil }
         try removeOld(at: time)
-        while let expiry = expiry(lastEvent: lastEvent), expiry < time { try retireOldest() }
+        while let expiry = expiry(at: time, lastEvent: lastEvent), expiry < time { try retireOldest() }
         try recheckSpace()
     }
 
@@ -45,20 +63,23 @@ extension EventJournal {
 
     /// Removes the positions from this one on.
     package func cut(at position: UInt64) throws(EventLogError) {
+        discardUnwritten { $0.upperBound > position ? .replay : nil }
         guard position < next else { return }
+        willDiscard?(Discard(positions: position..<next, reason: .replay))
         while let last = segments.last, last.first >= position { try remove(segments.count - 1) }
         needsNewSegment = true
         forgetCached()
         guard let slot = segments.indices.last, segments[slot].end > position else { return }
         removeIndex(slot)
-        segments[slot].end = position
+        (segments[slot].end, segments[slot].hasSurplus) = (position, true)
+        segments[slot].sync.end = min(segments[slot].sync.end, position)
         segments[slot].damaged.remove(contentsOf: position..<UInt64.max)
         segments[slot].index = nil
     }
 
     /// Removes the oldest files while the journal has no space for another full one, or their events are too old.
     func removeOld(at time: UInt64) throws(EventLogError) {
-        while bytes + options.reservedBytes > options.maxBytes, !foreign.isEmpty || segments.count > 1 {
+        while bytes + options.reservedBytes > options.maxBytes, !space.foreign.isEmpty || segments.count > 1 {
             if try !removeForeign() { try retireOldest() }
         }
         while segments.count > 1, segments[1].time + options.maxAge < time { try retireOldest() }
@@ -66,22 +87,23 @@ extension EventJournal {
 
     private func retireOldest() throws(EventLogError) {
         let end = segments[0].end
-        try remove(0)
+        try discard(0, because: .retention)
         space.retired = max(space.retired, end)
     }
 
     var neededSpace: UInt64 { options.freeBytes + 2 * space.snapshotBytes }
 
-    /// Removes the oldest files while the disk is short of space. Throws `noSpace` if only the last one is left.
+    /// Throws `noSpace` while the disk is short of space. Before format 4 it first removes all files but the last, the oldest
+    /// first; from then on that takes an order.
     func leaveSpace() throws(EventLogError) {
         try recheckSpace()
         while case let free = try freeSpace(), free < neededSpace {
             space.isShort = true
             if try removeForeign() { continue }
-            guard segments.count > 1 else {
+            guard !isReplicated, segments.count > 1 else {
                 throw EventLogError(.noSpace, "the disk has only \(free) bytes left, which are reserved for the log")
             }
-            try remove(0)
+            try discard(0, because: .unreplicated)
         }
     }
 
@@ -108,12 +130,18 @@ extension EventJournal {
     }
 
     /// Removes a file that this version can't read; false if there is none.
-    private func removeForeign() throws(EventLogError) -> Bool {
-        guard !foreign.isEmpty else { return false }
-        try remove(FileNames.journal(foreign.removeFirst().first, options.kind))
+    func removeForeign() throws(EventLogError) -> Bool {
+        guard !space.foreign.isEmpty else { return false }
+        try remove(FileNames.journal(space.foreign.removeFirst().first, options.kind))
         return true
     }
 
+    func discard(_ slot: Int, because reason: Discard.Reason) throws(EventLogError) {
+        for positions in segments[slot].held.ranges { willDiscard?(Discard(positions: positions, reason: reason)) }
+        try remove(slot)
+    }
+
+    /// For a file without readable positions, or after a `Discard`.
     func remove(_ slot: Int) throws(EventLogError) {
         forgetCached()
         close(segments[slot].first)

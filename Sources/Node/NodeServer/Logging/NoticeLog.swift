@@ -49,6 +49,13 @@ struct NoticeLog {
                 metadata: [LogKey.snapshot: "\(index)"])
         case .headroom(let headroom): write(headroom)
         case .archive(let part, let change): write(change, [LogKey.archivePart: "\(part.name)"])
+        case .snapshotBeforeArchive(let index, false):
+            logger.warning(
+                "skipped a snapshot: the archive is not synced, so the log is kept", metadata: [LogKey.snapshot: "\(index)"])
+        case .snapshotBeforeArchive(let index, true):
+            logger.error(
+                "taking a snapshot although the archive is not synced: the log is short of space",
+                metadata: [LogKey.snapshot: "\(index)"])
         case .readOnly(true, let headroom):
             logger.warning(
                 "refusing posts: the cluster's disks are low on space", metadata: [LogKey.headroom: "\(headroom.description)"])
@@ -99,6 +106,16 @@ struct NoticeLog {
             logger.warning("the disk is nearly full: dropping the oldest part of this node's archive", metadata: part)
         case .clusterShortage:
             logger.error("most disks are nearly full: the cluster is dropping the oldest part of its archive", metadata: part)
+        case .backlog(true): logger.warning("the disk is behind with the archive", metadata: part)
+        case .backlog(false): logger.info("the disk has caught up with the archive", metadata: part)
+        case .holdsBackWrites(true):
+            logger.warning("too many disks are behind with the archive: posts and consumes wait", metadata: part)
+        case .holdsBackWrites(false): logger.info("posts and consumes no longer wait for the archive", metadata: part)
+        case .overflow:
+            logger.error(
+                "the archive's queue is full: restart this node when its disk works, to rebuild the rest", metadata: part)
+        // The node logs when it copies them.
+        case .skipped: break
         }
     }
 

@@ -18,10 +18,10 @@ final class BudgetMeter: @unchecked Sendable {
     }
 
     /// Takes `count` from the budget; returns false, and takes nothing, if less is left. A single item larger than the whole
-    /// budget is accepted while nothing else is queued. `times`: the multiple of the limit that may be used.
-    func take(_ count: Int = 1, times: Int = 1) -> Bool {
+    /// budget is accepted while nothing else is queued.
+    func take(_ count: Int = 1) -> Bool {
         lock.withLock {
-            guard used == 0 || used + count <= times * limit else {
+            guard used == 0 || used + count <= limit else {
                 refused += 1
                 return false
             }
@@ -33,8 +33,6 @@ final class BudgetMeter: @unchecked Sendable {
     func giveBack(_ count: Int = 1) {
         lock.withLock { used = max(0, used - count) }
     }
-
-    var isHalfUsed: Bool { lock.withLock { 2 * used > limit } }
 
     var reading: BudgetReading {
         lock.withLock { BudgetReading(name: budget.name, used: UInt64(used), limit: UInt64(limit), refused: refused) }

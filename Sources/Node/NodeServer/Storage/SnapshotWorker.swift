@@ -21,7 +21,6 @@ final class SnapshotWorker: @unchecked Sendable {
     private let computing = DispatchQueue(label: "jobboard.digest", qos: .background)
     private let unwritten = Atomic(0)
     private let scrubbing = PeriodicWork()
-    let folder: String
     private let writer: SnapshotService
     private let server: SnapshotService
     private let logger: Logger
@@ -35,7 +34,6 @@ final class SnapshotWorker: @unchecked Sendable {
     ) throws(DiskError) {
         writer = SnapshotService(on: try PosixDisk(path: folder, access: .helper), settings: settings)
         server = SnapshotService(on: try PosixDisk(path: folder, access: .helper), settings: settings)
-        self.folder = folder
         self.logger = logger
         self.report = report
         self.send = send
@@ -59,14 +57,12 @@ final class SnapshotWorker: @unchecked Sendable {
 
     var isWriting: Bool { unwritten.load(ordering: .relaxed) > 0 }
 
-    /// `wait`: blocks until the snapshot may be written.
-    func take(_ state: AppliedState, upTo last: EntrySummary, after wait: (@Sendable () -> Void)? = nil) {
+    func take(_ state: AppliedState, upTo last: EntrySummary) {
         let start = DispatchTime.now().uptimeNanoseconds
         unwritten.add(1, ordering: .relaxed)
         // The closure holds the copy, so the memory that only it uses is freed on the writer's thread.
         writing.async { [self] in
             defer { unwritten.subtract(1, ordering: .relaxed) }
-            wait?()
             do {
                 let taken = try writer.write(state, upTo: last)
                 report(taken)
@@ -109,11 +105,8 @@ final class SnapshotWorker: @unchecked Sendable {
         receive(snapshot) { try $0.put(snapshot, number: number, stored) }
     }
 
-    func finish(_ snapshot: SnapshotReference, readingState: Bool, after wait: (@Sendable () -> Void)? = nil) {
-        receive(snapshot) { service in
-            wait?()
-            return try service.finish(snapshot, readingState: readingState)
-        }
+    func finish(_ snapshot: SnapshotReference, readingState: Bool) {
+        receive(snapshot) { try $0.finish(snapshot, readingState: readingState) }
     }
 
     /// Reads a part of the snapshots again to find corrupt blocks. To be called once a second.

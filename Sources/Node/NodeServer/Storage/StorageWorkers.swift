@@ -50,15 +50,12 @@ struct StorageWorkers {
             if queues.questions.take() { work.append(.answer(peer, question)) }
         case .answer(let peer, let question):
             if queues.questions.take() { snapshots.answer(question, to: peer) { queues.questions.giveBack() } }
-        // No replay reaches behind a snapshot, so the journal must be durable first.
-        case .takeSnapshot(let state, let last):
-            snapshots.take(state.forSaving, upTo: last, after: journal?.sync(in: snapshots.folder))
+        case .takeSnapshot(let state, let last): snapshots.take(state.forSaving, upTo: last)
         case .computeDigest(let state): snapshots.computeDigest(of: state)
         case .journal(let work): journal?.carryOut(work)
         case .openSnapshot(let snapshot, let table): snapshots.open(snapshot, table: table)
         case .storeChunk(let snapshot, let number, let bytes): snapshots.put(snapshot, number: number, bytes)
-        case .finishSnapshot(let snapshot, let readingState):
-            snapshots.finish(snapshot, readingState: readingState, after: journal?.sync(in: snapshots.folder))
+        case .finishSnapshot(let snapshot, let readingState): snapshots.finish(snapshot, readingState: readingState)
         case .repair(let block):
             if queues.blocks.take(block.count) { work.append(.repair(block: block)) }
         case .combine(let block, let copies):

@@ -12,6 +12,12 @@ struct Erasure {
         /// There are more marks than one pass takes.
         var isPartial = false
         var cursor: UInt64 = 0
+        /// It also has the purges that the ledger lists before this position.
+        var listed: UInt64?
+
+        mutating func add(_ job: JobID, on board: String, before position: UInt64) {
+            marks[job, default: [:]][board] = max(position, marks[job]?[board] ?? 0)
+        }
 
         func hides(_ record: FinishedJob) -> Bool {
             record.fate == .complete && record.consumed < marks[record.job.id]?[record.job.board] ?? 0
@@ -23,6 +29,8 @@ struct Erasure {
     /// There may be marks from `done` on.
     var hasMarks = true
     var pass: Pass?
+    /// The files have nothing of the purges that the ledger lists before this position.
+    var listed: UInt64 = 0
     /// The files before this position have nothing that floors or tombstones hide.
     var swept: NotedPosition
     /// What the files from `swept` on are being cleared of.
@@ -48,40 +56,43 @@ struct Erasure {
         (pass, self.hasMarks) = (nil, true)
         if position < done.value { try done.set(position) }
     }
+
+    /// The same before blocks from a peer are written.
+    mutating func reopenForCopies(from position: UInt64) throws(EventLogError) {
+        (listed, pass) = (0, nil)
+        try reopen(from: position, hasMarks: true)
+    }
 }
 
 extension FinishedStore {
     /// A pass takes the marks of at most this many blocks.
     private static let markedBlocks = 256
 
-    /// The files have no job that was purged before this position.
-    var erased: UInt64 {
-        guard erasure.isSwept, !files.isFilling, !files.hasDamage else { return 0 }
-        return erasure.hasMarks ? erasure.done.value : pending.first { $0.fate != .complete }?.consumed ?? .max
+    var erasureProgress: ErasureProgress {
+        var progress = ErasureProgress()
+        (progress.rewrittenBytes, progress.hasSurplus) = (files.rewrittenBytes, files.hasSurplus)
+        progress.unreadFile = files.unreadFile
+        guard erasure.isSwept, !files.isFilling, !files.hasDamage, files.end == files.next else { return progress }
+        progress.marked = erasure.hasMarks ? erasure.done.value : pending.first { $0.fate != .complete }?.consumed ?? .max
+        progress.listed = erasure.listed
+        return progress
     }
 
     /// Rewrites one file without its purged jobs. Returns true if more should follow at once.
     func erase(beginningWith orders: ArchiveOrders.Erasure?) throws(EventLogError) -> Bool {
-        if let orders, try files.dropDamage(in: orders.abandoned) { return true }
-        var mayBegin = false
-        if let hidden = orders?.hidden ?? erasure.hidden.take() {
-            if try sweep(hidden) {
-                erasure.hidden = hidden
-                return true
-            }
-            (erasure.hidden, mayBegin) = (nil, true)
+        if let abandoned = orders?.abandoned, try files.dropDamage(in: abandoned) { return true }
+        let hidden = orders?.hidden ?? erasure.hidden
+        erasure.hidden = nil
+        if let hidden, try sweep(hidden) {
+            erasure.hidden = hidden
+            return true
         }
-        if erasure.pass == nil {
-            guard mayBegin else { return false }
-            if pending.contains(where: { $0.fate != .complete }) { flush() }
-            guard erasure.hasMarks else { return false }
-            erasure.pass = try collectMarks()
-        }
+        if erasure.pass == nil, let hidden { erasure.pass = try beginPass(hidden) }
         // After an error the pass begins again, in its own time.
         guard var pass = erasure.pass.take() else { return false }
         let hashes = Set(pass.marks.keys.map(\.journalHash)).sorted()
         if !hashes.isEmpty, let (found, file) = try files.positions(of: hashes, inFileFrom: pass.cursor),
-            file.lowerBound < pass.end
+            file.lowerBound < pass.end || pass.listed != nil
         {
             try rewrite(file, at: found, without: pass.hides)
             pass.cursor = file.upperBound
@@ -90,9 +101,23 @@ extension FinishedStore {
         }
         // A block that can't be read now may be readable for the next process.
         if !hashes.isEmpty && !files.hasDamage || pass.isPartial { try erasure.done.set(pass.end) }
-        erasure.hasMarks = pass.end < files.next
+        if let listed = pass.listed, !files.hasDamage { erasure.listed = listed }
+        erasure.hasMarks = pass.end < files.end
         if pass.isPartial { erasure.pass = try collectMarks() }
         return pass.isPartial
+    }
+
+    /// Nil if there is nothing to look for.
+    private func beginPass(_ hidden: HiddenJobs) throws(EventLogError) -> Erasure.Pass? {
+        let listed = hidden.purges(from: erasure.listed)
+        if listed.isEmpty { erasure.listed = max(erasure.listed, hidden.next) }
+        if !listed.isEmpty || pending.contains(where: { $0.fate != .complete }) { flush() }
+        guard erasure.hasMarks || !listed.isEmpty else { return nil }
+        var pass = try collectMarks()
+        for purge in listed { pass.add(purge.job, on: purge.board, before: purge.before) }
+        // Blocks that wait in memory are not rewritten.
+        if !listed.isEmpty, files.end == files.next { pass.listed = hidden.next }
+        return pass
     }
 
     /// Clears the next file of jobs that are deleted without a mark. Returns false if no file can have any.
@@ -125,7 +150,7 @@ extension FinishedStore {
             for position in found where position >= pass.end {
                 guard let block = try files.block(at: position) else { continue }
                 for mark in block.finishedJobs ?? [] where mark.fate != .complete {
-                    pass.marks[mark.job.id, default: [:]][mark.job.board] = mark.consumed
+                    pass.add(mark.job.id, on: mark.job.board, before: mark.consumed)
                 }
                 (pass.end, blocks) = (block.end, blocks + 1)
                 pass.isPartial = blocks == Self.markedBlocks

@@ -5,8 +5,6 @@ import Primitives
 import WireFormat
 
 /// A node's finished jobs, in files like those of its event journal. See `Docs/Design/Results.md`.
-///
-/// Nothing that happens to them harms the node: what can't be written or read leaves a hole.
 package final class FinishedStore {
     /// A block ends at this many jobs: a read decodes all of it.
     private static let blockJobs = 256
@@ -27,17 +25,20 @@ package final class FinishedStore {
     init(on disk: any Disk, cluster: String, options: JournalOptions) throws(EventLogError) {
         var options = options
         options.kind = .finished
-        files = EventJournal(on: disk, cluster: BlockCodec.clusterTag(cluster), options: options) { block in
-            guard var jobs = block.finishedJobs else { return nil }
-            return Self.entries(for: &jobs)
-        }
+        files = EventJournal(
+            on: disk, cluster: BlockCodec.clusterTag(cluster), options: options,
+            indexer: { block in
+                guard var jobs = block.finishedJobs else { return nil }
+                return Self.entries(for: &jobs)
+            },
+            newestTime: { $0.finishedJobs.map { UInt64(clamping: $0.last?.job.lastModified.milliseconds ?? 0) } })
         notes = try files.openOrReport()
         erasure = try Erasure(on: disk)
         (positions, newestTime) = (files.next..<files.next, files.newestTime ?? 0)
     }
 
     package var bytes: UInt64 { files.bytes }
-    /// How often jobs were lost.
+    /// How often a file could not be read or written.
     package var failures: UInt64 { files.failures }
 
     /// Includes what is not written yet, since the log still has that.
@@ -45,7 +46,7 @@ package final class FinishedStore {
 
     package var reach: FinishedReach {
         var reach = FinishedReach()
-        let oldest = positions.lowerBound == files.next ? files.oldest : nil
+        let oldest = positions.lowerBound == files.end ? files.oldest : nil
         reach.position = oldest ?? (positions.isEmpty ? nil : positions.lowerBound)
         let stored = oldest == nil ? nil : files.oldestTime.map { JobTimestamp(milliseconds: Int64($0)) }
         reach.time = stored ?? pending.first?.job.lastModified
@@ -64,6 +65,12 @@ package final class FinishedStore {
             flush(isThorough: true)
             let start = max(page.positions.lowerBound, positions.upperBound)
             positions = start..<start
+        }
+        // A replay may span months, but a file expires only with its newest job.
+        if !pending.isEmpty, !page.jobs.isEmpty,
+            page.jobs[0].job.lastModified.milliseconds - pending[0].job.lastModified.milliseconds > files.options.segmentAge
+        {
+            flush()
         }
         // In runs, since each access to a property of a class is checked.
         let (jobs, next, mostBytes) = (page.jobs, positions.upperBound, files.mostBlockBytes)
@@ -86,7 +93,7 @@ package final class FinishedStore {
     /// Writes the jobs that wait. `isThorough`: also if there are none, so that their positions don't look like a hole after a
     /// restart. Before format 4, no file begins without a job.
     package func flush(isThorough: Bool = false) {
-        let isDue = isThorough && !positions.isEmpty && (logTime > 0 || positions.lowerBound == files.next)
+        let isDue = isThorough && !positions.isEmpty && (logTime > 0 || positions.lowerBound == files.end)
         guard !pending.isEmpty || isDue else { return }
         let time = pending.first.map { UInt64(max(0, $0.job.lastModified.milliseconds)) } ?? max(newestTime, logTime)
         newestTime = min(time, JournalOptions.latestTime)
@@ -94,11 +101,7 @@ package final class FinishedStore {
             let entries = Self.entries(for: &pending)
             // A replay may bring back what was erased.
             try? erasure.reopen(from: positions.lowerBound, hasMarks: entries.contains { $0.hash == Self.markHash })
-            do throws(EventLogError) {
-                try files.append(JournalBlock(positions, time: newestTime, jobs: &pending), entries: entries)
-            } catch {
-                files.giveUp(after: error)
-            }
+            files.store(JournalBlock(positions, time: newestTime, jobs: &pending), entries: entries)
         }
         pending.removeAll(keepingCapacity: true)
         (positions, pendingBytes) = (positions.upperBound..<positions.upperBound, 0)
@@ -108,7 +111,7 @@ package final class FinishedStore {
         guard positions.upperBound > position else { return }
         pending.removeAll { $0.consumed >= position }
         positions = min(positions.lowerBound, position)..<position
-        if files.next > position { cutFiles { () throws(EventLogError) in try files.cut(at: position) } }
+        if files.end > position { cutFiles { () throws(EventLogError) in try files.cut(at: position) } }
     }
 
     /// Precondition: nothing was stored yet.

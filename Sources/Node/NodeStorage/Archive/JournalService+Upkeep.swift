@@ -1,5 +1,5 @@
 package import BoardRules
-import EventLog
+package import EventLog
 import NodeEngine
 
 /// Keeps a node's files in line with the cluster's archive. See `Docs/Design/Archive.md`.
@@ -7,7 +7,7 @@ extension JournalService {
     /// The blocks of each part that one round reads to find damage. A gigabyte takes some hours.
     private static let scrubbedBlocks = 4
 
-    func files(of part: ArchivePart) -> EventJournal? { part == .events ? journal : finished?.files }
+    package func files(of part: ArchivePart) -> EventJournal? { part == .events ? journal : finished?.files }
 
     package func held(_ part: ArchivePart) -> RangeSet<UInt64> { part == .events ? journal.held : finished?.held ?? RangeSet() }
 
@@ -16,34 +16,42 @@ extension JournalService {
 
     /// Does at most one long piece of work for each part, since reads wait meanwhile.
     func tend(_ orders: ArchiveOrders) -> JournalReport {
-        var (report, progress) = (orders.report, ArchiveProgress())
-        for part in ArchivePart.allCases {
+        var (holdings, progress) = (PerPart { ArchiveReport.Holding(end: orders.ends[$0]) }, ArchiveProgress())
+        // Finished jobs give way before events do.
+        for part in ArchivePart.allCases.reversed() {
             guard let files = files(of: part) else { continue }
             files.retryDamaged()
             do throws(EventLogError) {
-                if part == .finished, orders.erasure?.startsOver == true { try finished?.erasure.sweepAgain(from: 0) }
-                if !orders.isFetching { try files.endFilling() }
-                try files.trim(before: orders.firsts[part] ?? 0, at: orders.time, lastEvent: orders.lastEvent)
-                // Erasing waits for a file that is being filled, or it would count as done without that file.
-                var hasWorked =
-                    part == .finished && !files.isFilling ? try finished?.erase(beginningWith: orders.erasure) == true : false
-                if !hasWorked { hasWorked = try files.makeMissingIndex() }
-                if !hasWorked { try files.scrub(blocks: Self.scrubbedBlocks) }
-                progress.hasMore = progress.hasMore || hasWorked
+                if try tend(files, of: part, orders) { progress.hasMore = true }
             } catch {
                 if error.code != .transient { files.failed(error) }
             }
-            var holding = report[part]
-            holding.held = held(part)
-            if part == .events, let page = waiting.first { holding.end = min(holding.end, page[0].position) }
-            (holding.retired, holding.isShort) = (files.retired, files.isShort)
-            (holding.maxBytes, holding.maxAge) = (files.options.maxBytes, files.options.maxAge)
-            holding.expiry = files.expiry(lastEvent: orders.lastEvent) ?? .max
-            report[part] = holding
+            (holdings[part].held, holdings[part].synced) = (held(part), files.synced)
+            (holdings[part].retired, holdings[part].isShort) = (files.retired, files.isShort)
+            (holdings[part].maxBytes, holdings[part].maxAge) = (files.options.maxBytes, files.options.maxAge)
+            holdings[part].expiry = files.expiry(at: orders.time, lastEvent: orders.lastEvent) ?? .max
+            if files.needsRoom { progress.needsRoom = true }
         }
-        progress.erased = min(finished?.erased ?? .max, orders.report.position + 1)
+        progress.stuck = stuckBytes
+        progress.erasure = finished?.erasureProgress ?? .complete
+        progress.erasure.marked = min(progress.erasure.marked, orders.ends.finished)
         progress.oldestTime = finished?.files.firstTime.map { JobTimestamp(milliseconds: Int64($0)) }
-        return .tended(report, progress)
+        return .tended(holdings, progress)
+    }
+
+    /// Returns true if more work should follow at once.
+    private func tend(_ files: EventJournal, of part: ArchivePart, _ orders: ArchiveOrders) throws(EventLogError) -> Bool {
+        if part == .finished, orders.erasure?.startsOver == true { try finished?.erasure.sweepAgain(from: 0) }
+        try files.trim(before: orders.firsts[part], at: orders.time, lastEvent: orders.lastEvent)
+        let safe = orders.expendable[part]
+        try files.makeRoom(DiscardOrder(replicated: safe.onMajority, shortage: safe.withRoom, lastResort: safe.lastResort))
+        if !orders.isFetching { try files.endFilling() }
+        if try files.rewriteUnsynced() { return true }
+        // Erasing waits for a file that is being filled, or it would count as done without that file.
+        if part == .finished, !files.isFilling, try finished?.erase(beginningWith: orders.erasure) == true { return true }
+        if try files.makeMissingIndex() { return true }
+        try files.scrub(blocks: Self.scrubbedBlocks)
+        return false
     }
 
     func copy(_ positions: Range<UInt64>, of part: ArchivePart) throws(EventLogError) -> JournalAnswer {
@@ -56,7 +64,7 @@ extension JournalService {
     func fill(_ hole: Range<UInt64>, of part: ArchivePart, with blocks: [UInt8]) -> UInt64? {
         do throws(EventLogError) {
             // The blocks may have marks, or jobs that the peer has yet to erase.
-            if part == .finished { try finished?.erasure.reopen(from: hole.lowerBound, hasMarks: true) }
+            if part == .finished { try finished?.erasure.reopenForCopies(from: hole.lowerBound) }
             return try files(of: part)?.fill(hole, with: blocks)
         } catch {
             if error.code != .transient, error.code != .noSpace { files(of: part)?.failed(error) }

@@ -5,7 +5,7 @@ import WireFormat
 
 /// A node's event journal: encodes events for `EventJournal`, and answers the engine's questions about old ones.
 ///
-/// Nothing that happens to the journal harms the node: what can't be written or read leaves a hole.
+/// What can't be read leaves a hole. What can't be written waits in memory, or before format 4 leaves a hole too.
 package final class JournalService: EventRecorder {
     /// The most blocks that one question reads, the most events it examines, and the size at which its answer ends.
     private static let answerBlocks = 64
@@ -15,10 +15,6 @@ package final class JournalService: EventRecorder {
     let journal: EventJournal
     /// Nil if the node stores no finished jobs.
     package let finished: FinishedStore?
-    /// Pages that can't be written while descriptors or memory are short.
-    private(set) var waiting: [EventPage] = []
-    private var waitingBytes = 0
-    private let mostWaitingBytes: Int
     /// The events of the last block that was read.
     private var events: [JobEvent] = []
     /// A line for each file that was not as it should be when the journal was opened.
@@ -28,13 +24,18 @@ package final class JournalService: EventRecorder {
     package init(
         on disk: any Disk, cluster: String, options: JournalOptions, finished: JournalOptions? = nil, budgets: Budgets = Budgets()
     ) throws(EventLogError) {
+        func limited(_ options: JournalOptions) -> JournalOptions {
+            var options = options
+            options.maxUnwrittenBytes = budgets[.journalQueueBytes]
+            return options
+        }
         self.finished = try finished.map { options throws(EventLogError) in
-            try FinishedStore(on: disk, cluster: cluster, options: options)
+            try FinishedStore(on: disk, cluster: cluster, options: limited(options))
         }
-        mostWaitingBytes = budgets[.journalQueueBytes]
-        journal = EventJournal(on: disk, cluster: BlockCodec.clusterTag(cluster), options: options) { block in
-            block.events.map { Self.entries(for: EventPage($0)) }
-        }
+        journal = EventJournal(
+            on: disk, cluster: BlockCodec.clusterTag(cluster), options: limited(options),
+            indexer: { $0.events.map { Self.entries(for: EventPage($0)) } },
+            newestTime: { $0.events?.last.map { UInt64(clamping: $0.time.milliseconds) } })
         notes = try journal.openOrReport() + (self.finished?.notes ?? [])
     }
 
@@ -51,62 +52,62 @@ package final class JournalService: EventRecorder {
 
     package func cutFinished(at position: UInt64) { finished?.cut(at: position) }
 
-    package var next: UInt64 { journal.next }
+    package var next: UInt64 { journal.end }
     /// The position of the oldest event behind the last gap; nil if there is none.
     package var oldest: UInt64? { journal.oldest }
     package var bytes: UInt64 { journal.bytes }
 
-    /// How often events were lost.
+    /// How often a file of events could not be read or written.
     package var failures: UInt64 { journal.failures }
 
     /// Returns the last failure, once.
     package func takeFailure() -> String? { journal.takeFailure() }
 
-    /// Carries out the engine's work, and returns the report that answers it.
-    package func carryOut(_ work: JournalWork) -> JournalReport? {
+    /// Carries out the engine's work, and returns the report that answers it. A caller with a thread for syncs takes the two
+    /// halves of `.sync` apart instead.
+    package func carryOut(_ work: JournalWork) -> JournalReport {
         switch work {
-        case .write(let page): write(page)
-        case .store(let page): store(page)
+        case .write(let page):
+            write(page)
+            return stored(PerPart(events: page.byteCount, finished: 0))
+        case .store(let page):
+            store(page)
+            return stored(PerPart(events: 0, finished: page.byteCount))
         case .read(let number, let question): return .answer(number, answer(question))
         case .tend(let orders): return tend(orders)
         case .fill(let part, let hole, let blocks): return .filled(fill(hole, of: part, with: blocks))
+        case .sync: return didSync(failure: journal.disk.failure(syncing: takeUnsynced()))
         }
-        return nil
     }
 
     // MARK: Writing
 
+    /// The report for pages of this size that it has taken.
+    package func stored(_ bytes: PerPart<Int>) -> JournalReport { .stored(bytes, stuck: stuckBytes) }
+
+    var stuckBytes: PerPart<Int> { PerPart { files(of: $0)?.stuckBytes ?? 0 } }
+
     package func write(_ page: EventPage) {
-        if waiting.isEmpty, next > 0, page[0].position != next {
+        if next > 0, page[0].position != next {
             // In format 4 the gap is a restore's, or peers fill it.
             if !journal.isReplicated {
                 journal.failed(EventLogError(.missing, "found event \(page[0].position) instead of \(next)"))
             }
             events = []
         }
-        waiting.append(page)
-        waitingBytes += page.byteCount
-        writeWaiting()
+        journal.store(JournalBlock(page), entries: Self.entries(for: page))
     }
 
-    private func writeWaiting() {
-        while let page = waiting.first {
-            do throws(EventLogError) {
-                try journal.append(JournalBlock(page), entries: Self.entries(for: page))
-                waitingBytes -= waiting.removeFirst().byteCount
-            } catch {
-                if error.code == .transient, waitingBytes <= mostWaitingBytes { return }
-                (waiting, waitingBytes, events) = ([], 0, [])
-                journal.giveUp(after: error)
-            }
-        }
-    }
-
-    /// Writes all that waits, and returns the files that `Disk.sync(journalFiles:)` must sync before a snapshot is durable.
+    /// Writes all that waits, and returns the files that `Disk.sync(journalFiles:)` must sync to make it durable.
     package func takeUnsynced() -> [String] {
-        writeWaiting()
         finished?.flush(isThorough: true)
         return journal.takeUnsynced() + (finished?.files.takeUnsynced() ?? [])
+    }
+
+    /// Takes the outcome of syncing those files.
+    package func didSync(failure: DiskError?) -> JournalReport {
+        for part in ArchivePart.allCases { files(of: part)?.didSync(failure: failure) }
+        return .synced(held: PerPart(held), synced: PerPart { files(of: $0)?.synced ?? RangeSet() }, stuck: stuckBytes)
     }
 
     package func cut(at position: UInt64) {
@@ -126,11 +127,6 @@ package final class JournalService: EventRecorder {
         finished?.files.retryDamaged()
         do throws(EventLogError) {
             switch question {
-            // It may be in a page that waits.
-            case .forward(let from, _, _, _) where from >= next && !waiting.isEmpty,
-                .back(let from, _) where from >= next && !waiting.isEmpty:
-                return .unavailable
-            case .last(_, _, let range) where range.positions.upperBound > next && !waiting.isEmpty: return .unavailable
             case .forward(let from, let end, let board, let filter): return try forward(from: from, to: end, board, filter)
             case .back(let from, let limit): return try back(from: from, limit)
             case .last(let job, let board, let range): return try last(of: job, on: board, in: range)

@@ -1,0 +1,343 @@
+import BoardState
+import Consensus
+import PeerProtocol
+import WireFormat
+
+/// A node's part in keeping the archive whole. It takes pages, ticks, and what its files and its peers report, and returns
+/// effects. Whatever the node's files discard, it has allowed. See `Docs/Design/Archive.md`.
+struct ArchiveReplicator: Sendable {
+    /// When each of the periodic tasks is due, in monotonic milliseconds.
+    private struct Schedule: Sendable {
+        /// Nil during a round.
+        var nextUpkeep: UInt64? = 0
+        var nextReport: UInt64 = 0
+        var nextPlan: UInt64 = 0
+        /// An earlier process may have left files unsynced.
+        var isFirstUpkeep = true
+    }
+
+    /// One sync of the files runs at a time.
+    private struct Syncs: Sendable {
+        var (begun, ended): (UInt64, UInt64) = (0, 0)
+        /// Another must follow the running one.
+        var isWanted = false
+        /// The running one covers the positions before these.
+        var ends = PerPart<UInt64>(all: 0)
+        /// A snapshot is waiting until this time.
+        var awaitedUntil: UInt64 = 0
+    }
+
+    private let interval: UInt64
+    private var schedule = Schedule()
+    private var queue: ArchiveQueue
+    private var syncs = Syncs()
+    private var reports: ArchiveReports
+    private var questions: PeerQuestions
+    private var erasure: ErasureSchedule
+    private var planners = PerPart(all: ArchivePlanner())
+    private var progress = ArchiveProgress()
+    /// The position that the node had applied when the running round of upkeep began.
+    private var upkeepPosition: UInt64 = 0
+    /// The position after the last snapshot that the node has installed. Its last report may be older.
+    private var installed: UInt64 = 0
+    /// What the node's log last said.
+    private var logged = ArchiveStatus()
+    /// No majority keeps up, so posts and consumes must wait.
+    private(set) var holdsBackWrites = false
+
+    /// `mark`: random, to tell this process's messages from an earlier one's.
+    init(id: NodeID, _ settings: EngineSettings, mark: UInt64) {
+        interval = settings.archiveInterval
+        queue = ArchiveQueue(settings)
+        reports = ArchiveReports(id: id, freshness: 3 * interval, firstNumber: mark)
+        questions = PeerQuestions(settings, firstNumber: mark)
+        erasure = ErasureSchedule(settings)
+    }
+
+    // MARK: The node's files
+
+    /// Queues a page or a read.
+    mutating func submit(_ work: JournalWork, into effects: inout [EngineEffect]) { queue.add(work, into: &effects) }
+
+    /// The peers don't know yet that a backlog has begun or ended.
+    var hasNews: Bool {
+        reports.own.map {
+            $0[.events].isBacklogged != queue.backlogs.events || $0[.finished].isBacklogged != queue.backlogs.finished
+        }
+            ?? false
+    }
+
+    /// Precondition: the node has submitted all its finished jobs. Returns the readers that no peer has answered in time.
+    mutating func tick(
+        _ context: ArchiveContext, hidden: (_ withSettings: Bool) -> HiddenJobs, into effects: inout [EngineEffect]
+    ) -> [JournalReads.Reader] {
+        let now = context.now.monotonic
+        if now >= schedule.nextUpkeep ?? .max { startUpkeep(context, hidden: hidden, into: &effects) }
+        if now >= schedule.nextReport, reports.own != nil {
+            schedule.nextReport = now + interval
+            sendReport(context, isPeriodic: true, into: &effects)
+            logChanges(context, into: &effects)
+        } else if holdsBackWrites {
+            checkBacklogs(context)
+        }
+        return questions.tick(now: now, into: &effects)
+    }
+
+    private mutating func startUpkeep(
+        _ context: ArchiveContext, hidden: (_ withSettings: Bool) -> HiddenJobs, into effects: inout [EngineEffect]
+    ) {
+        (schedule.nextUpkeep, upkeepPosition) = (nil, context.position)
+        guard context.recorded != nil else {
+            var progress = ArchiveProgress()
+            (progress.erasure, progress.stuck) = (.complete, queue.stuckBytes)
+            return tended(PerPart { .init(end: context.ends[$0]) }, progress, context, into: &effects)
+        }
+        let orders = ArchiveOrders(
+            ends: context.ends, firsts: PerPart { context.plans[$0]?.first ?? 0 },
+            expendable: PerPart { reports.expendable($0, context) }, time: context.time, lastEvent: context.lastEvent,
+            isFetching: questions.isFetching, erasure: erasure.takeOrders(context, hidden: hidden))
+        // It tells the files where their jobs should end, and so that they lack the last ones.
+        let end = context.ends.finished
+        submit(.store(FinishedPage(positions: end..<end, jobs: [], time: context.time)), into: &effects)
+        submit(.tend(orders), into: &effects)
+        // Each sync costs the files a part of a page, so there are none unless a member needs them.
+        let isWanted = context.peers.contains { reports.fresh(of: $0, now: context.now.monotonic)?.details?.wantsSync == true }
+        if isWanted || wantsSync(context) || schedule.isFirstUpkeep { _ = sync(into: &effects) }
+        schedule.isFirstUpkeep = false
+    }
+
+    mutating func tended(
+        _ holdings: PerPart<ArchiveReport.Holding>, _ progress: ArchiveProgress, _ context: ArchiveContext,
+        into effects: inout [EngineEffect]
+    ) {
+        let (old, now) = (reports.own, context.now.monotonic)
+        var report = ArchiveReport()
+        (report.position, report.holdings) = (upkeepPosition, holdings)
+        (self.progress, queue.stuckBytes) = (progress, progress.stuck)
+        erasure.take(progress.erasure)
+        schedule.nextUpkeep = progress.hasMore ? now : now + interval
+        for part in ArchivePart.allCases { report[part].isBacklogged = old?[part].isBacklogged ?? false }
+        reports.setOwn(report)
+        if ArchivePart.allCases.contains(where: { old?[$0].isShort != report[$0].isShort }) {
+            sendReport(context, into: &effects)
+        }
+        questions.startFetch(reports, context, into: &effects)
+    }
+
+    mutating func stored(_ bytes: PerPart<Int>, stuck: PerPart<Int>, into effects: inout [EngineEffect]) {
+        if queue.stuckBytes == PerPart(all: 0), stuck != queue.stuckBytes { hurryUpkeep() }
+        queue.stuckBytes = stuck
+        queue.stored(bytes, into: &effects)
+    }
+
+    mutating func filled(to position: UInt64?, now: UInt64, into effects: inout [EngineEffect]) {
+        // The next round starts the next fetch.
+        if questions.filled(to: position, now: now, into: &effects) { hurryUpkeep() }
+    }
+
+    private mutating func hurryUpkeep() { if schedule.nextUpkeep != nil { schedule.nextUpkeep = 0 } }
+
+    /// The node continues from a peer's snapshot, so its log can rebuild nothing older.
+    mutating func installedSnapshot(before position: UInt64) {
+        (installed, queue.overflow) = (position, PerPart(all: RangeSet()))
+    }
+
+    // MARK: Syncs and snapshots
+
+    /// Returns the number of a sync that covers all pages so far.
+    private mutating func sync(into effects: inout [EngineEffect]) -> UInt64 {
+        syncs.isWanted = syncs.begun > syncs.ended
+        guard !syncs.isWanted else { return syncs.begun + 1 }
+        (syncs.begun, syncs.ends) = (syncs.begun + 1, queue.ends)
+        submit(.sync, into: &effects)
+        return syncs.begun
+    }
+
+    mutating func synced(
+        held: PerPart<RangeSet<UInt64>>, synced: PerPart<RangeSet<UInt64>>, stuck: PerPart<Int>, _ context: ArchiveContext,
+        into effects: inout [EngineEffect]
+    ) {
+        (syncs.ended, queue.stuckBytes) = (syncs.begun, stuck)
+        if var report = reports.own {
+            for part in ArchivePart.allCases {
+                (report[part].held, report[part].synced) = (held[part], synced[part])
+                report[part].end = max(report[part].end, syncs.ends[part])
+            }
+            reports.setOwn(report)
+            sendReport(context, into: &effects)
+        }
+        if syncs.isWanted { _ = sync(into: &effects) }
+    }
+
+    /// No replay reaches behind a snapshot, so the pages before it must first be safe.
+    mutating func prepareSnapshot(now: UInt64, into effects: inout [EngineEffect]) -> SnapshotTicket {
+        let ticket = SnapshotTicket(sync: sync(into: &effects), ends: queue.ends, deadline: now + 2 * reports.freshness)
+        syncs.awaitedUntil = ticket.deadline
+        return ticket
+    }
+
+    /// `isOwn`: otherwise it is a peer's, which has seen to its pages.
+    mutating func verdict(on ticket: SnapshotTicket, isOwn: Bool, _ context: ArchiveContext) -> SnapshotTicket.Verdict {
+        let (hasSynced, isLate) = (syncs.ended >= ticket.sync, context.now.monotonic >= ticket.deadline)
+        guard hasSynced || isLate && context.hasArchive else { return .wait }
+        if hasSynced && !(isOwn && context.hasArchive) || ArchivePart.allCases.allSatisfy({ isSafe($0, ticket, context) }) {
+            syncs.awaitedUntil = 0
+            if !context.hasArchive { queue.overflow = PerPart(all: RangeSet()) }
+            return .proceed
+        }
+        guard hasSynced, isLate else { return .wait }
+        guard context.isLogShort else { return .skip }
+        queue.overflow = PerPart(all: RangeSet())
+        return .force
+    }
+
+    /// Whether each page before the ticket is synced, here or by a majority, or was discarded under an order.
+    private mutating func isSafe(_ part: ArchivePart, _ ticket: SnapshotTicket, _ context: ArchiveContext) -> Bool {
+        guard let own = reports.own?[part] else { return false }
+        guard own.maxBytes > 0 else { return true }
+        let (plan, end) = (context.plans[part] ?? ArchivePlan(), ticket.ends[part])
+        let safe = own.synced.union(reports.survey(part, context).syncedByMajority)
+        queue.overflow[part].subtract(safe.union(plan.acknowledged).union(RangeSet(0..<max(plan.first, own.retired))))
+        let given = own.held.union(RangeSet(min(own.end, end)..<end)).union(queue.overflow[part])
+        return given.intersection(plan.wanted(before: end)).isSubset(of: safe)
+    }
+
+    // MARK: Peers
+
+    private func wantsSync(_ context: ArchiveContext) -> Bool {
+        let isSnapshotLate =
+            context.now.monotonic + reports.freshness >= syncs.awaitedUntil && context.now.monotonic < syncs.awaitedUntil
+        return queue.backlogs != PerPart(all: false) || queue.hasMuchStuck || progress.needsRoom || isSnapshotLate
+    }
+
+    /// Tells the peers what this node holds, also while its disk is too slow for a round of upkeep.
+    mutating func sendReport(_ context: ArchiveContext, isPeriodic: Bool = false, into effects: inout [EngineEffect]) {
+        guard var report = reports.own else { return }
+        for part in ArchivePart.allCases { report[part].isBacklogged = queue.backlogs[part] }
+        reports.setOwn(report)
+        var details = ArchiveReport.Details()
+        (details.erased, details.wantsSync) = (erasure.erased(report[.finished], context), wantsSync(context))
+        reports.send(details, isPeriodic: isPeriodic, context, into: &effects)
+        checkBacklogs(context)
+    }
+
+    mutating func take(_ report: ArchiveReport, from peer: NodeID, _ context: ArchiveContext, into effects: inout [EngineEffect])
+    {
+        if report.details?.wantsSync == true, reports.last(of: peer)?.details?.wantsSync != true { hurryUpkeep() }
+        reports.take(report, from: peer, now: context.now.monotonic)
+        for part in ArchivePart.allCases where queue.isFarBehind(with: part) {
+            queue.drop(part, onMajority: reports.survey(part, context).syncedByMajority, into: &effects)
+        }
+        checkBacklogs(context)
+    }
+
+    private mutating func checkBacklogs(_ context: ArchiveContext) {
+        holdsBackWrites = ArchivePart.allCases.contains { reports.survey($0, context).holdsBackWrites }
+    }
+
+    /// Returns the reader that a peer's answer is for, if any.
+    mutating func take(
+        _ answer: JournalAnswer, _ number: UInt64, from peer: NodeID, into effects: inout [EngineEffect]
+    ) -> JournalReads.Reader? {
+        if let work = questions.fill(with: answer, number) { submit(work, into: &effects) }
+        return questions.reader(of: answer, number, from: peer)
+    }
+
+    /// For a question that starts in a hole of this node. Returns false if it can't be asked.
+    mutating func ask(
+        _ peers: [NodeID], _ question: JournalQuestion, for reader: JournalReads.Reader, now: UInt64,
+        into effects: inout [EngineEffect]
+    ) -> Bool {
+        questions.ask(peers, question, for: reader, now: now, into: &effects)
+    }
+
+    // MARK: The leader's part
+
+    /// The plans to log, and the log time at which a file expires. Nil if it is not time for that. `start`: no node has stored a
+    /// job before this position.
+    mutating func plan(
+        _ context: ArchiveContext, start: UInt64, isUrgent: Bool
+    ) -> (plans: [(ArchivePart, ArchivePlan)], expiry: UInt64)? {
+        let now = context.now.monotonic
+        guard now >= schedule.nextPlan || isUrgent else { return nil }
+        schedule.nextPlan = now + interval
+        var (plans, expiry) = ([(ArchivePart, ArchivePlan)](), UInt64.max)
+        for part in ArchivePart.allCases {
+            let survey = reports.survey(part, context)
+            expiry = survey.holdings.values.map(\.expiry).filter { $0 >= context.time }.reduce(expiry, min)
+            var facts = ArchivePlanner.Facts(survey: survey, start: start, format: context.format)
+            if part == .finished, case let erased = erasedByAll(context), context.ledger.has(before: erased) {
+                facts.erased = erased
+            }
+            let plan = planners[part].plan(facts, now: now, freshness: reports.freshness)
+            if let plan, plan != context.plans[part] { plans.append((part, plan)) }
+        }
+        return (plans, expiry)
+    }
+
+    private func erasedByAll(_ context: ArchiveContext) -> UInt64 {
+        let own = reports.own.map { erasure.erased($0[.finished], context) } ?? 0
+        return context.peers.map { reports.fresh(of: $0, now: context.now.monotonic)?.details?.erased ?? 0 }.reduce(own, min)
+    }
+
+    /// The members among these that a change of voters must wait for.
+    func lacking(among reachable: [NodeID], _ context: ArchiveContext) -> [NodeID] { reports.lacking(among: reachable, context) }
+
+    // MARK: Operators
+
+    /// What only silent members may have counts as lost for a moment, or no longer.
+    mutating func declareLost(_ isDeclared: Bool, now: UInt64) {
+        for part in ArchivePart.allCases { planners[part].ignoresSilentUntil = isDeclared ? now + reports.freshness : 0 }
+    }
+
+    mutating func acknowledge(_ lost: RangeSet<UInt64>, of part: ArchivePart, now: UInt64) {
+        planners[part].acknowledgement = (lost, now + reports.freshness)
+    }
+
+    mutating func erase(through position: UInt64, _ context: ArchiveContext) -> ErasureSchedule.Answer {
+        erasure.request(through: position, until: context.now.monotonic + reports.freshness, reports.own?[.finished], context)
+    }
+
+    // MARK: What the node knows
+
+    /// The last report of a member, however old.
+    func holding(_ part: ArchivePart, of node: NodeID) -> ArchiveReport.Holding? { reports.last(of: node)?[part] }
+
+    func agreedTime(among voters: [NodeID], now: Moment) -> UInt64 { reports.agreedTime(among: voters, now: now) }
+
+    /// When the oldest finished job in the node's files was consumed.
+    var oldestTime: JobTimestamp? { progress.oldestTime }
+
+    var queueReading: BudgetReading {
+        let used = max(queue.bytes(of: .events), queue.bytes(of: .finished))
+        return BudgetReading(
+            name: Budget.journalQueueBytes.name, used: UInt64(used), limit: UInt64(queue.limit), refused: queue.drops)
+    }
+
+    func status(_ context: ArchiveContext) -> ArchiveStatus {
+        var status = ArchiveStatus()
+        for part in ArchivePart.allCases {
+            guard let plan = context.plan(part) else { continue }
+            guard var own = reports.own?[part] else {
+                // It has only just started.
+                (status[part].first, status[part].lost) = (plan.first, plan.lost.size)
+                if context.recorded != nil { status[part].missing = plan.kept(before: context.position + 1).size }
+                continue
+            }
+            // The newest events stay in memory until their page is full.
+            own.end = max(own.end, min(installed, context.ends[part]))
+            status[part] = reports.survey(part, context).status(of: own)
+        }
+        return status
+    }
+
+    private mutating func logChanges(_ context: ArchiveContext, into effects: inout [EngineEffect]) {
+        let status = status(context)
+        for part in ArchivePart.allCases {
+            for change in Notice.ArchiveChange.all(from: logged[part], to: status[part]) {
+                effects.append(.notice(.archive(part, change)))
+            }
+        }
+        logged = status
+    }
+}

@@ -1,0 +1,114 @@
+import BoardState
+import Consensus
+
+/// The last report of each member, this node's included.
+struct ArchiveReports: Sendable {
+    private let id: NodeID
+    /// A report counts for this long.
+    let freshness: UInt64
+    /// Nil until the first round of upkeep has ended.
+    private(set) var own: ArchiveReport?
+    /// With the time of its arrival. Never iterated.
+    private var others: [NodeID: (report: ArchiveReport, at: UInt64)] = [:]
+    /// Reports are numbered from here on, so that no echo of an earlier process fits.
+    private let firstNumber: UInt64
+    private var sent: UInt64 = 0
+    /// When it sent the first one.
+    private var began: UInt64?
+    /// The count of the first report that told of the present shortage.
+    private var shortSince = PerPart<UInt64?>(all: nil)
+    /// The position that this node had applied at each of its last periodic reports, the oldest first.
+    private var recentPositions: [UInt64] = []
+
+    init(id: NodeID, freshness: UInt64, firstNumber: UInt64) {
+        (self.id, self.freshness, self.firstNumber) = (id, freshness, firstNumber)
+    }
+
+    func last(of node: NodeID) -> ArchiveReport? { node == id ? own : others[node]?.report }
+
+    func fresh(of node: NodeID, now: UInt64) -> ArchiveReport? {
+        node == id ? own : others[node].flatMap { now - $0.at <= freshness ? $0.report : nil }
+    }
+
+    func survey(_ part: ArchivePart, _ context: ArchiveContext) -> ArchiveSurvey {
+        var holdings: [NodeID: ArchiveReport.Holding] = [:]
+        for member in context.configuration.members { holdings[member] = fresh(of: member, now: context.now.monotonic)?[part] }
+        return ArchiveSurvey(configuration: context.configuration, plan: context.plans[part], holdings: holdings)
+    }
+
+    mutating func take(_ report: ArchiveReport, from peer: NodeID, now: UInt64) { others[peer] = (report, now) }
+
+    mutating func setOwn(_ report: ArchiveReport) {
+        own = report
+        for part in ArchivePart.allCases { shortSince[part] = report[part].isShort ? shortSince[part] ?? sent + 1 : nil }
+    }
+
+    /// Sends this node's report to its peers.
+    mutating func send(
+        _ details: ArchiveReport.Details, isPeriodic: Bool, _ context: ArchiveContext, into effects: inout [EngineEffect]
+    ) {
+        guard var report = own else { return }
+        sent += 1
+        began = began ?? context.now.monotonic
+        if isPeriodic { recentPositions = recentPositions.suffix(2) + [report.position] }
+        var details = details
+        (details.number, details.clock) = (firstNumber &+ sent, context.now.wall)
+        for peer in context.peers {
+            details.heard = others[peer]?.report.details?.number ?? 0
+            report.details = context.oldPeers.contains(peer) ? nil : details
+            effects.append(.archive(.report(report), to: peer))
+        }
+    }
+
+    /// What this node may let go of.
+    ///
+    /// Two nodes that run short at the same time must not each rely on the other's copy. So only the reports count that a peer
+    /// has made after it heard of this node's shortage.
+    func expendable(_ part: ArchivePart, _ context: ArchiveContext) -> ArchiveOrders.Expendable {
+        let survey = survey(part, context)
+        var positions = ArchiveOrders.Expendable(onMajority: survey.syncedByMajority)
+        guard let since = shortSince[part] else { return positions }
+        let holders = survey.nodesWithRoom.compactMap { others[$0]?.report }
+        for holder in holders {
+            guard let heard = holder.details?.heard, heard &- firstNumber >= since, heard &- firstNumber <= sent else { continue }
+            positions.withRoom.formUnion(holder[part].synced)
+        }
+        // A node that has just started, or is cut off, knows nothing of the others' disks. Nor does it have to store anything.
+        let hasWaited = context.now.monotonic - (began ?? context.now.monotonic) > 2 * freshness
+        let areAllHeard = survey.holdings.count == context.configuration.members.count
+        guard areAllHeard || hasWaited && context.hasLeader else { return positions }
+        if holders.isEmpty {
+            positions.lastResort = RangeSet(0..<UInt64.max)
+        } else if context.isLogShort {
+            positions.lastResort = RangeSet(0..<(holders.map { $0[part].retired }.min() ?? 0))
+        }
+        return positions
+    }
+
+    /// The members among these that a change of voters must wait for.
+    func lacking(among reachable: [NodeID], _ context: ArchiveContext) -> [NodeID] {
+        let reports = reachable.compactMap(last)
+        guard reports.count == reachable.count else { return reachable }
+        // An older report may be from before the node skipped a part of the log.
+        let recent = recentPositions.first ?? .max
+        var lacking: Set<NodeID> = []
+        for part in ArchivePart.allCases {
+            let holdings = Dictionary(uniqueKeysWithValues: zip(reachable, reports.map { $0[part] }))
+            let survey = ArchiveSurvey(configuration: context.configuration, plan: context.plans[part], holdings: holdings)
+            lacking.formUnion(survey.lacking(among: reachable))
+            lacking.formUnion(zip(reachable, reports).filter { $1[part].maxBytes > 0 && $1.position < recent }.map(\.0))
+        }
+        return lacking.sorted()
+    }
+
+    /// The lower median of the voters' clocks, as a leader would stamp it. An unknown clock counts as early, and one of 0.4.0 as
+    /// equal to this node's.
+    func agreedTime(among voters: [NodeID], now: Moment) -> UInt64 {
+        let clocks: [UInt64] = voters.map { voter in
+            guard voter != id else { return now.wall }
+            guard let (report, at) = others[voter] else { return 0 }
+            return report.details.map { $0.clock &+ (now.monotonic - at) } ?? now.wall
+        }
+        return clocks.isEmpty ? now.wall : clocks.sorted()[(clocks.count - 1) / 2]
+    }
+}

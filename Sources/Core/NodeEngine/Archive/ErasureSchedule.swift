@@ -1,0 +1,91 @@
+import BoardState
+import Consensus
+import WireFormat
+
+/// When a node removes purged jobs from its files, and whether it has done so.
+struct ErasureSchedule: Sendable {
+    enum Answer: Sendable, Equatable {
+        case done
+        case waiting
+        /// It takes an operator to go on. The text follows the node's name.
+        case refused(String)
+    }
+
+    /// Unless an operator waits, rewriting averages at most this many bytes per millisecond.
+    private static let rate: UInt64 = 1 << 10
+
+    /// Between looks for purged jobs, and at least between passes that rewrite files.
+    private let pauses: (idle: UInt64, busy: UInt64)
+    private var nextPass: UInt64 = 0
+    private(set) var progress = ErasureProgress()
+    /// When the last pass began, and what had been rewritten until then.
+    private var lastPass: (time: UInt64, rewrittenBytes: UInt64) = (0, 0)
+    /// An operator wants everything erased that was purged up to this position.
+    private var requested: UInt64 = 0
+    /// No round of upkeep has begun with that request yet.
+    private var isNew = false
+    /// The request ends at this time unless it is repeated.
+    private var requestEnd: UInt64 = 0
+
+    init(_ settings: EngineSettings) { pauses = (20 * settings.archiveInterval, settings.erasurePause) }
+
+    /// What the next round of upkeep should erase; nil if it is not time for that. While an operator waits, it is also what
+    /// settings hide, and lost damage.
+    mutating func takeOrders(_ context: ArchiveContext, hidden: (_ withSettings: Bool) -> HiddenJobs) -> ArchiveOrders.Erasure? {
+        let now = context.now.monotonic
+        let (isAsked, rewritten) = (now < requestEnd, progress.rewrittenBytes - lastPass.rewrittenBytes)
+        guard now >= nextPass, isAsked || rewritten == 0 || now - lastPass.time >= max(pauses.busy, rewritten / Self.rate) else {
+            return nil
+        }
+        (nextPass, lastPass) = (now + pauses.idle, (now, progress.rewrittenBytes))
+        var orders = ArchiveOrders.Erasure(hidden: hidden(isAsked))
+        guard isAsked else { return orders }
+        orders.abandoned = context.plan(.finished).map { $0.lost.union(RangeSet(0..<$0.first)) } ?? RangeSet()
+        orders.startsOver = isNew
+        if isNew { (isNew, progress.marked) = (false, 0) }
+        return orders
+    }
+
+    mutating func take(_ progress: ErasureProgress) {
+        self.progress = progress
+        // A node without files gets no orders.
+        if progress == .complete { isNew = false }
+    }
+
+    /// The node's files have no job that was purged before this position, nor will they get one from a peer.
+    func erased(_ own: ArchiveReport.Holding, _ context: ArchiveContext) -> UInt64 {
+        let plan = context.plans[.finished] ?? ArchivePlan()
+        guard own.holes(in: plan).isSubset(of: plan.lost) else { return 0 }
+        let unknown = Self.missingMarks(own, plan, before: own.end).intersection(context.ledger.overflow)
+        return min(progress.marked, progress.listed, own.end, unknown.ranges.first?.lowerBound ?? .max)
+    }
+
+    /// Takes an operator's request, which lasts until `end`.
+    mutating func request(
+        through position: UInt64, until end: UInt64, _ own: ArchiveReport.Holding?, _ context: ArchiveContext
+    ) -> Answer {
+        if position > requested { (requested, isNew) = (position, true) }
+        guard let own else { return .waiting }
+        if let name = progress.unreadFile {
+            return .refused("can't read its file \(name): repair or delete it, and restart the node")
+        }
+        let missing = context.plan(.finished).map { Self.missingMarks(own, $0, before: position + 1) } ?? RangeSet()
+        let (plan, isListed) = (context.plans[.finished] ?? ArchivePlan(), context.format >= .five)
+        let unknown = isListed ? missing.intersection(context.ledger.uncovered) : missing
+        if own.isShort, !unknown.isSubset(of: plan.lost) { return .refused("has no space to copy the archive") }
+        if isListed, !unknown.intersection(plan.lost).isSubset(of: plan.acknowledged) {
+            return .refused(
+                "may have jobs whose purges were in a lost part of the archive; after 'jobboard acknowledge-loss', "
+                    + "this command also erases those that are withheld")
+        }
+        let isErased = min(progress.marked, progress.listed) > position && !progress.hasSurplus && !isNew
+        if isErased, own.isShort || missing.isSubset(of: plan.lost) { return .done }
+        (nextPass, requestEnd) = (0, end)
+        return .waiting
+    }
+
+    /// The positions that a node lacks although it has older ones, whose jobs they may have marks for.
+    private static func missingMarks(_ own: ArchiveReport.Holding, _ plan: ArchivePlan, before end: UInt64) -> RangeSet<UInt64> {
+        plan.wanted(before: end).subtracting(RangeSet(0..<(own.held.ranges.first?.lowerBound ?? end))).subtracting(own.held)
+    }
+}
