@@ -18,10 +18,19 @@ struct ArchiveCluster {
         let service: JournalService
         /// It neither runs nor gets messages.
         var isDown = false
-        /// What it should store is dropped, as when its queue overflows.
+        /// What it should store is lost on the way to its files.
         var dropsPages = false
         /// What its peers copy for it is lost.
         var losesCopies = false
+        /// The work for its files while its disk hangs; nil while that works.
+        var stalledWork: [JournalWork]?
+        /// The disk hangs at the next search for finished jobs by their ids.
+        var stallsAtLookup = false
+        var failsToSync = false
+        /// How far its clock is ahead, in milliseconds.
+        var clockOffset: UInt64 = 0
+        /// The entries at which it has begun a snapshot.
+        var snapshots: [LogIndex] = []
         /// About its finished jobs.
         var notices: [Notice.ArchiveChange] = []
     }
@@ -34,13 +43,17 @@ struct ArchiveCluster {
 
     /// One node for each of the options; nil for one without an archive.
     init(
-        _ options: [JournalOptions?] = Array(repeating: JournalOptions(maxBytes: 1 << 20), count: 3), format: DataFormat = .newest
+        _ options: [JournalOptions?] = Array(repeating: JournalOptions(maxBytes: 1 << 20), count: 3),
+        format: DataFormat = .newest,
+        change: (inout EngineSettings) -> Void = { _ in }
     ) throws {
         let ids = options.indices.map { NodeID(UInt64($0 + 1)) }
         var settings = EngineSettings(
             cluster: "test", clientAddresses: Dictionary(uniqueKeysWithValues: ids.map { ($0, "\($0)") }))
         (settings.newestFormat, settings.snapshotBytes, settings.archiveInterval) = (.newest, 1 << 40, 100)
         (settings.limits.completedJobs, settings.limits.tombstones, settings.rememberedEvents) = (2, 2, 300)
+        settings.erasurePause = 0
+        change(&settings)
         for (id, options) in zip(ids, options) {
             let files = SimulatedDisk()
             let service = try JournalService(on: files, cluster: "test", options: options ?? JournalOptions(), finished: options)
@@ -52,7 +65,8 @@ struct ArchiveCluster {
             inputs += (ids.map { .peerOffers($0, format) } + [.connectionOpened(1)]).map { (nodes.count - 1, $0) }
         }
         try wait { $0.leader != nil }
-        if format == .newest { try awaitPlans() } else { try raise(to: format) }
+        if format < .newest { try raise(to: format) }
+        if format >= .four, options.contains(where: { $0 != nil }) { try awaitPlans() }
     }
 
     mutating func raise(to format: DataFormat) throws {
@@ -77,6 +91,9 @@ struct ArchiveCluster {
         }
     }
 
+    /// Moves the clocks without a tick.
+    mutating func skip(_ milliseconds: UInt64) { now += milliseconds }
+
     /// Lets time pass until the condition holds.
     mutating func wait(until condition: (ArchiveCluster) -> Bool) throws {
         let deadline = now + 30_000
@@ -90,6 +107,7 @@ struct ArchiveCluster {
             let round = exchange(&inputs, with: [])
             for node in nodes.indices where !nodes[node].isDown && round.contains(where: { $0.node == node }) {
                 var effects: [EngineEffect] = []
+                let moment = Moment(monotonic: now, wall: moment.wall + nodes[node].clockOffset)
                 nodes[node].engine.step(round.filter { $0.node == node }.map(\.input), at: moment, into: &effects)
                 for effect in effects { try carryOut(effect, at: node) }
             }
@@ -108,10 +126,22 @@ struct ArchiveCluster {
         case .transfer(let peer, let transfer):
             inputs.append((Int(peer.rawValue) - 1, .transfer(from: nodes[node].engine.replica.id, transfer)))
         case .reply(let client, let response): replies[client.request, default: []].append(response)
-        case .journal(.write) where nodes[node].dropsPages: break
-        case .journal(.store(let page)) where nodes[node].dropsPages && !page.positions.isEmpty: break
+        case .journal(.read(let number, .finished(let search, let range))) where nodes[node].stallsAtLookup:
+            (nodes[node].stallsAtLookup, nodes[node].stalledWork) = (false, [.read(number, .finished(search, range))])
+        case .journal(let work) where nodes[node].stalledWork != nil: nodes[node].stalledWork?.append(work)
+        case .journal(.write(let page)) where nodes[node].dropsPages:
+            inputs.append((node, .journal(nodes[node].service.stored(PerPart(events: page.byteCount, finished: 0)))))
+        case .journal(.store(let page)) where nodes[node].dropsPages && !page.positions.isEmpty:
+            inputs.append((node, .journal(nodes[node].service.stored(PerPart(events: 0, finished: page.byteCount)))))
+        case .journal(.sync) where nodes[node].failsToSync, .journal(.tend) where nodes[node].failsToSync:
+            nodes[node].files.failNext(.sync)
+            if case .journal(let work) = effect { inputs.append((node, .journal(nodes[node].service.carryOut(work)))) }
+            nodes[node].files.forgetFailures()
+        case .takeSnapshot(_, let last):
+            nodes[node].snapshots.append(last.index)
+            inputs.append((node, .snapshotTaken(nil, storedBytes: 0)))
         case .journal(.fill) where nodes[node].losesCopies: inputs.append((node, .journal(.filled(nil))))
-        case .journal(let work): if let report = nodes[node].service.carryOut(work) { inputs.append((node, .journal(report))) }
+        case .journal(let work): inputs.append((node, .journal(nodes[node].service.carryOut(work))))
         case .notice(.archive(.finished, let change)): nodes[node].notices.append(change)
         case .halt(let reason): throw JobboardError(.unavailable, "node \(node + 1) halts: \(reason)")
         default: break
@@ -120,6 +150,12 @@ struct ArchiveCluster {
 
     mutating func give(_ input: EngineInput, to node: Int) throws {
         inputs.append((node, input))
+        try run()
+    }
+
+    /// The node's disk no longer hangs.
+    mutating func resume(_ node: Int) throws {
+        for work in nodes[node].stalledWork.take() ?? [] { try carryOut(.journal(work), at: node) }
         try run()
     }
 
@@ -162,6 +198,21 @@ struct ArchiveCluster {
         if case .refused(let error) = try #require(response.commandOutcome) { throw error }
     }
 
+    /// Repeats an operator's request as the command does, for ten seconds. Throws a refusal.
+    mutating func maintain(_ step: MaintenanceStep, at node: Int) throws -> Bool {
+        for _ in 0..<100 {
+            let response = try ask(node, .read(.maintenance(step), fresh: false))
+            if case .failed(let error) = response { throw error }
+            if response == .ready(true) { return true }
+            try pass(100)
+        }
+        return false
+    }
+
+    mutating func erase(at node: Int) throws -> Bool {
+        try maintain(.eraseArchive(through: nodes[node].engine.state.machine.lastPosition), at: node)
+    }
+
     static func id(_ number: Int) -> JobID { JobID(high: 9, low: UInt64(number)) }
 
     mutating func post(_ number: Int, _ change: (inout NewJob) -> Void = { _ in }) throws {
@@ -201,7 +252,12 @@ struct ArchiveCluster {
 
     /// Those of these jobs whose results are in a node's files, hidden or not.
     func stored(_ numbers: Range<Int>, at node: Int) throws -> [Int] {
-        _ = nodes[node].service.takeUnsynced()
+        nodes[node].service.finished?.flush(isThorough: true)
+        return try storedInFiles(numbers, at: node)
+    }
+
+    /// The same without those that wait in memory.
+    func storedInFiles(_ numbers: Range<Int>, at node: Int) throws -> [Int] {
         let files = EventJournal(
             on: nodes[node].files.copy(), cluster: BlockCodec.clusterTag("test"), options: Self.finishedFiles)
         try files.open()

@@ -40,16 +40,24 @@ import WireFormat
     }
 
     @Test func `posts and consumes wait while most disks are behind, and claims don't`() throws {
-        var cluster = try ArchiveCluster()
+        var cluster = try ArchiveCluster { $0.archiveQueueBytes = 16 << 10 }
+        let (first, second) = (cluster.followers[0], cluster.followers[1])
         let consume = Command.consume(
             ClaimCredential(board: "default", job: ArchiveCluster.id(1), who: "w"), result: nil, followUps: [])
-        try cluster.give(.journal(.backlog(true)), to: cluster.followers[0])
+        cluster.nodes[first].stalledWork = []
+        try cluster.finish(10..<11, padding: 10_000)
+        try cluster.pass(100)
         try cluster.post(1)
-        try cluster.give(.journal(.backlog(true)), to: cluster.followers[1])
+        cluster.nodes[second].stalledWork = []
+        try cluster.finish(11..<12, padding: 10_000)
+        try cluster.pass(100)
         #expect(#expect(throws: JobboardError.self) { try cluster.post(2) }?.code == .overloaded)
         try cluster.write(.claim(board: "default", job: ArchiveCluster.id(1), who: "w", leaseMilliseconds: nil))
         #expect(#expect(throws: JobboardError.self) { try cluster.write(consume) }?.code == .overloaded)
-        try cluster.give(.journal(.backlog(false)), to: cluster.followers[0])
+        #expect(
+            cluster.nodes[first].notices.contains(.backlog(true)) && cluster.nodes[first].notices.contains(.holdsBackWrites(true))
+        )
+        try cluster.resume(first)
         try cluster.write(consume)
     }
 
@@ -68,28 +76,16 @@ import WireFormat
         let kept = (3..<20).filter { $0 != 9 && $0 != 12 }
         let stored = try (0..<3).map { try cluster.stored(0..<20, at: $0) }
         #expect(stored == [kept, kept, kept])
-        #expect(try cluster.read(kept) == ["first"] && cluster.nodes[0].engine.routes.archive.own.progress.erased > 60)
-    }
-
-    /// Repeats the request as the command does, for ten seconds.
-    private func erase(at node: Int, _ cluster: inout ArchiveCluster) throws -> Bool {
-        let step = MaintenanceStep.eraseArchive(through: cluster.nodes[node].engine.state.machine.lastPosition)
-        for _ in 0..<100 {
-            let response = try cluster.ask(node, .read(.maintenance(step), fresh: false))
-            if case .failed(let error) = response { throw error }
-            if response == .ready(true) { return true }
-            try cluster.pass(100)
-        }
-        return false
+        #expect(try cluster.read(kept) == ["first"] && cluster.erase(at: 0))
     }
 
     @Test func `an erasure is not done on a node that has missed the purge`() throws {
-        var cluster = try ArchiveCluster()
+        var cluster = try ArchiveCluster(format: .four)
         try cluster.finish(0..<10)
         try cluster.without([2]) { try $0.write(.purge(board: "default", job: ArchiveCluster.id(3))) }
-        #expect(try erase(at: 0, &cluster) && !erase(at: 2, &cluster) && cluster.stored(3..<4, at: 2) == [3])
+        #expect(try cluster.erase(at: 0) && !cluster.erase(at: 2) && cluster.stored(3..<4, at: 2) == [3])
         cluster.nodes[2].losesCopies = false
-        #expect(try erase(at: 2, &cluster) && cluster.stored(2..<5, at: 2) == [2, 4])
+        #expect(try cluster.erase(at: 2) && cluster.stored(2..<5, at: 2) == [2, 4])
     }
 
     @Test func `an erasure also takes the jobs that a board's settings hide`() throws {
@@ -102,7 +98,7 @@ import WireFormat
         try cluster.finish(5..<10)
         try cluster.pass(3000)
         #expect(try cluster.stored(0..<10, at: 0) == Array(0..<10))
-        #expect(try erase(at: 0, &cluster) && cluster.stored(0..<10, at: 0) == Array(5..<10))
+        #expect(try cluster.erase(at: 0) && cluster.stored(0..<10, at: 0) == Array(5..<10))
     }
 
     @Test func `an erasure drops a damaged block that no node can replace`() throws {
@@ -117,7 +113,7 @@ import WireFormat
         let damaged = try #require(files.contents(name))[120..<150]
         files.flipBit(0, ofByte: 115, in: name)
         try cluster.wait { $0.plan(.finished)?.lost.isEmpty == false }
-        #expect(try erase(at: 0, &cluster) && cluster.read(5..<10) == ["first"])
+        #expect(try cluster.erase(at: 0) && cluster.read(5..<10) == ["first"])
         #expect(try !files.list().contains { files.contents($0)?.firstRange(of: damaged) != nil })
     }
 

@@ -192,7 +192,8 @@ import WireFormat
         try cluster.fillHoles()
         try cluster.pass(3000)
         #expect(try cluster.read([3, 149, 200, 300]) == ["not_found"] && cluster.read([1, 150, 199]) == ["first", "second"])
-        for node in 0..<3 { #expect(try cluster.stored(0..<301, at: node) == [1, 2] + Array(150..<200)) }
+        // Of job 1 only the second run is left, and job 2 has yet to end again.
+        for node in 0..<3 { #expect(try cluster.stored(0..<301, at: node) == [1] + Array(150..<200)) }
     }
 
     @Test func `a purge with a limit takes the oldest jobs, and waits for the node that has them`() throws {
@@ -230,7 +231,8 @@ import WireFormat
     }
 
     @Test func `a purged job that comes from a peer is erased too`() throws {
-        var cluster = try ArchiveCluster()
+        // In format 5, the ledger would let the peer erase it first.
+        var cluster = try ArchiveCluster(format: .four)
         try cluster.without([0, 1]) { try $0.finish(0..<10) }
         try cluster.without([2]) { try $0.write(.purge(board: "default", job: ArchiveCluster.id(3))) }
         try cluster.pass(3000)
@@ -284,21 +286,6 @@ import WireFormat
         let index = cluster.nodes[0].engine.state.index
         try cluster.pass(5000)
         #expect(cluster.nodes[0].engine.state.index == index && cluster.plan(.finished)?.lost.isEmpty == true)
-    }
-
-    @Test(arguments: [1, 2]) func `only a majority that is short of space makes the cluster drop history`(short: Int) throws {
-        var cluster = try ArchiveCluster(Array(repeating: JournalOptions(maxBytes: 1 << 20, freeBytes: 100 << 10), count: 3))
-        for node in 0..<short { cluster.nodes[node].files.capacity = 160 << 10 }
-        try cluster.finish(0..<100, padding: 1000)
-        try cluster.pass(2000)
-        #expect(try cluster.read([0]) == [short == 1 ? "first" : "not_found"] && cluster.read([90]) == ["first"])
-        #expect(cluster.plan(.finished)?.lost.isEmpty == true)
-        for (offset, node) in cluster.nodes.enumerated() {
-            let status = node.engine.status.archive[.finished]
-            #expect(status.isShort == (offset < short) && status.isClusterShort == (short == 2))
-            #expect(
-                node.notices.contains(.ownShortage) == status.isShort && node.notices.contains(.clusterShortage) == (short == 2))
-        }
     }
 
     @Test func `voters are not removed before the others have what only they hold`() throws {

@@ -103,7 +103,7 @@ import WireFormat
         if shortage == .disk { try node.turn([.headroom(.reserve)]) }
         if shortage == .archive {
             try node.tick(2000)
-            try node.turn([.journal(.backlog(true))])
+            try node.turn([.journal(.stored(PerPart(all: 0), stuck: PerPart(all: 1 << 30)))])
         }
         return node
     }
@@ -151,9 +151,9 @@ import WireFormat
         let first = node.write(.exchange([Self.post(2), Self.next]))
         guard case .request(_, .write(let call, let sending)) = first else { return }
         try node.turn([first])
-        try node.turn([.journal(.backlog(false))])
+        try node.turn([.journal(.stored(PerPart(all: 0), stuck: PerPart(all: 0)))])
         try node.tick(2000)
-        try #require(!node.engine.routes.archive.holdsBackWrites)
+        try #require(!node.engine.archive.holdsBackWrites)
         let copy = node.request(1, .write(call, Sending(term: sending.term, isRepeated: true)))
         try node.turn([copy])
         node.diskIsStalled = false

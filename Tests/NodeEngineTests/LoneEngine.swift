@@ -129,11 +129,11 @@ struct LoneEngine {
                 case .reply(let client, _) where client.request == 0: break
                 case .reply(let client, let response): replies.append(Reply(client: client, response: response))
                 case .computeDigest(let state): digestsAsked.append(state)
-                case .journal(.write(let page)):
-                    journal?.write(page)
-                    inputs.append(.journal(.oldest(journal?.oldest)))
-                case .journal(.store(let page)): journal?.store(page)
                 case .journal(.read(let number, let question)): journalReads.append((number, question))
+                case .journal(.tend): break
+                case .journal(let work):
+                    guard let journal else { break }
+                    inputs += [.journal(journal.carryOut(work)), .journal(.oldest(journal.oldest))]
                 case .halt(let reason): throw JobboardError(.unavailable, "the engine halts: \(reason)")
                 default: break
                 }

@@ -1,0 +1,171 @@
+import BoardState
+import Consensus
+import DiskSimulation
+import EventLog
+import NodeStorage
+import Testing
+import WireFormat
+
+@testable import NodeEngine
+
+/// Slow, failing and full disks cost no result that another node could keep.
+@Suite struct ArchiveDiskTests {
+    private static let roomy = JournalOptions(maxBytes: 1 << 20, freeBytes: 100 << 10)
+
+    private func snapshot(_ cluster: inout ArchiveCluster) throws {
+        #expect(try cluster.maintain(.snapshot, at: try #require(cluster.leader)))
+        try cluster.pass(1500)
+    }
+
+    @Test func `a burst far beyond the queue is kept while all disks hang`() throws {
+        var cluster = try ArchiveCluster { ($0.archiveQueueBytes, $0.archiveOverflowBytes) = (1000, 8000) }
+        for number in 0..<40 {
+            try cluster.post(number) { $0.details = Array("\"\(String(repeating: "x", count: 5000))\"".utf8) }
+        }
+        try cluster.write(.claimNext(ClaimNext(board: "default", who: "w", count: 40)))
+        try cluster.pass(200)
+        for node in 0..<3 { cluster.nodes[node].stalledWork = [] }
+        let ends = (0..<40).map { number in
+            Command.consume(
+                ClaimCredential(board: "default", job: ArchiveCluster.id(number), who: "w"),
+                result: Array("\"first \(number) \"".utf8),
+                followUps: [])
+        }
+        try cluster.write(.exchange(ends))
+        try cluster.pass(2000)
+        for node in 0..<3 { try cluster.resume(node) }
+        try cluster.pass(1000)
+        for node in 0..<3 { #expect(try cluster.stored(0..<40, at: node) == Array(0..<40)) }
+    }
+
+    @Test func `a node whose disk hangs drops only what a majority has synced, and delays no write`() throws {
+        var cluster = try ArchiveCluster { $0.archiveQueueBytes = 4000 }
+        let slow = cluster.followers[0]
+        cluster.nodes[slow].stalledWork = []
+        for number in 0..<40 {
+            try cluster.finish(number..<number + 1, padding: 500)
+            try cluster.pass(50)
+        }
+        try cluster.pass(500)
+        let queue = cluster.nodes[slow].engine.archive.queueReading
+        #expect(queue.refused > 0 && queue.used <= 3 * queue.limit)
+        try cluster.resume(slow)
+        try cluster.pass(2000)
+        #expect(try cluster.stored(0..<40, at: slow) == Array(0..<40) && cluster.plan(.finished)?.lost.isEmpty == true)
+    }
+
+    @Test(arguments: [1, 2, 3]) func `a snapshot waits for this node's sync or a majority's`(failing: Int) throws {
+        var cluster = try ArchiveCluster()
+        try cluster.pass(500)
+        for node in 0..<failing { cluster.nodes[node].failsToSync = true }
+        try cluster.finish(0..<10)
+        try snapshot(&cluster)
+        #expect(cluster.nodes.map(\.snapshots.count) == (0..<3).map { failing == 1 || $0 >= failing ? 1 : 0 })
+        for node in 0..<3 { cluster.nodes[node].failsToSync = false }
+        try cluster.pass(500)
+        try snapshot(&cluster)
+        for node in 0..<3 {
+            #expect(cluster.nodes[node].snapshots.last == cluster.nodes[node].engine.state.index)
+            cluster.nodes[node].files.crash { _ in .old }
+            #expect(try cluster.storedInFiles(0..<10, at: node) == Array(0..<10))
+        }
+    }
+
+    @Test func `the log that is kept for the archive never takes the disk's reserve`() throws {
+        var cluster = try ArchiveCluster([JournalOptions()])
+        cluster.nodes[0].failsToSync = true
+        try cluster.finish(0..<10)
+        try snapshot(&cluster)
+        #expect(cluster.nodes[0].snapshots.isEmpty)
+        try cluster.give(.headroom(.low), to: 0)
+        try snapshot(&cluster)
+        #expect(cluster.nodes[0].snapshots.count == 1)
+    }
+
+    @Test func `jobs that a disk fails to write are served from memory, and written later`() throws {
+        var cluster = try ArchiveCluster([JournalOptions()])
+        try cluster.finish(0..<10)
+        try cluster.pass(50)
+        cluster.nodes[0].files.failNext(.write)
+        cluster.nodes[0].service.finished?.flush()
+        let (held, search) = (
+            cluster.nodes[0].service.held(.finished), FinishedSearch(board: nil, keys: [.job(.init(id: ArchiveCluster.id(3)))])
+        )
+        guard case .finished(let found, _, _) = cluster.nodes[0].service.answer(.finished(search, SearchRange(1..<31))) else {
+            throw JobboardError(.notFound, "the node holds only \(held)")
+        }
+        #expect(try found[0] != nil && cluster.storedInFiles(0..<10, at: 0).isEmpty)
+        try cluster.pass(200)
+        #expect(try cluster.storedInFiles(0..<10, at: 0) == Array(0..<10))
+    }
+
+    @Test(arguments: [DataFormat.four, .five], [1, 2]) func `a node with room keeps everything while others are short`(
+        format: DataFormat, short: Int
+    ) throws {
+        var cluster = try ArchiveCluster(Array(repeating: Self.roomy, count: 3), format: format)
+        for node in 0..<3 { for peer in 1...3 { try cluster.give(.peerOffers(NodeID(UInt64(peer)), .newest), to: node) } }
+        for node in 0..<short { cluster.nodes[node].files.capacity = 160 << 10 }
+        for start in stride(from: 0, to: 100, by: 10) {
+            try cluster.finish(start..<start + 10, padding: 1000)
+            try cluster.pass(500)
+        }
+        #expect(try cluster.read([0, 50, 90]) == ["first"] && cluster.stored(0..<100, at: 2) == Array(0..<100))
+        #expect(cluster.plan(.finished)?.first == 1 && cluster.plan(.finished)?.lost.isEmpty == true)
+        // Only as far as it must.
+        #expect(try !cluster.stored(0..<100, at: 0).contains(0) && cluster.stored(0..<100, at: 0).contains(90))
+        let status = cluster.nodes[2].engine.status.archive[.finished]
+        #expect(!status.isClusterShort && (status.details?.underReplicated ?? 0 > 0) == (short == 2))
+        for node in 0..<short { cluster.nodes[node].files.capacity = .max }
+        try cluster.pass(3000)
+        #expect(try cluster.stored(0..<100, at: 0) == Array(0..<100))
+        #expect(cluster.nodes[2].engine.status.archive[.finished].details?.underReplicated == 0)
+    }
+
+    @Test(arguments: [DataFormat.four, .five], [1, 3]) func `if no node has room, the oldest history goes and counts as lost`(
+        format: DataFormat, count: Int
+    ) throws {
+        var cluster = try ArchiveCluster(Array(repeating: Self.roomy, count: count), format: format)
+        for node in 0..<count { cluster.nodes[node].files.capacity = 160 << 10 }
+        for start in stride(from: 0, to: 100, by: 10) {
+            try cluster.finish(start..<start + 10, padding: 1000)
+            try cluster.pass(500)
+        }
+        try cluster.pass(1000)
+        #expect(try cluster.read([0]) == ["forgotten"] && cluster.read([90]) == ["first"])
+        let leader = try #require(cluster.leader)
+        let status = cluster.nodes[leader].engine.status.archive[.finished]
+        #expect(status.isClusterShort && status.unacknowledged > 0 && cluster.nodes[leader].notices.contains(.clusterShortage))
+        #expect(try cluster.maintain(.acknowledgeLoss(.finished, try #require(status.details).lostPositions), at: leader))
+        try cluster.pass(200)
+        #expect(cluster.nodes.allSatisfy { $0.engine.status.archive[.finished].unacknowledged == 0 })
+    }
+
+    @Test func `a loss is reported again if it grows after it was acknowledged`() throws {
+        var cluster = try ArchiveCluster([JournalOptions()])
+        for round in 0..<2 {
+            try cluster.finish(10 * round..<10 * round + 5)
+            try cluster.without([0]) { try $0.finish(10 * round + 5..<10 * round + 10) }
+            try cluster.wait { $0.nodes[0].engine.status.archive[.finished].unacknowledged == 15 }
+            #expect(try cluster.maintain(.acknowledgeLoss(.finished, try #require(cluster.plan(.finished)).lost), at: 0))
+            #expect(cluster.nodes[0].engine.status.archive[.finished].unacknowledged == 0)
+        }
+        #expect(cluster.plan(.finished)?.lost.size == 30)
+    }
+
+    @Test func `the node with room is not removed while the others have none`() throws {
+        var cluster = try ArchiveCluster(Array(repeating: Self.roomy, count: 3))
+        let leader = try #require(cluster.leader)
+        cluster.nodes[leader].files.capacity = 130 << 10
+        for start in stride(from: 0, to: 60, by: 10) {
+            try cluster.finish(start..<start + 10, padding: 1000)
+            try cluster.pass(500)
+        }
+        let change = MemberChange(voters: [UInt64(leader + 1)], seen: cluster.nodes[leader].engine.replica.configuration.index)
+        #expect(try cluster.ask(leader, .changeMembers(change)) == .ready(true))
+        try cluster.pass(3000)
+        #expect(cluster.nodes[leader].engine.status.membership?.waitsFor?.contains("has no disk space for the archive") == true)
+        cluster.nodes[leader].files.capacity = .max
+        try cluster.wait { $0.nodes[leader].engine.replica.configuration.members.count == 1 }
+        #expect(try cluster.stored(0..<60, at: leader) == Array(0..<60))
+    }
+}
