@@ -28,6 +28,7 @@ struct ClusterChecker {
     private(set) var members: MembersCheck
     var record: ClientRecord
     var freshReads = FreshReadCheck()
+    var discards = DiscardCheck()
     /// In runs with sessions that own claims.
     var sessions: SessionCheck?
 

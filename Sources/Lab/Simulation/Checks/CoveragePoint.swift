@@ -153,6 +153,16 @@ package enum CoveragePoint: String, Sendable, CaseIterable {
     /// Answers to questions that began in a hole of the asking node's archive.
     case readsFromPeers = "reads_from_peers"
     case holesFilled = "holes_filled"
+    /// Because a majority had synced them.
+    case pagesDropped = "pages_dropped"
+    case archivesRetired = "archives_retired"
+    /// For lack of space, with a copy elsewhere or without.
+    case archivesGivenUp = "archives_given_up"
+    case lastResorts = "last_resorts"
+    case archiveSyncsFailed = "archive_syncs_failed"
+    case lossesDeclared = "losses_declared"
+    case archivesErased = "archives_erased"
+    case logsErased = "logs_erased"
     case writesHeldBack = "writes_held_back"
     case storedJobsListed = "stored_jobs_listed"
     case finishedJobsPurged = "finished_jobs_purged"
@@ -187,7 +197,7 @@ package enum CoveragePoint: String, Sendable, CaseIterable {
         .followerReads, .snapshotInstalls, .emptiedFolders, .emptyLogs, .beginnings, .endsLearned, .unidentifiedSnapshots,
         .snapshotsRepaired, .repairs, .blocksRepaired, .leadershipTransfers, .sharedCorruption,
         .blocksCombined, .oldCopies, .runningCopies, .oldCopiesFound, .archivesDamaged, .archivesEmptied, .readsFromPeers,
-        .holesFilled,
+        .holesFilled, .pagesDropped, .archivesGivenUp, .lossesDeclared,
     ]
 
     /// With peers, a node refuses to start only if both copies of its superblock and a segment are corrupt, which is too rare to

@@ -25,6 +25,8 @@ struct ResultCheck {
     private var parts: [JobID] = []
     /// Later purges leave marks.
     var lastPositionWithoutArchive: UInt64 = 0
+    /// The jobs of earlier purges may return.
+    var firstLastingPurge: UInt64 = 0
     /// A job that a bulk purge of the group should have taken. Only a loss of the archive excuses that.
     private(set) var missedByPurge: JobID?
 
@@ -132,7 +134,9 @@ struct ResultCheck {
             }
             return
         }
-        guard known.purgedAt > position else { throw Violation("job \(job.id) is served after it was purged") }
+        guard known.purgedAt > position || known.purgedAt < firstLastingPurge else {
+            throw Violation("job \(job.id) is served after it was purged")
+        }
         guard job.state == .complete else { return }
         // Only the disk keeps the details.
         guard let event = known.consume, job.lastModified == event.time, job.fence == event.fence, job.checkpoint == nil,

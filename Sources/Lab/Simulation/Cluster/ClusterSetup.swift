@@ -10,7 +10,7 @@ struct ClusterSetup {
     let segmentBytes: UInt64
     let sessionTTL: UInt32
 
-    init(nodes count: Int, workload: Workload, smallBudgets: UInt64, _ random: inout SplitMix64) {
+    init(nodes count: Int, workload: Workload, plan: FaultPlan, _ random: inout SplitMix64) {
         self.workload = workload
         voters = (1...UInt64(count)).map { NodeID($0) }
         var settings = EngineSettings(
@@ -22,7 +22,12 @@ struct ClusterSetup {
         settings.rememberedEvents = random.below(2) == 0 ? 64 : 100_000
         if workload.hasJournals { settings.rememberedEvents = SimulatedJournal.rememberedEvents }
         settings.snapshotBytes = (1 << 10) << random.below(5)
-        settings.archiveInterval = 100
+        (settings.archiveInterval, settings.erasurePause) = (100, 3000)
+        if workload.hasJournals, random.below(2) == 0 { settings.archiveQueueBytes = 256 << Int(random.below(8)) }
+        // In format 3, a floor would take the place of a tombstone, and delete other jobs too.
+        if plan.firstFormat >= .four {
+            (settings.limits.tombstones, settings.limits.listedPurges) = (1, 1 << Int(random.below(8)))
+        }
         settings.limits.timersPerBlock = 4
         settings.limits.dependantsPerBlock = 2
         // Dead clients leave sessions behind and hostile clients open more. A full table would refuse new sessions.
@@ -39,7 +44,7 @@ struct ClusterSetup {
         }
         // Half of the children's results are referenced.
         if workload.hasWorkflows { settings.limits.copiedResultBytes = 3 }
-        if smallBudgets > 0 { settings.drawSmallBudgets(from: smallBudgets) }
+        if plan.smallBudgets > 0 { settings.drawSmallBudgets(from: plan.smallBudgets) }
         self.settings = settings
         segmentBytes = random.below(2) == 0 ? 16 << 10 : 64 << 10
         sessionTTL = random.below(4) == 0 ? 4000 : 60_000

@@ -1,38 +1,47 @@
 import BoardState
 import Consensus
-import DiskSimulation
+import EventLog
 import NodeEngine
 import NodeStorage
 import WireFormat
 
-/// Faults of the nodes' archives, and the check that all are whole in the end.
+/// Checks what the nodes' archives answer, and that all are whole in the end.
 extension SimulatedCluster {
     /// How soon after the last write all holes must be filled and all purged jobs erased, in microseconds.
     private static let archiveTime: UInt64 = 10_000_000
 
+    /// Whether an answer may lack something that no client has purged.
+    var mayHaveLostArchive: Bool {
+        let end = ArchivePart.allCases.compactMap { lostPositions(of: $0).ranges.last?.upperBound }.max()
+        return checker.discards.allowsGaps || end.map(isLossAllowed) == true
+    }
+
     /// A node that was out of reach when it was removed may have had the only copy of something, and before format 4 a torn write
     /// can damage a durable block.
-    var mayHaveLostArchive: Bool {
-        let machine = checker.reference.state.machine
-        let starts: [ArchivePart: UInt64] = [.events: 1, .finished: machine.finishedStoredAfter + 1]
-        let ends = machine.archive.map { part, plan in
-            plan.lost.ranges.last?.upperBound ?? (plan.first > starts[part] ?? 1 ? plan.first : 0)
-        }
-        guard let end = ends.max(), end > 0 else { return false }
-        return !checker.members.committed.removed.isEmpty || end <= checker.reference.results.lastPositionWithoutArchive + 1
+    func isLossAllowed(before end: UInt64) -> Bool {
+        !checker.members.committed.removed.isEmpty || end <= checker.reference.results.lastPositionWithoutArchive + 1
     }
 
-    mutating func countArchiveMessage(_ bytes: [UInt8]) {
+    /// What the cluster has had, and no longer has.
+    private func lostPositions(of part: ArchivePart) -> RangeSet<UInt64> {
+        let machine = checker.reference.state.machine
+        guard let plan = machine.archive[part] else { return RangeSet() }
+        return plan.lost.union(RangeSet(min(part == .events ? 1 : machine.finishedStoredAfter + 1, plan.first)..<plan.first))
+    }
+
+    /// Whether the ledger has listed a purge at this position, so that it holds without its mark.
+    func isListed(purgeAt position: UInt64) -> Bool {
+        let machine = checker.reference.state.machine
+        return machine.format >= .five && !machine.purges.uncovered.contains(position)
+    }
+
+    mutating func noteArchiveMessage(_ bytes: [UInt8], from peer: NodeID, at node: Int) {
         switch bytes.withUnsafeBytes({ try? ArchiveMessage.decode($0) }) {
         case .answer(_, .events), .answer(_, .finished): report.coverage.add(.readsFromPeers)
+        case .report where time >= nodes[node].faults.pausedUntil && nodes[node].engine?.replica.peers.contains(peer) == true:
+            checker.discards.nodes[node, default: .init()].heard[Int(peer.rawValue) - 1] = time
         default: break
         }
-    }
-
-    /// Sometimes most nodes fall behind with their archives for a while.
-    mutating func slowDownArchives() {
-        guard checker.reference.state.machine.hasArchive, random.below(4) == 0 else { return }
-        for node in nodes.indices where random.below(4) > 0 { plan(.report(.backlog(true)), at: node, after: 1) }
     }
 
     /// Slow archives must never delay a claim, or what its owner does to keep it.
@@ -44,31 +53,8 @@ extension SimulatedCluster {
         }
     }
 
-    /// Damages a file of the node's archive, or gives it a new disk. A minority's loss is one that other voters can make up for.
-    mutating func loseArchive(of node: Int) throws {
-        guard checker.reference.state.machine.archive.count == ArchivePart.allCases.count, let own = nodes[node].journal.service
-        else { return }
-        let voters = nodes.indices.filter { $0 != node && checker.members.committed.finalVoters.contains(nodes[$0].id) }
-        let others = voters.filter { !nodes[$0].journal.disk.isCorrupt }.compactMap { nodes[$0].journal.service }
-        for voter in voters { try nodes[voter].journal.sync() }
-        for part in ArchivePart.allCases {
-            guard others.reduce(own.held(part), { $0.subtracting($1.held(part)) }).isEmpty else { return }
-        }
-        let disk = nodes[node].journal.disk
-        let files = try disk.list().sorted().filter { disk.contents($0)?.isEmpty == false }
-        if random.below(2) == 0, let file = files.randomElement(using: &random) {
-            report.coverage.add(.archivesDamaged)
-            trace.note(time, "\(file) of node \(nodes[node].id) is damaged")
-            disk.flipBit(Int(random.below(8)), ofByte: random.below(UInt64(disk.contents(file)?.count ?? 1)), in: file)
-        } else {
-            report.coverage.add(.archivesEmptied)
-            trace.note(time, "node \(nodes[node].id) loses its archive")
-            try loseProcess(node, withPower: false)
-            disk.empty()
-        }
-    }
-
-    /// Each node's own files must come to have every event, every finished job of `SimulatedResults`, and no purged one.
+    /// Within its limits, each node's own files must come to have every event, every finished job of `SimulatedResults`, and no
+    /// purged one.
     mutating func checkArchives() throws {
         guard setup.workload.hasJournals, checker.reference.state.machine.hasArchive else { return }
         if let job = checker.reference.results.missedByPurge, !mayHaveLostArchive {
@@ -87,10 +73,20 @@ extension SimulatedCluster {
         guard let service = nodes[node].journal.service, let ofEvents = machine.archive[.events],
             let ofJobs = machine.archive[.finished]
         else { return "\(name) has no plan" }
+        for part in ArchivePart.allCases {
+            let lost = lostPositions(of: part).subtracting(checker.discards.excused[part])
+            if let end = lost.ranges.last?.upperBound, !isLossAllowed(before: end) {
+                return "the \(part.contents) of \(lost) are lost"
+            }
+        }
+        if let job = purgedJob(at: node, through: UInt64(events.count)) {
+            return "\(name) still has job \(job), which was purged"
+        }
+        let retired = PerPart { service.files(of: $0)?.retired ?? 0 }
         // The newest ones are only in memory.
-        var position: UInt64 = 1
+        var position = max(1, retired.events)
         while Int(position) + SimulatedJournal.rememberedEvents <= events.count {
-            if mayHaveLostArchive, !ofEvents.keeps(position) {
+            if !ofEvents.keeps(position) {
                 position += 1
                 continue
             }
@@ -100,23 +96,41 @@ extension SimulatedCluster {
             else { return "\(name) lacks event \(position), with the plan \(ofEvents)" }
             position = next
         }
-        let ends = events.filter { $0.board == SimulatedResults.board && ($0.kind == .consumed || $0.kind == .purged) }
-        for event in ends where event.kind == .consumed && (!mayHaveLostArchive || ofJobs.keeps(event.position)) {
-            guard let id = event.job else { continue }
-            // Only this position is searched, so no mark hides the record.
-            let search = FinishedSearch(board: event.board, keys: [.job(.init(id: id))])
-            guard
-                case .finished(let found, _, _) = service.answer(
-                    .finished(search, SearchRange(event.position..<event.position + 1)))
-            else { return "\(name) lacks position \(event.position), with the plan \(ofJobs)" }
-            let result = found[0]?.job.result
-            guard let purge = checker.reference.events.first(where: { $0.job == id && $0.kind == .purged }) else {
-                if result != SimulatedResults.result(of: id) { return "\(name) lacks the result of job \(id)" }
-                continue
+        let purged = Set(events.filter { $0.kind == .purged }.map(\.job))
+        for event in events where event.board == SimulatedResults.board && event.kind == .consumed {
+            guard let id = event.job, ofJobs.keeps(event.position), event.position >= retired.finished else { continue }
+            guard let found = stored(id, at: event.position, in: service) else {
+                return "\(name) lacks position \(event.position), with the plan \(ofJobs)"
             }
-            let isMarked = purge.position > checker.reference.results.lastPositionWithoutArchive && purge.position <= events.count
-            if result != nil, isMarked, ofJobs.keeps(purge.position) { return "\(name) still has job \(id), which was purged" }
+            if !purged.contains(id), found?.job.result != SimulatedResults.result(of: id) {
+                return "\(name) lacks the result of job \(id)"
+            }
         }
         return nil
+    }
+
+    /// A job in the node's files that was purged up to a position, unless neither its mark nor the ledger can tell.
+    func purgedJob(at node: Int, through position: UInt64) -> JobID? {
+        guard let service = nodes[node].journal.service, let plan = checker.reference.state.machine.archive[.finished] else {
+            return nil
+        }
+        let events = checker.reference.events.prefix(Int(position)).filter { $0.board == SimulatedResults.board }
+        for purge in events where purge.kind == .purged && purge.position > checker.reference.results.lastPositionWithoutArchive {
+            guard isListed(purgeAt: purge.position) || plan.keeps(purge.position) && !checker.discards.isLossDeclared,
+                let id = purge.job,
+                let consume = events.first(where: { $0.job == id && $0.kind == .consumed })
+            else { continue }
+            if case .some(.some) = stored(id, at: consume.position, in: service) { return id }
+        }
+        return nil
+    }
+
+    /// Nil in a hole. Only this position is searched, so no mark hides the record.
+    private func stored(_ id: JobID, at position: UInt64, in service: JournalService) -> FinishedJob?? {
+        let search = FinishedSearch(board: SimulatedResults.board, keys: [.job(.init(id: id))])
+        guard case .finished(let found, _, _) = service.answer(.finished(search, SearchRange(position..<position + 1))) else {
+            return nil
+        }
+        return found[0]
     }
 }

@@ -78,9 +78,7 @@ extension SimulatedCluster {
         case .transferRequest: try requestTransfer(to: node)
         case .upgrade: try upgrade(node)
         case .memberChange: try changeMembers(node)
-        case .archiveLoss:
-            slowDownArchives()
-            try loseArchive(of: node)
+        case .archiveLoss: try strikeArchive(of: node)
         case .clockJump:
             report.coverage.add(.clockJumps)
             nodes[node].clock.skew += Int64(random.below(10_000)) - 5000

@@ -29,6 +29,7 @@ extension SimulatedCluster {
         for node in nodes.indices {
             dropLateFrames(to: node)
             nodes[node].endFaults()
+            endArchiveFaults(at: node)
             if plan.upgradeEvery > 0 { try install(.newest, at: node) }
             if plan.memberChangeEvery > 0 { try returnToService(node) }
             hurrySync(node)

@@ -1,30 +1,50 @@
 import BoardState
 import Consensus
+import DiskSimulation
+import EventLog
 import NodeEngine
 import NodeStorage
 import WireFormat
 
 extension SimulatedCluster {
-    mutating func perform(_ work: JournalWork, at node: Int) {
+    mutating func perform(_ work: JournalWork, at node: Int) throws {
+        if case .tend(let orders) = work { try checkLastResort(orders, at: node) }
+        nodes[node].journal.queues.work.append(work)
+        if time >= nodes[node].journal.queues.stalledUntil { try carryOutWork(at: node) }
+    }
+
+    private mutating func carryOutWork(at node: Int) throws {
         guard let service = nodes[node].journal.service else { return }
-        switch work {
-        case .write(let page):
-            let before = service.oldest
-            service.write(page)
-            if service.oldest != before { plan(.tell, at: node, after: 1) }
-        case .store(let page):
-            service.store(page)
-            // A real node writes unfilled blocks every few seconds.
-            if page.positions.upperBound % 8 == 0 { service.finished?.flush() }
-        case .read(let number, let question):
-            // Often so slow that events leave the memory meanwhile.
-            let longest: UInt64 = number % 2 == 0 ? 5000 : 200_000
-            plan(.read(number, question), at: node, after: 1 + nodes[node].journal.random.below(longest))
-        case .tend, .fill:
-            guard let result = service.carryOut(work) else { return }
-            if case .filled(_?) = result { report.coverage.add(.holesFilled) }
-            plan(.report(result), at: node, after: 1 + nodes[node].journal.random.below(5000))
+        for work in exchange(&nodes[node].journal.queues.work, with: []) {
+            let syncs = nodes[node].journal.disk.counters.syncs
+            switch work {
+            case .read(let number, let question):
+                // Often so slow that events leave the memory meanwhile.
+                let longest: UInt64 = number % 2 == 0 ? 5000 : 200_000
+                plan(.read(number, question), at: node, after: 1 + nodes[node].journal.random.below(longest))
+            case .sync:
+                nodes[node].journal.queues.isSyncing = true
+                plan(.sync(service.takeUnsynced()), at: node, after: 1 + nodes[node].journal.random.below(2 * plan.syncTime))
+            case .write, .store, .tend, .fill:
+                let result = service.carryOut(work)
+                // A real node writes unfilled blocks every few seconds.
+                if case .store(let page) = work, page.positions.upperBound % 8 == 0 { service.finished?.flush() }
+                if case .tended(let holdings, _) = result {
+                    nodes[node].journal.reportedEnds = nodes[node].journal.reportedEnds.suffix(4) + [holdings.finished.end]
+                }
+                if case .filled(_?) = result { report.coverage.add(.holesFilled) }
+                tell(result, at: node)
+            }
+            if nodes[node].journal.disk.counters.syncs != syncs { try noteDurable(at: node) }
+            try checkDiscards(at: node)
         }
+    }
+
+    private mutating func tell(_ result: JournalReport, at node: Int) {
+        if nodes[node].journal.queues.reports.isEmpty {
+            plan(.report, at: node, after: 1 + nodes[node].journal.random.below(5000))
+        }
+        nodes[node].journal.queues.reports.append(result)
     }
 
     mutating func plan(_ task: JournalTask, at node: Int, after delay: UInt64) {
@@ -32,24 +52,32 @@ extension SimulatedCluster {
     }
 
     mutating func perform(_ task: JournalTask, at node: Int, incarnation: UInt64) throws {
+        if case .endShortage = task, time >= nodes[node].journal.shortUntil { nodes[node].journal.disk.capacity = .max }
         guard nodes[node].incarnation == incarnation, nodes[node].isRunning, let service = nodes[node].journal.service else {
             return
         }
+        // In steps, since the end of the faults ends a pause early.
         guard time >= nodes[node].faults.pausedUntil else {
-            return plan(task, at: node, after: nodes[node].faults.pausedUntil - time)
+            return plan(task, at: node, after: min(nodes[node].faults.pausedUntil - time, 100_000))
         }
         switch task {
-        case .report(let report):
-            // Planned only now, since a pause could otherwise put the end of a backlog before its start.
-            if case .backlog(true) = report {
-                plan(.report(.backlog(false)), at: node, after: 1 + nodes[node].journal.random.below(300_000))
-            }
-            try step(node, [.journal(report)])
-        case .tell: try step(node, [.journal(.oldest(service.oldest))])
+        case .work: if time >= nodes[node].journal.queues.stalledUntil { try carryOutWork(at: node) }
+        case .report:
+            let reports = [.oldest(service.oldest)] + exchange(&nodes[node].journal.queues.reports, with: [])
+            try step(node, reports.map { .journal($0) })
         case .read(let number, let question):
             let answer = service.answer(question)
             if case .events = answer { report.coverage.add(.journalReads) }
             try step(node, [.journal(.oldest(service.oldest)), .journal(.answer(number, answer))])
+        case .sync(let names):
+            let failure = nodes[node].journal.disk.failure(syncing: names)
+            if failure != nil { report.coverage.add(.archiveSyncsFailed) }
+            nodes[node].journal.queues.isSyncing = false
+            try noteDurable(at: node)
+            tell(service.didSync(failure: failure), at: node)
+        case .endShortage: break
+        case .logErased(let index): try step(node, [.logErased(through: index)])
+        case .ask(let request, let times): try ask(request, at: node, times: times)
         }
     }
 

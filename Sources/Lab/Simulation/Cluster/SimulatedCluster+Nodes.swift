@@ -42,6 +42,9 @@ extension SimulatedCluster {
         // This snapshot became durable just before the process died, so it was never reported.
         if let found = replica.snapshot { try checker.tookSnapshot(found, at: nodes[node].id) }
         if let journal = nodes[node].journal.service {
+            checker.discards.nodes[node]?.start = nil
+            checker.discards.nodes[node]?.heard = [:]
+            try checkDiscards(at: node)
             // This is part of the start, so a pause that is planned for this time must not drop it.
             let pausedUntil = exchange(&nodes[node].faults.pausedUntil, with: 0)
             try step(node, [.journal(.oldest(journal.oldest))])
@@ -122,6 +125,7 @@ extension SimulatedCluster {
         var effects: [EngineEffect] = []
         let earlier = nodes[node].engine!.replica
         let before = (term: earlier.term, commit: earlier.commit, leads: earlier.isLeader)
+        let wasCatchingUp = earlier.configuration.phase == .catchingUp
         nodes[node].engine!.step(inputs, at: nodes[node].moment(time), into: &effects)
         let engine = nodes[node].engine!
         for effect in effects {
@@ -133,6 +137,9 @@ extension SimulatedCluster {
             trace.note(time, "node \(nodes[node].id) \(engine.replica.isLeader ? "leads" : "is in") term \(engine.replica.term)")
         }
         try checker.check(engine, before: before, &report.coverage)
+        if before.leads, engine.replica.isLeader, wasCatchingUp, engine.replica.configuration.phase == .joint {
+            try checkArchives(leavingWith: engine.replica.configuration, ledBy: engine.replica)
+        }
         try checker.checkHeartbeat(inputs, effects, of: engine.replica)
         try checkStamps(effects, of: engine, at: node)
         let hasTicked = if case .tick? = inputs.first { true } else { false }
@@ -149,6 +156,9 @@ extension SimulatedCluster {
         for effect in keepingWatchesInOrder(effects) {
             try perform(effect, at: node, engine)
             if case .raiseFolder = effect, !nodes[node].isRunning { return }
+        }
+        if nodes[node].journal.isKept, engine.state.machine.hasArchive, checker.discards.nodes[node]?.start == nil {
+            checker.discards.nodes[node, default: .init()].start = nodes[node].engine?.state.history.nextPosition
         }
         if engine.hasDeferredWork { planDeferredTurn(of: node) }
     }
@@ -173,6 +183,8 @@ extension SimulatedCluster {
         case .load(let peer, let from, let bytes):
             report.coverage.add(.loadsFromDisk)
             try step(node, [.loaded(for: peer, entries: try load(node, from: from, maxBytes: bytes))])
+        case .reply(let client, let response) where client.connection == Self.maintenanceConnection:
+            try takeMaintenanceAnswer(response, to: client.request, at: node)
         case .reply(let client, let response):
             try checker.freshReads.answered(response, client, at: node, index: engine.state.index)
             if case .failed(let error) = response, error.code == .overloaded { report.coverage.add(.requestsShed) }
@@ -181,7 +193,6 @@ extension SimulatedCluster {
             throw Violation("node \(nodes[node].id) halts: \(reason)")
         case .transfer(let peer, let transfer):
             if case .askContentsAt = transfer { report.coverage.add(.unidentifiedSnapshots) }
-            if case .archive(let bytes) = transfer { countArchiveMessage(bytes) }
             send(transfer, from: node, to: Int(peer.rawValue) - 1)
         case .answer(let peer, let question) where question.isAboutBlock: try answerBlock(question, to: peer, at: node)
         case .answer(let peer, let question): plan(.answer(to: peer, question), at: node)
@@ -192,28 +203,36 @@ extension SimulatedCluster {
                     of: block, copies, with: nodes[node].log!, candidates: setup.settings.combinedCandidates),
                 at: node)
         case .takeSnapshot(let state, let last):
-            try checkLoadable(state, at: node)
-            try nodes[node].journal.sync()
+            // A state that has waited for the archive can only be saved.
+            try checkLoadable(nodes[node].journal.isKept ? engine.state : state, at: node)
+            try checkArchive(beforeSnapshotOf: state, at: node)
             plan(.take(state, upTo: last), at: node)
         case .computeDigest(let state):
             try step(node, [.digestComputed(state.index, state.machine.fingerprint())])
-        case .eraseLog: throw Violation("node \(nodes[node].id) erases its log, which no client has asked for")
+        case .eraseLog: try eraseLog(at: node)
         case .raiseFolder(let format): try raiseFolder(of: node, to: format)
         case .backup: throw Violation("no client has asked for a backup")
-        case .journal(let work): perform(work, at: node)
+        case .journal(let work): try perform(work, at: node)
         case .openSnapshot(let snapshot, let table): plan(.open(snapshot, table: table), at: node)
         case .storeChunk(let snapshot, let number, let bytes): plan(.put(snapshot, number: number, bytes), at: node)
-        case .finishSnapshot(let snapshot, let readingState):
-            try nodes[node].journal.sync()
-            plan(.finish(snapshot, readingState: readingState), at: node)
+        case .finishSnapshot(let snapshot, let readingState): plan(.finish(snapshot, readingState: readingState), at: node)
         case .release(let index): try release(through: index, at: node)
         case .meet(let peer, let opening): try note(growth: opening, of: peer, at: node)
         case .notice(.installedSnapshot(let index)):
             report.coverage.add(.snapshotInstalls)
+            checker.discards.nodes[node]?.start = nil
             trace.note(time, "node \(nodes[node].id) continues from the snapshot at \(index)")
         case .notice(.members(let configuration)):
             for peer in configuration.removed { network.part(node, Int(peer.rawValue) - 1) }
         case .notice(.memoryIsShort(true, _, _)): report.coverage.add(.memoryShort)
+        case .notice(.archive(let part, .skipped(let positions))):
+            try check(positions, of: part, discardedFor: .replicated, at: node)
+        case .notice(.archive(let part, .overflow)):
+            throw Violation("node \(nodes[node].id) has too many \(part.contents) queued")
+        case .notice(.snapshotBeforeArchive(_, true)):
+            guard engine.replica.headroom != .ample else { throw Violation("node \(nodes[node].id) forces a snapshot") }
+            checker.discards.excuse(RangeSet(0..<engine.state.history.nextPosition), of: .finished)
+            checker.discards.excuse(RangeSet(0..<engine.state.history.nextPosition), of: .events)
         case .notice(.snapshotRepaired): report.coverage.add(.snapshotsRepaired)
         case .notice:
             break

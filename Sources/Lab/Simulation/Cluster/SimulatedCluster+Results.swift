@@ -1,4 +1,5 @@
 import BoardState
+import Consensus
 import NodeEngine
 import WireFormat
 
@@ -21,7 +22,10 @@ extension SimulatedCluster {
 
     /// Judges the answer to a read of `SimulatedResults`.
     mutating func takeResult(_ response: Response, to query: Query, _ client: Int) throws(Violation) {
-        let (results, askedAt) = (checker.reference.results, clients[client].choices.results?.askedAt ?? 0)
+        var (results, askedAt) = (checker.reference.results, clients[client].choices.results?.askedAt ?? 0)
+        // Before format 5, a purge is lost with its mark.
+        let machine = checker.reference.state.machine
+        if mayHaveLostArchive { results.firstLastingPurge = machine.format >= .five ? machine.purges.start : .max }
         switch (query, response) {
         case (.job(_, let id), .job(let job)) where job.id == id: try results.check(job, askedAt: askedAt, &report.coverage)
         case (.flow(_, .parents(let id, let cursor, let limit)), .flow(.related(let page))):

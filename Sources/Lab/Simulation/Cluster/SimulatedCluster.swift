@@ -52,7 +52,7 @@ package struct SimulatedCluster {
         var random = SplitMix64(seed: seed)
         plan = given ?? FaultPlan(seed: seed)
         let workload = Workload(seed: seed, plan: plan)
-        setup = ClusterSetup(nodes: count, workload: workload, smallBudgets: plan.smallBudgets, &random)
+        setup = ClusterSetup(nodes: count, workload: workload, plan: plan, &random)
         hostile = HostileClients(seed: plan.hostility ^ seed)
         nodes = []
         // An upgrade may have begun already, but not on this node.
@@ -94,7 +94,7 @@ package struct SimulatedCluster {
     static func node(
         _ id: NodeID, file: [NodeID], seed: UInt64, _ plan: FaultPlan, _ workload: Workload, _ random: inout SplitMix64
     ) -> SimulatedNode {
-        var node = SimulatedNode(id: id, journal: SimulatedJournal(isKept: workload.hasJournals, seed: seed, node: id))
+        var node = SimulatedNode(id: id, journal: SimulatedJournal(workload, seed: seed, node: id))
         if workload.memoryScale > 0 { node.installed.memoryBytes = workload.memoryScale * ((9 + random.below(12)) << 10) }
         let (skew, drift) = (plan.clockSkew, plan.clockDrift)
         if skew > 0 { node.clock.skew = Int64(random.below(2 * skew)) - Int64(skew) }

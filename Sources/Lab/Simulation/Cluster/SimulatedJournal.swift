@@ -1,34 +1,66 @@
+import BoardRules
 import Consensus
 import DiskSimulation
 import EventLog
 import NodeEngine
 import NodeStorage
+import WireFormat
 
-/// The event journal of a simulated node. It has its own disk.
+/// The archive of a simulated node. It has its own disk.
 struct SimulatedJournal {
     /// Small enough that watches read old events from the journal, and enough for those that the journal can lack after a
     /// crash: the rest of a page.
     static let rememberedEvents = 300
+    /// No run fills an archive of this size.
+    static let ampleBytes: UInt64 = 1 << 24
+
+    /// What the files have let go of since it was last checked.
+    final class Discards {
+        var all: [(part: ArchivePart, discard: Discard)] = []
+    }
+
+    /// What is on its way between the engine and the files, in order.
+    struct Queues {
+        var work: [JournalWork] = []
+        var reports: [JournalReport] = []
+        var isSyncing = false
+        /// The disk does nothing until then.
+        var stalledUntil: UInt64 = 0
+    }
 
     let disk = SimulatedDisk()
     let isKept: Bool
+    let options: JournalOptions
+    let discards = Discards()
     /// Nil while the node is down.
     private(set) var service: JournalService?
+    var queues = Queues()
     var random: SplitMix64
+    /// When its disk has room again.
+    var shortUntil: UInt64 = 0
+    /// Where its finished jobs ended in its last few rounds of upkeep, the oldest first.
+    var reportedEnds: [UInt64] = []
 
-    init(isKept: Bool, seed: UInt64, node: NodeID) {
-        self.isKept = isKept
+    init(_ workload: Workload, seed: UInt64, node: NodeID) {
+        isKept = workload.hasJournals
         random = SplitMix64(seed: seed, for: "journal \(node)")
+        let isSmall = workload.hasUnequalRetention && random.below(3) > 0
+        var options = JournalOptions(maxBytes: isSmall ? (14 + random.below(16)) << 10 : Self.ampleBytes)
+        // Files of two pages, so that a run has several.
+        options.mostSegmentBytes = 8 << 10
+        options.freeBytes = random.below(2) << 12
+        self.options = options
     }
 
     /// The process starts.
     mutating func open() throws {
         guard isKept else { return }
         disk.kill()
-        // Files of two pages, so that a run has several.
-        var options = JournalOptions(maxBytes: 1 << 24)
-        options.mostSegmentBytes = 8 << 10
-        service = try JournalService(on: disk, cluster: "simulated", options: options, finished: options)
+        let service = try JournalService(on: disk, cluster: "simulated", options: options, finished: options)
+        for part in ArchivePart.allCases {
+            service.files(of: part)?.willDiscard = { [discards] in discards.all.append((part, $0)) }
+        }
+        (self.service, queues) = (service, Queues())
     }
 
     /// The process ends. If power fails too, writes are lost: none of them was synced.
@@ -37,7 +69,13 @@ struct SimulatedJournal {
         if withPower { disk.crash(using: &random) } else { disk.kill() }
     }
 
-    func sync() throws { try disk.sync(journalFiles: service?.takeUnsynced() ?? []) }
+    /// What its disk would still hold after the worst power loss, whatever the node believes.
+    func durable() throws -> PerPart<RangeSet<UInt64>> {
+        let copy = disk.copy()
+        copy.crash { _ in .old }
+        copy.capacity = .max
+        return PerPart(try JournalService(on: copy, cluster: "simulated", options: options, finished: options).held)
+    }
 
     /// Whether it has all events since the first one.
     var isWhole: Bool { service?.oldest == 1 }
@@ -45,8 +83,14 @@ struct SimulatedJournal {
 
 /// A task of a node's journal.
 enum JournalTask {
-    /// Tell the engine how far the journal reaches back.
-    case tell
+    /// Carry out the work that waits.
+    case work
+    /// Give the engine the reports that wait.
+    case report
     case read(UInt64, JournalQuestion)
-    case report(JournalReport)
+    case sync([String])
+    case endShortage
+    case logErased(LogIndex)
+    /// An operator repeats a request so many more times.
+    case ask(MaintenanceStep, times: Int)
 }

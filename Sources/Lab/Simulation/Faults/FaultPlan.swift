@@ -46,7 +46,8 @@ package struct FaultPlan: Sendable, Equatable {
     /// A node comes back with a copy of its data folder from an earlier time. Together with corruption this affects at any time a
     /// minority only.
     package var oldCopyEvery: UInt64 = 0
-    /// A node's archive is damaged or emptied, while other voters hold all of it.
+    /// A node's archive hangs, fails or is short of space; is damaged or emptied, while other voters hold all of it; or an operator
+    /// erases it, or declares or acknowledges a loss.
     package var archiveLossEvery: UInt64 = 0
     /// 1: power may also fail late in a batch's disk calls, such as while a new segment is created.
     package var deepPowerLoss: UInt64 = 0
@@ -141,7 +142,7 @@ package struct FaultPlan: Sendable, Equatable {
         if random.below(5) < 3 { (calmEvents, hasCalmUpgrade) = (1 + random.below(40), random.below(2) == 0) }
         drawFormats(seed)
         drawMemberChanges(seed)
-        if var random = SplitMix64(seed: seed, for: "archive", percent: 60) { archiveLossEvery = 100 + random.below(1000) }
+        if var random = SplitMix64(seed: seed, for: "archive", percent: 75) { archiveLossEvery = 50 + random.below(500) }
     }
 
     private mutating func drawFormats(_ seed: UInt64) {

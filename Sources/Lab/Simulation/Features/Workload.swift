@@ -15,6 +15,10 @@ struct Workload {
     /// Not 0: each node has a memory limit of its own, this many times 9 to 20 KiB. Under the smallest, few jobs are posted.
     let memoryScale: UInt64
     let hasJournals: Bool
+    /// Most nodes' archives have small limits, each its own.
+    let hasUnequalRetention: Bool
+    /// The disks of the archives run short of space.
+    let hasShortArchives: Bool
     /// Cancel, time limits, checkpoints, parents and jobs that leave the memory.
     let hasResults: Bool
     /// Exchanges beside single commands, callers' sessions and unstarted abandons.
@@ -33,6 +37,8 @@ struct Workload {
         var memory = SplitMix64(seed: seed, for: "memory limits", percent: 33)
         memoryScale = (memory?.below(4)).map { [1, 1, 2, 4][Int($0)] } ?? 0
         hasJournals = has("journals", percent: 50)
+        hasUnequalRetention = has("retention", percent: 30) && hasJournals && plan.firstFormat >= .four
+        hasShortArchives = has("short archives", percent: 40) && hasJournals && plan.firstFormat >= .four
         hasResults = has("results", percent: 25) && plan.lastFormat >= .three
         hasExchanges = has("exchanges", percent: 60) && plan.lastFormat >= .four
         hasWorkflows = has("workflows", percent: 30) && plan.lastFormat >= .four
