@@ -167,8 +167,8 @@ import WireFormat
         var (acceptor, dialler) = (acceptor, dialler)
         let newer = PeerCodec.encode(
             PeerHello(
-                formats: FormatRange(5, 6), cluster: "c", from: NodeID(1), to: NodeID(2), nonce: Array(repeating: 1, count: 32)))
-        let line = "no common protocol format: the other side supports formats 5 to 6, this side formats 1 to 4"
+                formats: FormatRange(6, 7), cluster: "c", from: NodeID(1), to: NodeID(2), nonce: Array(repeating: 1, count: 32)))
+        let line = "no common protocol format: the other side supports formats 6 to 7, this side formats 1 to 5"
         guard case .refuse(let answer, let reason) = try Self.body(newer).withUnsafeBytes({ try acceptor.take($0) }) else {
             Issue.record("not refused")
             return
@@ -178,7 +178,7 @@ import WireFormat
         #expect(try Self.body(answer).withUnsafeBytes { try PeerCodec.decodeHello($0) }.formats == PeerHello.formats)
         let back = PeerCodec.encode(
             PeerHello(
-                formats: FormatRange(5, 6), cluster: "c", from: NodeID(2), to: NodeID(1), nonce: Array(repeating: 1, count: 32)))
+                formats: FormatRange(6, 7), cluster: "c", from: NodeID(2), to: NodeID(1), nonce: Array(repeating: 1, count: 32)))
         #expect(throws: WireError(line)) { try Self.body(back).withUnsafeBytes { try dialler.take($0) } }
     }
 

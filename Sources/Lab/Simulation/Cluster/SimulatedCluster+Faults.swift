@@ -89,7 +89,8 @@ extension SimulatedCluster {
     mutating func correctClocks() {
         report.coverage.add(.correctedClocks)
         faults.correctedAt = time
-        for node in nodes.indices { nodes[node].clock.skew -= Int64(plan.clocksAhead) }
-        trace.note(time, "all wall clocks are set back by \(plan.clocksAhead) ms")
+        let ahead = plan.clocksAhead
+        for node in nodes.indices { nodes[node].clock.skew -= Int64(ahead) }
+        trace.note(time, "all wall clocks are set back by \(ahead) ms")
     }
 }

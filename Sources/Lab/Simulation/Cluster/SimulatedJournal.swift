@@ -43,13 +43,13 @@ struct SimulatedJournal {
 
     init(_ workload: Workload, seed: UInt64, node: NodeID) {
         isKept = workload.hasJournals
-        random = SplitMix64(seed: seed, for: "journal \(node)")
+        var random = SplitMix64(seed: seed, for: "journal \(node)")
         let isSmall = workload.hasUnequalRetention && random.below(3) > 0
         var options = JournalOptions(maxBytes: isSmall ? (14 + random.below(16)) << 10 : Self.ampleBytes)
         // Files of two pages, so that a run has several.
         options.mostSegmentBytes = 8 << 10
         options.freeBytes = random.below(2) << 12
-        self.options = options
+        (self.options, self.random) = (options, random)
     }
 
     /// The process starts.
