@@ -49,6 +49,9 @@ struct SimulateCommand: AsyncParsableCommand {
     @Flag(help: "Of these seeds, run only those with workflows.")
     var workflows = false
 
+    @Flag(help: "Of these seeds, run only those with an archive of finished jobs.")
+    var archive = false
+
     @Flag(help: "Fail if any kind of fault, state or pair of features was never reached.")
     var requireAll = false
 
@@ -84,7 +87,8 @@ struct SimulateCommand: AsyncParsableCommand {
     private func sweep(_ size: Int, isFirstFailure: Bool) throws -> SimulationSweep {
         let length: SimulatedCluster.Length = steps.map { .steps($0) } ?? .milliseconds(milliseconds ?? 15_000)
         var sweep = SimulationSweep(nodes: size, length: length)
-        let wanted: [Feature?] = [members ? .members : nil, flow ? .groups : nil, workflows ? .workflows : nil]
+        var wanted: [Feature?] = [members ? .members : nil, flow ? .groups : nil, workflows ? .workflows : nil]
+        if archive { wanted += [.journals, .results] }
         for number in seed..<seed + seeds where wanted.allSatisfy({ $0?.isDrawn(by: number) ?? true }) {
             CrashNote.set(seed: number, nodes: size)
             guard let failure = sweep.run(seed: number) else { continue }

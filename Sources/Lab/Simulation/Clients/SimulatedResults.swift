@@ -13,6 +13,8 @@ struct SimulatedResults {
     private var random: SplitMix64
     private var known: [JobID] = []
     private var held: [ClaimCredential] = []
+    /// The jobs that it has consumed, and not purged for that reason, the oldest first.
+    private var consumed: [JobID] = []
     private var isConfigured = false
     /// The question for the rest of a job's parents.
     var nextPage: FlowQuery?
@@ -36,6 +38,10 @@ struct SimulatedResults {
             return .board(.configure(board: Self.board, settings, resets: false))
         }
         if random.below(3) > 0, let claim = held.popLast() { return .board(work(on: claim)) }
+        // By then, some nodes have this job in other files than the mark.
+        if hasArchive, consumed.count > 1, random.below(4) == 0 {
+            return .board(.purge(board: Self.board, job: consumed.removeFirst()))
+        }
         let dice = random.below(100)
         if dice < 20 || known.isEmpty { return .board(.post(board: Self.board, jobs: [newJob(), newJob()])) }
         let job = anyJob()
@@ -59,6 +65,7 @@ struct SimulatedResults {
     mutating func took(_ outcome: Outcome) {
         switch outcome {
         case .done: isConfigured = true
+        case .changed(let job) where job.state == .complete && random.below(2) == 0: consumed.append(job.id)
         case .posted(let jobs, _): known = (known + jobs.map(\.id)).suffix(10)
         case .claimed(let jobs):
             held += jobs.map { ClaimCredential(board: Self.board, job: $0.id, who: $0.owner ?? "", fence: $0.fence) }

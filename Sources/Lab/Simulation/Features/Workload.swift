@@ -39,7 +39,7 @@ struct Workload {
         hasJournals = has("journals", percent: 50)
         hasUnequalRetention = has("retention", percent: 30) && hasJournals && plan.firstFormat >= .four
         hasShortArchives = has("short archives", percent: 40) && hasJournals && plan.firstFormat >= .four
-        hasResults = has("results", percent: 25) && plan.lastFormat >= .three
+        hasResults = has("results", percent: hasUnequalRetention || hasShortArchives ? 60 : 25) && plan.lastFormat >= .three
         hasExchanges = has("exchanges", percent: 60) && plan.lastFormat >= .four
         hasWorkflows = has("workflows", percent: 30) && plan.lastFormat >= .four
     }
