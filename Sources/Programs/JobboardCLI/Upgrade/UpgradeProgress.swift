@@ -1,5 +1,6 @@
 import Jobboard
 import CommandSupport
+import Primitives
 import WireFormat
 
 /// How far the upgrade of a cluster has come, according to its nodes.
@@ -19,10 +20,12 @@ struct UpgradeProgress {
     /// The newest format that the cluster or any folder has.
     private var reached: UInt16 { max(format, formats.map(\.folder).max() ?? 1) }
     /// The oldest release that may open every folder, or else the last one that is ruled out.
-    private var earlierRelease: String { reached == 1 ? "0.1.0" : "0.2.0" }
+    private var earlierRelease: String { "0.\(min(reached, Self.lastEarlierFormat)).0" }
+    /// Release 0.N.0 has brought format N.
+    private static let lastEarlierFormat = DataFormat.newest.rawValue - 1
     /// Whether an earlier release can open every folder; nil if that depends on a node that did not answer.
     var canGoBack: Bool? {
-        guard reached <= 2 else { return false }
+        guard reached <= Self.lastEarlierFormat else { return false }
         return formats.count == reports.count ? true : nil
     }
 
