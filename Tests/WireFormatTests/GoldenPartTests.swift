@@ -16,6 +16,7 @@ struct GoldenPartTests {
     @Test func `the steps of maintenance keep their bytes`() {
         let steps: [MaintenanceStep] = [.eraseLog(through: 7), .eraseArchive(through: 8), .snapshot, .declareLost]
         #expect(steps.map { step in written { $0.maintenance(step) } } == [[1, 7], [2, 8], [3], [4]])
+        #expect(written { $0.maintenance(.acknowledgeLoss(.finished, RangeSet(3..<10))) } == [5, 1, 1, 3, 7])
     }
 
     @Test func `a backup's requests for the archive keep their bytes`() {
@@ -33,6 +34,11 @@ struct GoldenPartTests {
         status[.finished] = part
         status.lastBeforeRestore = 14
         #expect(written { $0.archiveStatus(status) } == [5, 10, 11, 12, 13, 6, 10, 11, 12, 13, 14])
+        var details = ArchiveStatus.Details()
+        (details.lostPositions, details.acknowledged, details.underReplicated) = (RangeSet(3..<10), 4, 5)
+        (details.oldestHeld, details.maxBytes, details.maxAge, details.holdsBackWrites) = (6, 7, 8, true)
+        status[.finished].details = details
+        #expect(written { $0.archiveDetails(status) } == [0, 1, 2, 1, 3, 7, 4, 5, 6, 7, 8])
     }
 
     @Test func `a hello's moved receiver and retired generations keep their bytes`() {

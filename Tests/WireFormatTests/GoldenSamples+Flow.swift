@@ -90,6 +90,8 @@ extension GoldenSamples {
         ("stepSchedule", .stepSchedule(step), "8e00ac0205010164017303d00fd20f0401d00f"),
         ("planArchive", .planArchive(.finished, archivePlan), "8f00ac020501010501070201140301018008e807"),
         ("stepStoredPurge", .stepStoredPurge(StoredPurgeStep(operation: 9, positions: 1..<7, jobs: [])), "9000ac02050109010600"),
+        ("planFullArchive", .planArchive(.finished, fullPlan), "9100ac020501010501070201140301018008e80701070106"),
+        ("stepStoredPurgeWithEarlierRuns", .stepStoredPurge(stepWithEarlierRun), "GOLD"),
     ]
 
     private static var archivePlan: ArchivePlan {
@@ -97,6 +99,22 @@ extension GoldenSamples {
         (plan.first, plan.lost, plan.limits) = (5, RangeSet(7..<9), [ArchivePlan.Limits(node: 1, bytes: 1024, age: 1000)])
         plan.skipped = RangeSet(20..<23)
         return plan
+    }
+
+    private static var fullPlan: ArchivePlan {
+        var plan = archivePlan
+        (plan.acknowledged, plan.erased) = (RangeSet(7..<8), 6)
+        return plan
+    }
+
+    private static var stepWithEarlierRun: StoredPurgeStep {
+        let time = JobTimestamp(milliseconds: 5)
+        let job = Job(
+            id: id, board: "d", name: "n", details: [], priority: .normal, createdOn: time, position: 1, state: .complete,
+            lastModified: time)
+        var step = StoredPurgeStep(operation: 9, positions: 1..<7, jobs: [])
+        step.earlierRuns = [FinishedJob(job, consumed: 3)]
+        return step
     }
 
     static let flowQueries: [(name: String, value: Query, golden: String)] = [
