@@ -23,6 +23,8 @@ struct DiscardCheck {
     /// What a fault or a restart has taken from a disk on which it was durable.
     var taken = Positions(all: RangeSet())
     var isLossDeclared = false
+    /// The purges before this position have left the ledger, and were checked then.
+    var erased: UInt64 = 0
 
     /// Whether answers may lack something for a reason that the guarantees allow.
     var allowsGaps: Bool { isLossDeclared || excused != Positions(all: RangeSet()) }

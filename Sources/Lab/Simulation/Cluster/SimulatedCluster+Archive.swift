@@ -126,7 +126,7 @@ extension SimulatedCluster {
     }
 
     /// Nil in a hole. Only this position is searched, so no mark hides the record.
-    private func stored(_ id: JobID, at position: UInt64, in service: JournalService) -> FinishedJob?? {
+    func stored(_ id: JobID, at position: UInt64, in service: JournalService) -> FinishedJob?? {
         let search = FinishedSearch(board: SimulatedResults.board, keys: [.job(.init(id: id))])
         guard case .finished(let found, _, _) = service.answer(.finished(search, SearchRange(position..<position + 1))) else {
             return nil

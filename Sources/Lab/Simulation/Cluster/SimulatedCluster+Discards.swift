@@ -4,6 +4,7 @@ import DiskSimulation
 import EventLog
 import NodeEngine
 import NodeStorage
+import WireFormat
 
 /// Checks that nothing leaves the archive without an order.
 extension SimulatedCluster {
@@ -107,6 +108,25 @@ extension SimulatedCluster {
         }
     }
 
+    /// Once the ledger forgets a purge, no member may have the job without having met the purge, not even one that is down.
+    mutating func checkForgottenPurges() throws {
+        guard let erased = checker.reference.state.machine.archive[.finished]?.erased, erased > checker.discards.erased else {
+            return
+        }
+        checker.discards.erased = erased
+        let events = checker.reference.events.prefix(Int(erased) - 1).filter { $0.board == SimulatedResults.board }
+        let purges = events.filter { $0.kind == .purged && $0.position >= checker.reference.state.machine.purges.start }
+        for node in nodes where !purges.isEmpty && checker.members.committed.voters.contains(node.id) {
+            let files = try node.journal.copyOfFiles()
+            for purge in purges {
+                guard let id = purge.job, let consume = events.first(where: { $0.job == id && $0.kind == .consumed }),
+                    case .some(.some) = stored(id, at: consume.position, in: files), node.journal.reportedEnd <= purge.position
+                else { continue }
+                throw Violation("the purge of job \(id) is forgotten, but node \(node.id) has the job and knows nothing of that")
+            }
+        }
+    }
+
     /// A leader must not go on with a change of members that takes the only copy of something from a node with room.
     func checkArchives(leavingWith configuration: Configuration, ledBy replica: Replica) throws {
         guard setup.workload.hasJournals, let first = checker.reference.state.machine.archive[.finished]?.first else { return }
@@ -114,7 +134,9 @@ extension SimulatedCluster {
         let areHeard = configuration.members.allSatisfy { replica.silence(of: $0) ?? .max < setup.settings.archiveInterval }
         guard areHeard, staying.allSatisfy({ nodes[$0].journal.options.maxBytes == SimulatedJournal.ampleBytes }) else { return }
         for node in nodes.indices where configuration.oldVoters.contains(nodes[node].id) && !staying.contains(node) {
-            guard checker.discards.nodes[node]?.wasShort != true else { continue }
+            let shortUntil = nodes[node].journal.shortUntil
+            guard shortUntil == 0 || time > shortUntil + 1_000_000, nodes[node].engine?.status.archive[.finished].isShort == false
+            else { continue }
             var only = try nodes[node].journal.durable().finished.subtracting(RangeSet(0..<first))
             only.subtract(checker.discards.taken.finished)
             for other in staying {

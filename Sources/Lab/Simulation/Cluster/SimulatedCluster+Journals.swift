@@ -31,6 +31,7 @@ extension SimulatedCluster {
                 if case .store(let page) = work, page.positions.upperBound % 8 == 0 { service.finished?.flush() }
                 if case .tended(let holdings, _) = result {
                     nodes[node].journal.reportedEnds = nodes[node].journal.reportedEnds.suffix(4) + [holdings.finished.end]
+                    nodes[node].journal.reportedEnd = max(nodes[node].journal.reportedEnd, holdings.finished.end)
                 }
                 if case .filled(_?) = result { report.coverage.add(.holesFilled) }
                 tell(result, at: node)

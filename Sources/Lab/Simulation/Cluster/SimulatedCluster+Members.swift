@@ -81,7 +81,7 @@ extension SimulatedCluster {
         let (id, node) = (NodeID(UInt64(nodes.count + 1)), nodes.count)
         nodes.append(Self.node(id, file: currentFile(for: id), seed: report.seed, plan, setup.workload, &random))
         trace.note(time, "node \(id) is installed")
-        if setup.workload.hasShortArchives, phase == .faulty, random.below(3) > 0 { shorten(node, for: 5_000_000) }
+        if setup.workload.hasShortArchives, phase == .faulty, random.below(4) > 0 { shorten(node, for: 10_000_000) }
         queue.plan(.start(node: node), at: time + 1)
         queue.plan(.tick(node: node), at: time + 1000)
         if plan.oldCopyEvery > 0 { queue.plan(.growth(node: node), at: time + Self.growthPause) }

@@ -149,6 +149,7 @@ extension SimulatedCluster {
             trace.note(time, "node \(nodes[node].id) commits entry \(engine.replica.commit)")
             try checker.checkCommitted(engine, from: before.commit + 1, nodes, &report.coverage)
             try checkEndedSessions()
+            try checkForgottenPurges()
             recordBulkChanges()
         }
         try checkMemory(engine, after: inputs, wasLeader: before.leads, in: before.term)

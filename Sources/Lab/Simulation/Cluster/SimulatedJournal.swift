@@ -40,6 +40,8 @@ struct SimulatedJournal {
     var shortUntil: UInt64 = 0
     /// Where its finished jobs ended in its last few rounds of upkeep, the oldest first.
     var reportedEnds: [UInt64] = []
+    /// The furthest that they have ever reached.
+    var reportedEnd: UInt64 = 0
 
     init(_ workload: Workload, seed: UInt64, node: NodeID) {
         isKept = workload.hasJournals
@@ -70,11 +72,13 @@ struct SimulatedJournal {
     }
 
     /// What its disk would still hold after the worst power loss, whatever the node believes.
-    func durable() throws -> PerPart<RangeSet<UInt64>> {
+    func durable() throws -> PerPart<RangeSet<UInt64>> { PerPart(try copyOfFiles(afterPowerLoss: true).held) }
+
+    func copyOfFiles(afterPowerLoss: Bool = false) throws -> JournalService {
         let copy = disk.copy()
-        copy.crash { _ in .old }
+        if afterPowerLoss { copy.crash { _ in .old } }
         copy.capacity = .max
-        return PerPart(try JournalService(on: copy, cluster: "simulated", options: options, finished: options).held)
+        return try JournalService(on: copy, cluster: "simulated", options: options, finished: options)
     }
 
     /// Whether it has all events since the first one.
