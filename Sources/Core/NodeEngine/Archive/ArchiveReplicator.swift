@@ -171,7 +171,9 @@ struct ArchiveReplicator: Sendable {
 
     /// No replay reaches behind a snapshot, so the pages before it must first be safe.
     mutating func prepareSnapshot(now: UInt64, into effects: inout [EngineEffect]) -> SnapshotTicket {
-        let ticket = SnapshotTicket(sync: sync(into: &effects), ends: queue.ends, deadline: now + 2 * reports.freshness)
+        // The last report also covers what the replay at the start has written.
+        let ends = PerPart { max(queue.ends[$0], reports.own?[$0].end ?? 0) }
+        let ticket = SnapshotTicket(sync: sync(into: &effects), ends: ends, deadline: now + 2 * reports.freshness)
         syncs.awaitedUntil = ticket.deadline
         return ticket
     }

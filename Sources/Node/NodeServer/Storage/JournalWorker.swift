@@ -135,10 +135,16 @@ final class JournalWorker: @unchecked Sendable {
         if oldest != reported.oldest { report(.journal(.oldest(oldest))) }
         if reach != reported.reach { report(.journal(.reach(reach))) }
         reported = (oldest, reach)
-        if let failure = service.takeFailure(), messages.take() != nil {
-            logger.warning("old events were lost", metadata: [LogKey.reason: "\(failure)"])
+        for part in ArchivePart.allCases {
+            guard let failure = service.files(of: part)?.takeFailure(), messages.take() != nil else { continue }
+            let metadata: Logger.Metadata = [LogKey.reason: "\(failure)"]
+            if service.stuckBytes[part] > 0 {
+                logger.warning("can't write old events or finished jobs; retrying", metadata: metadata)
+            } else if part == .events {
+                logger.warning("old events were lost", metadata: metadata)
+            } else {
+                logger.warning("finished jobs were lost on this node", metadata: metadata)
+            }
         }
-        guard let failure = service.finished?.takeFailure(), messages.take() != nil else { return }
-        logger.warning("finished jobs were lost on this node", metadata: [LogKey.reason: "\(failure)"])
     }
 }

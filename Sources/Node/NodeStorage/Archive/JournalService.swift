@@ -85,7 +85,8 @@ package final class JournalService: EventRecorder {
     /// The report for pages of this size that it has taken.
     package func stored(_ bytes: PerPart<Int>) -> JournalReport { .stored(bytes, stuck: stuckBytes) }
 
-    var stuckBytes: PerPart<Int> { PerPart { files(of: $0)?.stuckBytes ?? 0 } }
+    /// What the disk has failed to write or to sync.
+    package var stuckBytes: PerPart<Int> { PerPart { files(of: $0)?.stuckBytes ?? 0 } }
 
     package func write(_ page: EventPage) {
         if next > 0, page[0].position != next {
