@@ -102,7 +102,7 @@ extension JournalWork {
         switch self {
         case .write(let page): (.events, page.position(at: 0)..<page.position(at: 0) + UInt64(page.count), page.byteCount)
         case .store(let page): (.finished, page.positions, page.byteCount)
-        case .read, .tend, .fill, .sync: nil
+        case .read, .tend, .fill, .beginArchive, .sync: nil
         }
     }
 }

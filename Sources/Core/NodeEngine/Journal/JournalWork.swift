@@ -13,6 +13,8 @@ package enum JournalWork: Sendable {
     case tend(ArchiveOrders)
     /// Store what a peer has copied for the start of a hole. `JournalReport.filled` answers.
     case fill(ArchivePart, hole: Range<UInt64>, [UInt8])
+    /// The cluster has format 4, so from now on nothing is discarded without an order. `JournalReport.stored` answers.
+    case beginArchive
     /// Make all pages so far durable. `JournalReport.synced` answers.
     case sync
 }

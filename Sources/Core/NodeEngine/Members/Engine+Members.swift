@@ -100,6 +100,9 @@ extension Engine {
     mutating func reportConfiguration(formerFormat: DataFormat) {
         guard let configuration = state.configuration else { return }
         if configuration.format > formerFormat { effects.append(.notice(.format(configuration.format))) }
+        if formerFormat < .four, state.machine.hasArchive, state.history.hasJournal {
+            archive.submit(.beginArchive, into: &effects)
+        }
         effects.append(.notice(.members(configuration)))
     }
 }

@@ -192,12 +192,12 @@ extension Engine {
         storeFinished(atLeast: 1)
         state = fetched
         state.continueRecording(of: history, storesFinished: storesFinished)
-        recordEvents()
         archive.installedSnapshot(before: state.history.nextPosition)
         snapshots.fetchedState = nil
         snapshots.schedule.installed()
         effects.append(.notice(.installedSnapshot(index: snapshot.index)))
         if state.configuration != configuration { reportConfiguration(formerFormat: format) }
+        recordEvents()
         // If the events that a watch missed are no longer kept, it ends with `compacted`.
         parked.watches.markAllLagging(at: next)
         parked.waits.wakeAll()

@@ -25,7 +25,7 @@ extension SimulatedCluster {
             case .sync:
                 nodes[node].journal.queues.isSyncing = true
                 plan(.sync(service.takeUnsynced()), at: node, after: 1 + nodes[node].journal.random.below(2 * plan.syncTime))
-            case .write, .store, .tend, .fill:
+            case .write, .store, .tend, .fill, .beginArchive:
                 let result = service.carryOut(work)
                 // A real node writes unfilled blocks every few seconds.
                 if case .store(let page) = work, page.positions.upperBound % 8 == 0 { service.finished?.flush() }

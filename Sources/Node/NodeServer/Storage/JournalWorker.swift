@@ -96,7 +96,7 @@ final class JournalWorker: @unchecked Sendable {
                 return gathered.bytes.finished
             }
             if bytes >= Self.gatheredBytes { flush() }
-        case .read, .tend, .fill:
+        case .read, .tend, .fill, .beginArchive:
             flush()
             queue.async { [self] in answer(service.carryOut(work)) }
         case .sync:

@@ -45,10 +45,7 @@ package final class JournalService: EventRecorder {
 
     package func prepareReads() { try? finished?.files.makeLastIndex() }
 
-    package func store(_ page: FinishedPage) {
-        if page.time > 0, !journal.isReplicated { beginArchive() }
-        finished?.store(page)
-    }
+    package func store(_ page: FinishedPage) { finished?.store(page) }
 
     package func cutFinished(at position: UInt64) { finished?.cut(at: position) }
 
@@ -76,6 +73,9 @@ package final class JournalService: EventRecorder {
         case .read(let number, let question): return .answer(number, answer(question))
         case .tend(let orders): return tend(orders)
         case .fill(let part, let hole, let blocks): return .filled(fill(hole, of: part, with: blocks))
+        case .beginArchive:
+            beginArchive()
+            return stored(PerPart(all: 0))
         case .sync: return didSync(failure: journal.disk.failure(syncing: takeUnsynced()))
         }
     }
