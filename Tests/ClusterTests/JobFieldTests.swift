@@ -58,7 +58,8 @@ import WireFormat
             for way in Interfaces.Way.allCases { try await postWaiting(way, &interfaces) }
             try await fillTheBoardsFields(&interfaces)
             try await fillTheWorkflowsFields(&interfaces)
-            #expect(interfaces.keysWithValues == Set(JobField.outputs.map(\.key)))
+            // The mark needs a loss, which Tests/FlowTests/test_lost_ranges.py makes.
+            #expect(interfaces.keysWithValues == Set(JobField.outputs.map(\.key)).subtracting(["may_be_outdated"]))
         } catch {
             Issue.record(error)
         }

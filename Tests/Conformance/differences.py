@@ -5,6 +5,7 @@ UNSEEN = {
     "Job.duplicate": "only the answer to a post has it, which test_posts.py checks",
     "Job.partial": "only a replayed answer has it",
     "Job.gone": "only a replayed answer has it",
+    "Job.may_be_outdated": "it needs a loss of the archive; each library has a test of its own",
     "Job.omitted_steps": "only lists have it",
     "Event.job": "it is the same as uuid",
     "Schedule.problem": "it needs a node that lacks the time zone",

@@ -20,6 +20,8 @@ struct ArchiveCluster {
         var isDown = false
         /// What it should store is lost on the way to its files.
         var dropsPages = false
+        /// It stores its events even then.
+        var keepsEvents = false
         /// What its peers copy for it is lost.
         var losesCopies = false
         /// The work for its files while its disk hangs; nil while that works.
@@ -129,7 +131,7 @@ struct ArchiveCluster {
         case .journal(.read(let number, .finished(let search, let range))) where nodes[node].stallsAtLookup:
             (nodes[node].stallsAtLookup, nodes[node].stalledWork) = (false, [.read(number, .finished(search, range))])
         case .journal(let work) where nodes[node].stalledWork != nil: nodes[node].stalledWork?.append(work)
-        case .journal(.write(let page)) where nodes[node].dropsPages:
+        case .journal(.write(let page)) where nodes[node].dropsPages && !nodes[node].keepsEvents:
             inputs.append((node, .journal(nodes[node].service.stored(PerPart(events: page.byteCount, finished: 0)))))
         case .journal(.store(let page)) where nodes[node].dropsPages && !page.positions.isEmpty:
             inputs.append((node, .journal(nodes[node].service.stored(PerPart(events: 0, finished: page.byteCount)))))

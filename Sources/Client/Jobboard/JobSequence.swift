@@ -29,6 +29,18 @@ public struct JobSequence: AsyncSequence, Sendable {
         source = .related("", fetch)
     }
 
+    /// The same jobs, with a report whenever a listing of stored jobs skips parts of the archive that all nodes have lost.
+    ///
+    ///     for try await job in client.storedJobs().onLostRanges({ print("skipped the positions \($0)") }) { … }
+    public func onLostRanges(_ report: @escaping @Sendable ([LostRange]) -> Void) -> JobSequence {
+        guard case .listing(let query, let fetch) = source else { return self }
+        return JobSequence(query) { query throws(JobboardError) in
+            let page = try await fetch(query)
+            if !page.lostRanges.isEmpty { report(page.lostRanges) }
+            return page
+        }
+    }
+
     /// An iterator that starts at the query's cursor.
     public func makeAsyncIterator() -> AsyncIterator {
         AsyncIterator(source: source)

@@ -24,16 +24,17 @@ extension JobboardClient {
         guard limit > 0 else { throw JobboardError(.invalidArgument, "limit must be at least 1") }
         var query = HistoryQuery(board: board ?? self.board, job: id, limit: 0)
         var newestFirst: [JobEvent] = []
-        var bytes = 0
+        var (bytes, mayBeOutdated) = (0, false)
         while true {
             query.limit = UInt32(clamping: limit - newestFirst.count)
             guard case .history(let page) = try await read(.history(query), consistency, timeout) else {
                 throw Self.unexpectedResponse
             }
             newestFirst += page.events.reversed()
+            mayBeOutdated = mayBeOutdated || page.mayBeOutdated
             for event in page.events { bytes += event.textBytes }
             guard !page.isLast, newestFirst.count < limit, bytes < textBytes, let next = page.events.first?.previous else {
-                return JobHistory(events: newestFirst.reversed())
+                return JobHistory(events: newestFirst.reversed(), mayBeOutdated: mayBeOutdated)
             }
             query.from = next
         }

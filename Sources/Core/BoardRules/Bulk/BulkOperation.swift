@@ -39,6 +39,8 @@ public struct BulkOperation: Sendable, Equatable {
     public package(set) var changed = 0
     /// How many match and were left as they are: they are claimed, or another job has their key by now.
     public package(set) var skipped = 0
+    /// For a purge of complete jobs: the parts of the archive from before its start that all nodes have lost. It skips them.
+    public package(set) var lostRanges: [LostRange] = []
     /// The posting position of the last job that it has looked at. It only rises, and no job ever changes its own. So no job is
     /// looked at twice.
     package var cursor: UInt64 = 0

@@ -14,6 +14,8 @@ public struct BulkPreview: Sendable, Equatable {
     public package(set) var cursor: Cursor?
     /// Jobs that were posted after this position were not looked at.
     public let position: UInt64
+    /// The parts of the archive that were not looked at, since all nodes have lost them.
+    public package(set) var lostRanges: [LostRange] = []
 
     package init(
         examined: Int, expected: Int, matched: Int, skipped: Int, sample: [Job], cursor: Cursor?, position: UInt64
@@ -63,5 +65,6 @@ public struct BulkPreview: Sendable, Equatable {
         skipped += next.skipped
         sample += next.sample.prefix(Self.mostSamples - min(sample.count, Self.mostSamples))
         cursor = next.cursor
+        lostRanges.merge(next.lostRanges)
     }
 }

@@ -29,6 +29,9 @@ public struct Job: Sendable, Equatable {
     /// Then the answer still has the job's `id`, `board` and `position`, and what the request did: the `state` in which it left
     /// the job, and the `owner`, `fence` and end of a claim. All other fields are empty.
     public package(set) var isGone = false
+    /// Whether this complete job may have been run again or purged since. Only happens if all nodes have lost a later part of
+    /// the archive, and its events were not at hand to rule that out.
+    public package(set) var mayBeOutdated = false
     /// When the job last changed.
     public package(set) var lastModified: JobTimestamp
     /// The worker that has claimed the job or, if it is complete, that consumed it; otherwise nil.

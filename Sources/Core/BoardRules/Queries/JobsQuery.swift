@@ -58,6 +58,8 @@ public struct JobsPage: Sendable, Equatable {
     public var cursor: JobsQuery.Cursor?
     /// The position of the last event that was applied on the node that answered.
     public var position: UInt64
+    /// The parts of the archive that this page of stored jobs has skipped, since all nodes have lost them.
+    public var lostRanges: [LostRange] = []
 
     /// Creates a page.
     public init(jobs: [Job], cursor: JobsQuery.Cursor?, position: UInt64) {

@@ -50,7 +50,7 @@ extension BoardMachine {
         }
         let operation = BulkOperation(id: lastPosition, want, startedOn: now, expected: expected)
         bulk.add(operation, remembered: limits.endedBulkOperations)
-        return operation
+        return withLosses(operation)
     }
 
     mutating func cancelBulk(_ operation: BulkOperation, into events: inout [JobEvent]) -> BulkOperation {
@@ -58,7 +58,7 @@ extension BoardMachine {
         operation.end(.cancelled, at: now)
         emit(.bulkDone, of: operation.request, id: operation.id, text: "cancelled", into: &events)
         bulk.replace(operation, remembered: limits.endedBulkOperations)
-        return operation
+        return withLosses(operation)
     }
 
     /// Looks at the next jobs of an operation, and changes those that match. Does nothing if its rate makes it wait
@@ -128,7 +128,15 @@ extension BoardMachine {
         return bulk.all.filter { operation in
             if !operation.isRunning { surplus -= 1 }
             return operation.isRunning || surplus < 0
-        }.reversed()
+        }.reversed().map(withLosses)
+    }
+
+    /// An operation for an answer. The state has its losses only in the archive's plan.
+    func withLosses(_ operation: BulkOperation) -> BulkOperation {
+        guard purgesArchive(operation.request), let lost = archive[.finished]?.lost, !lost.isEmpty else { return operation }
+        var operation = operation
+        operation.lostRanges = [LostRange](lost, in: 0..<operation.id)
+        return operation
     }
 
     package var runningBulkOperations: Int { bulk.running }

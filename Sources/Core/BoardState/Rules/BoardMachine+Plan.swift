@@ -63,7 +63,7 @@ extension BoardMachine {
         case .startBulk(let want): return .startBulk(want, try boardForBulk(want))
         case .cancelBulk(let id):
             guard let operation = bulk[id] else { throw BulkOperation.forgotten(id) }
-            return operation.isRunning ? .cancelBulk(operation) : .noOp(.bulk(operation))
+            return operation.isRunning ? .cancelBulk(operation) : .noOp(.bulk(withLosses(operation)))
         case .stepBulk(let id, let changes):
             guard let operation = bulk[id], operation.isRunning else { return .noOp(.done) }
             return .stepBulk(operation, changes: changes)

@@ -13,7 +13,8 @@ extension BoardMachine {
         case .changed(let changed, let followUps):
             return .changed(answer(changed, request.who, board).consumed(with: followUps))
         case .done: return .done
-        case .bulk(let id): return bulk[id].map { .bulk($0) } ?? .refused(BulkOperation.forgotten(id, outcome: .applied))
+        case .bulk(let id):
+            return bulk[id].map { .bulk(withLosses($0)) } ?? .refused(BulkOperation.forgotten(id, outcome: .applied))
         case .refused(let error): return .refused(error)
         case .exchanged(let kept): return .exchanged(outcomes(kept, again: request.operations))
         }

@@ -14,6 +14,8 @@ struct ArchiveScan: Sendable {
     let scan: FinishedScan
     /// What is left.
     let positions: Range<UInt64>
+    /// What was lost when the step began. It may have been found again by its end.
+    var lost = RangeSet<UInt64>()
 
     var client: ClientReference {
         switch purpose {
@@ -45,7 +47,8 @@ extension Engine {
             var scan = FinishedScan(
                 board: query.board, filter: query.filter, time: max(state.machine.now, time), limit: min(query.limit, 1000))
             (scan.isNewestFirst, scan.shortID) = (true, query.shortID)
-            wait(.scan(ArchiveScan(purpose: .list(client, query), scan: scan, positions: positions)), client)
+            let step = ArchiveScan(purpose: .list(client, query), scan: scan, positions: positions, lost: lostFinished)
+            wait(.scan(step), client)
         } catch {
             reply(.failed(error), to: client)
         }
@@ -84,17 +87,26 @@ extension Engine {
         switch step.purpose {
         case .purge(let operation, let term):
             if leader.term == term { propose(jobs, newest: newest, of: operation, in: step.positions.lowerBound..<next) }
-        case .preview(let client): answerPreview(current.map(\.0.job), next: next, last: step.positions.upperBound - 1, client)
+        case .preview(let client):
+            let lost = [LostRange](step.lost.union(lostFinished), in: step.positions.lowerBound..<next)
+            answerPreview(current.map(\.0.job), next: next, last: step.positions.upperBound - 1, lost: lost, client)
         case .list(let client, let query):
             var page = JobsPage(jobs: [], cursor: nil, position: state.machine.lastPosition)
-            for var job in current.compactMap(\.1?.job) {
-                guard [.inMemory, .onlyStored].contains(state.machine.match(of: job, at: time)) else { continue }
+            var (lost, searched) = (step.lost, step.positions)
+            lost.formUnion(lostFinished)
+            for record in current.compactMap(\.1) {
+                var job = record.job
+                let match = state.machine.match(of: job, at: time)
+                guard match == .inMemory || match == .onlyStored else { continue }
                 job.dropCheckpointAndSteps()
+                job.mayBeOutdated = match == .onlyStored && record.consumed < lost.ranges.last?.lowerBound ?? 0
                 page.jobs.append(job)
             }
             if !archived(.finished, in: step.scan.rest(of: step.positions, at: next)).isEmpty {
                 page.cursor = query.storedCursor(before: next)
+                searched = searched.clamped(to: next..<UInt64.max)
             }
+            page.lostRanges = [LostRange](lost, in: searched)
             reply(.jobs(page), to: client)
         }
     }

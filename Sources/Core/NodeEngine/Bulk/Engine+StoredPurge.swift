@@ -64,17 +64,19 @@ extension Engine {
         if let refusal = state.machine.validate(.startBulk(want)) { return reply(.failed(refusal), to: client) }
         let (end, time) = (min(last, state.machine.lastPosition) + 1, time)
         let scan = FinishedScan(board: want.board, filter: want.filter, time: time, limit: StoredPurgeStep.mostJobs)
-        wait(.scan(ArchiveScan(purpose: .preview(client), scan: scan, positions: min(position, end)..<end)), client)
+        let step = ArchiveScan(purpose: .preview(client), scan: scan, positions: min(position, end)..<end, lost: lostFinished)
+        wait(.scan(step), client)
     }
 
-    mutating func answerPreview(_ jobs: [Job], next: UInt64, last: UInt64, _ client: ClientReference) {
+    mutating func answerPreview(_ jobs: [Job], next: UInt64, last: UInt64, lost: [LostRange], _ client: ClientReference) {
         let matches = jobs.map { state.machine.match(of: $0, at: time) }
         let matched = matches.count { $0 != .deleted }
         let purged = zip(jobs, matches).filter { $1 != .superseded && $1 != .deleted }.map(\.0)
-        let preview = BulkPreview(
+        var preview = BulkPreview(
             examined: matched, expected: 0, matched: matched, skipped: matched - purged.count,
             sample: Array(purged.prefix(BulkPreview.mostSamples)),
             cursor: next > last ? .init(after: 0, last: last) : .init(archive: next, last: last), position: last)
+        preview.lostRanges = lost
         reply(.bulkPreview(preview), to: client)
     }
 }

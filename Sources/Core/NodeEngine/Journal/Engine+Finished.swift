@@ -22,21 +22,28 @@ extension Engine {
     private var mayFindFinished: Bool { state.machine.finished != nil || archivePlan(.finished) != nil }
 
     private mutating func find(_ search: FinishedSearch, for purpose: FinishedRead.Purpose, _ client: ClientReference) {
-        let read = FinishedRead(search, before: state.machine.lastPosition + 1, for: purpose, client)
+        var read = FinishedRead(search, before: state.machine.lastPosition + 1, for: purpose, client)
+        read.lost = lostFinished
         if mayFindFinished { wait(.finished(read), client) } else { finish(read) }
     }
 
     /// The next step of a search; nil if it has ended, and was answered.
     mutating func question(of read: FinishedRead) -> JournalQuestion? {
+        if let doubt = read.doubts.last { return .last(of: doubt.job, board: doubt.board, SearchRange(doubt.positions)) }
         if let (search, positions) = read.rest, let range = nextRange(of: .finished, in: positions) {
             return .finished(search, range)
         }
-        finish(read)
+        endSearch(read)
         return nil
     }
 
     mutating func take(_ answer: JournalAnswer, for read: FinishedRead) {
         var read = read
+        guard read.doubts.isEmpty else {
+            read.settleDoubt(with: answer)
+            return finishUnlessInDoubt(read)
+        }
+        read.lost.formUnion(lostFinished)
         switch answer {
         case .finished(let found, let before, let reach):
             read.take(found, before: before)
@@ -50,7 +57,17 @@ extension Engine {
             return reply(.failed(error), to: read.client)
         }
         let hasEnded = read.rest.flatMap { nextRange(of: .finished, in: $0.positions) } == nil
-        if hasEnded { finish(read) } else { parked.journal.add(.finished(read)) }
+        if hasEnded { endSearch(read) } else { parked.journal.add(.finished(read)) }
+    }
+
+    private mutating func endSearch(_ read: FinishedRead) {
+        var read = read
+        raiseDoubts(about: &read)
+        finishUnlessInDoubt(read)
+    }
+
+    private mutating func finishUnlessInDoubt(_ read: FinishedRead) {
+        if read.doubts.isEmpty { finish(read) } else { parked.journal.add(.finished(read)) }
     }
 
     private mutating func finish(_ read: FinishedRead) {
@@ -60,7 +77,11 @@ extension Engine {
         case .job, .owner, .subject:
             guard case .job(let wanted) = read.wanted.keys[0] else { preconditionFailure("a part is read by its id") }
             guard var job = found.first?.job else {
-                let error = BoardMachine.noJob(wanted.id, on: read.wanted.board)
+                var error = BoardMachine.noJob(wanted.id, on: read.wanted.board)
+                if read.hasLostLaterRun {
+                    let text = "job \(wanted.id) is forgotten: it was run again, and all nodes have lost its newer result"
+                    error = JobboardError(.notFound, text, reason: .forgotten)
+                }
                 return reply(.failed(records.isEmpty ? explained(error, read.reach) : error), to: read.client)
             }
             if let error = state.machine.deletion(of: job, at: time) { return reply(.failed(error), to: read.client) }

@@ -139,6 +139,9 @@ extension Engine {
         case .events(let events, _):
             var walk = walk
             for event in events { _ = walk.add(event) }
+            if let lost = archivePlan(.events)?.lost.ranges.last, let found = events.first {
+                walk.mayBeOutdated = found.position < lost.lowerBound
+            }
             follow(walk)
         case .unfinished(let position): parked.journal.add(.search(walk, before: position))
         // The plan has changed since the question.

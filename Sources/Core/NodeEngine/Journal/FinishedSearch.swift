@@ -62,6 +62,15 @@ struct FinishedRead: Sendable {
         case scanned(ArchiveScan, [FinishedJob], next: UInt64)
     }
 
+    /// The events at these positions may show that a job which was found has been run again or purged.
+    struct Doubt: Sendable {
+        /// In `found`.
+        let offset: Int
+        let job: JobID
+        let board: String
+        var positions: Range<UInt64>
+    }
+
     let client: ClientReference
     let purpose: Purpose
     let wanted: FinishedSearch
@@ -70,6 +79,12 @@ struct FinishedRead: Sendable {
     /// The positions from this one on have been searched.
     private(set) var before: UInt64
     var reach = FinishedReach()
+    /// The positions that were lost at any step of the search, which it may have passed over.
+    var lost = RangeSet<UInt64>()
+    /// Once the search has ended: the events that must be searched before its results are served, the next ones last.
+    var doubts: [Doubt] = []
+    /// A job was withheld, since the events show a later run whose result is lost.
+    private(set) var hasLostLaterRun = false
 
     init(_ wanted: FinishedSearch, before: UInt64, for purpose: Purpose, _ client: ClientReference) {
         (self.wanted, self.before, self.purpose, self.client) = (wanted, before, purpose, client)
@@ -92,5 +107,19 @@ struct FinishedRead: Sendable {
         if answer.count < open.count { found.removeLast(found.count - open[answer.count]) }
         FinishedSearch.limit(&found)
         self.before = min(self.before, before)
+    }
+
+    mutating func markOutdated(_ offset: Int) { found[offset]?.job.mayBeOutdated = true }
+
+    /// Lets a later CONSUMED or PURGED event of a found job's id stand in for its lost record. Returns false if it hides nothing,
+    /// since a certain run is wanted and the event ends another one.
+    mutating func withhold(_ offset: Int, because event: JobEvent) -> Bool {
+        if event.kind == .consumed {
+            guard case .job(let key) = wanted.keys[offset], key.position == 0 else { return false }
+            hasLostLaterRun = true
+        }
+        found[offset]?.fate = .purged
+        doubts.removeAll { $0.offset == offset }
+        return true
     }
 }

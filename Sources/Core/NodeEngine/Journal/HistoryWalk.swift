@@ -16,6 +16,8 @@ struct HistoryWalk: Sendable {
     private var bytes = 0
     /// The position of the next event to look up; nil after the job's first one, and before its last one is found.
     private(set) var next: UInt64?
+    /// The search for the job's last event has passed over lost ones.
+    var mayBeOutdated = false
 
     init(_ query: HistoryQuery, from position: UInt64?, _ client: ClientReference) {
         self.client = client
@@ -37,7 +39,9 @@ struct HistoryWalk: Sendable {
     }
 
     /// What was found. `isLast`: the event at `next` is no longer kept.
-    func page(isLast: Bool) -> HistoryPage { HistoryPage(events: events.reversed(), isLast: isLast || next == nil) }
+    func page(isLast: Bool) -> HistoryPage {
+        HistoryPage(events: events.reversed(), isLast: isLast || next == nil, mayBeOutdated: mayBeOutdated)
+    }
 
     var otherJob: JobboardError {
         JobboardError(.invalidArgument, "position \(next ?? 0) is not an event of job \(job)")

@@ -20,6 +20,7 @@ extension BulkOperation: JSONObject {
         .key("started_on") { $0.startedOn },
         .key("ended_on") { $0.endedOn },
         .ifSet("with_dependants", "Omitted unless true.") { $0.request.includesDependants ? true : nil },
+        .lostRanges { $0.lostRanges },
     ]).named("BulkOperation")
 }
 
@@ -42,5 +43,6 @@ extension BulkPreview: JSONObject {
         .key("cursor") { $0.cursor?.text },
         .key("position", "Jobs posted after this position were not examined.") { $0.position },
         .key("sample", as: .array(Schemas.job, count: 0...mostSamples), "The first jobs that would be changed.") { $0.sample },
+        .lostRanges { $0.lostRanges },
     ])
 }

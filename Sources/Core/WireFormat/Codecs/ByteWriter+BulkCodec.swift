@@ -49,7 +49,7 @@ extension ByteWriter {
     }
 
     package mutating func bulkOperation(_ operation: BulkOperation) {
-        varint(flag(operation.endedOn != nil, 0))
+        varint(flag(operation.endedOn != nil, 0) | flag(!operation.lostRanges.isEmpty, 1))
         varint(operation.id)
         bulkRequest(operation.request)
         timestamp(operation.startedOn)
@@ -63,9 +63,16 @@ extension ByteWriter {
         timestamp(operation.resumesOn)
     }
 
+    /// The operation that ends an answer.
+    mutating func answered(_ operation: BulkOperation) {
+        bulkOperation(operation)
+        lostRanges(operation.lostRanges)
+    }
+
     mutating func bulkOperations(_ operations: [BulkOperation]) {
         varint(UInt64(operations.count))
         for operation in operations { bulkOperation(operation) }
+        for operation in operations { lostRanges(operation.lostRanges) }
     }
 
     mutating func bulkPreview(_ want: BulkRequest, from cursor: BulkPreview.Cursor?) {
@@ -75,7 +82,7 @@ extension ByteWriter {
     }
 
     mutating func bulkPreview(_ preview: BulkPreview) {
-        varint(flag(preview.cursor != nil, 0))
+        varint(flag(preview.cursor != nil, 0) | flag(!preview.lostRanges.isEmpty, 1))
         varint(UInt64(preview.examined))
         varint(UInt64(preview.expected))
         varint(UInt64(preview.matched))
@@ -83,6 +90,7 @@ extension ByteWriter {
         varint(preview.position)
         if let cursor = preview.cursor { self.cursor(cursor) }
         jobs(preview.sample)
+        lostRanges(preview.lostRanges)
     }
 
     private mutating func cursor(_ cursor: BulkPreview.Cursor) {
@@ -129,7 +137,16 @@ extension ByteReader {
         }
     }
 
-    package mutating func bulkOperation() throws(WireError) -> BulkOperation {
+    package mutating func bulkOperation() throws(WireError) -> BulkOperation { try flaggedOperation().operation }
+
+    mutating func answeredOperation() throws(WireError) -> BulkOperation {
+        var read = try flaggedOperation()
+        if read.hasLosses { read.operation.lostRanges = try lostRanges() }
+        return read.operation
+    }
+
+    /// The flag for losses is not among the known ones, so that only answers can have it.
+    private mutating func flaggedOperation() throws(WireError) -> (operation: BulkOperation, hasLosses: Bool) {
         let flags = try flags(known: 0b1)
         let (id, request, startedOn) = (try varint(), try bulkRequest(), try timestamp())
         let state: BulkOperation.State = try tag("state of a bulk operation")
@@ -141,15 +158,16 @@ extension ByteReader {
         operation.skipped = try number()
         operation.cursor = try varint()
         operation.resumesOn = try timestamp()
-        return operation
+        return (operation, flags.has(1))
     }
 
     mutating func bulkOperations() throws(WireError) -> [BulkOperation] {
-        var operations: [BulkOperation] = []
+        var read: [(operation: BulkOperation, hasLosses: Bool)] = []
         for _ in 0..<(try count(minimumSize: Self.smallestOperation, maximum: AnswerBounds.bulkOperations)) {
-            operations.append(try bulkOperation())
+            read.append(try flaggedOperation())
         }
-        return operations
+        for offset in read.indices where read[offset].hasLosses { read[offset].operation.lostRanges = try lostRanges() }
+        return read.map(\.operation)
     }
 
     mutating func bulkPreviewQuery() throws(WireError) -> Query {
@@ -158,13 +176,15 @@ extension ByteReader {
     }
 
     mutating func bulkPreview() throws(WireError) -> BulkPreview {
-        let flags = try flags(known: 0b1)
+        let flags = try flags(known: 0b11)
         let (examined, expected, matched, skipped) = (try number(), try number(), try number(), try number())
         let position = try varint()
         let cursor = try flags.has(0) ? cursor() : nil
-        return BulkPreview(
+        var preview = BulkPreview(
             examined: examined, expected: expected, matched: matched, skipped: skipped, sample: try jobs(), cursor: cursor,
             position: position)
+        if flags.has(1) { preview.lostRanges = try lostRanges() }
+        return preview
     }
 
     private mutating func cursor() throws(WireError) -> BulkPreview.Cursor {

@@ -128,7 +128,7 @@ extension ByteWriter {
     private func jobFlags(_ job: Job) -> UInt64 {
         let flags =
             flag(job.owner != nil, 0) | flag(job.fence != nil, 1) | flag(job.leaseUntil != nil, 2) | flag(job.isPartial, 11)
-            | flag(job.session != nil, Self.sessionFlag) | flag(job.isGone, 21)
+            | flag(job.session != nil, Self.sessionFlag) | flag(job.isGone, 21) | flag(job.mayBeOutdated, 23)
         guard let rare = job.rare?.values else { return flags }
         return flags | flag(rare.book != nil, 3) | flag(rare.key != nil, 4) | flag(rare.notBefore != nil, 5)
             | flag(rare.expiresOn != nil, 6) | flag(rare.leaseMilliseconds != nil, 7) | flag(rare.maxFailures != nil, 8)
@@ -269,7 +269,8 @@ extension ByteReader {
             id: id, board: board, name: name, details: details, priority: priority, createdOn: createdOn, position: position,
             state: state, lastModified: lastModified, owner: owner, fence: fence, leaseUntil: leaseUntil, claims: claims,
             failures: failures, rare: try flags & Self.rareFlags == 0 ? nil : rareFields(flags))
-        (job.isPartial, job.isGone) = (flags.has(11), flags.has(21))
+        // Bit 23 is not among the known ones, so that only answers can have it.
+        (job.isPartial, job.isGone, job.mayBeOutdated) = (flags.has(11), flags.has(21), flags.has(23))
         guard job.isPartial || !job.isGone else { throw WireError("a whole job that is gone") }
         if let session { job.claimEnd = .session(session) }
         return job

@@ -168,7 +168,7 @@ extension ClientCodec {
         case .claimed: return .outcome(.claimed(try reader.jobs()))
         case .changed: return .outcome(.changed(try reader.answeredJob()))
         case .done: return .outcome(.done)
-        case .bulk: return .outcome(.bulk(try reader.bulkOperation()))
+        case .bulk: return .outcome(.bulk(try reader.answeredOperation()))
         case .refused: return .outcome(.refused(try reader.error()))
         case .exchanged: return .outcome(try decodeExchanged(&reader))
         case .created: throw WireError("an operation's outcome without an exchange")
@@ -210,7 +210,7 @@ extension ClientCodec {
         case .claimed: return .claimed(try reader.jobs())
         case .changed: return .changed(try reader.answeredJob())
         case .done: return .done
-        case .bulk: return .bulk(try reader.bulkOperation())
+        case .bulk: return .bulk(try reader.answeredOperation())
         case .exchanged: return try decodeExchanged(&reader)
         default: throw WireError("an answer of kind \(tag.rawValue) is replayed, and had no effect")
         }
@@ -267,7 +267,7 @@ extension ClientCodec {
             writer.jobs(jobs)
         case .changed(let job):
             writer.answered(job)
-        case .bulk(let operation): writer.bulkOperation(operation)
+        case .bulk(let operation): writer.answered(operation)
         case .refused(let error):
             writer.error(error)
         case .created(let position, let time):
@@ -305,17 +305,20 @@ extension ClientCodec {
     }
 
     private static func append(_ page: JobsPage, to writer: inout ByteWriter) {
-        writer.varint(flag(page.cursor != nil, 0))
+        writer.varint(flag(page.cursor != nil, 0) | flag(!page.lostRanges.isEmpty, 1))
         writer.varint(page.position)
         if let cursor = page.cursor { writer.string(cursor.text) }
         writer.jobs(page.jobs)
+        writer.lostRanges(page.lostRanges)
     }
 
     private static func decodePage(_ reader: inout ByteReader) throws(WireError) -> JobsPage {
-        let flags = try reader.flags(known: 0b1)
+        let flags = try reader.flags(known: 0b11)
         let position = try reader.varint()
         let cursor = try flags.has(0) ? JobsQuery.Cursor(text: reader.string()) : nil
-        return JobsPage(jobs: try reader.jobs(), cursor: cursor, position: position)
+        var page = JobsPage(jobs: try reader.jobs(), cursor: cursor, position: position)
+        if flags.has(1) { page.lostRanges = try reader.lostRanges() }
+        return page
     }
 
     private static func append(_ elsewhere: Elsewhere, to writer: inout ByteWriter) {

@@ -119,6 +119,9 @@ extension JobField {
         JobField(
             "gone", .flag, "True in a replayed response if the board has forgotten the job and knows only what the request did.",
             get: .ifTrue { $0.isGone }),
+        JobField(
+            "may_be_outdated", .flag, "True if a lost part of the archive may have had a later run of the job, or its purge.",
+            get: .ifTrue { $0.mayBeOutdated }),
 
         // Only in posts.
         JobField(

@@ -24,10 +24,13 @@ package struct HistoryPage: Sendable, Equatable {
     /// The node has no earlier event of the job: these begin with the first one, or the one before them is no longer kept.
     /// Otherwise the next page begins at the `previous` of the first event.
     package var isLast: Bool
+    /// See `JobHistory`. Only the first page says it.
+    package var mayBeOutdated: Bool
 
-    package init(events: [JobEvent], isLast: Bool) {
+    package init(events: [JobEvent], isLast: Bool, mayBeOutdated: Bool = false) {
         self.events = events
         self.isLast = isLast
+        self.mayBeOutdated = mayBeOutdated
     }
 }
 
@@ -43,6 +46,8 @@ extension ByteWriter {
     mutating func history(_ page: HistoryPage) {
         bool(page.isLast)
         events(page.events)
+        // Flags, which earlier clients skip.
+        if page.mayBeOutdated { varint(flag(true, 0)) }
     }
 }
 
@@ -56,6 +61,8 @@ extension ByteReader {
 
     mutating func historyPage() throws(WireError) -> HistoryPage {
         let isLast = try bool()
-        return HistoryPage(events: try eventList(), isLast: isLast)
+        var page = HistoryPage(events: try eventList(), isLast: isLast)
+        if remaining > 0 { page.mayBeOutdated = try flags(known: 0b1).has(0) }
+        return page
     }
 }

@@ -12,6 +12,7 @@ enum Answers {
         .key("jobs", "A page can be short or empty even if more jobs follow.") { $0.jobs },
         .cursor { $0.cursor?.text },
         .position { $0.position },
+        .lostRanges { $0.lostRanges },
     ])
     static let dependantsPage = JSONTable<RelatedJobs>([
         .key("jobs", "A page can be short even if more jobs follow.") { $0.jobs },
@@ -38,6 +39,9 @@ enum Answers {
     static let history = JSONTable<JobHistory>([
         .key("events") { $0.events },
         .key("complete", "False if this node has discarded earlier events, or the limit cut them off.") { $0.isComplete },
+        .ifSet("may_be_outdated", "True if later events are lost, which may have had another run of the job, or its purge.") {
+            $0.mayBeOutdated ? true : nil
+        },
     ])
     static let eventsPage = JSONTable<(events: [JobEvent], position: UInt64)>([
         .key("events") { $0.events },

@@ -22,6 +22,8 @@ struct BulkListCommand: AsyncParsableCommand {
     func run() async throws {
         let operations = try await cluster.withClient { try await $0.bulkOperations() }
         try BulkPrinter.print(operations, output.format)
+        // The newest purge has the ranges of all earlier ones.
+        LossNote.note(skipped: operations.first { !$0.lostRanges.isEmpty }?.lostRanges ?? [])
     }
 }
 

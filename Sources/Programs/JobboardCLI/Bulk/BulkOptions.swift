@@ -42,13 +42,15 @@ struct BulkOptions: ParsableArguments {
         var request = request
         request.includesDependants = withDependants
         try await cluster.withClient(board: request.board, key: idempotency.key) { client in
-            if request.purgesComplete { await ClusterStatus.noteLostJobs(client) }
             if let warning = try await CancelledJobs.warning(before: request, client) { Console.warn(warning) }
+            var noted: [LostRange] = []
             if !confirmation.yes {
                 var preview = try await look(request, client)
                 if let limit = request.limit { preview.sample = Array(preview.sample.prefix(limit)) }
                 let hasEffect = preview.matched > preview.skipped || request.purgesDisks
                 Self.explain(skipped: preview.skipped, by: request.action)
+                noted = preview.lostRanges
+                LossNote.note(skipped: noted)
                 guard hasEffect, try confirmation.allows(deed(request, preview)) else {
                     if preview.sample.isEmpty, !request.purgesDisks { Console.note("no jobs to \(request.action.name)") }
                     return try BulkPrinter.print(preview, output.format)
@@ -62,6 +64,7 @@ struct BulkOptions: ParsableArguments {
             let last = wait ? try await end(of: operation, client) : operation
             try BulkPrinter.printOne(last, output.format)
             if confirmation.yes { Self.explain(skipped: last.skipped, by: request.action) }
+            if last.lostRanges != noted { LossNote.note(skipped: last.lostRanges) }
         }
     }
 

@@ -20,12 +20,6 @@ extension ClusterStatus {
         return lines.compactMap { $0.map { $0 + "\n" } }
     }
 
-    /// Searches pass over the lost parts of the archive, so their results may be incomplete.
-    static func noteLostJobs(_ client: JobboardClient) async {
-        guard let status = try? await client.status(timeout: .seconds(1)), status.archive[.finished].lost > 0 else { return }
-        Console.note("some finished jobs are lost, and can't be searched; see 'jobboard status'")
-    }
-
     static func clusterShortage(_ nodes: [NodeStatus]) -> String? {
         bestInformed(nodes)?.archive.parts(where: \.isClusterShort).map { "the cluster is losing its oldest \($0)" }
     }

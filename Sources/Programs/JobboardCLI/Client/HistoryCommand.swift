@@ -44,6 +44,7 @@ struct HistoryCommand: AsyncParsableCommand, JobCommand {
         }
         try Console.write(HistoryText.text(of: history, output.format))
         if let suspension { Console.note(Console.printable("it waits for \(StepText.waitAtLength(suspension, now: .now))")) }
+        if history.mayBeOutdated { LossNote.note(outdated: "this history") }
         guard !history.isComplete else { return }
         let isCut = history.events.count == limit
         Console.note(

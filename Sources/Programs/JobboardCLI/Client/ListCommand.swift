@@ -78,19 +78,23 @@ struct ListCommand: AsyncParsableCommand {
         let (query, most) = (try query(), limit ?? .max)
         try await cluster.withClient(board: query.board) { client in
             var printer = JobPrinter(output.format, isList: true)
-            var count = 0
+            var (count, lost) = (0, [LostRange]())
             for board in allBoards && query.filter.board == nil ? try await client.boardNames() : [query.board] where count < most
             {
                 var query = query
                 query.board = board
-                for try await job in client.jobs(matching: query, consistency: stale ? .stale : .linearizable) {
-                    for job in withSteps ? try await client.withSteps([job]) : [job] { try printer.add(job) }
-                    count += 1
-                    if count == most { break }
-                }
+                repeat {
+                    let page = try await client.page(of: query, consistency: stale ? .stale : .linearizable)
+                    for job in page.jobs.prefix(most - count) {
+                        for job in withSteps ? try await client.withSteps([job]) : [job] { try printer.add(job) }
+                        count += 1
+                    }
+                    lost.merge(page.lostRanges)
+                    query.cursor = page.cursor
+                } while query.cursor != nil && count < most
             }
             try printer.finish()
-            if stored { await ClusterStatus.noteLostJobs(client) }
+            LossNote.note(skipped: lost, asJSON: output.format == .json || output.format == .jsonl)
             if count == 0, let hint = await hint(query, client) { Console.note(Console.printable(hint)) }
         }
     }

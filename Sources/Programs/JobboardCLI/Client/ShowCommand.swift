@@ -44,6 +44,7 @@ struct ShowCommand: AsyncParsableCommand, JobCommand {
         }
         if output.format == .table {
             try Console.write(JobCard.text(of: found, now: .now))
+            if found.mayBeOutdated { LossNote.note(outdated: "this job") }
         } else {
             try JobPrinter.printOne(found, output.format)
         }

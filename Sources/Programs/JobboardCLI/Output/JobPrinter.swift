@@ -13,6 +13,7 @@ struct JobPrinter {
     private var pending: [UInt8] = []
     private var table: TextTable
     private var count = 0
+    private var outdated = 0
 
     /// - Parameters:
     ///   - isList: false if the command is about a single job, which `json` then prints without brackets.
@@ -36,6 +37,7 @@ struct JobPrinter {
             pending += Self.json(job, duplicate)
         }
         count += 1
+        if job.mayBeOutdated { outdated += 1 }
         guard pending.count >= Self.pieceBytes else { return }
         try Console.write(pending)
         pending.removeAll(keepingCapacity: true)
@@ -50,6 +52,7 @@ struct JobPrinter {
         }
         try Console.write(pending)
         pending = []
+        if outdated > 0 { LossNote.note(outdated: isList ? "\(Figures.grouped(outdated)) of these jobs" : "this job") }
     }
 
     private static func json(_ job: Job, _ duplicate: Bool) -> [UInt8] {
