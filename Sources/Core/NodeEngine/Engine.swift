@@ -69,7 +69,7 @@ package struct Engine: Sendable {
         defer { swap(&effects, &buffer) }
         turn.begin(at: moment, acceptsWrites: replica.acceptsWrites, settings)
         headroom.disk = replica.clusterHeadroom
-        headroom.memory.refresh(used: state.machine.accountedBytes, limit: replica.clusterMemory)
+        refreshMemory()
         for offset in inputs.indices { take(exchange(&inputs[offset], with: .tick)) }
         inputs.removeAll(keepingCapacity: true)
         if archive.hasNews { archive.sendReport(archiveContext, into: &effects) }

@@ -39,7 +39,7 @@ public struct JobExplanation: Sendable, Equatable {
         let kinds = reasons.map(\.kind)
         if kinds.contains(.claimed) { return .claimed }
         if kinds.contains(.complete) || kinds.contains(.trashed) { return .ended }
-        return kinds.allSatisfy { $0 == .noClaimWaits } ? .ready : .waiting
+        return kinds.allSatisfy { $0 == .noClaimWaits || $0 == .pinnedResults } ? .ready : .waiting
     }
 }
 
@@ -146,6 +146,9 @@ extension WaitReason.Kind {
     public static let suspended = Self(rawValue: "suspended")
     /// A worker has skipped the job, since it can't see the job's steps.
     public static let needsNewerWorker = Self(rawValue: "needs_newer_worker")
+    /// Memory is full of the pinned results of a board, so further results there are refused. `text` says what helps, and
+    /// `waitsFor` has the job that pins the most. The job can still be claimed.
+    public static let pinnedResults = Self(rawValue: "pinned_results")
     /// A worker has the job; for a claim, workers have the jobs of the board.
     public static let claimed = Self(rawValue: "claimed")
     /// The job was consumed.

@@ -9,6 +9,8 @@ struct BoardTable: Sendable, RandomAccessCollection {
     var completeElsewhere = 0
     var totals = StateCounts()
     var policies = PolicyTotals()
+    /// The size of the pinned jobs.
+    private(set) var pinnedBytes = 0
     /// The boards whose name index is incomplete. Not part of the replicated state: each node builds the indexes at its own pace.
     var unbuiltNames: [BoardIndex] = []
     /// The boards on which claims may find jobs that were ready before, since a pause has changed. Not part of the replicated
@@ -33,6 +35,16 @@ struct BoardTable: Sendable, RandomAccessCollection {
         if reused != nil { records[index.offset] = Board(name: name) } else { records.append(Board(name: name)) }
         indexes.insert(name, index)
         return (index, reused == nil)
+    }
+
+    mutating func pin(_ entry: CompletedMemory.Entry, on board: BoardIndex) {
+        self[board].pinned.insert(entry)
+        pinnedBytes += Int(entry.cost)
+    }
+
+    mutating func unpin(_ entry: CompletedMemory.Entry, on board: BoardIndex) {
+        self[board].pinned.remove(entry)
+        pinnedBytes -= Int(entry.cost)
     }
 
     /// Removes a board. Its consumed jobs stay in the cluster's total.

@@ -142,12 +142,13 @@ extension BoardMachine {
     package var runningBulkOperations: Int { bulk.running }
 
     /// The operation that goes on next: the first one after `last`, by turns, that need not wait for its rate or for memory.
-    /// `hasRoom`: whether the state may grow by this many bytes for each job that is changed.
-    package func nextBulk(after last: UInt64, at time: JobTimestamp, hasRoom: (Int) -> Bool = { _ in true }) -> UInt64? {
+    /// `hasRoom`: whether the state may grow by this many bytes for each job that is changed on a board.
+    package func nextBulk(after last: UInt64, at time: JobTimestamp, hasRoom: (Int, String) -> Bool = { _, _ in true }) -> UInt64?
+    {
         guard bulk.running > 0 else { return nil }
         let due = bulk.all.filter {
             $0.isRunning && $0.resumesOn <= max(now, time) && bulk.inArchive[$0.id] == nil
-                && hasRoom($0.request.growthPerJob(from: $0.startedOn))
+                && hasRoom($0.request.growthPerJob(from: $0.startedOn), $0.request.board)
         }
         return (due.first { $0.id > last } ?? due.first)?.id
     }

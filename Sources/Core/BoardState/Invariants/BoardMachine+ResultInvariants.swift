@@ -11,6 +11,7 @@ extension BoardMachine {
             if !memory.isOwn { (shared.jobs, shared.bytes) = (shared.jobs + memory.count, shared.bytes + memory.bytes) }
         }
         try require(shared.jobs == completed.count && shared.bytes == completed.bytes, "the shared totals differ from a recount")
+        try require(boards.reduce(0) { $0 + $1.pinned.bytes } == boards.pinnedBytes, "the pinned bytes differ from a recount")
         var complete = 0
         for slot in slots.indices where slots[slot].state == .complete { complete += 1 }
         try require(complete == remembered, "a complete job is not in the list of remembered ones")

@@ -20,7 +20,7 @@ extension BoardMachine {
     /// Keeps a complete job that has left its memory.
     mutating func pin(_ slot: Slot) {
         set(.isPinned, true, of: slot)
-        boards[slots[slot].board].pinned.insert(slots.completedEntry(slot))
+        boards.pin(slots.completedEntry(slot), on: slots[slot].board)
         tendPins(of: slots[slot].board)
     }
 
@@ -78,4 +78,26 @@ extension BoardMachine {
 
     /// The number of pinned jobs on the board that has the most.
     package var mostPinnedJobs: Int { boards.indices.reduce(0) { max($0, boards[$1].pinned.count) } }
+
+    // MARK: Memory
+
+    /// The size of the pinned jobs of all boards.
+    package var pinnedBytes: Int { boards.pinnedBytes }
+
+    package func pinnedBytes(on board: String) -> Int { boards.indexes[board].map { boards[$0].pinned.bytes } ?? 0 }
+
+    /// The unfinished job that pins the most bytes on a board, as far as `pageScan` of its pinned jobs tell. A caller may be on
+    /// another board.
+    package func greatestPinHolder(on board: String) -> JobLink? {
+        guard let index = boards.indexes[board] else { return nil }
+        var (bytes, greatest) = ([Slot: Int](), (slot: Slot?.none, bytes: 0))
+        for entry in boards[index].pinned.entries.elements().prefix(limits.pageScan) {
+            let job = slots[entry.slot]
+            guard let holder = parentIndex.holder(ofPinOn: job) ?? calls.referrer(to: job.position) else { continue }
+            let sum = bytes[holder, default: 0] + Int(entry.cost)
+            bytes[holder] = sum
+            if sum > greatest.bytes { greatest = (holder, sum) }
+        }
+        return greatest.slot.map { JobLink(board: boardName(of: $0), id: slots[$0].id, position: slots[$0].position) }
+    }
 }

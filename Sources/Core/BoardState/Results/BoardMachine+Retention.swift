@@ -41,7 +41,7 @@ extension BoardMachine {
     mutating func forgetRemembered(_ entry: CompletedMemory.Entry) {
         let (slot, board) = (entry.slot, slots[entry.slot].board)
         if slots[slot].has(.isPinned) {
-            boards[board].pinned.remove(entry)
+            boards.unpin(entry, on: board)
         } else {
             leaveMemory(entry, of: board)
             if boards[board].completed.isOwn { armMemory(of: board) }

@@ -69,6 +69,15 @@ struct ParentIndex: Sendable {
             || job.extras?.values.part.map { !pins.ranges(with: $0, on: job.board, most: most).isEmpty } ?? false
     }
 
+    /// One of the unfinished jobs that were posted after this one.
+    func holder(ofPinOn job: JobRecord) -> Slot? {
+        if let link = pins.next(after: ParentLink(board: job.board, source: .job(job.position))) { return link.slot }
+        guard let part = job.extras?.values.part, let range = pins.ranges(with: part, on: job.board, most: 16).first else {
+            return nil
+        }
+        return pins.next(after: range)?.slot
+    }
+
     func firstTrashedWithPins(on board: BoardIndex) -> Slot? {
         trashed.next(after: ParentLink(board: board, source: .whole))?.slot
     }

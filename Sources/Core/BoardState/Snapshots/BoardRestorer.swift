@@ -215,7 +215,7 @@ package struct BoardRestorer: Sendable {
         let last = (isPinned ? machine.boards[board].pinned : machine.boards[board].completed).entries.last?.consumed
         try require(isShared ? lastShared < entry.consumed : last ?? 0 < entry.consumed, "the remembered jobs are out of order")
         if isShared { lastShared = entry.consumed }
-        if isPinned { machine.boards[board].pinned.insert(entry) } else { machine.enterMemory(entry, of: board) }
+        if isPinned { machine.boards.pin(entry, on: board) } else { machine.enterMemory(entry, of: board) }
         try require(!machine.completed.isOver(machine.limits.sharedRetention), "too many complete jobs are remembered")
     }
 

@@ -32,6 +32,9 @@ struct CallIndex: Sendable {
 
     func isReferenced(_ child: UInt64) -> Bool { !references.isEmpty && Self.first(of: child, after: 0, in: references) != nil }
 
+    /// One of the callers whose steps refer to a child's result.
+    func referrer(to child: UInt64) -> Slot? { Self.first(of: child, after: 0, in: references)?.slot }
+
     func child(of caller: UInt64, after position: UInt64) -> Edge? { Self.first(of: caller, after: position, in: children) }
 
     /// Adds the edge of a job's step, or removes it. Most steps have none.

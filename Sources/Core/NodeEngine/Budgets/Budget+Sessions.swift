@@ -77,7 +77,9 @@ extension Budget {
         meaning:
             "Memory used by jobs, kept responses, sessions, idempotency keys and boards. The smallest `memory_bytes` of "
             + "all nodes applies.",
-        whenExceeded: "At 90 %, posts are refused as `read_only`; at the limit, so are follow-ups, results and failures.")
+        whenExceeded:
+            "At 90 %, posts are refused as `read_only`; at the limit, so are follow-ups, results and failures. Boards may "
+            + "overdraw it by what other boards have pinned.")
 
     package static let jobs = Budget(
         "jobs", per: .cluster, BoardLimits().jobs, .count,

@@ -7,6 +7,9 @@ import BoardRules
 /// smallest limit counts. Posts are refused at nine tenths of it. The rest is a reserve for commands that work jobs off:
 /// follow-up jobs, results and failures are refused only when it is used up; claims, extensions, and plain abandons and
 /// consumes never are. Boards with hardly any jobs may post into half of that reserve, so that one board can't stop the others.
+///
+/// Pinned results can't be worked off while the job that needs them waits for more. So the boards that have few of them get an
+/// *overdraft*: pinned bytes don't count against their commands, up to a bound.
 struct MemoryHeadroom: Sendable {
     /// The bytes that each node can hold; nil for no limit.
     private(set) var limit: UInt64?
@@ -16,25 +19,47 @@ struct MemoryHeadroom: Sendable {
     private(set) var inFlight: UInt64 = 0
     /// Posts are refused. This ends slightly below the limit at which it begins, so that it does not change with each job.
     private(set) var isShort = false
+    /// By how many bytes the state may exceed each threshold.
+    private(set) var overdraft: UInt64 = 0
+    /// The size of all pinned jobs.
+    private var pinned: UInt64 = 0
+    /// What is left of the reserve to the boards with heavy pins. The overdraft of others must not take it from them.
+    private var reserveForPins: UInt64 = 0
 
     /// Called at the beginning of each turn.
-    mutating func refresh(used: Int, limit: UInt64?) {
-        self.used = UInt64(used)
+    /// - Parameters:
+    ///   - sharedResults: the most bytes of complete jobs that boards share. Each byte that other boards keep there pushes one
+    ///     into the pins, and frees nothing.
+    ///   - isCurrent: false while a new leader may lack entries, and so can't tell whether memory is short.
+    mutating func refresh(used: Int, limit: UInt64?, pinned: Int = 0, sharedResults: Int = 0, isCurrent: Bool = true) {
+        let released = self.pinned - min(self.pinned, UInt64(pinned))
+        (self.used, self.pinned) = (UInt64(used), UInt64(pinned))
         self.limit = limit
-        guard let limit else { return isShort = false }
+        guard let limit else { return (isShort, overdraft, reserveForPins) = (false, 0, 0) }
         isShort = total >= (isShort ? Self.part(limit, 875) : Self.part(limit, 900))
+        overdraft = isHeavy(pinned) ? min(self.pinned, limit / 5 + UInt64(sharedResults)) : 0
+        reserveForPins = !isShort && isCurrent ? limit / 10 : min(limit / 10, reserveForPins + released)
     }
 
+    /// Whether this many pinned bytes are enough to be blamed for a shortage.
+    func isHeavy(_ pinned: Int) -> Bool { pinned > 0 && limit.map { UInt64(pinned) >= $0 / 20 } == true }
+
     /// Why a command that can add `growth` bytes is refused; nil if it is accepted, and then it counts as in flight.
-    mutating func refusal(of command: CommandFacts, growth: UInt64, isOfSmallBoard: Bool = false) -> JobboardError? {
+    mutating func refusal(
+        of command: CommandFacts, growth: UInt64, isOfSmallBoard: Bool = false, hasHeavyPins: Bool = false
+    ) -> JobboardError? {
         guard growth > 0 else { return nil }
-        if let limit, !isOfSmallBoard || !hasRoomForPost(of: growth, isOfSmallBoard: true),
-            let reason = Self.refusal(of: command, total: total + growth, isShort: isShort, limit: limit)
+        let mayOverdraw = !hasHeavyPins || !command.onlyAddsWork && growth <= reserveForPins
+        if let limit, !isOfSmallBoard || !hasRoomForPost(of: growth, isOfSmallBoard: true, hasHeavyPins: hasHeavyPins),
+            let reason = Self.refusal(
+                of: command, total: total(overdrawing: mayOverdraw) + growth, isShort: refusesPosts(hasHeavyPins: hasHeavyPins),
+                limit: limit)
         {
             if command.onlyAddsWork { isShort = true }
             return JobboardError(.readOnly, reason)
         }
         inFlight += growth
+        if hasHeavyPins { reserveForPins -= min(reserveForPins, growth) }
         return nil
     }
 
@@ -49,12 +74,32 @@ struct MemoryHeadroom: Sendable {
     }
 
     /// Whether a command of the leader itself may add `growth` bytes. It does not count as in flight.
-    func hasRoom(for growth: UInt64) -> Bool { growth == 0 || limit.map { total + growth <= $0 } ?? true }
+    func hasRoom(for growth: UInt64, hasHeavyPins: Bool) -> Bool {
+        growth == 0 || limit.map { total(overdrawing: !hasHeavyPins) + growth <= $0 } ?? true
+    }
 
-    /// The same for jobs that the leader posts, which must leave room to work others off.
-    func hasRoomForPost(of growth: UInt64, isOfSmallBoard: Bool) -> Bool {
+    /// Whether a board with heavy pins may be unable to store a result of this size.
+    func refusesPinnedResult(of bytes: UInt64) -> Bool {
+        guard let limit else { return false }
+        let bytes = min(bytes, limit / 20)
+        return total(overdrawing: bytes <= reserveForPins) + bytes > limit
+    }
+
+    /// Like `hasRoom`, for jobs that the leader posts, which must leave room to work others off.
+    func hasRoomForPost(of growth: UInt64, isOfSmallBoard: Bool, hasHeavyPins: Bool) -> Bool {
         guard let limit, growth > 0 else { return true }
-        return isOfSmallBoard ? total + growth <= Self.part(limit, 950) : !isShort && total + growth <= Self.part(limit, 900)
+        let total = total(overdrawing: !hasHeavyPins) + growth
+        return isOfSmallBoard
+            ? total <= Self.part(limit, 950) : !refusesPosts(hasHeavyPins: hasHeavyPins) && total <= Self.part(limit, 900)
+    }
+
+    /// Whether every board has room for such a post, so that none needs to be looked at.
+    func hasRoomForAnyPost(of growth: UInt64) -> Bool { hasRoomForPost(of: growth, isOfSmallBoard: false, hasHeavyPins: true) }
+
+    /// `isShort`, for a board that is not small.
+    func refusesPosts(hasHeavyPins: Bool) -> Bool {
+        guard isShort, !hasHeavyPins, overdraft > 0, let limit else { return isShort }
+        return total(overdrawing: true) >= Self.part(limit, 875)
     }
 
     /// Counts the growth of a command that is accepted whatever the limit.
@@ -69,6 +114,8 @@ struct MemoryHeadroom: Sendable {
     mutating func nothingIsInFlight() { inFlight = 0 }
 
     private var total: UInt64 { used + inFlight }
+
+    private func total(overdrawing: Bool) -> UInt64 { overdrawing ? total - min(total, overdraft) : total }
 
     private static func part(_ limit: UInt64, _ thousandths: UInt64) -> UInt64 {
         limit / 1000 * thousandths + limit % 1000 * thousandths / 1000

@@ -7,6 +7,7 @@ extension Engine {
         guard let job = state.machine.job(id, on: board), var explanation = state.machine.explain(id, on: board) else {
             return .failed(BoardMachine.noJob(id, on: board))
         }
+        if let reason = pinnedResultsReason(for: job) { explanation.reasons.append(reason) }
         explanation.add(waitingClaims: leader.claims.parked.count(on: board, fitting: job))
         return .explanation(explanation)
     }

@@ -32,13 +32,15 @@ extension Engine {
         var (planner, stuck, notices) = (planner, leader.schedules.stuck, [Notice]())
         var (steps, work, growth) = ([ScheduleStep](), 0, 0)
         state.machine.forEachSchedule(dueBy: now) { board, status in
-            let isSmall = state.machine.isSmall(board: board)
-            guard !stuck.contains(status.revision), isSmall || !headroom.memory.isShort else { return true }
+            let (isSmall, isHeavy) = (state.machine.isSmall(board: board), hasHeavyPins(board))
+            guard !stuck.contains(status.revision), isSmall || !headroom.memory.refusesPosts(hasHeavyPins: isHeavy) else {
+                return true
+            }
             do throws(JobboardError) {
                 let step = try planner.step(of: status, on: board, at: now)
                 let bytes = step.runs.count * status.schedule.costOfRun
                 work += 1 + step.runs.count + min(Int(step.missed), SchedulePlanner.timesPerStep) / 20
-                if headroom.memory.hasRoomForPost(of: UInt64(growth + bytes), isOfSmallBoard: isSmall) {
+                if headroom.memory.hasRoomForPost(of: UInt64(growth + bytes), isOfSmallBoard: isSmall, hasHeavyPins: isHeavy) {
                     growth += bytes
                     steps.append(step)
                 }

@@ -23,7 +23,7 @@ extension Engine {
         }
         guard needsEntry(write), !answeredAsNoOp(write, waited: false) else { return }
         if !headroom.disk.isShort, !archive.holdsBackWrites, !state.machine.hasUnbuiltNames,
-            headroom.memory.hasRoomForPost(of: UInt64(growth), isOfSmallBoard: false)
+            headroom.memory.hasRoomForAnyPost(of: UInt64(growth))
         {
             headroom.memory.reserve(UInt64(growth))
             return queue(write, growth: UInt64(growth))

@@ -48,12 +48,9 @@ extension Engine {
         {
             return refusal
         }
-        let isSmall =
-            !headroom.memory.hasRoomForPost(of: growth, isOfSmallBoard: false)
-            && facts.board.map(state.machine.isSmall(board:)) == true
-        let refusal = headroom.memory.refusal(of: facts, growth: growth, isOfSmallBoard: isSmall)
-        if refusal != nil { report.refused(over: .memory) }
-        return refusal
+        guard headroom.memory.hasRoomForAnyPost(of: growth) else { return reserveScarceMemory(for: facts, growth: growth) }
+        headroom.memory.reserve(growth)
+        return nil
     }
 
     /// Queues an accepted write for the log. Its growth must count as in flight.

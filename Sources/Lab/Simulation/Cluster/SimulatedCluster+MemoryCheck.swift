@@ -11,14 +11,15 @@ extension SimulatedCluster {
     /// The size of a job that a hook posts, which no limit refuses.
     private static let hookBytes = 1280
 
-    /// The accounted state never exceeds the largest memory limit of any node, and a leader respects each follower's limit as
-    /// soon as the follower has reported it.
+    /// The accounted state never exceeds the largest memory limit of any node by more than the overdraft for pinned jobs, and a
+    /// leader respects each follower's limit as soon as the follower has reported it.
     func checkMemory(_ engine: Engine, after inputs: [EngineInput], wasLeader: Bool, in term: Term) throws(Violation) {
         guard let most = nodes.indices.lazy.map({ nodes[$0].installed.memoryBytes }).max(), most > 0 else { return }
         let machine = engine.state.machine
         let unlimited = machine.sessionCount * StateCost.session + machine.owningSessionBytes + machine.idempotencyBytes
         let used = machine.accountedBytes - unlimited - machine.retainedBytes - checker.reference.workflows.hooks * Self.hookBytes
-        guard used <= Int(most) + Self.unlimitedBytes else {
+        let overdraft = min(machine.pinnedBytes, Int(most) / 5 + machine.limits.completedBytes)
+        guard used <= Int(most) + overdraft + Self.unlimitedBytes else {
             throw Violation("node \(engine.replica.id) holds \(used) bytes, but the largest limit is \(most)")
         }
         guard wasLeader, engine.replica.isLeader, engine.replica.term == term else { return }
