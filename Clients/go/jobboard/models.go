@@ -107,6 +107,15 @@ type JobInfo struct {
 
 	Partial bool `json:"partial,omitempty"` // The answer was a repeat, and lacks some fields.
 	Gone    bool `json:"gone,omitempty"`    // The answer was a repeat, and the board has forgotten the job.
+
+	// MayBeOutdated says that a lost part of the archive may have had a later run of the job, or its purge.
+	MayBeOutdated bool `json:"may_be_outdated,omitempty"`
+}
+
+// LostRange is a run of event positions whose finished jobs no node has any more.
+type LostRange struct {
+	First int64 `json:"first"`
+	Last  int64 `json:"last"`
 }
 
 // Book is a logbook that a job points to.

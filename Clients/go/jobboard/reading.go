@@ -39,12 +39,25 @@ func (c *cluster) get(ctx context.Context, path string, parameters query, wait t
 type page[T any] struct {
 	Jobs, Steps, Schedules, Events []T
 	Cursor                         string
+	LostRanges                     []LostRange `json:"lost_ranges"`
 }
 
 func (p *page[T]) items() []T { return slices.Concat(p.Jobs, p.Steps, p.Schedules, p.Events) }
 
 // pages yields the items of a list, or the problem if there is one. It ends after an error.
 func pages[T any](ctx context.Context, c *cluster, path string, problem error, filters query) iter.Seq2[T, error] {
+	return pagesWithLosses[T](ctx, c, path, problem, filters, nil)
+}
+
+// pagesWithLosses also gives onLost the parts of the archive that a page has skipped. If that is nil, it logs them.
+func pagesWithLosses[T any](
+	ctx context.Context, c *cluster, path string, problem error, filters query, onLost func([]LostRange),
+) iter.Seq2[T, error] {
+	if onLost == nil {
+		onLost = func(lost []LostRange) {
+			c.log.Warn("some finished jobs are lost, and can't be searched", "positions", lost)
+		}
+	}
 	return func(yield func(T, error) bool) {
 		parameters, err := query{"limit": "1000"}, problem
 		maps.Copy(parameters, filters)
@@ -52,6 +65,9 @@ func pages[T any](ctx context.Context, c *cluster, path string, problem error, f
 			var found page[T]
 			if err = c.get(ctx, path, parameters, 0, &found); err != nil {
 				break
+			}
+			if len(found.LostRanges) > 0 {
+				onLost(found.LostRanges)
 			}
 			for _, item := range found.items() {
 				if !yield(item, nil) {
@@ -102,6 +118,9 @@ func (c *Client) Result(ctx context.Context, uuid string) (json.RawMessage, erro
 		case err != nil:
 			return nil, err
 		case job.State == Complete:
+			if job.MayBeOutdated {
+				c.Logger().Warn("a result may be outdated, since a later part of the archive is lost", "job", job.UUID)
+			}
 			return job.Result, nil
 		case job.State == Trashed:
 			return nil, &JobError{UUID: job.UUID, Failure: job.LastFailure}
@@ -134,6 +153,8 @@ type JobQuery struct {
 	Key    string
 	Newest bool // The most recently posted job comes first, not the one with the highest priority.
 	Stored bool // Lists the complete jobs in the archive, the most recently consumed first.
+	// OnLost gets the lost parts of the archive that a Stored list skips. If it is nil, they are logged as a warning.
+	OnLost func([]LostRange)
 }
 
 // Jobs lists the board's jobs, a page at a time. Like all of this package's iterators, it ends after an error.
@@ -146,7 +167,7 @@ func (c *Client) Jobs(ctx context.Context, q JobQuery) iter.Seq2[*JobInfo, error
 	if q.Stored {
 		filters["stored"] = "true"
 	}
-	return pages[*JobInfo](ctx, c.cluster, path+"/jobs", err, filters)
+	return pagesWithLosses[*JobInfo](ctx, c.cluster, path+"/jobs", err, filters, q.OnLost)
 }
 
 // Parents lists the jobs that a job was posted after, or else the one whose follow-up or [OnTrash] job it is.

@@ -5,6 +5,7 @@ from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any, Generic, Protocol, cast
 
 from jobboard._client import Client
+from jobboard._core.calls import log
 from jobboard._core.jobs import Handle
 from jobboard._core.values import Duration
 from jobboard.errors import Forgotten, JobCancelled, JobFailed, NotFound
@@ -89,6 +90,8 @@ class JobHandle(Handle, Generic[_R]):
     def _result(self) -> _R:
         job = self.job
         if job.state == "COMPLETE":
+            if job.may_be_outdated:
+                log.warning("the result of %s %s may be outdated, since a later part of the archive is lost", job.name, job.uuid)
             self._has_result, kind = True, self._app._result_type(job)
             return cast(_R, job.result if kind is None else kind.load(job.result))
         if job.state == "TRASHED" and job.last_failure == "cancelled":

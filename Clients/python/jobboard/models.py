@@ -155,6 +155,8 @@ class Job(Model):
     on_trash_job: str | None = None
     duplicate: bool = False
     gone: bool = False
+    #: A lost part of the archive may have had a later run of the job, or its purge.
+    may_be_outdated: bool = False
 
     def __repr__(self) -> str:
         # Details may hold secrets, and reprs end up in logs.
@@ -165,12 +167,21 @@ class Job(Model):
 
 
 @dataclass(frozen=True, kw_only=True)
+class LostRange(Model):
+    """Event positions whose finished jobs no node has any more. Searches and bulk purges skip them."""
+
+    first: int
+    last: int
+
+
+@dataclass(frozen=True, kw_only=True)
 class JobPage(Model):
     """`cursor` is None on the last page. `position` is the last event that the page reflects."""
 
     jobs: tuple[Job, ...] = field(default=(), metadata=_many(Job))
     cursor: str | None
     position: int
+    lost_ranges: tuple[LostRange, ...] = field(default=(), metadata=_many(LostRange))
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -206,6 +217,8 @@ class History(Model):
 
     events: tuple[Event, ...] = field(default=(), metadata=_many(Event))
     complete: bool
+    #: Later events are lost, which may have had another run of the job, or its purge.
+    may_be_outdated: bool = False
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -263,6 +276,7 @@ class BulkOperation(Model):
     started_on: datetime = field(metadata=_TIME)
     ended_on: datetime | None = field(metadata=_TIME)
     with_dependants: bool = False
+    lost_ranges: tuple[LostRange, ...] = field(default=(), metadata=_many(LostRange))
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -271,6 +285,7 @@ class BulkPreview(Model):
     matched: int
     skipped: int
     sample: tuple[Job, ...] = field(default=(), metadata=_many(Job))
+    lost_ranges: tuple[LostRange, ...] = field(default=(), metadata=_many(LostRange))
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -129,9 +129,9 @@ export class App {
 
   /** Lists a board's jobs. */
   async *jobs(query: JobQuery = {}): AsyncIterable<Job> {
-    checkKeys(query, ["filter", "state", "name", "tag", "key", "order", "stored", "board", "signal"]);
-    const { board, signal, ...conditions } = query;
-    yield* this.link.list<Job>(`${this.#path(board)}/jobs`, "jobs", conditions, signal);
+    checkKeys(query, ["filter", "state", "name", "tag", "key", "order", "stored", "onLost", "board", "signal"]);
+    const { board, signal, onLost, ...conditions } = query;
+    yield* this.link.list<Job>(`${this.#path(board)}/jobs`, "jobs", conditions, signal, onLost);
   }
 
   /** Gives a board's events in order, each once, whichever node answers. Throws `compacted` if it falls too far behind. */

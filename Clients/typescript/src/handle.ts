@@ -42,6 +42,9 @@ export class JobHandle<Result = unknown> {
     const end = timeout === undefined ? Infinity : now() + toMilliseconds(timeout, "timeout");
     for (;;) {
       const job = await this.#link.send({ method: "GET", path: this.#path, wait: Math.max(end - now(), 0), signal });
+      if (job.may_be_outdated) {
+        this.#link.log.warn(`the result of ${job.name} ${job.uuid} may be outdated, since a later part of the archive is lost`);
+      }
       if (job.state === "COMPLETE") return job.result;
       if (job.state === "TRASHED") throw jobFailed(`${job.name} ${job.uuid}`, job.last_failure, { uuid: job.uuid });
       if (now() >= end) throw new JobboardError("timeout", `${job.name} ${job.uuid} ${whyUnfinished(job)}`);

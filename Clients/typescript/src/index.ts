@@ -9,6 +9,7 @@ export type {
   JobLink,
   JobState,
   JobTemplate,
+  LostRange,
   Priority,
   Schedule,
   Step,

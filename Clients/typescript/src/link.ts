@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { JobHandle } from "./handle.js";
-import { modelOf } from "./models.js";
+import { type LostRange, modelOf } from "./models.js";
 import { Cluster, type Request, WAIT_SLICE } from "./net/cluster.js";
 import { defaultBoard } from "./net/credentials.js";
 import { Exchange } from "./net/exchange.js";
@@ -100,13 +100,25 @@ export class Link {
   }
 
   /** The items under `name` in all pages of a list. */
-  async *list<Model>(path: string, name: string, query: object, signal: AbortSignal | undefined): AsyncGenerator<Model, void> {
+  async *list<Model>(
+    path: string,
+    name: string,
+    query: object,
+    signal: AbortSignal | undefined,
+    onLost = (ranges: LostRange[]) => this.#warnOfLoss(ranges),
+  ): AsyncGenerator<Model, void> {
     let cursor: string | null = null;
     do {
       const page: Wire = await this.send({ method: "GET", path, query: { ...query, limit: 1000, cursor }, signal });
+      if (page.lost_ranges) onLost(page.lost_ranges);
       for (const item of page[name]) yield modelOf<Model>(item);
       cursor = page.cursor;
     } while (cursor !== null);
+  }
+
+  #warnOfLoss(ranges: LostRange[]): void {
+    const positions = ranges.map(({ first, last }) => `${first} to ${last}`).join(", ");
+    this.log.warn(`some finished jobs are lost, and can't be searched: positions ${positions}`);
   }
 
   /** Like `postAll` for one job, at less cost. */

@@ -191,6 +191,16 @@ export interface Job<Result = unknown> {
   omittedSteps?: number;
   /** The signals that no wait has taken yet. */
   signals?: { name: string; value: unknown; sentOn: Date }[];
+  /** A lost part of the archive may have had a later run of the job, or its purge. */
+  mayBeOutdated?: boolean;
+}
+
+/** Event positions whose finished jobs no node has any more. */
+export interface LostRange {
+  /** The first lost position. */
+  first: number;
+  /** The last lost position. */
+  last: number;
 }
 
 /** What an event reports. Later releases may add more kinds. */

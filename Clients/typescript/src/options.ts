@@ -1,4 +1,4 @@
-import type { Book, EventKind, JobState, Priority } from "./models.js";
+import type { Book, EventKind, JobState, LostRange, Priority } from "./models.js";
 import type { NewJob } from "./new-job.js";
 import type { Duration } from "./values/durations.js";
 
@@ -162,6 +162,8 @@ export interface JobQuery extends BoardOptions {
   order?: "priority" | "newest" | undefined;
   /** List the complete jobs in the archive instead, the last consumed first. */
   stored?: boolean | undefined;
+  /** With `stored`: gets the lost parts of the archive that the list skips. Default: log a warning. */
+  onLost?: ((ranges: LostRange[]) => void) | undefined;
 }
 
 /** Which events `App.watch` gives. */

@@ -141,10 +141,11 @@ def preview_bulk(
 ) -> Call[BulkPreview]:
     """Counts the jobs that `start_bulk` would change."""
     fields = _bulk_fields(action, filter, with_dependants, changes) | {"dry_run": True}
-    total: dict[str, Any] = {"examined": 0, "matched": 0, "skipped": 0, "sample": []}
+    total: dict[str, Any] = {"examined": 0, "matched": 0, "skipped": 0, "sample": [], "lost_ranges": []}
     while True:
         # The server examines jobs for up to 2 s per request.
         answer = yield from calls.send(cluster, Request("POST", f"{cluster.path}/bulk", fields), attempt=5)
+        answer.setdefault("lost_ranges", [])
         total = {key: total[key] + answer[key] for key in total}
         del total["sample"][10:]
         if answer["complete"]:

@@ -168,8 +168,20 @@ def page(
 
 
 def jobs(cluster: Cluster, filter: str | None = None, **query: Unpack[JobQuery]) -> Stream[Job]:
-    """The board's jobs, by priority and then posting order. `filter` is like "name^=re failures>=3"."""
-    yield from pages(cluster, cluster.path, "jobs", Job, **_query_fields(filter, query))
+    """The board's jobs, by priority and then posting order. `filter` is like "name^=re failures>=3".
+
+    With `stored=True`, it logs a warning when it skips a lost part of the archive; `page` returns those in `lost_ranges`.
+    """
+    fields = {"limit": 1000} | _query_fields(filter, query)
+
+    def read(cursor: str | None) -> Call[Any]:
+        answer = yield from calls.get(cluster, f"{cluster.path}/jobs", cursor=cursor, **fields)
+        if lost := answer.get("lost_ranges"):
+            positions = ", ".join(f"{each['first']} to {each['last']}" for each in lost)
+            calls.log.warning("some finished jobs are lost, and can't be searched: positions %s", positions)
+        return answer
+
+    yield from follow(read, "jobs", Job)
 
 
 def _related(cluster: Cluster, route: str) -> Stream[Job]:

@@ -2,7 +2,7 @@
 import { useEffect, useState } from './preact-10.27.2-htm-3.1.1.min.js';
 import { address, boardPath, caller, exactly, known, now, post, settings, useData } from './data.js';
 import { commandLine, count, duration, escaped, html, milliseconds, plural, wholeNumber, words } from './format.js';
-import { Command, Field, Problem, note, openDialog, options } from './ui.js';
+import { Command, Field, Lost, Problem, lossesOf, note, openDialog, options } from './ui.js';
 
 // MARK: What is wrong with the text of a field, if anything
 
@@ -265,7 +265,7 @@ function usePreview(boards, body) {
       sum = {
         number: sum.number + found, examined: sum.examined + part.examined, expected: sum.expected + (cursor ? 0 : part.expected),
         position: sum.position ?? part.position, boards: [...new Set([...sum.boards, ...(found ? [board] : [])])],
-        sample: [...sum.sample, ...part.sample].slice(0, 100),
+        sample: [...sum.sample, ...part.sample].slice(0, 100), lost_ranges: lossesOf(sum, part),
       };
       setPreview(sum);
       if (part.cursor && !isOver) await look(board, part.cursor);
@@ -318,6 +318,7 @@ function BulkForm({ action, boards, filter, changed, close }) {
           Counting: <b>${count(number)}</b> so far${preview.examined < preview.expected ? `, ${Math.floor((100 * preview.examined) / preview.expected)} % scanned` : ''}. `}
         ${action.effect({ length: number })}
       </p>
+      <${Lost} ranges=${preview.lost_ranges} />
       <${Revived} number=${cancelled.sample.filter(isCancelled).length + unseen} isBound=${unseen > 0} /><//>`;
 }
 
@@ -341,6 +342,7 @@ export function Operations({ board, ended }) {
     <section class="panel operation" key=${one.id}>
       <b>${words(one.action)}</b> <code>${one.filter || 'all jobs'}</code> ${!board && `on ${one.board}`}
       ${!one.ended_on && html`<progress aria-label="Jobs scanned" value=${one.examined} max=${Math.max(one.expected, one.examined, 1)} />`}
+      <${Lost} ranges=${one.lost_ranges} />
       <span class="muted">${one.ended_on && `${words(one.state)}: `}${plural(one.changed, 'job')} changed${one.skipped > 0 && `, ${count(one.skipped)} skipped`}</span>
       ${!one.ended_on && html`<button onClick=${() => cancel(one)}>Cancel</button>`}
     </section>`);

@@ -2,7 +2,7 @@
 import { useEffect } from './preact-10.27.2-htm-3.1.1.min.js';
 import { boardLink, boardPath, caller, getExactly, linkTo, now, useData, useRecent } from './data.js';
 import { clock, count, html, plural, precise, rate, span, words } from './format.js';
-import { Age, Copy, Empty, Facts, Failure, JSONText, JobLink, Loaded, State } from './ui.js';
+import { Age, Copy, Empty, Facts, Failure, JSONText, JobLink, Loaded, Outdated, State } from './ui.js';
 import { withState } from './states.js';
 import { Workflow } from './workflow.js';
 import { Inbox, Steps, ownCheckpoint } from './steps.js';
@@ -35,6 +35,7 @@ function inWords({ reason, until, failures, text, jobs, waits_for: uuids }, job)
     case 'signal': return html`It waits for the signal <b>${text}</b>${wait && html`, at most until ${wait}`}.`;
     case 'children': return html`It waits for ${plural(jobs, 'child', 'children')}${others}.`;
     case 'needs_newer_worker': return 'A worker has skipped it, since it is too old to see the steps. It needs a worker with a newer library.';
+    case 'pinned_results': return `${text[0].toUpperCase()}${text.slice(1)}`;
     case 'no_claim_waits': return 'No worker is waiting for a job like this.';
     default: return html`It is ${words(reason)}${wait && html` until ${wait}`}${text && `: ${text}`}.`;
   }
@@ -83,9 +84,10 @@ const headings = { CLAIMED: 'It is running', TRASHED: 'Why is it in the trash?',
 /** What a job does after an event, for the column of lengths. */
 const phases = { CLAIMED: 'ran', EXTENDED: 'ran', SUSPENDED: 'suspended', CONSUMED: '', TRASHED: '' };
 
-const Timeline = ({ events, isWhole }) => html`
+const Timeline = ({ events, isWhole, mayBeOutdated }) => html`
   <section class="panel">
     <h2>Timeline</h2>
+    ${mayBeOutdated && html`<${Outdated} subject="It" />`}
     <ol class="timeline">
       ${!isWhole && html`<li class="muted">Earlier events are no longer kept.</li>`}
       ${events.map((event, index) => {
@@ -160,7 +162,7 @@ export function Job({ board, id }) {
   if (isMissing) {
     return html`<h1 class="unseen">Job</h1>
       <${Empty} title="Job not found"><p>${caller.boards ? 'It is not on this board' : 'No board has it'}; it may have been deleted. <a href=${boardLink(board)}>Jobs on ${board}</a></p><//>
-      ${history.data?.events.length > 0 && html`<${Timeline} events=${history.data.events} isWhole=${history.data.complete} />`}`;
+      ${history.data?.events.length > 0 && html`<${Timeline} events=${history.data.events} isWhole=${history.data.complete} mayBeOutdated=${history.data.may_be_outdated} />`}`;
   }
   return html`<${Loaded} from=${answer}>${(plain) => {
     const paused = explanation.data?.reasons.some(({ reason }) => reason === 'paused');
@@ -182,6 +184,7 @@ export function Job({ board, id }) {
             ${isFinished ? 'Run again…' : 'Post a copy…'}</button>
         </span>
       </div>
+      ${job.may_be_outdated && html`<${Outdated} subject="This job" />`}
       <section class="panel why ${job.shown.toLowerCase()}">
         <h2>${headings[job.state] ?? 'Why is it not running?'}</h2>
         ${job.shown === 'SUSPENDED' && html`<${Suspension} ...${job.suspended} />`}
@@ -201,7 +204,7 @@ export function Job({ board, id }) {
           <${Inbox} signals=${job.signals} />
           <${Document} title="Checkpoint" value=${ownCheckpoint(job)} />
           <${Document} title="Progress" value=${ownProgress(job.progress)} />
-          ${history.data && html`<${Timeline} events=${history.data.events} isWhole=${history.data.complete} />`}
+          ${history.data && html`<${Timeline} events=${history.data.events} isWhole=${history.data.complete} mayBeOutdated=${history.data.may_be_outdated} />`}
         </div>
         <section class="panel"><h2>Facts</h2><${Facts} of=${facts(job)} /></section>
       </div>`;

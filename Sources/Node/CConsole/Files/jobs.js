@@ -2,7 +2,7 @@
 import { useEffect, useRef, useState } from './preact-10.27.2-htm-3.1.1.min.js';
 import { address, allBoards, boardLink, boardPath, caller, everyState, get, getBoards, getExactly, go, isPaused, isSuspended, linkTo, settings, stateLink, useBoards, useCell, useData } from './data.js';
 import { clock, count, escaped, html, plural, words } from './format.js';
-import { Age, BoardHeading, Empty, Failure, FilterBar, JobName, Loaded, State, Table, brief, short } from './ui.js';
+import { Age, BoardHeading, Empty, Failure, FilterBar, JobName, Loaded, Lost, Outdated, State, Table, brief, lossesOf, short } from './ui.js';
 import { holdsOf, readyOf, suspendedOf, waitingOf, withState, withStates } from './states.js';
 import { Operations, Retry, actions, openAction, openBulk, openPause, openPost, openResume, retrying, runNow } from './actions.js';
 
@@ -57,14 +57,15 @@ async function searchBoard(board, { filter, only, cursor, stored }, signal) {
   const expected = only && status && !status.limited && !status.pauses.some((pause) => pause.name) ? sizeOf(status, only) : Infinity;
   const path = address(`${boardPath(board)}/jobs`, { filter, stored, order: isNewestFirst(filter) ? 'newest' : null, fresh: false });
   const jobs = [];
-  let page = { cursor }, limit = pageLength;
+  let page = { cursor }, limit = pageLength, lost = [];
   do {
     page = await getExactly(address(path, { cursor: page.cursor, limit }), signal);
+    lost = lossesOf({ lost_ranges: lost }, page);
     jobs.push(...(await withStates(page.jobs, holds, signal)).filter((job) => !only || (!job.suspended && (job.shown === 'READY') === (only === 'ready'))));
     if (jobs.length >= expected && jobs.length < pageLength) page.cursor = null;
     if (only && !jobs.length) limit = 1000;
   } while (page.cursor && jobs.length < pageLength && Date.now() - start < (jobs.length ? fillTime : searchTime));
-  return { ...page, jobs };
+  return { ...page, jobs, lost_ranges: lost };
 }
 
 /** Of all boards, those that may have jobs for a list. */
@@ -84,7 +85,7 @@ async function searchAll(query, signal) {
     .sort(query.stored ? (one, other) => Date.parse(other.last_modified) - Date.parse(one.last_modified)
       : isNewestFirst(query.filter) ? (one, other) => other.position - one.position : (one, other) => rank(one) - rank(other) || one.position - other.position);
   const cut = new Set(jobs.splice(pageLength).map((job) => job.board));
-  return { jobs, position: position ?? pages[0]?.position, more: wanted.map((one) => one.board).filter((board, index) => !pages[index] || pages[index].cursor || cut.has(board)) };
+  return { jobs, lost_ranges: lossesOf(...pages), position: position ?? pages[0]?.position, more: wanted.map((one) => one.board).filter((board, index) => !pages[index] || pages[index].cursor || cut.has(board)) };
 }
 
 /** The jobs of all boards whose uuid begins like this. */
@@ -192,7 +193,10 @@ function List({ query, pauses, boards, ended, recount }) {
       onChange=${() => setChoice(choice.symmetricDifference(new Set([job.uuid])))} />`, 'choice', html`
     <input type="checkbox" checked=${isWhole} aria-label="Select all on this page"
       onChange=${() => setChoice(new Set(isWhole ? [] : jobs.map((job) => job.uuid)))} />`];
+  const outdated = jobs.filter((job) => job.may_be_outdated).length;
   return html`
+    <${Lost} ranges=${answer.data.lost_ranges} />
+    ${outdated > 0 && html`<${Outdated} subject="${count(outdated)} of these jobs" />`}
     ${jobs.length ? html`
       <section class="panel" ref=${area} onPointerEnter=${hold} onPointerLeave=${hold} onFocusIn=${hold} onFocusOut=${() => setTimeout(hold)}>
         <${Table} columns=${[box, ...(isAll ? withBoard : columns), retry]} rows=${jobs} id="uuid" /></section>` : html`

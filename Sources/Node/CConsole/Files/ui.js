@@ -1,7 +1,7 @@
 // Pieces that all pages use.
 import { useEffect, useRef, useState } from './preact-10.27.2-htm-3.1.1.min.js';
 import { allBoards, cell, go, linkTo, useCell, useNow } from './data.js';
-import { clock, escaped, html, span, uuidStart } from './format.js';
+import { clock, count, escaped, html, span, uuidStart } from './format.js';
 
 /** Each state with its sign, so that colour is never all that tells them apart. */
 const states = {
@@ -142,6 +142,18 @@ export const Problem = ({ error, retry }) => html`
     <p>${error.message} <span class="muted">${error.code}${error.requestID && `, request ${error.requestID}`}</span></p>
     ${retry && html`<button onClick=${retry}>Try again</button>`}
   </div>`;
+
+/** The parts of the archive that a search or a purge skips. */
+export const Lost = ({ ranges = [] }) => ranges.length > 0 && html`
+  <p class="problem">Some finished jobs are lost, and can't be searched: positions ${
+    ranges.slice(0, 5).map(({ first, last }) => `${count(first)} to ${count(last)}`).join(', ')}${ranges.length > 5 && ' and others'}.</p>`;
+
+export const Outdated = ({ subject }) => html`
+  <p class="problem">${subject} may be outdated: a lost part of the archive may have had a later run or a purge.</p>`;
+
+/** The lost ranges of several answers, each once. */
+export const lossesOf = (...answers) => [...new Map(answers.flatMap((one) => one.lost_ranges ?? []).map((range) => [range.first, range])).values()]
+  .sort((one, other) => one.first - other.first);
 
 /** What is shown for `useData`: the data once there is any, however old. */
 export function Loaded({ from, children }) {
