@@ -13,13 +13,15 @@ import Testing
         let faults: [String: Int]
     }
 
-    /// Runs chaos, and checks that nothing went wrong although nodes were killed and paused.
+    /// Runs chaos, and checks that nothing went wrong although nodes were killed and paused, and large jobs ended.
     private func chaos(_ arguments: [String]) throws -> Report {
         let result = try TestCluster.run(lab: ["chaos", "--json"] + arguments)
         try #require(result.status == 0, "\(result.output)\n\(result.errors)")
         let report = try JSONDecoder().decode(Report.self, from: Data(result.output.utf8))
         #expect(report.good)
-        for fault in ["kills", "stops"] { #expect(report.faults[fault, default: 0] > 0, "no \(fault): \(result.errors)") }
+        for count in ["kills", "stops", "large_jobs_ended", "bursts_of_large_jobs", "large_jobs_read_from_disk"] {
+            #expect(report.faults[count, default: 0] > 0, "no \(count): \(result.errors)")
+        }
         return report
     }
 

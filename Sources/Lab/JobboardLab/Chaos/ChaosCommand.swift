@@ -13,11 +13,13 @@ struct ChaosCommand: AsyncParsableCommand {
             TCP, into two groups, or with one node bridging them). Their disks fill up, and some stay down until they need a \
             peer's snapshot to catch up. Nodes are added, replaced and removed during these faults. Meanwhile clients post, \
             claim, extend, abandon, consume, watch and crash, and admins use the other verbs, with groups, schedules and \
-            dependencies. The seed determines all of this.
+            dependencies. Details and results have any size up to the limit, and in bursts many large jobs end together. The \
+            seed determines all of this.
 
             At the end all faults are removed, and all nodes must reach the same state. Every response to a worker must appear \
             in the logs or, if those are compacted, in the events that watchers received, and the two must agree. The workers' \
-            history must be linearizable. The exit code is 0 only if all of this holds. A failed run keeps its folder.
+            history must be linearizable, and every node must serve the stored details and results. The exit code is 0 only \
+            if all of this holds. A failed run keeps its folder.
 
             Namespaces require root or unprivileged user namespaces, and the programs ip and nft. Nothing outside the namespaces \
             is changed. Without them the nodes run on loopback and the only faults are signals, which the summary notes.

@@ -23,6 +23,9 @@ final class ChaosNotes: Sendable {
         case compacted = "watches that hit compaction"
         case watched = "events watched"
         case archiveReads = "finished jobs read from disk"
+        case largeJobs = "large jobs ended"
+        case bursts = "bursts of large jobs"
+        case largeReads = "large jobs read from disk"
         case promptPosts = "posts completed on time in calm periods"
     }
 
@@ -68,6 +71,8 @@ final class ChaosNotes: Sendable {
         }
         if isNew { tell("VIOLATION: \(text)") }
     }
+
+    func times(_ what: Count) -> Int { state.withLock { $0.counts[what] ?? 0 } }
 
     var counts: [(Count, Int)] {
         state.withLock { state in Count.allCases.map { ($0, state.counts[$0] ?? 0) } }

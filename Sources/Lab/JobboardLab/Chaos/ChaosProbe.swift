@@ -6,6 +6,8 @@ import Simulation
 /// Posts, claims and consumes one job after another on a board of its own, to test whether the cluster makes progress. Can also
 /// post a large job repeatedly to make the logs grow.
 struct ChaosProbe {
+    typealias Claim = Simulation.Operation.Claim
+
     private static let largeBytes = 240_000
 
     private let client: JobboardClient
@@ -41,10 +43,27 @@ struct ChaosProbe {
             return .claimed([.init(job: job.id, fence: fence)])
         }
         guard case .claimed(let claims) = answer else { return false }
-        asked = operation(.consume, [job.id])
-        asked.fence = claims[0].fence
+        return await consume(claims[0], result: nil)
+    }
+
+    /// Claims as many jobs as fit into an answer, for a minute. Returns nil unless that was acknowledged.
+    func claimNext() async -> [Claim]? {
+        var asked = operation(.claimNext, [])
+        asked.leaseMilliseconds = 60_000
+        let answer = await recorder.record(asked) { [client, name] in
+            let jobs = try await client.claimNext(worker: name, count: 64, lease: .seconds(60), board: name)
+            return .claimed(jobs.map { Claim(job: $0.id, fence: $0.fence ?? 0) })
+        }
+        guard case .claimed(let claims) = answer else { return nil }
+        return claims
+    }
+
+    func consume(_ claim: Claim, result: [UInt8]?) async -> Bool {
+        var asked = operation(.consume, [claim.job])
+        asked.fence = claim.fence
         return await recorder.record(asked) { [client, name] in
-            .done(state: try await client.consume(job.id, worker: name, fence: claims[0].fence, board: name).state)
+            let job = try await client.consume(claim.job, worker: name, fence: claim.fence, resultJSON: result, board: name)
+            return .done(state: job.state)
         } != nil
     }
 
@@ -55,7 +74,7 @@ struct ChaosProbe {
         large = await post([job, NewJob(id: JobID.random(using: &random), name: name)]) ? job : nil
     }
 
-    private func post(_ jobs: [NewJob]) async -> Bool {
+    func post(_ jobs: [NewJob]) async -> Bool {
         await recorder.record(operation(.post, jobs.map(\.id))) { [client, name] in
             .posted(duplicates: try await client.post(jobs, board: name).map(\.duplicate))
         } != nil
@@ -70,16 +89,6 @@ struct ChaosProbe {
 
     /// Incompressible text.
     private mutating func largeDetails() -> [UInt8] {
-        let letters = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_".utf8)
-        var text: [UInt8] = [UInt8(ascii: "\"")]
-        text.reserveCapacity(Self.largeBytes + 2)
-        while text.count < Self.largeBytes {
-            var luck = random.next()
-            for _ in 0..<10 {
-                text.append(letters[Int(luck & 63)])
-                luck >>= 6
-            }
-        }
-        return text + [UInt8(ascii: "\"")]
+        ChaosBodies.string(ofSize: Self.largeBytes, period: Self.largeBytes, &random)
     }
 }

@@ -6,30 +6,31 @@ import ProcessHarness
 import Synchronization
 import WireFormat
 
-/// Reads the workers' finished jobs from each node's archive. The answer must be what was consumed or `unavailable`, unless the
-/// job was purged, or dropped because most disks were full.
+/// Reads the finished jobs of workers and bursts from each node's archive. The answer must be what was posted and consumed, or
+/// `unavailable`, unless the job was purged or is older than what the cluster keeps.
 final class ChaosReader: Sendable {
-    /// At the end, each node is asked for this many.
-    private static let finalReads = 2000
+    /// At the end, each node is asked for this many small and large jobs.
+    private static let finalReads = (small: 2000, large: 1000)
 
     private let harness: ChaosHarness
     private let ledger: EventLedger
     private let notes: ChaosNotes
+    private let bodies: ChaosBodies
     /// The CONSUMED events of the jobs that a node has denied.
     private let misses = Mutex<[JobEvent]>([])
 
-    init(_ harness: ChaosHarness, _ ledger: EventLedger, _ notes: ChaosNotes) {
-        (self.harness, self.ledger, self.notes) = (harness, ledger, notes)
+    init(_ harness: ChaosHarness, _ ledger: EventLedger, _ notes: ChaosNotes, _ bodies: ChaosBodies) {
+        (self.harness, self.ledger, self.notes, self.bodies) = (harness, ledger, notes, bodies)
     }
-
-    static func result(of job: JobID) -> [UInt8] { Array("\"\(job)\"".utf8) }
 
     func run(until meter: ProgressMeter, seed: UInt64) async throws {
         var random = SplitMix64(seed: seed)
         while !meter.isOver {
             let events = (0..<200).compactMap { _ in ledger.event(at: 1 + random.below(1 + UInt64(ledger.count))) }
+            // Reading the bursts all the time would be most of the load.
+            let consumed = events.filter { $0.kind == .consumed && $0.board == ChaosWorker.board }
             try await asking(harness.voters.randomElement(using: &random) ?? 1, timeout: .seconds(1)) { client in
-                for event in events.filter(Self.isRead).prefix(10) where await !read(event, from: client) { break }
+                for event in consumed.prefix(10) where await !read(event, from: client) { break }
             }
             try await Task.sleep(for: .milliseconds(200))
         }
@@ -39,12 +40,14 @@ final class ChaosReader: Sendable {
     func checkNodes(through end: UInt64, _ pulse: LabPulse) async throws {
         let archive = try await completeArchive(pulse)
         if let parts = archive.parts(where: { $0.lost > 0 }) { notes.find("the cluster has lost \(parts)") }
-        let consumed = ledger.events.filter(Self.isRead)
+        let consumed = ledger.events.filter { $0.kind == .consumed && [ChaosWorker.board, ChaosBursts.board].contains($0.board) }
+        let (small, large) = (consumed.filter { !isLarge($0) }, consumed.filter(isLarge))
+        notes.count(.largeJobs, large.count)
+        let chosen = Self.sample(small, atMost: Self.finalReads.small) + Self.sample(large, atMost: Self.finalReads.large)
         for node in harness.voters {
             try await asking(node, timeout: .seconds(10)) { client in
-                for offset in stride(from: 0, to: consumed.count, by: 1 + consumed.count / Self.finalReads)
-                where await !read(consumed[offset], from: client) {
-                    return notes.find("machine \(node) can't read the job of event \(consumed[offset].position)")
+                for event in chosen where await !read(event, from: client) {
+                    return notes.find("machine \(node) can't read the job of event \(event.position)")
                 }
                 guard archive[.events].first <= end, archive[.events].lost == 0 else { return }
                 for try await event in client.watchAllBoards(from: archive[.events].first) {
@@ -57,10 +60,17 @@ final class ChaosReader: Sendable {
         for event in misses.withLock({ $0 }) where event.position >= archive[.finished].first && !purged.contains(event.job) {
             notes.find("a node has denied the job that was consumed at \(event.position)")
         }
+        for count in [ChaosNotes.Count.bursts, .largeReads] where notes.times(count) == 0 {
+            notes.find("the run had no \(count.rawValue)")
+        }
         notes.tell("every node has the events from \(archive[.events].first) and the jobs from \(archive[.finished].first) on")
     }
 
-    private static func isRead(_ event: JobEvent) -> Bool { event.kind == .consumed && event.board == ChaosWorker.board }
+    private func isLarge(_ event: JobEvent) -> Bool { event.job.map { bodies.isLarge($0, on: event.board) } ?? false }
+
+    private static func sample(_ events: [JobEvent], atMost most: Int) -> [JobEvent] {
+        stride(from: 0, to: events.count, by: 1 + events.count / most).map { events[$0] }
+    }
 
     private func completeArchive(_ pulse: LabPulse) async throws -> ArchiveStatus {
         let deadline = ContinuousClock.now + .seconds(60)
@@ -88,10 +98,17 @@ final class ChaosReader: Sendable {
         guard let id = event.job else { return true }
         do {
             let job = try await client.storedJob(id, board: event.board)
-            // The id may have been posted again.
-            let isRight = job.position > event.position || job.fence == event.fence && job.result == Self.result(of: id)
-            if !isRight { notes.find("the job that was consumed at \(event.position) is served as \(job)") }
             notes.count(.archiveReads)
+            // The id may have been posted again.
+            guard job.position <= event.position else { return true }
+            let checks = [
+                ("fence", job.fence == event.fence), ("details", job.details == bodies.details(of: id, on: event.board)),
+                ("result", job.result == bodies.result(of: id, on: event.board)),
+            ]
+            for (field, isRight) in checks where !isRight {
+                notes.find("job \(id), which was consumed at \(event.position), is served with the wrong \(field)")
+            }
+            if isLarge(event) { notes.count(.largeReads) }
         } catch {
             guard error.code == .notFound else { return false }
             misses.withLock { $0.append(event) }

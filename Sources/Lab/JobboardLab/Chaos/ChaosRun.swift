@@ -48,7 +48,6 @@ struct ChaosRun: Sendable {
         var ledger: EventLedger
         var flow: FlowLedger
         var watchers: [ChaosWatcher]
-        var reader: ChaosReader
     }
 
     func run(on harness: ChaosHarness, _ notes: ChaosNotes) async throws -> Ending {
@@ -59,8 +58,7 @@ struct ChaosRun: Sendable {
         let parts = Parts(
             nodes: nodes, pulse: pulse, meter: meter,
             recorder: try HistoryRecorder(harness.historyFile, meter), ledger: ledger, flow: FlowLedger(notes),
-            watchers: (1...Self.watchers).map { ChaosWatcher(number: $0, harness, ledger, notes) },
-            reader: ChaosReader(harness, ledger, notes))
+            watchers: (1...Self.watchers).map { ChaosWatcher(number: $0, harness, ledger, notes) })
         do {
             let ending = try await run(on: harness, notes, parts)
             await parts.pulse.close()
@@ -73,8 +71,10 @@ struct ChaosRun: Sendable {
 
     private func run(on harness: ChaosHarness, _ notes: ChaosNotes, _ parts: Parts) async throws -> Ending {
         for node in harness.voters { try parts.nodes.start(node) }
-        try await waitForLeader(harness, parts)
+        let bodies = ChaosBodies(format: try await waitForLeader(harness, parts))
+        let reader = ChaosReader(harness, parts.ledger, notes, bodies)
         notes.tell("node \(parts.pulse.leader ?? 0) is the leader; starting \(clients) clients")
+        notes.tell("details and results have up to \(bodies.limit >> 10) KiB")
         let background = Task {
             await withTaskGroup(of: Void.self) { group in
                 group.addTask { await parts.pulse.run() }
@@ -84,7 +84,7 @@ struct ChaosRun: Sendable {
             }
         }
         do {
-            try await work(harness, parts, notes, until: .now + length)
+            try await work(harness, parts, notes, bodies, reader, until: .now + length)
             notes.tell("waiting until all nodes have the same boards")
             try await waitForWatchers(through: agreement(parts).position, parts, notes)
         } catch {
@@ -97,36 +97,42 @@ struct ChaosRun: Sendable {
         // Schedules and timers keep adding events, so only an agreement after the watchers have stopped covers all they saw.
         let end = try await agreement(parts)
         notes.tell("all nodes have the same boards after entry \(end.entry)")
-        try await parts.reader.checkNodes(through: end.position, parts.pulse)
+        try await reader.checkNodes(through: end.position, parts.pulse)
         await parts.nodes.end()
         notes.tell("all nodes have exited; reading the logs and the clients' history")
         return try await judge(harness, parts, notes, end)
     }
 
-    private func waitForLeader(_ harness: ChaosHarness, _ parts: Parts) async throws {
+    /// Returns the cluster's format.
+    private func waitForLeader(_ harness: ChaosHarness, _ parts: Parts) async throws -> UInt16 {
         let deadline = ContinuousClock.now + Self.firstLeader
         // A new cluster gets the newest format only if nothing is written before all its nodes have met.
-        var hasMembers = false
-        while parts.pulse.leader == nil || !hasMembers {
+        var format: UInt16 = 0
+        while parts.pulse.leader == nil || format == 0 {
             guard .now < deadline else {
                 throw CommandFailure.failed("no leader was elected within \(Int(Self.firstLeader.inSeconds)) s")
             }
-            for node in harness.voters where await parts.pulse.look(node)?.membership != nil { hasMembers = true }
+            for node in harness.voters {
+                guard let status = await parts.pulse.look(node), status.membership != nil else { continue }
+                format = max(format, status.formats.cluster)
+            }
             try parts.nodes.lookAfter(harness)
             try await Task.sleep(for: .milliseconds(50))
         }
+        return format
     }
 
     /// Runs clients and faults until the time is up.
     private func work(
-        _ harness: ChaosHarness, _ parts: Parts, _ notes: ChaosNotes, until end: ContinuousClock.Instant
+        _ harness: ChaosHarness, _ parts: Parts, _ notes: ChaosNotes, _ bodies: ChaosBodies, _ reader: ChaosReader,
+        until end: ContinuousClock.Instant
     ) async throws {
         let pool = JobPool()
         let pause = Duration.seconds(1) * clients / operationsPerSecond
         try await withThrowingTaskGroup(of: Void.self) { group in
             for number in 1...clients {
                 var worker = try ChaosWorker(
-                    number: number, harness, parts.recorder, pool, notes, pause: pause, seed: seed &+ UInt64(number))
+                    number: number, harness, parts.recorder, pool, notes, bodies, pause: pause, seed: seed &+ UInt64(number))
                 group.addTask { try await worker.live(until: parts.meter) }
             }
             for number in 1...Self.admins {
@@ -136,7 +142,9 @@ struct ChaosRun: Sendable {
             let client = try harness.makeClient(beginningWith: 0, timeout: .seconds(10))
             var probe = ChaosProbe("probe", client, parts.recorder, seed: seed &+ 500)
             group.addTask { try await probe.run(until: parts.meter, pause: Self.probePause) }
-            group.addTask { try await parts.reader.run(until: parts.meter, seed: seed &+ 600) }
+            group.addTask { try await reader.run(until: parts.meter, seed: seed &+ 600) }
+            var bursts = try ChaosBursts(harness, parts.recorder, bodies, notes, seed: seed &+ 800)
+            group.addTask { try await bursts.run(until: parts.meter) }
             var injector = FaultInjector(
                 harness, parts.nodes, parts.pulse, parts.meter, notes, parts.recorder, parts.watchers,
                 FaultSchedule(

@@ -15,8 +15,13 @@ extension ChaosWorker {
         return operation
     }
 
+    private mutating func plainJob(_ name: String) -> NewJob {
+        let id = JobID.random(using: &random)
+        return NewJob(id: id, name: name, details: bodies.details(of: id, on: Self.board))
+    }
+
     mutating func newJob() -> NewJob {
-        var job = NewJob(id: JobID.random(using: &random), name: "work", details: Array(#"{"by":"\#(name)"}"#.utf8))
+        var job = plainJob("work")
         job.priority = JobPriority.allCases[Int(random.below(UInt64(JobPriority.allCases.count)))]
         if random.below(10) == 0 { job.delayMilliseconds = 1 + random.below(1500) }
         job.maxFailures = 1 + Int(random.below(3))
@@ -110,11 +115,12 @@ extension ChaosWorker {
         var asked = operation(.consume, [job])
         asked.fence = fence
         var followUp: NewJob?
-        if withFollowUp { followUp = NewJob(id: JobID.random(using: &random), name: "follow-up") }
+        if withFollowUp { followUp = plainJob("follow-up") }
+        let result = bodies.result(of: job, on: Self.board)
         let answer = await recorder.record(asked, followUp: followUp?.id) { [client, name, followUp] in
             let posts = followUp.map { [$0] } ?? []
             let consumed = try await client.consume(
-                job, worker: name, fence: fence, resultJSON: ChaosReader.result(of: job), followUps: posts, board: Self.board)
+                job, worker: name, fence: fence, resultJSON: result, followUps: posts, board: Self.board)
             return .done(state: consumed.state)
         }
         guard answer != nil else { return }

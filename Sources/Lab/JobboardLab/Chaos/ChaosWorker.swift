@@ -12,6 +12,7 @@ struct ChaosWorker {
     let recorder: HistoryRecorder
     let pool: JobPool
     let notes: ChaosNotes
+    let bodies: ChaosBodies
     /// The average time between two operations.
     let pause: Duration
     /// How long a call may take.
@@ -27,14 +28,15 @@ struct ChaosWorker {
     var doubtful: NewJob?
 
     init(
-        number: Int, _ harness: ChaosHarness, _ recorder: HistoryRecorder, _ pool: JobPool, _ notes: ChaosNotes, pause: Duration,
-        seed: UInt64
+        number: Int, _ harness: ChaosHarness, _ recorder: HistoryRecorder, _ pool: JobPool, _ notes: ChaosNotes,
+        _ bodies: ChaosBodies, pause: Duration, seed: UInt64
     ) throws {
         name = "client-\(number)"
         self.harness = harness
         self.recorder = recorder
         self.pool = pool
         self.notes = notes
+        self.bodies = bodies
         self.pause = pause
         // Every third worker has a short timeout, so that many of its outcomes are unknown.
         timeout = number.isMultiple(of: 3) ? .milliseconds(250) : .seconds(number.isMultiple(of: 2) ? 2 : 6)
