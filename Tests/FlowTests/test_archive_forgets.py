@@ -10,7 +10,7 @@ from Harness.surroundings import clock_ahead
 from jobboard._nodes import wait_for
 from results_proof import job_id
 from test_archive import started
-from test_archive_keeps import DAY, FILLERS, JOBS, OLD, files, segments, throughout, with_old_jobs
+from test_archive_keeps import DAY, FILLERS, JOBS, OLD, files, grow_log, segments, throughout, with_old_jobs
 from test_finished_jobs import await_snapshots
 
 pytestmark = pytest.mark.long
@@ -52,11 +52,12 @@ def test_a_job_stays_purged_although_the_most_generous_node_was_down_until_the_o
         mark, log, numbers = cluster.position(), segments(cluster, (1, 2)), iter(range(1000))
 
         def is_mark_gone():
-            FILLERS.finish(cluster, [next(numbers) for _ in range(4)])
-            # Nor may node 3 get it from their logs.
-            return all(min(files(cluster, n), default=0) > mark for n in (1, 2)) and not log & segments(cluster, (1, 2))
+            FILLERS.finish(cluster, [next(numbers)])
+            return all(min(files(cluster, node), default=0) > mark for node in (1, 2))
 
         wait_for(is_mark_gone, "nodes 1 and 2 to drop the mark")
+        # Nor may node 3 get it from their logs.
+        wait_for(lambda: grow_log(cluster) and not log & segments(cluster, (1, 2)), "nodes 1 and 2 to release their logs")
         start_generous()
 
         def are_the_others_served():

@@ -32,6 +32,12 @@ def segments(cluster, nodes):
     return {path for node in nodes for path in (cluster.folder / f"n{node}").glob("segment-*")}
 
 
+def grow_log(cluster):
+    """Posts the same 500 KB again, so that snapshots stay small. Without a new job beside it, that would not be logged."""
+    same = {"uuid": job_id(0), "name": "filler", "details": FILLERS.details(0)}
+    return cluster.request(1, "/v1/boards/repeated/jobs", [same, {"name": "small"}])
+
+
 def throughout(seconds, check):
     """Repeats a check of what must not happen. A slow machine can only make it miss a fault."""
     start = time.monotonic()
@@ -124,10 +130,8 @@ def test_the_log_stays_while_no_node_can_sync_its_archive_and_rebuilds_the_resul
         with disk_fault(cluster, "failing", cluster.nodes):
             end(cluster, endings)
             # Enough for many snapshots, and to release three segments. The nodes may refuse it instead.
-            for number in range(70):
-                new = {"uuid": job_id(0), "name": "filler", "details": FILLERS.details(0)}
-                # Only the first is kept, so snapshots stay small. A post that changes nothing would not be logged.
-                status, answer = cluster.request(1, "/v1/boards/large/jobs", [new, {"name": f"small-{number}"}])
+            for _ in range(70):
+                status, answer = grow_log(cluster)
                 if status >= 300:
                     assert answer["error"]["code"] == "overloaded", answer
                     break
