@@ -4,6 +4,10 @@ import Primitives
 extension NodeStatus: JSONObject {
     /// The schema leaves open what only operators' tools read.
     private static let open = Schemas.json
+    private static let archiveNote = """
+        For events and finished, each: how many positions are lost, unacknowledged, unavailable, under_replicated and missing \
+        here; the lost_ranges; and whether this node is backlogged or holds_back_writes.
+        """
 
     package static let jsonTable = JSONTable<Self>([
         .key("cluster") { $0.cluster },
@@ -47,7 +51,7 @@ extension NodeStatus: JSONObject {
         .key("rivals", "Nodes of another history that this one has just met.") { $0.rivals.map(\.node) },
         .ifSet("last_backup") { $0.lastBackup == 0 ? nil : JobTimestamp(seconds: $0.lastBackup, atMost: 1 << 40) },
         .ifSet("finished_since", "The node has on disk all jobs that were consumed since then.") { $0.finishedSince },
-        .ifSet("archive", as: open) { $0.archive == ArchiveStatus() ? nil : $0.archive },
+        .ifSet("archive", as: open, archiveNote) { $0.archive == ArchiveStatus() ? nil : $0.archive },
     ])
     .documented(
         inOrder: """
@@ -97,6 +101,15 @@ extension ArchiveStatus.Part: JSONObject {
         .key("short_of_space") { $0.isShort },
         .key("cluster_short_of_space") { $0.isClusterShort },
         .key("lower_limits") { $0.isLimited },
+        .key("unacknowledged") { $0.unacknowledged },
+        // Nodes of 0.4.0 don't tell the rest.
+        .ifSet("lost_ranges") { $0.details.map { PositionRange.all(in: $0.lostPositions) } },
+        .ifSet("under_replicated") { $0.details?.underReplicated },
+        .ifSet("backlogged") { $0.details?.isBacklogged },
+        .ifSet("holds_back_writes") { $0.details?.holdsBackWrites },
+        .ifSet("oldest_held_position") { $0.details?.oldestHeld },
+        .ifSet("max_bytes") { $0.details?.maxBytes },
+        .ifSet("max_age_ms") { $0.details?.maxAge },
     ])
 }
 

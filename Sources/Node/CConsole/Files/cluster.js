@@ -10,6 +10,34 @@ import { Chart } from './charts.js';
 export const leaderOf = (nodes) =>
   nodes.filter((node) => node.status?.role === 'leader').sort((one, other) => other.status.term - one.status.term)[0];
 
+const archiveParts = [['finished', 'finished jobs'], ['events', 'events']];
+
+const positions = (ranges) => `positions ${ranges.slice(0, 4).map(({ first, last }) => `${first} to ${last}`).join(', ')}`
+  + (ranges.length > 4 ? ` and ${plural(ranges.length - 4, 'more range')}` : '');
+
+/**
+ * What is wrong with the cluster's archive, as a node sees it; the worst first. Nodes of 0.4.0 tell only some of it.
+ * @returns {{level: 'warning'|'bad', word: string, text: string}[]}
+ */
+export function archiveTroubles(status) {
+  const parts = archiveParts.map(([key, name]) => ({ name, ...status?.archive?.[key] }));
+  const each = (level, word, isSo, text) => parts.filter(isSo).map((part) => ({ level, word, text: text(part) }));
+  const amount = (part, number) => `the ${part.name} of ${plural(number, 'position')}`;
+  return [
+    ...each('bad', 'Archive damaged', (part) => part.unacknowledged > 0, (part) => `No member has ${
+      part.lost_ranges ? `the ${part.name} of ${positions(part.lost_ranges)}` : amount(part, part.lost)
+    }. This is shown until you run 'jobboard acknowledge-loss'.`),
+    ...each('bad', 'Archive shrinking', (part) => part.cluster_short_of_space,
+      (part) => `The cluster is losing its oldest ${part.name} for lack of disk space.`),
+    ...each('bad', 'Archive unavailable', (part) => part.unavailable > 0,
+      (part) => `Only silent members may have ${amount(part, part.unavailable)}.`),
+    ...each('warning', 'Overloaded', (part) => part.holds_back_writes,
+      () => 'Posts and consumes are held back, since too few nodes can store the archive.').slice(0, 1),
+    ...each('warning', 'Few copies', (part) => part.under_replicated > 0,
+      (part) => `Fewer than a majority of the voters have ${amount(part, part.under_replicated)}.`),
+  ];
+}
+
 /**
  * What the lamp shows.
  * @returns {{level: 'good'|'warning'|'bad', word: string, text: ?string}} `text`: for the banner
@@ -36,6 +64,8 @@ export function health(members, since) {
         + 'Claims and consumes still work, and free up space.',
     };
   }
+  const [trouble] = archiveTroubles(leader.status);
+  if (trouble?.level === 'bad') return trouble;
   if (working.length < nodes.length) {
     const others = nodes.filter((node) => !working.includes(node)).map((node) => node.node);
     return {
@@ -44,7 +74,7 @@ export function health(members, since) {
         + `The cluster works as long as ${plural(Math.floor(nodes.length / 2) + 1, 'node')} are up.`,
     };
   }
-  return { level: 'good', word: 'OK' };
+  return trouble ?? { level: 'good', word: 'OK' };
 }
 
 export const HealthBanner = ({ state }) => (state.text
@@ -120,6 +150,9 @@ function facts(node, leader) {
   const silent = members.filter((member) => !member.reachable);
   const noDatagrams = members.filter((member) => member.reachable && !member.datagrams);
   const list = (some) => `node ${some.map((member) => member.node).join(', ')}`;
+  const parts = Object.values(status.archive ?? {});
+  const archive = [['backlogged', 'disk behind or failing'], ['short_of_space', 'short of space'], ['missing', 'copying']]
+    .filter(([key]) => parts.some((part) => part[key])).map(([, words]) => words);
   return [
     ['Log applied', count(status.applied)],
     // What is in flight at this moment is no lag.
@@ -129,6 +162,7 @@ function facts(node, leader) {
     ['Disk space', status.headroom, status.headroom !== 'ample'],
     ['Slowest syncs (p99)', precise(status.sync_p99_microseconds / 1000), status.sync_p99_microseconds > 100000],
     ['Damage', repair.missing_blocks ? `${plural(repair.missing_blocks, 'block')} missing` : 'none', repair.missing_blocks > 0],
+    archive.length > 0 && ['Archive', archive.join(', '), true],
     repair.repaired_blocks > 0 && ['Repaired', plural(repair.repaired_blocks, 'block')],
     silent.length > 0 && ['No contact with', list(silent), true],
     noDatagrams.length > 0 && ['No datagrams from', list(noDatagrams), true],
@@ -182,6 +216,7 @@ export function Cluster({ cluster }) {
   return html`
     <h1>Cluster</h1>
     ${change && html`<p role="status">Changing the voters to ${change.voters.join(', ')}${change.waits_for && `; waiting because ${change.waits_for}`}.</p>`}
+    ${archiveTroubles(leader?.status).map(({ text }) => html`<p class="late">${text}</p>`)}
     <div class="nodes">${nodes.map((node) => html`<${Node} key=${node.node} node=${node} leader=${leader} />`)}</div>
     <div class="charts two">
       <${Chart} title="Slowest writes (p99), ms" times=${recent.at} series=${[

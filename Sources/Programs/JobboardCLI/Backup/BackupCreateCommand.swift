@@ -19,7 +19,8 @@ struct BackupCreateCommand: AsyncParsableCommand {
             The file appears only when it is complete and on disk, with mode 0600. It replaces an earlier backup of that name, \
             but no other file.
 
-            It needs a quorum at its start, and fails if a part of the archive is only on silent nodes. A backup to standard \
+            It needs a quorum at its start, and fails if a part of the archive is only on silent nodes. It warns of a loss \
+            that is not acknowledged, and of parts with too few copies. A backup to standard \
             output can't start again after its node fails or members are added, so check the exit code.
 
             The node postpones compacting its log meanwhile. If the reader stalls for 10 s, or free space falls below four log \

@@ -7,17 +7,7 @@ extension ClusterStatus {
     /// A line for each thing that operators should know about the archive.
     static func archive(_ reports: [Report]) -> [String] {
         let nodes = serving(reports)
-        var lines = nodes.flatMap { [$0.archiveCopying, $0.archiveShortage, $0.archiveLimits] } + [clusterShortage(nodes)]
-        for part in ArchivePart.allCases.reversed() {
-            guard let status = bestInformed(nodes)?.archive[part] else { continue }
-            func amount(_ count: UInt64) -> String { "the \(part.contents) of \(Figures.grouped(count)) positions" }
-            if status.unavailable > 0 {
-                lines.append(
-                    "only silent members may have \(amount(status.unavailable)); start them, or see 'jobboard declare-lost'")
-            }
-            if status.lost > 0 { lines.append("no member has \(amount(status.lost)): they are lost") }
-        }
-        return lines.compactMap { $0.map { $0 + "\n" } }
+        return (nodes.compactMap(\.archiveLimits) + ArchiveTrouble.all(among: nodes).map(\.text)).map { $0 + "\n" }
     }
 
     static func clusterShortage(_ nodes: [NodeStatus]) -> String? {
