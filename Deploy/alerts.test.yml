@@ -362,7 +362,66 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: e, severity: info}
             exp_annotations: {summary: "Cluster e has never been backed up."}
-  # A loss fires for an hour, although its gauge stays.
+  # A loss fires until it is acknowledged: in c after three hours, and in d at once.
+  - interval: 5m
+    input_series:
+      - {series: 'jobboard_archive_lost_positions{cluster="c", node="1", part="finished"}', values: "0x3 40x50"}
+      - {series: 'jobboard_archive_unacknowledged_positions{cluster="c", node="1", part="finished"}', values: "0x3 40x32 0x17"}
+      - {series: 'jobboard_archive_lost_positions{cluster="d", node="1", part="finished"}', values: "0x3 40x50"}
+      - {series: 'jobboard_archive_unacknowledged_positions{cluster="d", node="1", part="finished"}', values: "0x3 40 0x49"}
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: JobboardArchiveLost
+        exp_alerts: &lost
+          - exp_labels: {cluster: c, part: finished, severity: critical}
+            exp_annotations: {summary: "All nodes of cluster c have lost a part of the archive (finished)."}
+      - {eval_time: 3h, alertname: JobboardArchiveLost, exp_alerts: *lost}
+      - {eval_time: 190m, alertname: JobboardArchiveLost, exp_alerts: []}
+  # Node 1 is mostly behind, and node 2 only once. The events have too few copies only briefly.
+  - interval: 1m
+    input_series:
+      - {series: 'jobboard_archive_backlogged{cluster="c", node="1", part="finished"}', values: "1x7 0 1x4 0 1x9"}
+      - {series: 'jobboard_archive_backlogged{cluster="c", node="2", part="finished"}', values: "0x7 1 1 0x13"}
+      - {series: 'jobboard_archive_holds_back_writes{cluster="c", node="1", part="finished"}', values: "0x7 1 0x4 1x9"}
+      - {series: 'jobboard_archive_under_replicated_positions{cluster="c", node="1", part="finished"}', values: "9x22"}
+      - {series: 'jobboard_archive_under_replicated_positions{cluster="c", node="1", part="events"}', values: "0x9 9x3 0x9"}
+    alert_rule_test:
+      - eval_time: 13m
+        alertname: JobboardArchiveBacklog
+        exp_alerts:
+          - exp_labels: {cluster: c, node: "1", severity: warning}
+            exp_annotations: {summary: "The disk of node 1 is behind with the archive, or fails to store it."}
+      - eval_time: 13m
+        alertname: JobboardArchiveFewCopies
+        exp_alerts:
+          - exp_labels: {cluster: c, part: finished, severity: warning}
+            exp_annotations: {summary: "Fewer than a majority of cluster c have a part of the archive (finished)."}
+      - {eval_time: 11m, alertname: JobboardArchiveHoldsBackWrites, exp_alerts: []}
+      - eval_time: 20m
+        alertname: JobboardArchiveHoldsBackWrites
+        exp_alerts:
+          - exp_labels: {cluster: c, severity: critical}
+            exp_annotations: {summary: "Cluster c refuses posts and consumes, since too few nodes can store the archive."}
+  # All reach back 13 hours. Only "full" has a problem: "young" has room, and "daily" keeps only a day anyway.
+  - interval: 5m
+    input_series:
+      - {series: 'jobboard_finished_since_timestamp_seconds{cluster="full", node="1"}', values: "0x156 300+300x30"}
+      - {series: 'jobboard_budget_used{cluster="full", node="1", budget="finished_bytes"}', values: "97x190"}
+      - {series: 'jobboard_budget_limit{cluster="full", node="1", budget="finished_bytes"}', values: "100x190"}
+      - {series: 'jobboard_finished_since_timestamp_seconds{cluster="young", node="1"}', values: "0x156 300+300x30"}
+      - {series: 'jobboard_budget_used{cluster="young", node="1", budget="finished_bytes"}', values: "20x190"}
+      - {series: 'jobboard_budget_limit{cluster="young", node="1", budget="finished_bytes"}', values: "100x190"}
+      - {series: 'jobboard_finished_since_timestamp_seconds{cluster="daily", node="1"}', values: "0x156 300+300x30"}
+      - {series: 'jobboard_budget_used{cluster="daily", node="1", budget="finished_bytes"}', values: "97x190"}
+      - {series: 'jobboard_budget_limit{cluster="daily", node="1", budget="finished_bytes"}', values: "100x190"}
+      - {series: 'jobboard_archive_max_age_seconds{cluster="daily", node="1", part="finished"}', values: "86400x190"}
+    alert_rule_test:
+      - eval_time: 15h
+        alertname: JobboardArchiveReachShort
+        exp_alerts:
+          - exp_labels: {cluster: full, severity: warning}
+            exp_annotations: {summary: "Cluster full keeps finished jobs for only 13h 0m 0s; raise finished_bytes."}
+  # With nodes of 0.4.0, a loss fires for an hour, although its gauge stays.
   - interval: 5m
     input_series:
       - {series: 'jobboard_archive_lost_positions{cluster="c", node="1", part="finished"}', values: "0x3 40x40"}

@@ -118,8 +118,9 @@ groups:
         labels: {severity: critical}
         annotations: {summary: "Node {{ $labels.node }} can't read the snapshots that it writes, so its log grows until the disk is full."}
       - alert: JobboardArchiveLost
-        # The gauge stays above 0 until retention passes the loss.
-        expr: max by (cluster, part) (delta(jobboard_archive_lost_positions[1h])) > 0
+        # It fires until `jobboard acknowledge-loss`. Nodes of 0.4.0 have only the second gauge, and it fires for an hour.
+        expr: >-
+          max by (cluster, part) (jobboard_archive_unacknowledged_positions or delta(jobboard_archive_lost_positions[1h])) > 0
         labels: {severity: critical}
         annotations: {summary: "All nodes of cluster {{ $labels.cluster }} have lost a part of the archive ({{ $labels.part }})."}
       - alert: JobboardArchiveUnavailable
@@ -127,6 +128,35 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations: {summary: "A part of the archive of cluster {{ $labels.cluster }} is only on nodes that are down ({{ $labels.part }})."}
+      - alert: JobboardArchiveFewCopies
+        expr: max by (cluster, part) (jobboard_archive_under_replicated_positions) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "Fewer than a majority of cluster {{ $labels.cluster }} have a part of the archive ({{ $labels.part }})."}
+      - alert: JobboardArchiveBacklog
+        # A slow disk catches up now and then, so this looks at the share of the time.
+        expr: max by (cluster, node) (avg_over_time(jobboard_archive_backlogged[10m])) > 0.5
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "The disk of node {{ $labels.node }} is behind with the archive, or fails to store it."}
+      - alert: JobboardArchiveHoldsBackWrites
+        expr: max by (cluster) (avg_over_time(jobboard_archive_holds_back_writes[5m])) > 0.5
+        for: 2m
+        labels: {severity: critical}
+        annotations: {summary: "Cluster {{ $labels.cluster }} refuses posts and consumes, since too few nodes can store the archive."}
+      - record: jobboard:archive:reach_seconds
+        expr: max by (cluster) (time() - (jobboard_finished_since_timestamp_seconds > 0))
+      - alert: JobboardArchiveReachShort
+        # All nodes are full, with less than a day and less than half of journal_days. A loss shortens the reach too, and has
+        # its own alert.
+        expr: >-
+          jobboard:archive:reach_seconds < 86400
+          and min by (cluster) (jobboard_budget_used{budget="finished_bytes"} / (jobboard_budget_limit > 0)) > 0.8
+          unless jobboard:archive:reach_seconds > max by (cluster) (jobboard_archive_max_age_seconds > 0) / 2
+          unless max by (cluster) (jobboard_archive_lost_positions{part="finished"}) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations: {summary: "Cluster {{ $labels.cluster }} keeps finished jobs for only {{ $value | humanizeDuration }}; raise finished_bytes."}
       - alert: JobboardArchiveIncomplete
         expr: sum by (cluster, node) (jobboard_archive_missing_positions) > 0
         for: 1h
