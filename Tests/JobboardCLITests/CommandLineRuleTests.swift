@@ -13,6 +13,7 @@ import Testing
         "bench", "check backlog", "check disk", "check lag", "check livez", "check readyz", "completion", "demo", "gateway",
         "secret new", "serve", "work", "certs ca", "certs gateway", "certs node", "tokens add", "tokens revoke",
         "resume-node", "retire-generation", "step call", "step call-all", "step run", "step sleep", "step wait", "check quorum",
+        "check archive",
     ]
 
     /// They destroy something, take it away from others, or change very many jobs.
@@ -20,7 +21,7 @@ import Testing
         "bulk cancel-jobs", "bulk purge", "bulk restore", "bulk retry", "bulk set", "bulk trash",
         "purge", "release", "restore", "set", "trash",
         "tokens revoke", "upgrade finalize", "members add", "members replace", "members remove", "members cancel",
-        "group delete", "schedule delete", "board copy", "declare-lost", "erase-purged", "retire-generation",
+        "group delete", "schedule delete", "board copy", "declare-lost", "erase-purged", "retire-generation", "acknowledge-loss",
     ]
 
     /// What they do can be undone, or is what workers do all the time.
@@ -33,7 +34,7 @@ import Testing
         "backup create", "backup inspect", "backup verify", "restore-backup", "upgrade data", "upgrade status",
         "members list", "group list", "group set", "group show", "schedule list", "schedule next", "schedule pause",
         "schedule resume", "schedule run", "schedule set", "schedule show", "resume-node", "signal", "steps", "step call",
-        "step call-all", "step run", "step sleep", "step wait", "check quorum",
+        "step call-all", "step run", "step sleep", "step wait", "check quorum", "check archive",
     ]
 
     /// The options that say where and how, by the names of their variables.

@@ -52,7 +52,7 @@ struct RootCommand: AsyncParsableCommand {
                 subcommands: [
                     ServeCommand.self, GatewayCommand.self, StatusCommand.self, CheckCommand.self, TransferLeaderCommand.self,
                     MembersCommand.self, UpgradeCommand.self, ResumeNodeCommand.self, RetireGenerationCommand.self,
-                    DeclareLostCommand.self, LogCommand.self, BenchCommand.self,
+                    DeclareLostCommand.self, AcknowledgeLossCommand.self, LogCommand.self, BenchCommand.self,
                 ]),
             CommandGroup(name: "Backups", subcommands: [BackupCommand.self, RestoreBackupCommand.self]),
             CommandGroup(name: "Security", subcommands: [CertsCommand.self, TokensCommand.self, SecretCommand.self]),

@@ -10,18 +10,21 @@ struct CheckCommand: ParsableCommand, FailureReporting {
             Prints one line, and exits as Nagios plugins do: 0 OK, 1 WARNING, 2 CRITICAL, or 3 UNKNOWN if the check could not \
             be made or the command line is wrong.
 
-            livez and readyz need an http_port, but no token. In a secure cluster, backlog, lag and disk need a token with \
-            'read'.
+            livez and readyz need an http_port, but no token. In a secure cluster, backlog, lag, disk and archive need a \
+            token with 'read'.
 
             Examples:
               jobboard check readyz
               jobboard check backlog --board mail --warning 1000 --critical-age 1h
               jobboard check disk --format json
             """,
-        subcommands: [LiveCheck.self, ReadyCheck.self, BacklogCheck.self, LagCheck.self, DiskCheck.self, QuorumCheck.self])
+        subcommands: [
+            LiveCheck.self, ReadyCheck.self, BacklogCheck.self, LagCheck.self, DiskCheck.self, ArchiveCheck.self,
+            QuorumCheck.self,
+        ])
 
     /// Printing the help would exit with 0, which means OK.
-    func run() throws { throw CommandFailure.usage("specify a check: livez, readyz, backlog, lag, disk or quorum") }
+    func run() throws { throw CommandFailure.usage("specify a check: livez, readyz, backlog, lag, disk, archive or quorum") }
 
     static func report(_ failure: CommandFailure) -> CommandFailure {
         try? Console.write(CheckResult(.unknown, failure.line).text(of: "check", as: .nagios))

@@ -22,25 +22,39 @@ struct DeclareLostCommand: AsyncParsableCommand {
     @OptionGroup var output: OutputOptions
 
     func run() async throws {
-        let reports = try await ClusterStatus.ask(cluster)
-        if let failure = ClusterStatus.failure(reports) { throw failure }
-        let archive = ClusterStatus.bestInformed(ClusterStatus.serving(reports))?.archive ?? ArchiveStatus()
+        let archive = try await ClusterStatus.leadersArchive(cluster)
         let parts = archive.parts { $0.unavailable > 0 }
         guard try confirmation.allows("record as lost the \(parts ?? "parts of the archive") that only silent members may have")
         else { return }
-        try await cluster.withClient { client in
-            let deadline = ContinuousClock.now + cluster.timeout
-            while try await !client.maintain(.declareLost) {
-                guard .now < deadline else {
-                    throw CommandFailure(
-                        .outcomeUnknown, code: "unavailable", "the loss is not recorded yet; see 'jobboard status'")
-                }
-                try await Task.sleep(for: .milliseconds(100))
-            }
-        }
+        try await cluster.repeatUntilDone(.declareLost, recording: "the loss")
         try output.print([parts.map { "recorded the missing \($0) as lost" } ?? "nothing waits for silent members"], ids: []) {
             json in
             for part in ArchivePart.allCases { json.field(part.name, archive[part].unavailable) }
+        }
+    }
+}
+
+extension ClusterStatus {
+    /// Throws unless the cluster serves.
+    static func leadersArchive(_ cluster: ClusterOptions) async throws -> ArchiveStatus {
+        let reports = try await ask(cluster)
+        if let failure = failure(reports) { throw failure }
+        return bestInformed(serving(reports))?.archive ?? ArchiveStatus()
+    }
+}
+
+extension ClusterOptions {
+    /// Repeats a step until the leader has recorded `what`, or the timeout has passed.
+    func repeatUntilDone(_ step: MaintenanceStep, recording what: String) async throws {
+        try await withClient { client in
+            let deadline = ContinuousClock.now + timeout
+            while try await !client.maintain(step) {
+                guard .now < deadline else {
+                    throw CommandFailure(
+                        .outcomeUnknown, code: "unavailable", "\(what) is not recorded yet; see 'jobboard status'")
+                }
+                try await Task.sleep(for: .milliseconds(100))
+            }
         }
     }
 }
