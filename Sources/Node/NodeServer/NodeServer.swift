@@ -245,7 +245,7 @@ package final class NodeServer: Service {
         let node = RepairLoop(
             loop: loop, own: NodeID(own.id), cluster: configuration.cluster, members: nodes, repair: repair,
             connections: ConnectionRegistry(loop: loop, descriptorLimit: descriptors, others: others, logger: logger),
-            logger: logger, logs: logs, context: context)
+            logger: logger, logs: logs, context: context, archive: configuration.archiveLimits)
         let result: Result<Void, any Error>
         do {
             try await listenForClients(node, group)

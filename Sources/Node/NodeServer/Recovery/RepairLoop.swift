@@ -1,3 +1,4 @@
+import BoardRules
 import Consensus
 import EventLog
 import Glibc
@@ -42,7 +43,7 @@ final class RepairLoop: PeerListener, ClientListener, @unchecked Sendable {
     init(
         loop: any EventLoop, own: NodeID, cluster: String, members: [ClusterConfiguration.Node], repair: FolderRepair,
         connections: ConnectionRegistry, logger: Logger,
-        logs: LogQueue? = nil, context: PeerContext
+        logs: LogQueue? = nil, context: PeerContext, archive: ArchiveStatus = ArchiveStatus()
     ) {
         self.loop = loop
         self.logs = logs
@@ -56,7 +57,7 @@ final class RepairLoop: PeerListener, ClientListener, @unchecked Sendable {
         (latest.repair, latest.headroom) = (repair.state.status, repair.headroom)
         (latest.formats.version, latest.formats.folder) = (context.version, repair.format.rawValue)
         latest.formats.newest = DataFormat.newest.rawValue
-        latest.generation = repair.origin.generation
+        (latest.generation, latest.archive) = (repair.origin.generation, archive)
         self.repair = RepairWorker(repair, logger: logger)
         messages = BudgetMeter(.peerQuestions, connections.budgets)
         self.logger = logger
@@ -227,5 +228,18 @@ final class RepairLoop: PeerListener, ClientListener, @unchecked Sendable {
         isOver = true
         ticks?.timer.cancel()
         repair.close { [done] in done.completeWith(result) }
+    }
+}
+
+extension ClusterConfiguration {
+    /// A status with only this node's limits. A change of members compares them before the node has joined.
+    var archiveLimits: ArchiveStatus {
+        var status = ArchiveStatus()
+        for (part, options) in [(ArchivePart.events, journalOptions), (.finished, finishedOptions)] {
+            var details = ArchiveStatus.Details()
+            (details.maxBytes, details.maxAge) = (options?.maxBytes ?? 0, options?.maxAge ?? 0)
+            status[part].details = details
+        }
+        return status
     }
 }

@@ -33,7 +33,11 @@ struct MemberChangeOptions: ParsableArguments {
                 if isNew {
                     let limit: Duration = ClusterOptions.isTimeoutGiven ? cluster.timeout : waits ? Self.arrivalTimeout : .zero
                     try await check(change, adding: wanted.filter { members.role(of: $0) == .outside }, within: limit, &watch)
-                    guard try confirmation.allows(Self.plan(members, wanted)) else { return false }
+                    let warnings = await watch.cost(of: wanted)?.warnings ?? []
+                    for warning in warnings { Console.warn(warning) }
+                    // The question is asked at the terminal, where the warnings may not be.
+                    let risk = warnings.isEmpty ? "" : ", at the risk of losing finished jobs or events"
+                    guard try confirmation.allows(Self.plan(members, wanted) + risk) else { return false }
                     try await send(change, client)
                 } else if confirmation.dryRun {
                     return try confirmation.allows("wait for the change to \(wanted.asNodes), which is in progress")
@@ -157,6 +161,19 @@ struct MemberChangeOptions: ParsableArguments {
             let reports = await ClusterStatus.survey(addresses, through: client, timeout: .seconds(1))
             addresses = reports.map(\.address)
             return ClusterStatus.serving(reports)
+        }
+
+        /// Also asks the future voters that don't serve yet for their limits.
+        mutating func cost(of wanted: [UInt64]) async -> MemberChangeCost? {
+            var nodes = await serving()
+            guard let view = ClusterStatus.bestInformed(nodes) else { return nil }
+            for node in view.membership?.nodes ?? [] where wanted.contains(node.id) && node.isConnected {
+                guard !nodes.contains(where: { $0.node == node.id }),
+                    let status = try? await client.status(of: node.clientAddress, timeout: .seconds(1)), status.node == node.id
+                else { continue }
+                nodes.append(status)
+            }
+            return MemberChangeCost(view: view, nodes: nodes, wanted: wanted, now: .now)
         }
     }
 }

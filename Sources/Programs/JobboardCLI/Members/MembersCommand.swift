@@ -9,7 +9,8 @@ struct MembersCommand: AsyncParsableCommand {
         abstract: "Add, replace and remove nodes while the cluster runs.",
         discussion: """
             A cluster has 1, 3, 5 or 7 voters, and makes one change at a time. The commands wait until the change is complete. \
-            Interrupting them stops nothing, and repeating them is harmless.
+            Interrupting them stops nothing, and repeating them is harmless. They warn first if the change would cost \
+            finished jobs or events.
 
             Changes need the role admin. Through a single address, the commands can check only that node and the leader. About \
             1,000 nodes can be removed in a cluster's lifetime; a restore resets the count.
