@@ -22,6 +22,8 @@ package struct BackupReplay {
         package var state: AppliedState
         /// Empty if it has none, or if that was left out.
         package let archive: [ArchivePart: RestoredArchive.Part]
+        /// Empty without a limit.
+        package let erased: ErasedJobs
         /// The size of the whole file.
         package let bytes: UInt64
     }
@@ -72,7 +74,7 @@ package struct BackupReplay {
                 do { try apply(entry) } catch { throw EventLogError(.damaged, error.description) }
             case .archived(let kind, let block):
                 try endReplay()
-                try archive?.add(block, of: kind == .events ? .events : .finished)
+                try archive?.add(block, of: kind == .events ? .events : .finished, restoring: state.machine)
             }
         }
     }
@@ -82,7 +84,8 @@ package struct BackupReplay {
         let (header, digest) = try reader.finish()
         try endReplay()
         let parts = try archive?.finish(state, isFromFolder: header.isFromFolder) ?? [:]
-        return Contents(header: header, digest: digest, state: state, archive: parts, bytes: reader.byteCount)
+        let erased = archive?.erased ?? ErasedJobs()
+        return Contents(header: header, digest: digest, state: state, archive: parts, erased: erased, bytes: reader.byteCount)
     }
 
     private mutating func endReplay() throws(EventLogError) {
@@ -104,6 +107,7 @@ package struct BackupReplay {
         guard let decoder = decoder.take(), let header = reader.header else { return }
         if header.base.index > 0 { try load(decoder, at: header.base) }
         if header.hasArchive { archive = try openArchive() }
+        if limit != nil { archive?.erased = ErasedJobs() }
         try archive?.record(&state)
     }
 

@@ -10,6 +10,13 @@ package struct RestoredArchive {
         package var first: UInt64
         /// The positions that the cluster had kept, but the backup lacks.
         package var missing: UInt64
+        /// Those positions, and any before `first` that the cluster had at the restored moment.
+        package var gaps = RangeSet<UInt64>()
+        /// What the cluster had recorded as lost.
+        package var lost = RangeSet<UInt64>()
+        /// What the backup has, but the new node drops for its limit of size, and for its limit of age.
+        package var tooLarge = RangeSet<UInt64>()
+        package var tooOld = RangeSet<UInt64>()
     }
 
     /// Enough for those that no journal had when the backup was taken.
@@ -21,28 +28,38 @@ package struct RestoredArchive {
     /// Where the replay begins.
     private var starts: [ArchivePart: UInt64] = [:]
     private var held: [ArchivePart: RangeSet<UInt64>] = [:]
+    /// In Unix milliseconds.
+    private var now: UInt64 = 0
+    /// Nil unless the replay has a limit.
+    var erased: ErasedJobs?
 
     /// Writes nothing.
     package init() { (service, disk) = (nil, nil) }
 
-    /// Writes a marked folder that has no journal. The node applies its limits of free space when it starts.
-    package init(on disk: any Disk, cluster: String, options: JournalOptions, finished: JournalOptions?) throws(EventLogError) {
+    /// Writes a marked folder that has no journal. The node applies its limits of free space when it starts. `now`: in Unix
+    /// milliseconds, to tell what is too old.
+    package init(
+        on disk: any Disk, cluster: String, options: JournalOptions, finished: JournalOptions?, now: UInt64 = 0
+    ) throws(EventLogError) {
         var (options, finished) = (options, finished)
         options.freeBytes = 0
         finished?.freeBytes = 0
         (service, self.disk) = (try JournalService(on: disk, cluster: cluster, options: options, finished: finished), disk)
+        self.now = now
         service?.beginArchive()
     }
 
     /// Takes what has happened since the last call. The first call is with the snapshot's state.
     mutating func record(_ state: inout AppliedState) throws(EventLogError) {
         if starts.isEmpty { starts = [.events: state.history.firstPosition, .finished: state.history.nextPosition] }
+        erased?.noteRestored(state.machine.finished ?? [])
         if let service { state.record(in: service) }
         try check()
     }
 
     /// Takes a block of the backup. The replay has ended.
-    mutating func add(_ block: JournalBlock, of part: ArchivePart) throws(EventLogError) {
+    mutating func add(_ block: JournalBlock, of part: ArchivePart, restoring machine: BoardMachine) throws(EventLogError) {
+        if part == .finished, service?.finished != nil { erased?.note(block.finishedJobs ?? [], restoring: machine) }
         guard let end = starts[part], block.first < end else { return }
         guard let block = block.end <= end ? block : block.trimmed(to: block.first..<end, as: part) else {
             throw EventLogError(.damaged, "a block of the backup's archive can't be decoded")
@@ -54,6 +71,7 @@ package struct RestoredArchive {
 
     mutating func endReplay(_ state: inout AppliedState) throws(EventLogError) {
         guard let service else { return }
+        erased?.noteRestored(state.machine.finished ?? [])
         state.endRecording(in: service)
         service.finished?.flush(isThorough: true)
         try check()
@@ -66,21 +84,43 @@ package struct RestoredArchive {
         for (part, start) in starts {
             let held = held[part] ?? RangeSet()
             var first = held.ranges.first?.lowerBound ?? start
-            var plan = state.machine.archive[part] ?? ArchivePlan()
+            let recorded = state.machine.archive[part] ?? ArchivePlan()
+            var plan = recorded
             if !isFromFolder, plan.isKept { first = plan.kept(before: start).subtracting(held).ranges.last?.upperBound ?? first }
             if !isFromFolder || !plan.isKept { plan.begin(at: first) }
-            parts[part] = Part(first: first, missing: plan.kept(before: start).subtracting(held).size)
-            guard let files = service?.files(of: part) else { continue }
-            try files.endFilling()
-            while try files.makeMissingIndex() {}
+            let missing = plan.kept(before: start).subtracting(held)
+            var restored = Part(first: first, missing: missing.size, gaps: missing)
+            // Otherwise only retention has moved on while the backup was taken.
+            if !isFromFolder, recorded.isKept, erased != nil || (held.ranges.first?.lowerBound ?? first) < first {
+                restored.gaps.formUnion(recorded.kept(before: first))
+            }
+            restored.lost = recorded.lost.intersection(RangeSet(0..<start)).subtracting(held)
+            if let files = service?.files(of: part) {
+                try files.endFilling()
+                while try files.makeMissingIndex() {}
+                let all = plan.kept(before: state.history.nextPosition).subtracting(missing)
+                let cutoffs = files.cutoffs(at: now, lastEvent: UInt64(clamping: state.lastEventTime.milliseconds))
+                restored.tooOld = all.intersection(RangeSet(0..<cutoffs.age))
+                restored.tooLarge = all.intersection(RangeSet(0..<cutoffs.size))
+            }
+            parts[part] = restored
         }
         try check()
         do { try disk?.sync(journalFiles: service?.takeUnsynced() ?? []) } catch { throw EventLogError(error) }
+        // A block that could not be appended is only in memory, and the sync has tried it again.
+        try check()
         return parts
     }
 
     /// A node gets over a failed write, but a restore must not.
     private func check() throws(EventLogError) {
         if let failure = service?.takeFailure() ?? service?.finished?.takeFailure() { throw EventLogError(.disk, failure) }
+        for part in ArchivePart.allCases {
+            if let failure = service?.files(of: part)?.writeFailure { throw EventLogError(.disk, failure.description) }
+        }
     }
+}
+
+extension AppliedState {
+    fileprivate var lastEventTime: JobTimestamp { history.count > 0 ? history[history.nextPosition - 1].time : machine.now }
 }

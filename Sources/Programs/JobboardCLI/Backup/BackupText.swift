@@ -2,7 +2,6 @@ import BoardState
 import CommandSupport
 import Consensus
 import EventLog
-import Logging
 import NodeEngine
 import NodeStorage
 import WireFormat
@@ -46,11 +45,12 @@ enum BackupText {
         json.field("commit", header.commit)
     }
 
-    /// Warns of what the archive of a folder's backup lacks.
+    /// Warns of what the cluster had in its archive, but the backup lacks.
     static func warnOfGaps(in backup: BackupReplay.Contents) {
         for part in ArchivePart.allCases {
-            guard let missing = backup.archive[part]?.missing, missing > 0 else { continue }
-            Console.report("warning: the backup lacks the \(part.contents) of \(Figures.grouped(missing)) positions", .warning)
+            guard let gaps = backup.archive[part]?.gaps, !gaps.isEmpty else { continue }
+            let source = backup.header.isFromFolder ? "another node's folder" : "an older backup"
+            Console.warn("the backup lacks the \(part.contents) of \(gaps.asPositions); \(source) may have them")
         }
     }
 

@@ -30,9 +30,9 @@ struct RestoreBackupCommand: AsyncParsableCommand {
 
             Fences stay below 2^53 until the year 2242.
 
-            The new cluster applies its own limits to the archive, including journal_days. --until may not bring back purged \
-            jobs of the archive. Without the archive, events are dropped, and only the complete jobs in memory stay, without \
-            their details.
+            The new cluster applies its own limits to the archive, including journal_days. --until can't bring back purged \
+            jobs that the nodes have erased. A warning names what is left out for these reasons. Without the archive, events \
+            are dropped, and only the complete jobs in memory stay, without their details.
 
             If root restores into or below another user's folder, the new files belong to that user.
 
@@ -132,6 +132,8 @@ struct RestoreBackupCommand: AsyncParsableCommand {
             noArchive ? nil : try folder.beginArchive(for: configuration)
         }
         BackupText.warnOfGaps(in: backup)
+        for warning in noArchive ? [] : RestoreCost.warnings(for: backup, on: configuration) { Console.warn(warning) }
+        let erased = backup.erased
         let time = try rewind(&backup.state)
         let chosen = try await choice.generation(for: backup, logTime: time, nearby: folder.nearbyGenerations)
         if let used = folder.sibling(serving: chosen, after: backup.restoredIndex) {
@@ -164,6 +166,7 @@ struct RestoreBackupCommand: AsyncParsableCommand {
             json.field("through_position", position)
             if let above = choice.above { json.field("above", above) }
             if let time { json.field("log_time", time.description) }
+            RestoreCost.write(erased, to: &json)
         }
     }
 

@@ -1,3 +1,4 @@
+import BoardRules
 import CommandSupport
 import EventLog
 import Glibc
@@ -75,7 +76,7 @@ final class RestoreFolder {
             try RestoreMarker.set(on: disk)
             return try RestoredArchive(
                 on: try PosixDisk(path: path, access: .journal), cluster: configuration.cluster, options: options,
-                finished: configuration.finishedOptions)
+                finished: configuration.finishedOptions, now: UInt64(clamping: JobTimestamp.now.milliseconds))
         } catch {
             throw EventLogError(.disk, "data folder: \((error as? CommandFailure)?.message ?? "\(error)")")
         }

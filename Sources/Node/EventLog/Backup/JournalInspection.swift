@@ -1,0 +1,72 @@
+/// What reading every block of a journal has found.
+package struct JournalInspection: Sendable, Equatable {
+    package struct Damage: Sendable, Equatable {
+        package var file: String
+        /// Empty if nothing in the file can be used, so that its positions are unknown.
+        package var positions: RangeSet<UInt64>
+    }
+
+    package var files = 0
+    package var bytes: UInt64 = 0
+    /// The positions that could be read.
+    package var held = RangeSet<UInt64>()
+    package var damage: [Damage] = []
+    /// The positions between two files that neither covers.
+    package var holes = RangeSet<UInt64>()
+
+    package init() {}
+}
+
+/// Questions of the tools that read or write a folder without a node.
+extension EventJournal {
+    /// Why blocks wait in memory; nil if none does. `takeFailure` leaves out a full disk, and a lack of descriptors.
+    package var writeFailure: EventLogError? { unwritten.error }
+
+    /// Opens the journal, and reads all blocks. Throws only if the folder can't be read.
+    package func inspect(isDecodable: (JournalBlock) -> Bool) throws(EventLogError) -> JournalInspection {
+        // A running node begins and removes files meanwhile, so only those count that have blocks before, and exist after.
+        let before = try fileNames().filter { size(of: $0) ?? .max > UInt64(JournalHeader.byteCount) }
+        try open()
+        var position: UInt64 = 0
+        while let run = held.ranges.first(where: { $0.upperBound > position }) {
+            position = max(position, run.lowerBound)
+            while position < run.upperBound, let block = try block(at: position) {
+                if !isDecodable(block) { lose(position, because: "they can't be decoded") }
+                position = block.end
+            }
+        }
+        var found = JournalInspection()
+        (found.files, found.bytes, found.held) = (segments.count, bytes, held)
+        if let first = segments.first?.first {
+            found.holes = segments.reduce(RangeSet(first..<next)) { $0.subtracting(RangeSet($1.first..<$1.end)) }
+        }
+        let after = try fileNames()
+        for name in before where after.contains(name) {
+            let segment = segments.first { FileNames.journal($0.first, options.kind) == name }
+            if segment?.damaged.isEmpty != true {
+                found.damage.append(.init(file: name, positions: segment?.damaged ?? RangeSet()))
+            }
+        }
+        return found
+    }
+
+    private func fileNames() throws(EventLogError) -> [String] {
+        do {
+            return try disk.list().filter { FileNames.journalPosition($0, options.kind) != nil }.sorted()
+        } catch {
+            throw EventLogError(error)
+        }
+    }
+
+    /// The positions before which a node removes the files at this time: for the journal's size, and for their age.
+    package func cutoffs(at time: UInt64, lastEvent: UInt64) -> (size: UInt64, age: UInt64) {
+        var (size, cutoffs) = (bytes, (size: retired, age: 0 as UInt64))
+        for (slot, segment) in segments.enumerated() {
+            let later = segments.dropFirst(slot + 1).first
+            if later != nil, size + options.reservedBytes > options.maxBytes { cutoffs.size = segment.end }
+            if (later?.time ?? lastEvent) + options.maxAge < time { cutoffs.age = segment.end }
+            size -= segment.bytes + segment.indexBytes
+        }
+        return cutoffs
+    }
+}
