@@ -9,7 +9,7 @@ import WireFormat
 struct LogVerifyCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "verify",
-        abstract: "Check the log and the snapshots of a data folder for damage.",
+        abstract: "Check the log, the snapshots and the archive of a data folder for damage.",
         discussion: """
             Reads every frame and every block, including blocks that were repaired with the help of other nodes, and every \
             snapshot, and checks the chain of entries. Nothing is changed, and the node may be running.
@@ -17,6 +17,9 @@ struct LogVerifyCommand: AsyncParsableCommand {
             Exits with 1 if an acknowledged entry is missing or a snapshot is damaged, and prints a line for each. A running \
             node fetches what is missing from the others. Harmless corruption, in data that was repaired or is \
             stored elsewhere, is listed too.
+
+            It also reads the files of finished jobs and events, and lists their damage and the holes between them. These \
+            don't change the exit code: the node copies them from its peers, and 'jobboard check archive' tells if it can't.
 
             Example:
               jobboard log verify jobboard-data
@@ -30,7 +33,7 @@ struct LogVerifyCommand: AsyncParsableCommand {
     func run() async throws {
         try LegacyDataFolder.refuse(folder)
         let check = try LogCheck(disk: PosixDisk(path: folder, access: .reader))
-        try output.print(check.lines, ids: ["\(check.report.identity.node)"]) { check.write(to: &$0) }
+        try output.print(check.linesWithArchive, ids: ["\(check.report.identity.node)"]) { check.write(to: &$0) }
         guard !check.isWhole else { return }
         throw CommandFailure(
             .failed, code: "damaged", check.report.damage == nil ? "a snapshot is damaged" : "acknowledged entries are missing"
@@ -46,6 +49,7 @@ struct LogCheck {
     private(set) var bytes: UInt64 = 0
     private(set) var snapshots: [SnapshotCheck]
     private let affected: AffectedJobs?
+    private let archive: ArchiveFilesCheck
 
     init(disk: any Disk) throws {
         var (entries, bytes): (UInt64, UInt64) = (0, 0)
@@ -57,6 +61,7 @@ struct LogCheck {
         (self.entries, self.bytes) = (entries, bytes)
         snapshots = try Self.snapshots(on: disk, of: report)
         affected = try AffectedJobs(of: report, on: disk)
+        archive = ArchiveFilesCheck(disk: disk, log: report)
     }
 
     /// Reads each snapshot. It must belong to this log, as far as the log can show that.
@@ -102,9 +107,12 @@ struct LogCheck {
             lines.append(
                 "torn tail: \(torn.bytes) bytes in \(torn.file) starting at offset \(torn.offset); they were never acknowledged")
         }
-        lines.append(isWhole ? "nothing is missing" : "DAMAGED")
+        lines.append(!isWhole ? "DAMAGED" : archive.isWhole ? "nothing is missing" : "the log is whole, but the archive is not")
         return lines
     }
+
+    /// The verdict stays last. JSON has a key of its own for the archive.
+    var linesWithArchive: [String] { Array(lines.dropLast()) + archive.lines + Array(lines.suffix(1)) }
 
     func write(to json: inout JSONWriter) {
         json.field("cluster", report.identity.cluster)
@@ -116,6 +124,8 @@ struct LogCheck {
         json.beginArray()
         for line in lines { json.string(line) }
         json.endArray()
+        json.key("archive")
+        archive.write(to: &json)
     }
 
     private var missing: [String] {

@@ -1,0 +1,56 @@
+import BoardRules
+import CommandSupport
+import EventLog
+import NodeStorage
+import WireFormat
+
+/// What `log verify` says about the archive's files.
+struct ArchiveFilesCheck {
+    private var parts: [(part: ArchivePart, found: JournalInspection)] = []
+    /// Why the files could not be checked.
+    private var failure: String?
+
+    init(disk: any Disk, log: LogReport) {
+        do {
+            let all = try ArchiveInspection(on: disk, log: log).parts
+            parts = ArchivePart.allCases.reversed().compactMap { part in all[part].map { (part, $0) } }
+        } catch {
+            failure = error.description
+        }
+    }
+
+    var isWhole: Bool { failure == nil && parts.allSatisfy { $0.found.damage.isEmpty && $0.found.holes.isEmpty } }
+
+    var lines: [String] {
+        var lines = failure.map { ["the archive can't be checked: \($0)"] } ?? []
+        for (part, found) in parts {
+            let files = "\(Figures.grouped(found.files)) file\(found.files == 1 ? "" : "s") (\(Figures.bytes(found.bytes)))"
+            lines.append("\(part.contents): \(files) with \(found.held.asPositions)")
+            for damage in found.damage {
+                let what = damage.positions.isEmpty ? "the file" : "the \(part.contents) of \(damage.positions.asPositions)"
+                lines.append("damaged: \(damage.file): \(what) can't be read")
+            }
+            if !found.holes.isEmpty { lines.append("hole: no file has the \(part.contents) of \(found.holes.asPositions)") }
+        }
+        return lines
+    }
+
+    func write(to json: inout JSONWriter) {
+        json.beginObject()
+        json.field("whole", isWhole)
+        json.field("error", failure)
+        for (part, found) in parts {
+            json.key(part.name)
+            json.beginObject()
+            let damaged = found.damage.reduce(RangeSet<UInt64>()) { $0.union($1.positions) }
+            for (key, positions) in [("held", found.held), ("damaged", damaged), ("holes", found.holes)] {
+                json.key(key)
+                json.write(PositionRange.all(in: positions))
+            }
+            json.key("damaged_files")
+            json.write(found.damage.map(\.file))
+            json.endObject()
+        }
+        json.endObject()
+    }
+}

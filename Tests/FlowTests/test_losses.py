@@ -1,0 +1,179 @@
+"""What operators are told when results are lost, or would be."""
+
+import json
+import os
+import re
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+from archive_proof import BOARD, await_archives, pass_through
+from flow import Flowing
+from Harness.cluster import contents
+from jobboard._nodes import wait_for
+from results_proof import job_id
+from test_finished_jobs import await_snapshots
+
+SMALL = 1 << 20
+
+
+def started(cluster: Flowing) -> Flowing:
+    cluster.start().call("set", {"keep_complete": 2})
+    return cluster
+
+
+def finish_large_jobs(cluster: Flowing) -> None:
+    """They take more than SMALL, even compressed."""
+    for _ in range(16):
+        cluster.call("jobs", {"name": "large", "details": {"text": os.urandom(60_000).hex()}})
+        (job,) = cluster.call("claim", {"who": "w"})["jobs"]
+        cluster.call(f"jobs/{job['uuid']}/consume", {"who": "w", "fence": job["fence"]})
+
+
+def finished(cluster: Flowing, node: int = 1) -> Any:
+    return cluster.statuses()[node]["archive"]["finished"]
+
+
+def damage(file: Path) -> None:
+    """Flips a bit in its first block."""
+    data = bytearray(file.read_bytes())
+    data[115] ^= 1
+    file.write_bytes(data)
+
+
+def restore(old: Flowing, *options: object, **settings: Any) -> Any:
+    """Restores its jobs.backup into a cluster with these settings."""
+    with Flowing(**settings) as new:
+        return new.succeed(*new.restoring(old.folder / "jobs.backup", 1, *options))
+
+
+def test_a_loss_is_told_until_it_is_acknowledged() -> None:
+    with Flowing(snapshot_bytes=1 << 16) as cluster:
+        pass_through(started(cluster), range(5))
+        await_snapshots(cluster)
+        await_archives(cluster)
+        assert "is whole" in cluster.succeed("check", "archive").stdout
+        assert cluster.succeed("backup", "jobs.backup").stderr == ""
+        assert cluster.succeed("acknowledge-loss").stdout == "there is no loss to acknowledge\n"
+        cluster.stop(1)
+        damage(min((cluster.folder / "n1").glob("finished-0*")))
+        pass_through(cluster.start(), range(5, 10))
+        (lost,) = wait_for(lambda: finished(cluster).get("lost_ranges"), "noticing the loss")
+        those = f"the finished jobs of position{'s 1 to' if lost['last'] > 1 else ''} {lost['last']}"
+
+        def are_told() -> list[bool]:
+            check = cluster.run(["check", "archive"])
+            metric = re.search(r'archive_unacknowledged_positions{.*"finished"} (\d+)', cluster.get(1, "/metrics")[1])
+            texts = [cluster.succeed("status", "-o", "table").stdout, cluster.succeed("backup", "jobs.backup").stderr]
+            assert metric and check.returncode in (0, 2), check
+            return [check.returncode == 2, int(metric[1]) > 0, *(those in text for text in texts)]
+
+        wait_for(lambda: all(are_told()), "telling of the loss")
+        assert f"the cluster had lost {those}" in restore(cluster).stderr
+        for check in ("lag", "disk"):
+            cluster.succeed("check", check)
+        assert f"would acknowledge the loss of {those}" in cluster.succeed("acknowledge-loss", "--dry-run").stderr
+        assert cluster.ask("acknowledge-loss", "--yes") == [{"events": [], "finished": [lost]}]
+        wait_for(lambda: not any(are_told()), "silence about the loss")
+        cluster.stop(1)
+        await_archives(cluster.start())
+        assert not any(are_told())
+
+
+def test_replacing_a_more_generous_voter_warns_first() -> None:
+    with Flowing() as cluster:
+        finish_large_jobs(started(cluster))
+        cluster.prepare(2)
+        assert "warning" not in cluster.succeed("members", "replace", 1, 2, "--dry-run").stderr
+        # Node 1 keeps the limit with which it has started.
+        cluster.settings["finished_bytes"] = SMALL
+        cluster.list_nodes(3)
+        cluster.write_file([])
+        cluster.hangup(1, "reloaded the nodes")
+        cluster.launch(3)
+        wait_for(lambda: "whether this node is a member" in cluster.log(3), "node 3 to wait")
+        for option in ("--dry-run", "--yes"):
+            warning = cluster.succeed("members", "replace", 1, 3, option).stderr
+            assert "lower limits for finished jobs than node 1, so the cluster drops about the oldest" in warning
+            assert "first set finished_bytes to 1073741824" in warning and "for events" not in warning
+
+
+class TestAStoppedNode:
+    @pytest.fixture(scope="class")
+    @staticmethod
+    def old() -> Iterator[Flowing]:
+        with Flowing(snapshot_bytes=1 << 16, finished_bytes=8 * SMALL) as cluster:
+            finish_large_jobs(started(cluster))
+            await_snapshots(cluster)
+            await_archives(cluster)
+            cluster.succeed("backup", "jobs.backup")
+            cluster.stop(1)
+            yield cluster
+
+    def test_a_restore_says_what_its_limits_drop(self, old: Flowing) -> None:
+        assert "warning" not in restore(old).stderr
+        assert "drops all finished jobs, since its finished_bytes is 0" in restore(old, finished_bytes=0).stderr
+        assert "drops all events, since its journal_bytes is 0" in restore(old, journal_bytes=0).stderr
+        with Flowing(finished_bytes=SMALL) as new:
+            warning = new.succeed(*new.restoring(old.folder / "jobs.backup", 1)).stderr
+            dropped = re.search(r"drops the finished jobs of positions 1 to (\d+), .* finished_bytes of 8388608", warning)
+            assert dropped, warning
+            new.start()
+            wait_for(lambda: new.statuses()[1].get("archive") and finished(new)["first_position"] > 1, "retention")
+            assert finished(new)["first_position"] == int(dropped[1]) + 1
+
+    def test_log_verify_finds_damage_and_holes_in_the_archive(self, old: Flowing) -> None:
+        assert old.ask("log", "verify", "n1")[0]["archive"]["whole"]
+        files = sorted((old.folder / "n1").glob("finished-0*"))
+        damage(files[1])
+        files[3].unlink()
+        files[-1].write_bytes(b"x" * 5000)
+        before = contents(old.folder / "n1")
+        text, (report,) = old.succeed("log", "verify", "n1").stdout, old.ask("log", "verify", "n1")
+        starts = [int(file.name.removeprefix("finished-")) for file in files]
+        found = report["archive"]["finished"]
+        assert found["damaged_files"] == [files[1].name, files[-1].name] and found["damaged"][0]["first"] == starts[1]
+        assert found["holes"] == [{"first": starts[3], "last": starts[4] - 1}]
+        assert f"hole: no file has the finished jobs of positions {starts[3]} to {starts[4] - 1}\n" in text
+        assert report["whole"] and text.endswith("the log is whole, but the archive is not\n")
+        assert contents(old.folder / "n1") == before
+
+
+@pytest.mark.long
+def test_the_jumps_of_restores_are_no_holes() -> None:
+    with Flowing() as cluster:
+        for start in range(3):
+            pass_through(started(cluster), range(5 * start, 5 * start + 5))
+            cluster.succeed("backup", "jobs.backup")
+            cluster.stop(1)
+            (report,) = cluster.ask("log", "verify", "n1")
+            assert report["archive"]["whole"] and len(report["archive"]["finished"]["held"]) == start + 1
+            (cluster.folder / "n1").rename(cluster.folder / f"old{start}")
+            cluster.restore("jobs.backup")
+
+
+@pytest.mark.long
+def test_a_restore_names_the_purged_jobs_that_it_cannot_bring_back() -> None:
+    with Flowing(snapshot_bytes=1 << 20) as cluster:
+        pass_through(started(cluster), range(5))
+        await_snapshots(cluster)
+        # The log still has this one.
+        pass_through(cluster, range(5, 6))
+        before = cluster.statuses()[1]["position"]
+        pass_through(cluster, range(6, 7))
+        for number in (0, 4, 5, 6):
+            cluster.succeed("purge", job_id(number), "--yes")
+        # A node erases at its start, and later only now and then.
+        cluster.kill()
+        cluster.start()
+
+        def restored_without_both() -> Any:
+            cluster.succeed("backup", "jobs.backup")
+            done = restore(cluster, "--until", before, "-o", "json")
+            return len(json.loads(done.stdout).get("erased_jobs", [])) >= 2 and done
+
+        done = wait_for(restored_without_both, "erasing the jobs")
+        assert json.loads(done.stdout)["erased_jobs"] == [{"board": BOARD, "uuid": job_id(number)} for number in (0, 4)]
+        assert f"can't undo the purge of 2 finished jobs that the nodes had already erased: {job_id(0)}" in done.stderr
+        assert "warning" not in restore(cluster).stderr
