@@ -321,9 +321,8 @@ struct ArchiveReplicator: Sendable {
         for part in ArchivePart.allCases {
             guard let plan = context.plan(part) else { continue }
             guard var own = reports.own?[part] else {
-                // It has only just started.
-                (status[part].first, status[part].lost) = (plan.first, plan.lost.size)
-                if context.recorded != nil { status[part].missing = plan.kept(before: context.position + 1).size }
+                status[part] = ArchiveStatus.Part(
+                    ofStarting: reports.id, plan, end: context.recorded == nil ? 0 : context.position + 1)
                 continue
             }
             // The newest events stay in memory until their page is full.

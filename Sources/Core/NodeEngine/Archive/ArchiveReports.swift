@@ -3,7 +3,7 @@ import Consensus
 
 /// The last report of each member, this node's included.
 struct ArchiveReports: Sendable {
-    private let id: NodeID
+    let id: NodeID
     /// A report counts for this long.
     let freshness: UInt64
     /// Nil until the first round of upkeep has ended.

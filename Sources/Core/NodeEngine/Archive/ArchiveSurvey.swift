@@ -98,3 +98,17 @@ struct ArchiveSurvey: Sendable {
         return levels[count - 1]
     }
 }
+
+extension ArchiveStatus.Part {
+    /// Of a node that has not looked at its files yet. It counts all positions before `end` as missing.
+    init(ofStarting node: NodeID, _ plan: ArchivePlan, end: UInt64) {
+        self.init()
+        (first, lost, missing) = (plan.first, plan.lost.size, plan.kept(before: end).size)
+        var details = ArchiveStatus.Details()
+        (details.lostPositions, details.acknowledged) = (plan.lost, plan.acknowledged.size)
+        if let limits = plan.limits.first(where: { $0.node == node.rawValue }) {
+            (details.maxBytes, details.maxAge) = (limits.bytes, limits.age)
+        }
+        self.details = details
+    }
+}
