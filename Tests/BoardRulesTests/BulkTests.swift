@@ -186,7 +186,7 @@ import Testing
         #expect(fixture.run(want).code == .overloaded)
         #expect(fixture.machine.nextBulk(after: first.id, at: fixture.machine.now) == second.id, "they take turns")
         #expect(fixture.machine.nextBulk(after: second.id, at: fixture.machine.now) == first.id)
-        #expect(fixture.machine.nextBulk(after: second.id, at: fixture.machine.now) { _ in false } == nil)
+        #expect(fixture.machine.nextBulk(after: second.id, at: fixture.machine.now) { _, _ in false } == nil)
         for operation in [first, second] { _ = fixture.run(.cancelBulk(operation.id)) }
         _ = try Self.carryOut(try Self.want(.restore), &fixture)
         #expect(fixture.machine.bulkOperations.count == 2 && fixture.run(.cancelBulk(first.id)).code == .notFound)

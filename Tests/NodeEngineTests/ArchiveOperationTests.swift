@@ -50,7 +50,7 @@ import WireFormat
         try cluster.post(1)
         cluster.nodes[second].stalledWork = []
         try cluster.finish(11..<12, padding: 10_000)
-        try cluster.pass(100)
+        try cluster.pass(300)
         #expect(#expect(throws: JobboardError.self) { try cluster.post(2) }?.code == .overloaded)
         try cluster.write(.claim(board: "default", job: ArchiveCluster.id(1), who: "w", leaseMilliseconds: nil))
         #expect(#expect(throws: JobboardError.self) { try cluster.write(consume) }?.code == .overloaded)

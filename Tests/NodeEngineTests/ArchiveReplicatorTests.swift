@@ -109,7 +109,7 @@ import WireFormat
         #expect(allowed.withRoom == RangeSet(1..<50) && allowed.lastResort.isEmpty)
     }
 
-    @Test func `a short node that hears nobody gives up nothing until it has waited, and has a leader`() throws {
+    @Test func `a short node that hears no peer gives up nothing until it has waited, and has a leader`() throws {
         let own = Self.holding(1..<100, isShort: true)
         var node = Node(own)
         #expect(try node.expendable(after: 500, own) { _ in }.lastResort.isEmpty)

@@ -52,7 +52,7 @@ import WireFormat
     }
 
     @Test func `a job in memory whose stored copy is lost is forgotten, and not served without details`() throws {
-        var node = try StoringNode(files: SimulatedDisk(capacity: 0))
+        var node = try StoringNode(files: SimulatedDisk(capacity: 0), format: .three)
         try node.finish(0..<1)
         let response = try node.ask(.read(.flow(board: "default", .stored(StoringNode.id(0))), fresh: true))
         #expect(response.failure?.reason == .forgotten && response.failure?.message.contains("details") == true)
@@ -132,19 +132,20 @@ import WireFormat
         #expect(missing == [0])
     }
 
-    @Test func `a failed write costs only its own jobs`() throws {
+    @Test(arguments: [DataFormat.three, .newest])
+    func `a failed write costs no jobs, or in format 3 only its own`(format: DataFormat) throws {
         let files = SimulatedDisk()
-        var node = try StoringNode(files: files)
+        var node = try StoringNode(files: files, format: format)
         try node.finish(0..<20)
         files.failNext(.write)
         try node.finish(20..<60)
         let missing = try node.missing(0..<60)
-        #expect(missing == Array(20..<40) && node.store.failures == 1)
+        #expect(missing == (format == .three ? Array(20..<40) : []) && node.store.failures == 1)
     }
 
-    @Test func `a full disk costs only the jobs until it has space again`() throws {
+    @Test func `in format 3, a full disk costs only the jobs until it has space again`() throws {
         let files = SimulatedDisk(capacity: 0)
-        var node = try StoringNode(files: files)
+        var node = try StoringNode(files: files, format: .three)
         try node.finish(0..<40)
         files.capacity = .max
         try node.finish(40..<80)

@@ -1,4 +1,5 @@
 import BoardState
+import Consensus
 import DiskSimulation
 import EventLog
 import NodeStorage
@@ -55,18 +56,20 @@ import WireFormat
         #expect(positions(node.takeReplies(), of: other.client) == [5003])
     }
 
-    @Test func `a long shortage of descriptors costs only the events of that time`() throws {
+    @Test(arguments: [DataFormat.three, .newest])
+    func `a long shortage of descriptors costs no events, or in format 3 only those of that time`(format: DataFormat) throws {
         let disk = SimulatedDisk()
         var budgets = Budgets()
         budgets[.journalQueueBytes] = 50_000
         let journal = try JournalService(on: disk, cluster: "test", options: JournalOptions(), budgets: budgets)
-        var node = try node(journal)
+        var node = try LoneEngine(journal: journal) { ($0.rememberedEvents, $0.newestFormat) = (300, format) }
         try post(1000, to: &node)
         disk.asksUntilScarce = 0
         try post(1000, to: &node)
         disk.asksUntilScarce = nil
         try post(1000, to: &node)
-        #expect(journal.failures > 0 && journal.next > 2500)
+        #expect(
+            (journal.failures > 0) == (format == .three) && (journal.oldest == 1) == (format != .three) && journal.next > 2500)
         guard case .events(let events, _) = journal.answer(.back(from: 1, limit: 1)) else {
             Issue.record("the first event is gone")
             return

@@ -29,8 +29,11 @@ import WireFormat
             try cluster.finish(1..<2, run: "second")
             try cluster.write(.purge(board: "default", job: ArchiveCluster.id(2)))
             // These push the purge's tombstone out.
-            try cluster.finish(10..<15)
-            for number in 10..<13 { try cluster.write(.purge(board: "default", job: ArchiveCluster.id(number))) }
+            for number in 10..<13 {
+                try cluster.finish(number..<number + 1)
+                try cluster.write(.purge(board: "default", job: ArchiveCluster.id(number)))
+            }
+            try cluster.finish(13..<15)
             if events != .inMemory { try addEvents(to: &cluster, from: 1000) }
         }
         try cluster.finish(20..<30)

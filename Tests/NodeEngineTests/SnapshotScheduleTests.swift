@@ -37,10 +37,10 @@ import Testing
     @Test func `an idle cluster takes a snapshot if the leader lacks a block that a peer has released`() throws {
         var cluster = try ArchiveCluster()
         try cluster.pass(1000)
-        #expect(!cluster.nodes.contains { $0.engine.snapshots.schedule.isTaking })
+        #expect(cluster.nodes.allSatisfy(\.snapshots.isEmpty))
         let (leader, peer) = (try #require(cluster.leader), cluster.nodes[cluster.followers[0]].engine.replica.id)
         try cluster.give(.transfer(from: peer, .corruptBlock(index: 1, digest: .zero, nil)), to: leader)
-        try cluster.wait { $0.nodes.allSatisfy(\.engine.snapshots.schedule.isTaking) }
+        try cluster.wait { $0.nodes.allSatisfy { $0.snapshots.count == 1 } }
     }
 
     @Test func `a mark can be asked for once in five seconds`() {

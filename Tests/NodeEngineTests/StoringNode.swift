@@ -16,7 +16,10 @@ struct StoringNode {
     let store: FinishedStore
     var node: LoneEngine
 
-    init(log: SimulatedDisk = SimulatedDisk(), files: SimulatedDisk = SimulatedDisk(), maxBytes: UInt64 = 1 << 20) throws {
+    init(
+        log: SimulatedDisk = SimulatedDisk(), files: SimulatedDisk = SimulatedDisk(), maxBytes: UInt64 = 1 << 20,
+        format: DataFormat = .newest
+    ) throws {
         let finished = JournalOptions(maxBytes: maxBytes)
         let service = try JournalService(on: files, cluster: "test", options: JournalOptions(), finished: finished)
         self.log = log
@@ -25,7 +28,8 @@ struct StoringNode {
         store = try #require(service.finished)
         let isNew = try log.list().isEmpty
         // After a restart it only reads: its session would repeat the numbers of its requests.
-        var node = try LoneEngine(on: log, journal: service, { $0.limits.completedJobs = 2 }, leads: isNew)
+        var node = try LoneEngine(
+            on: log, journal: service, { ($0.limits.completedJobs, $0.newestFormat) = (2, format) }, leads: isNew)
         try node.lead()
         if !isNew { try node.turn([.connectionOpened(1)]) }
         self.node = node

@@ -91,7 +91,10 @@ extension GoldenSamples {
         ("planArchive", .planArchive(.finished, archivePlan), "8f00ac020501010501070201140301018008e807"),
         ("stepStoredPurge", .stepStoredPurge(StoredPurgeStep(operation: 9, positions: 1..<7, jobs: [])), "9000ac02050109010600"),
         ("planFullArchive", .planArchive(.finished, fullPlan), "9100ac020501010501070201140301018008e80701070106"),
-        ("stepStoredPurgeWithEarlierRuns", .stepStoredPurge(stepWithEarlierRun), "GOLD"),
+        (
+            "stepStoredPurgeWithEarlierRuns", .stepStoredPurge(stepWithEarlierRun),
+            "9200ac02050109010600010300020200112233445546778899aabbccddeeff0164016e000a0a010000"
+        ),
     ]
 
     private static var archivePlan: ArchivePlan {

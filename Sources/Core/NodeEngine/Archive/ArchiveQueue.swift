@@ -52,13 +52,13 @@ struct ArchiveQueue: Sendable {
             waitingBytes[part] += bytes
         }
         waiting.append(work)
-        handOver(into: &effects)
+        dispatch(into: &effects)
     }
 
     /// The disk has taken pages of this size.
     mutating func stored(_ bytes: PerPart<Int>, into effects: inout [EngineEffect]) {
         for part in ArchivePart.allCases { writingBytes[part] -= bytes[part] }
-        handOver(into: &effects)
+        dispatch(into: &effects)
     }
 
     /// Whether so much waits that copying it from peers is the quicker way to catch up.
@@ -78,14 +78,14 @@ struct ArchiveQueue: Sendable {
         waitingBytes[part] -= freed
         drops += count
         effects.append(.notice(.archive(part, .skipped(dropped))))
-        handOver(into: &effects)
+        dispatch(into: &effects)
     }
 
     private func fits(_ bytes: Int, of part: ArchivePart) -> Bool {
         writingBytes[part] == 0 || writingBytes[part] + bytes <= limit
     }
 
-    private mutating func handOver(into effects: inout [EngineEffect]) {
+    private mutating func dispatch(into effects: inout [EngineEffect]) {
         while let work = waiting.first {
             if let (part, _, bytes) = work.page {
                 guard fits(bytes, of: part) else { return }

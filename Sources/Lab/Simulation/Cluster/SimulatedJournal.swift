@@ -95,6 +95,6 @@ enum JournalTask {
     case sync([String])
     case endShortage
     case logErased(LogIndex)
-    /// An operator repeats a request so many more times.
+    /// An operator repeats a request this many more times.
     case ask(MaintenanceStep, times: Int)
 }

@@ -46,8 +46,8 @@ package struct FaultPlan: Sendable, Equatable {
     /// A node comes back with a copy of its data folder from an earlier time. Together with corruption this affects at any time a
     /// minority only.
     package var oldCopyEvery: UInt64 = 0
-    /// A node's archive hangs, fails or is short of space; is damaged or emptied, while other voters hold all of it; or an operator
-    /// erases it, or declares or acknowledges a loss.
+    /// A node's archive hangs, fails or is short of space; is damaged or emptied, while other voters hold all of it; or an
+    /// operator erases it, or declares or acknowledges a loss.
     package var archiveLossEvery: UInt64 = 0
     /// 1: power may also fail late in a batch's disk calls, such as while a new segment is created.
     package var deepPowerLoss: UInt64 = 0
