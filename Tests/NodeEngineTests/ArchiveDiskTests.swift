@@ -140,6 +140,43 @@ import WireFormat
         #expect(cluster.nodes.allSatisfy { $0.engine.status.archive[.finished].unacknowledged == 0 })
     }
 
+    @Test func `writes go on when the only node with room has retired what the others can't write`() throws {
+        var cluster = try ArchiveCluster([Self.roomy, Self.roomy, JournalOptions(maxBytes: 32 << 10)]) {
+            $0.archiveQueueBytes = 40_000
+        }
+        for node in 0..<2 { cluster.nodes[node].files.capacity = 0 }
+        try cluster.finish(0..<60, padding: 1000)
+        try cluster.pass(2000)
+        try cluster.finish(60..<70)
+        #expect(cluster.nodes.allSatisfy { !$0.engine.archive.holdsBackWrites })
+    }
+
+    @Test func `a node without any space finishes an erasure while jobs keep ending`() throws {
+        var cluster = try ArchiveCluster(Array(repeating: Self.roomy, count: 3))
+        cluster.nodes[0].files.capacity = 0
+        try cluster.finish(0..<10)
+        try cluster.write(.purge(board: "default", job: ArchiveCluster.id(9)))
+        let step = MaintenanceStep.eraseArchive(through: cluster.nodes[1].engine.state.machine.lastPosition)
+        var number = 10
+        while number < 100, try cluster.ask(0, .read(.maintenance(step), fresh: false)) != .ready(true) {
+            try cluster.finish(number..<number + 1)
+            try cluster.pass(100)
+            cluster.nodes[0].service.finished?.flush()
+            number += 1
+        }
+        #expect(number < 100)
+    }
+
+    @Test func `a short node relies on what a node of the last release holds`() throws {
+        var cluster = try ArchiveCluster(Array(repeating: Self.roomy, count: 3), format: .four)
+        for node in 0..<2 { cluster.nodes[node].files.capacity = 160 << 10 }
+        for start in stride(from: 0, to: 100, by: 10) {
+            try cluster.finish(start..<start + 10, padding: 1000)
+            try cluster.pass(500)
+        }
+        #expect(try cluster.storedInFiles(0..<100, at: 0).contains(90) && cluster.read([0, 50]) == ["first"])
+    }
+
     @Test func `a loss is reported again if it grows after it was acknowledged`() throws {
         var cluster = try ArchiveCluster([JournalOptions()])
         for round in 0..<2 {

@@ -37,7 +37,7 @@ import Testing
     @Test func `an idle cluster takes a snapshot if the leader lacks a block that a peer has released`() throws {
         var cluster = try ArchiveCluster()
         try cluster.pass(1000)
-        #expect(cluster.nodes.allSatisfy(\.snapshots.isEmpty))
+        #expect(cluster.nodes.flatMap(\.snapshots).isEmpty)
         let (leader, peer) = (try #require(cluster.leader), cluster.nodes[cluster.followers[0]].engine.replica.id)
         try cluster.give(.transfer(from: peer, .corruptBlock(index: 1, digest: .zero, nil)), to: leader)
         try cluster.wait { $0.nodes.allSatisfy { $0.snapshots.count == 1 } }

@@ -235,6 +235,7 @@ package struct Engine: Sendable {
 
     private mutating func headroomChanged(_ own: DiskHeadroom) {
         guard own != replica.headroom else { return }
+        if own != .ample, snapshots.wasSkipped { snapshots.schedule.requestMark() }
         drive(.headroom(own))
         headroom.disk = replica.clusterHeadroom
         effects.append(.notice(.headroom(own)))

@@ -17,7 +17,7 @@ package enum Notice: Sendable, Equatable {
         case holdsBackWrites(Bool)
         /// The node's disk is behind, so it has dropped these positions, which a majority has synced.
         case skipped(RangeSet<UInt64>)
-        /// The node's queue is full, so only its log has the next pages.
+        /// Only the node's log has some pages, since its queue was full or a sync has failed.
         case overflow
 
         static func all(from old: ArchiveStatus.Part, to new: ArchiveStatus.Part) -> [ArchiveChange] {

@@ -18,6 +18,8 @@ package struct ArchiveOrders: Sendable {
         package var withRoom = RangeSet<UInt64>()
         /// For the same: no reachable node with room would take them.
         package var lastResort = RangeSet<UInt64>()
+        /// For blocks that such a disk can't write: the nodes with room have retired them, and so will never sync them.
+        package var retired = RangeSet<UInt64>()
     }
 
     /// The files were given the positions before these.
@@ -42,6 +44,8 @@ package struct ArchiveProgress: Sendable, Equatable {
     package var needsRoom = false
     /// The bytes that the disk has failed to write or to sync.
     package var stuck = PerPart(all: 0)
+    /// What can't be read after a failed sync.
+    package var lostInSync = PerPart(all: RangeSet<UInt64>())
     package var erasure = ErasureProgress()
     /// When the oldest finished job in the files was consumed.
     package var oldestTime: JobTimestamp?

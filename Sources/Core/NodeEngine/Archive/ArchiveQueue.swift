@@ -16,7 +16,7 @@ struct ArchiveQueue: Sendable {
     var stuckBytes = PerPart(all: 0)
     /// The position after the last page.
     private(set) var ends = PerPart<UInt64>(all: 0)
-    /// What was dropped at the ceiling, so that only the log can rebuild it.
+    /// What was dropped at the ceiling or lost in a sync, so that only the log can rebuild it.
     var overflow = PerPart(all: RangeSet<UInt64>())
     /// The number of pages that were dropped.
     private(set) var drops: UInt64 = 0
@@ -39,10 +39,7 @@ struct ArchiveQueue: Sendable {
         if let (part, positions, bytes) = work.page {
             ends[part] = max(ends[part], positions.upperBound)
             guard self.bytes(of: part) <= ceiling[part] || positions.isEmpty else {
-                if overflow[part].ranges.last?.upperBound != positions.lowerBound {
-                    effects.append(.notice(.archive(part, .overflow)))
-                }
-                overflow[part].insert(contentsOf: positions)
+                leaveToLog(RangeSet(positions), of: part, into: &effects)
                 return drops += 1
             }
             if waiting.isEmpty, fits(bytes, of: part) {
@@ -53,6 +50,12 @@ struct ArchiveQueue: Sendable {
         }
         waiting.append(work)
         dispatch(into: &effects)
+    }
+
+    mutating func leaveToLog(_ positions: RangeSet<UInt64>, of part: ArchivePart, into effects: inout [EngineEffect]) {
+        let runs = overflow[part].ranges.count
+        overflow[part].formUnion(positions)
+        if overflow[part].ranges.count > runs { effects.append(.notice(.archive(part, .overflow))) }
     }
 
     /// The disk has taken pages of this size.

@@ -16,21 +16,10 @@ struct ArchiveReplicator: Sendable {
         var isFirstUpkeep = true
     }
 
-    /// One sync of the files runs at a time.
-    private struct Syncs: Sendable {
-        var (begun, ended): (UInt64, UInt64) = (0, 0)
-        /// Another must follow the running one.
-        var isWanted = false
-        /// The running one covers the positions before these.
-        var ends = PerPart<UInt64>(all: 0)
-        /// A snapshot is waiting until this time.
-        var awaitedUntil: UInt64 = 0
-    }
-
     private let interval: UInt64
     private var schedule = Schedule()
     private var queue: ArchiveQueue
-    private var syncs = Syncs()
+    private var syncs = ArchiveSyncs()
     private var reports: ArchiveReports
     private var questions: PeerQuestions
     private var erasure: ErasureSchedule
@@ -102,7 +91,7 @@ struct ArchiveReplicator: Sendable {
         submit(.tend(orders), into: &effects)
         // Each sync costs the files a part of a page, so there are none unless a member needs them.
         let isWanted = context.peers.contains { reports.fresh(of: $0, now: context.now.monotonic)?.details?.wantsSync == true }
-        if isWanted || wantsSync(context) || schedule.isFirstUpkeep { _ = sync(into: &effects) }
+        if isWanted || wantsSync(context) || schedule.isFirstUpkeep { _ = syncs.request(of: &queue, into: &effects) }
         schedule.isFirstUpkeep = false
     }
 
@@ -113,10 +102,13 @@ struct ArchiveReplicator: Sendable {
         let (old, now) = (reports.own, context.now.monotonic)
         var report = ArchiveReport()
         (report.position, report.holdings) = (upkeepPosition, holdings)
-        (self.progress, queue.stuckBytes) = (progress, progress.stuck)
         erasure.take(progress.erasure)
         schedule.nextUpkeep = progress.hasMore ? now : now + interval
-        for part in ArchivePart.allCases { report[part].isBacklogged = old?[part].isBacklogged ?? false }
+        for part in ArchivePart.allCases {
+            report[part].isBacklogged = old?[part].isBacklogged ?? false
+            queue.leaveToLog(progress.lostInSync[part].subtracting(self.progress.lostInSync[part]), of: part, into: &effects)
+        }
+        (self.progress, queue.stuckBytes) = (progress, progress.stuck)
         reports.setOwn(report)
         if ArchivePart.allCases.contains(where: { old?[$0].isShort != report[$0].isShort }) {
             sendReport(context, into: &effects)
@@ -144,15 +136,6 @@ struct ArchiveReplicator: Sendable {
 
     // MARK: Syncs and snapshots
 
-    /// Returns the number of a sync that covers all pages so far.
-    private mutating func sync(into effects: inout [EngineEffect]) -> UInt64 {
-        syncs.isWanted = syncs.begun > syncs.ended
-        guard !syncs.isWanted else { return syncs.begun + 1 }
-        (syncs.begun, syncs.ends) = (syncs.begun + 1, queue.ends)
-        submit(.sync, into: &effects)
-        return syncs.begun
-    }
-
     mutating func synced(
         held: PerPart<RangeSet<UInt64>>, synced: PerPart<RangeSet<UInt64>>, stuck: PerPart<Int>, _ context: ArchiveContext,
         into effects: inout [EngineEffect]
@@ -166,14 +149,15 @@ struct ArchiveReplicator: Sendable {
             reports.setOwn(report)
             sendReport(context, into: &effects)
         }
-        if syncs.isWanted { _ = sync(into: &effects) }
+        if syncs.isWanted { _ = syncs.request(of: &queue, into: &effects) }
     }
 
     /// No replay reaches behind a snapshot, so the pages before it must first be safe.
     mutating func prepareSnapshot(now: UInt64, into effects: inout [EngineEffect]) -> SnapshotTicket {
         // The last report also covers what the replay at the start has written.
         let ends = PerPart { max(queue.ends[$0], reports.own?[$0].end ?? 0) }
-        let ticket = SnapshotTicket(sync: sync(into: &effects), ends: ends, deadline: now + 2 * reports.freshness)
+        let ticket = SnapshotTicket(
+            sync: syncs.request(of: &queue, into: &effects), ends: ends, deadline: now + 2 * reports.freshness)
         syncs.awaitedUntil = ticket.deadline
         return ticket
     }
@@ -207,9 +191,10 @@ struct ArchiveReplicator: Sendable {
     // MARK: Peers
 
     private func wantsSync(_ context: ArchiveContext) -> Bool {
-        let isSnapshotLate =
-            context.now.monotonic + reports.freshness >= syncs.awaitedUntil && context.now.monotonic < syncs.awaitedUntil
-        return queue.backlogs != PerPart(all: false) || queue.hasMuchStuck || progress.needsRoom || isSnapshotLate
+        let now = context.now.monotonic
+        let isAwaited = now + reports.freshness >= syncs.awaitedUntil && now < syncs.awaitedUntil
+        let blocksErasure = erasure.isRequested(at: now) && queue.stuckBytes.finished > 0
+        return queue.backlogs != PerPart(all: false) || queue.hasMuchStuck || progress.needsRoom || isAwaited || blocksErasure
     }
 
     /// Tells the peers what this node holds, also while its disk is too slow for a round of upkeep.

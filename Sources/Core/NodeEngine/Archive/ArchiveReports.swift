@@ -36,7 +36,12 @@ struct ArchiveReports: Sendable {
         return ArchiveSurvey(configuration: context.configuration, plan: context.plans[part], holdings: holdings)
     }
 
-    mutating func take(_ report: ArchiveReport, from peer: NodeID, now: UInt64) { others[peer] = (report, now) }
+    mutating func take(_ report: ArchiveReport, from peer: NodeID, now: UInt64) {
+        var report = report
+        // A node of 0.4.0 doesn't say what it has synced. Without its copies, no short or slow node could let go of anything.
+        if report.details == nil { for part in ArchivePart.allCases { report[part].synced = report[part].held } }
+        others[peer] = (report, now)
+    }
 
     mutating func setOwn(_ report: ArchiveReport) {
         own = report
@@ -70,18 +75,15 @@ struct ArchiveReports: Sendable {
         guard let since = shortSince[part] else { return positions }
         let holders = survey.nodesWithRoom.compactMap { others[$0]?.report }
         for holder in holders {
-            guard let heard = holder.details?.heard, heard &- firstNumber >= since, heard &- firstNumber <= sent else { continue }
+            if let heard = holder.details?.heard, heard &- firstNumber < since || heard &- firstNumber > sent { continue }
             positions.withRoom.formUnion(holder[part].synced)
         }
         // A node that has just started, or is cut off, knows nothing of the others' disks. Nor does it have to store anything.
         let hasWaited = context.now.monotonic - (began ?? context.now.monotonic) > 2 * freshness
         let areAllHeard = survey.holdings.count == context.configuration.members.count
         guard areAllHeard || hasWaited && context.hasLeader else { return positions }
-        if holders.isEmpty {
-            positions.lastResort = RangeSet(0..<UInt64.max)
-        } else if context.isLogShort {
-            positions.lastResort = RangeSet(0..<(holders.map { $0[part].retired }.min() ?? 0))
-        }
+        positions.retired = RangeSet(0..<(holders.map { $0[part].retired }.min() ?? UInt64.max))
+        if holders.isEmpty || context.isLogShort { positions.lastResort = positions.retired }
         return positions
     }
 

@@ -33,7 +33,7 @@ struct ErasureSchedule: Sendable {
     /// settings hide, and lost damage.
     mutating func takeOrders(_ context: ArchiveContext, hidden: (_ withSettings: Bool) -> HiddenJobs) -> ArchiveOrders.Erasure? {
         let now = context.now.monotonic
-        let (isAsked, rewritten) = (now < requestEnd, progress.rewrittenBytes - lastPass.rewrittenBytes)
+        let (isAsked, rewritten) = (isRequested(at: now), progress.rewrittenBytes - lastPass.rewrittenBytes)
         guard now >= nextPass, isAsked || rewritten == 0 || now - lastPass.time >= max(pauses.busy, rewritten / Self.rate) else {
             return nil
         }
@@ -46,6 +46,8 @@ struct ErasureSchedule: Sendable {
         return orders
     }
 
+    func isRequested(at now: UInt64) -> Bool { now < requestEnd }
+
     mutating func take(_ progress: ErasureProgress) {
         self.progress = progress
         // A node without files gets no orders.
@@ -55,7 +57,7 @@ struct ErasureSchedule: Sendable {
     /// The node's files have no job that was purged before this position, nor will they get one from a peer.
     func erased(_ own: ArchiveReport.Holding, _ context: ArchiveContext) -> UInt64 {
         let plan = context.plans[.finished] ?? ArchivePlan()
-        guard own.holes(in: plan).isSubset(of: plan.lost) else { return 0 }
+        guard own.holes(in: plan).isSubset(of: plan.lost), progress.unreadFile == nil else { return 0 }
         let unknown = Self.missingMarks(own, plan, before: own.end).intersection(context.ledger.overflow)
         return min(progress.marked, progress.listed, own.end, unknown.ranges.first?.lowerBound ?? .max)
     }
@@ -74,6 +76,8 @@ struct ErasureSchedule: Sendable {
         let unknown = isListed ? missing.intersection(context.ledger.uncovered) : missing
         if own.isShort, !unknown.isSubset(of: plan.lost) { return .refused("has no space to copy the archive") }
         if isListed, !unknown.intersection(plan.lost).isSubset(of: plan.acknowledged) {
+            // The next request has more to erase, although its position may be the same.
+            isNew = true
             return .refused(
                 "may have jobs whose purges were in a lost part of the archive; after 'jobboard acknowledge-loss', "
                     + "this command also erases those that are withheld")

@@ -51,6 +51,7 @@ extension Engine {
             if let own, verdict == .skip || verdict == .force {
                 effects.append(.notice(.snapshotBeforeArchive(index: own, isForced: verdict == .force)))
             }
+            if own != nil, verdict != .wait { snapshots.wasSkipped = verdict == .skip }
             switch verdict {
             case .wait: snapshots.held.append((effect, ticket))
             case .skip: snapshots.schedule.ended()

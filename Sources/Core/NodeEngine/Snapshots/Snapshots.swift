@@ -13,6 +13,8 @@ struct Snapshots: Sendable {
     var fetchedState: AppliedState?
     /// Snapshots that wait for the archive: at most one of this node's, and one that was fetched.
     var held: [(effect: EngineEffect, ticket: SnapshotTicket)] = []
+    /// The last one was skipped, so the log is longer than usual.
+    var wasSkipped = false
     /// No file has anything of the entries up to this one.
     var erasedLog: LogIndex = 0
 }

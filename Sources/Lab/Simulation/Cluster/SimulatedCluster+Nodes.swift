@@ -228,8 +228,6 @@ extension SimulatedCluster {
         case .notice(.memoryIsShort(true, _, _)): report.coverage.add(.memoryShort)
         case .notice(.archive(let part, .skipped(let positions))):
             try check(positions, of: part, discardedFor: .replicated, at: node)
-        case .notice(.archive(let part, .overflow)):
-            throw Violation("node \(nodes[node].id) has too many \(part.contents) queued")
         case .notice(.snapshotBeforeArchive(_, true)):
             guard engine.replica.headroom != .ample else { throw Violation("node \(nodes[node].id) forces a snapshot") }
             checker.discards.excuse(RangeSet(0..<engine.state.history.nextPosition), of: .finished)

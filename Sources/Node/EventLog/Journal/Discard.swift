@@ -24,13 +24,18 @@ package struct Discard: Sendable, Equatable {
 /// What a journal may discard if it can't keep everything, by reason.
 package struct DiscardOrder: Sendable {
     let (replicated, shortage, lastResort): (RangeSet<UInt64>, RangeSet<UInt64>, RangeSet<UInt64>)
+    /// A last resort for unwritten blocks only.
+    let unwanted: RangeSet<UInt64>
 
-    package init(replicated: RangeSet<UInt64>, shortage: RangeSet<UInt64>, lastResort: RangeSet<UInt64>) {
-        (self.replicated, self.shortage, self.lastResort) = (replicated, shortage, lastResort)
+    package init(
+        replicated: RangeSet<UInt64>, shortage: RangeSet<UInt64>, lastResort: RangeSet<UInt64>, unwanted: RangeSet<UInt64>
+    ) {
+        (self.replicated, self.shortage, self.lastResort, self.unwanted) = (replicated, shortage, lastResort, unwanted)
     }
 
     /// Why a journal that is short of space may discard these positions; nil if it may not.
-    func reason(toGiveUp positions: RangeSet<UInt64>) -> Discard.Reason? {
-        positions.isSubset(of: shortage) ? .shortage : positions.isSubset(of: shortage.union(lastResort)) ? .lastResort : nil
+    func reason(toGiveUp positions: RangeSet<UInt64>, isWritten: Bool) -> Discard.Reason? {
+        let rest = positions.subtracting(shortage)
+        return rest.isEmpty ? .shortage : rest.isSubset(of: isWritten ? lastResort : unwanted) ? .lastResort : nil
     }
 }

@@ -32,6 +32,15 @@ extension EventJournal {
     /// The position after the last block, written or not; 0 if there is none.
     package var end: UInt64 { unwritten.all.last?.block.end ?? next }
 
+    package var firstUnwritten: UInt64? { unwritten.all.first?.block.first }
+
+    /// What a failed sync has cost, so that only the log may have it.
+    package var lostInSync: RangeSet<UInt64> {
+        segments.filter(\.sync.hasFailed).reduce(into: RangeSet()) {
+            $0.formUnion($1.damaged.subtracting(RangeSet(0..<$1.sync.end)))
+        }
+    }
+
     /// The positions that would survive a power loss.
     package var synced: RangeSet<UInt64> {
         segments.reduce(into: RangeSet()) { $0.formUnion($1.held.intersection(RangeSet($1.first..<$1.sync.end))) }
@@ -95,7 +104,8 @@ extension EventJournal {
         let isFull = unwritten.error?.code == .noSpace
         discardUnwritten { positions in
             let positions = RangeSet(positions)
-            return positions.isSubset(of: order.replicated) ? .replicated : isFull ? order.reason(toGiveUp: positions) : nil
+            return positions.isSubset(of: order.replicated)
+                ? .replicated : isFull ? order.reason(toGiveUp: positions, isWritten: false) : nil
         }
     }
 
@@ -104,7 +114,7 @@ extension EventJournal {
 
     private func firstExpendable(under order: DiscardOrder) -> (slot: Int, reason: Discard.Reason)? {
         let expendable = segments.indices.compactMap { slot in
-            order.reason(toGiveUp: segments[slot].held).map { (slot: slot, reason: $0) }
+            order.reason(toGiveUp: segments[slot].held, isWritten: true).map { (slot: slot, reason: $0) }
         }
         return expendable.first { $0.reason == .shortage } ?? expendable.first
     }

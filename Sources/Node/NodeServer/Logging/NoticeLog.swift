@@ -113,7 +113,7 @@ struct NoticeLog {
         case .holdsBackWrites(false): logger.info("posts and consumes no longer wait for the archive", metadata: part)
         case .overflow:
             logger.error(
-                "the archive's queue is full: restart this node when its disk works, to rebuild the rest", metadata: part)
+                "only the log has a part of the archive: restart this node when its disk works", metadata: part)
         // The node logs when it copies them.
         case .skipped: break
         }

@@ -14,6 +14,8 @@ struct Erasure {
         var cursor: UInt64 = 0
         /// It also has the purges that the ledger lists before this position.
         var listed: UInt64?
+        /// From here on, records were still in memory when it began.
+        var written: UInt64
 
         mutating func add(_ job: JobID, on board: String, before position: UInt64) {
             marks[job, default: [:]][board] = max(position, marks[job]?[board] ?? 0)
@@ -28,6 +30,8 @@ struct Erasure {
     var done: NotedPosition
     /// There may be marks from `done` on.
     var hasMarks = true
+    /// The same as `done`, but only for this process. It also passes over holes.
+    var checked: UInt64 = 0
     var pass: Pass?
     /// The files have nothing of the purges that the ledger lists before this position.
     var listed: UInt64 = 0
@@ -51,6 +55,7 @@ struct Erasure {
     /// To be called before records are written from this position on. They may be hidden by what counts as done.
     mutating func reopen(from position: UInt64, hasMarks: Bool) throws(EventLogError) {
         if hasMarks { self.hasMarks = true }
+        checked = min(checked, position)
         if position < swept.value { try sweepAgain(from: position) }
         guard position < pass?.end ?? done.value else { return }
         (pass, self.hasMarks) = (nil, true)
@@ -72,9 +77,12 @@ extension FinishedStore {
         var progress = ErasureProgress()
         (progress.rewrittenBytes, progress.hasSurplus) = (files.rewrittenBytes, files.hasSurplus)
         progress.unreadFile = files.unreadFile
-        guard erasure.isSwept, !files.isFilling, !files.hasDamage, files.end == files.next else { return progress }
-        progress.marked = erasure.hasMarks ? erasure.done.value : pending.first { $0.fate != .complete }?.consumed ?? .max
-        progress.listed = erasure.listed
+        guard erasure.isSwept, !files.isFilling, !files.hasDamage else { return progress }
+        let marked =
+            erasure.hasMarks ? max(erasure.done.value, erasure.checked) : pending.first { $0.fate != .complete }?.consumed
+        // Blocks that wait in memory are not rewritten.
+        progress.marked = min(marked ?? .max, files.firstUnwritten ?? .max)
+        progress.listed = min(erasure.listed, files.firstUnwritten ?? .max)
         return progress
     }
 
@@ -102,6 +110,7 @@ extension FinishedStore {
         // A block that can't be read now may be readable for the next process.
         if !hashes.isEmpty && !files.hasDamage || pass.isPartial { try erasure.done.set(pass.end) }
         if let listed = pass.listed, !files.hasDamage { erasure.listed = listed }
+        if !pass.isPartial, !files.hasDamage { erasure.checked = pass.written }
         erasure.hasMarks = pass.end < files.end
         if pass.isPartial { erasure.pass = try collectMarks() }
         return pass.isPartial
@@ -115,8 +124,7 @@ extension FinishedStore {
         guard erasure.hasMarks || !listed.isEmpty else { return nil }
         var pass = try collectMarks()
         for purge in listed { pass.add(purge.job, on: purge.board, before: purge.before) }
-        // Blocks that wait in memory are not rewritten.
-        if !listed.isEmpty, files.end == files.next { pass.listed = hidden.next }
+        if !listed.isEmpty { pass.listed = min(hidden.next, files.firstUnwritten ?? .max) }
         return pass
     }
 
@@ -145,7 +153,7 @@ extension FinishedStore {
     }
 
     private func collectMarks() throws(EventLogError) -> Erasure.Pass {
-        var (pass, blocks) = (Erasure.Pass(end: erasure.done.value), 0)
+        var (pass, blocks) = (Erasure.Pass(end: erasure.done.value, written: files.firstUnwritten ?? positions.lowerBound), 0)
         while let (found, file) = try files.positions(of: [Self.markHash], inFileFrom: pass.end) {
             for position in found where position >= pass.end {
                 guard let block = try files.block(at: position) else { continue }

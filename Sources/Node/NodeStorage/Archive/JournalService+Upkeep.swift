@@ -30,6 +30,7 @@ extension JournalService {
             (holdings[part].retired, holdings[part].isShort) = (files.retired, files.isShort)
             (holdings[part].maxBytes, holdings[part].maxAge) = (files.options.maxBytes, files.options.maxAge)
             holdings[part].expiry = files.expiry(at: orders.time, lastEvent: orders.lastEvent) ?? .max
+            progress.lostInSync[part] = files.lostInSync
             if files.needsRoom { progress.needsRoom = true }
         }
         progress.stuck = stuckBytes
@@ -44,7 +45,9 @@ extension JournalService {
         if part == .finished, orders.erasure?.startsOver == true { try finished?.erasure.sweepAgain(from: 0) }
         try files.trim(before: orders.firsts[part], at: orders.time, lastEvent: orders.lastEvent)
         let safe = orders.expendable[part]
-        try files.makeRoom(DiscardOrder(replicated: safe.onMajority, shortage: safe.withRoom, lastResort: safe.lastResort))
+        try files.makeRoom(
+            DiscardOrder(
+                replicated: safe.onMajority, shortage: safe.withRoom, lastResort: safe.lastResort, unwanted: safe.retired))
         if !orders.isFetching { try files.endFilling() }
         if try files.rewriteUnsynced() { return true }
         // Erasing waits for a file that is being filled, or it would count as done without that file.

@@ -19,8 +19,8 @@ struct ErasePurgedCommand: AsyncParsableCommand {
             The folders of removed nodes and set-aside files stay too. Files are deleted, not overwritten, so encrypt the disks \
             if that matters.
 
-            If a uuid was posted several times, a purge covers all those jobs, but a filter is matched only against the newest, \
-            and skips it if it has not ended. Purge such a uuid directly.
+            If a uuid was posted several times, a purge of it covers all those jobs. A filter covers the newest match and \
+            all earlier ones; before format 5, only if that match is the newest job.
 
             Example:
               jobboard bulk purge 'state=complete tag=customer:7' --wait --yes
