@@ -60,7 +60,7 @@ import WireFormat
     func `a long shortage of descriptors costs no events, or in format 3 only those of that time`(format: DataFormat) throws {
         let disk = SimulatedDisk()
         var budgets = Budgets()
-        budgets[.journalQueueBytes] = 50_000
+        budgets[.journalQueueBytes] = 20_000
         let journal = try JournalService(on: disk, cluster: "test", options: JournalOptions(), budgets: budgets)
         var node = try LoneEngine(journal: journal) { ($0.rememberedEvents, $0.newestFormat) = (300, format) }
         try post(1000, to: &node)

@@ -26,8 +26,9 @@ import WireFormat
         if events == .lost { try addEvents(to: &cluster, from: 3000) }
         for node in 0..<3 where events != .lost { cluster.nodes[node].keepsEvents = events != .onOneNode || node == 2 }
         try cluster.without([0, 1, 2]) { cluster in
-            try cluster.finish(1..<2, run: "second")
+            // First, since the leader must find the job in an archive without a hole.
             try cluster.write(.purge(board: "default", job: ArchiveCluster.id(2)))
+            try cluster.finish(1..<2, run: "second")
             // These push the purge's tombstone out.
             for number in 10..<13 {
                 try cluster.finish(number..<number + 1)
