@@ -79,8 +79,8 @@ struct ErasureSchedule: Sendable {
             // The next request has more to erase, although its position may be the same.
             isNew = true
             return .refused(
-                "may have jobs whose purges were in a lost part of the archive; after 'jobboard acknowledge-loss', "
-                    + "this command also erases those that are withheld")
+                "may have missed purges in a lost part of the archive (run 'jobboard acknowledge-loss' and try again, which "
+                    + "also erases the jobs that are withheld for that reason)")
         }
         let isErased = min(progress.marked, progress.listed) > position && !progress.hasSurplus && !isNew
         if isErased, own.isShort || missing.isSubset(of: plan.lost) { return .done }
