@@ -63,7 +63,8 @@ extension SimulatedCluster {
                 throw Violation("\(what), but no other disk has \(rest)")
             }
             // A disk that was damaged a moment ago may not know that yet.
-            checker.discards.excuse(positions.intersection(checker.discards.taken[part]), of: part)
+            let isDamaged = nodes.indices.contains { $0 != node && nodes[$0].journal.disk.isCorrupt }
+            checker.discards.excuse(isDamaged ? positions : positions.intersection(checker.discards.taken[part]), of: part)
         case .lastResort:
             report.coverage.add(.lastResorts)
             checker.discards.excuse(positions, of: part)

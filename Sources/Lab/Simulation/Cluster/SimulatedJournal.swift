@@ -71,12 +71,16 @@ struct SimulatedJournal {
         if withPower { disk.crash(using: &random) } else { disk.kill() }
     }
 
-    /// What its disk would still hold after the worst power loss, whatever the node believes.
+    /// What its disk would still hold after the worst power loss, whatever the node believes. Injected damage is left
+    /// out, since it also hides the blocks that are synced behind it later.
     func durable() throws -> PerPart<RangeSet<UInt64>> { PerPart(try copyOfFiles(afterPowerLoss: true).held) }
 
     func copyOfFiles(afterPowerLoss: Bool = false) throws -> JournalService {
         let copy = disk.copy()
-        if afterPowerLoss { copy.crash { _ in .old } }
+        if afterPowerLoss {
+            copy.restore()
+            copy.crash { _ in .old }
+        }
         copy.capacity = .max
         return try JournalService(on: copy, cluster: "simulated", options: options, finished: options)
     }
