@@ -29,5 +29,5 @@ class LostArchiveTests(BrowserCase):
         self.find(".lamp", "Archive damaged")
         self.find("p.late", "No member has the finished jobs of positions 1 to ")
         self.check_for_barriers()
-        self.cluster.succeed("acknowledge-loss", "--yes")
+        self.cluster.succeed("acknowledge-loss", "--config=cluster.json", "--yes")
         self.find(".lamp", "OK")
