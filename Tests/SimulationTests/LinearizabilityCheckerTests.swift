@@ -201,14 +201,16 @@ private func answer(_ words: [String], _ operation: Operation) throws -> Operati
         }
     }
 
-    @Test func `only a claim without an answer may be given back before its lease ends`() throws {
+    @Test(arguments: [false, true], [false, true])
+    func `a lease may end early only if the library abandons its unanswered claim`(isAnswered: Bool, abandons: Bool) throws {
         var operations = try history(
             "a 1-2 post 1 = ok\na 3-4 claim 1 lease9000 = 1\nb 5-6 claim 1 = unclaimable a\nb 7-8 claim 1 = 2")
-        var checker = LinearizabilityChecker(clockSlack: 0)
-        #expect(!checker.check(operations).isGood)
-        operations[1].answer = .unknown
-        operations[1].returned = nil
-        #expect(checker.check(operations).isGood)
+        if !isAnswered {
+            operations[1].answer = .unknown
+            operations[1].returned = nil
+        }
+        var checker = LinearizabilityChecker(clockSlack: 0, abandonsLateClaims: abandons)
+        #expect(checker.check(operations).isGood == (abandons && !isAnswered))
     }
 
     @Test func `it is tried in every order before it is called wrong`() throws {

@@ -185,7 +185,7 @@ struct ChaosRun: Sendable {
         for finding in verdict.findings { notes.find(finding) }
         parts.flow.check(parts.ledger.events)
         let start = ContinuousClock.now
-        var checker = LinearizabilityChecker(clockSlack: Self.clockSlack)
+        var checker = LinearizabilityChecker(clockSlack: Self.clockSlack, abandonsLateClaims: true)
         let linearizable = checker.check(history)
         for violation in linearizable.violations { notes.find("\(violation)") }
         for job in linearizable.undecided { notes.find("job \(job): too many orderings to check") }

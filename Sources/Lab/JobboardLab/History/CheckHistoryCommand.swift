@@ -14,7 +14,8 @@ struct CheckHistoryCommand: AsyncParsableCommand {
             without a response may have taken effect at any later time, or never. Prints one line per violation, and exits with \
             code 1 if there are any.
 
-            Leases may expire at any time, unless --clock-slack bounds the clock skew.
+            Leases may expire at any time, unless --clock-slack bounds the clock skew. A claim without a response may always end \
+            early, since the Swift library abandons one that arrives too late.
 
             Example:
               jobboard-lab check-history history.jsonl --clock-slack 2000
@@ -32,7 +33,8 @@ struct CheckHistoryCommand: AsyncParsableCommand {
     func run() async throws {
         var history: [Simulation.Operation] = []
         for file in files { history += try await HistoryFile.read(file) }
-        var checker = LinearizabilityChecker(clockSlack: clockSlack.map { $0.multipliedReportingOverflow(by: 1000).partialValue })
+        let slack = clockSlack.map { $0.multipliedReportingOverflow(by: 1000).partialValue }
+        var checker = LinearizabilityChecker(clockSlack: slack, abandonsLateClaims: true)
         let verdict = checker.check(history)
         var text = ""
         for violation in verdict.violations { text += "\(violation)\n" }

@@ -27,8 +27,7 @@ extension SimulatedClient {
         guard var random = choices.board, random.below(4) == 0 else { return nil }
         defer { choices.board = random }
         var job = NewJob(id: JobID.random(using: &random), name: Self.names[0], details: [])
-        // As for other jobs. The default is longer than a run waits for a claim whose client has died.
-        job.leaseMilliseconds = 3000
+        job.leaseMilliseconds = Self.jobLease
         return job
     }
 }

@@ -92,7 +92,9 @@ extension SimulatedClient {
             new = operation(.post, job.id)
             new.board = Self.board
             new.isDelayed = job.delayMilliseconds != nil
-        case .claim(let job): new = operation(.claim, job)
+        case .claim(let job):
+            new = operation(.claim, job)
+            new.leaseMilliseconds = UInt64(Self.jobLease)
         case .claimNext(_, let lease, let wanted, let fillsUp):
             new = operation(.claimNext, nil)
             new.board = Self.board

@@ -8,6 +8,8 @@ struct SimulatedClient {
     static let board = "default"
     /// Names of jobs. There are only a few, so that claims by name compete.
     static let names = ["work", "work-1", "work-2"]
+    /// Every job's own lease, in milliseconds. The default is longer than a run waits for a claim whose client has died.
+    static let jobLease: UInt32 = 3000
     let number: Int
     /// Changes when the client dies: its successor does not know which jobs it owned.
     var name: String { deaths == 0 ? "client-\(number)" : "client-\(number).\(deaths)" }
@@ -172,7 +174,7 @@ struct SimulatedClient {
         let kind = choices.names == nil ? 0 : Int(id.low % UInt64(Self.names.count))
         var job = NewJob(id: id, name: Self.names[kind], details: details)
         if random.below(8) == 0 { job.delayMilliseconds = random.below(800) }
-        job.leaseMilliseconds = 3000
+        job.leaseMilliseconds = Self.jobLease
         job.maxFailures = 1 + Int(random.below(3))
         // Small limits, since few leases expire in a run.
         let lost = Int(id.low >> 16 % 8)

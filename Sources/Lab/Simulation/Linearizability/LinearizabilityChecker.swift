@@ -34,14 +34,18 @@ package struct LinearizabilityChecker {
 
     /// The most by which log time can run ahead of real time, in microseconds; nil if unknown.
     package var clockSlack: UInt64?
+    /// The clients use the Swift library, which abandons a claim if its answer comes after the caller has given up. The history
+    /// doesn't show that, so a claim without an answer may end at once.
+    package var abandonsLateClaims: Bool
     /// The number of states to try for one job before it counts as undecided.
     package var effort = 2_000_000
 
     private var names: [String: Int32] = [:]
     private var nameList: [String] = []
 
-    package init(clockSlack: UInt64? = nil) {
+    package init(clockSlack: UInt64? = nil, abandonsLateClaims: Bool = false) {
         self.clockSlack = clockSlack
+        self.abandonsLateClaims = abandonsLateClaims
     }
 
     package mutating func check(_ history: [Operation]) -> Verdict {
@@ -128,8 +132,7 @@ package struct LinearizabilityChecker {
     }
 
     private func endsFrom(_ operation: Operation) -> UInt64 {
-        // The library gives a claim back if its answer comes after the caller has given up.
-        if operation.action == .claim, operation.answer == .unknown { return 0 }
+        if abandonsLateClaims, operation.action == .claim, operation.answer == .unknown { return 0 }
         guard let clockSlack, let lease = operation.leaseMilliseconds else { return 0 }
         let (end, overflow) = operation.called.addingReportingOverflow(lease.multipliedReportingOverflow(by: 1000).partialValue)
         return overflow || end < clockSlack ? 0 : end - clockSlack
