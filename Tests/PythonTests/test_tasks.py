@@ -5,6 +5,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import jobboard
 import pytest
+from Harness.idling import unchanged_log
 from jobboard import errors
 from jobboard._core import calls
 from jobboard._nodes import TIMEOUT, wait_for
@@ -212,23 +213,15 @@ def test_jobs_that_outlast_the_grace_period_are_abandoned_without_a_failure(app,
 
 
 def test_an_idle_worker_adds_nothing_to_the_log(heartbeats, monkeypatch):
-    def last_index():
-        return direct._transport.run(calls.get(direct._cluster, "/v1/cluster"))["last_index"]
-
-    def log_stands_still():
-        before, sent = last_index(), len(proxy.requests)
-        wait_for(lambda: len(proxy.requests) >= sent + 4)
-        return last_index() == before
-
     monkeypatch.setattr(calls, "WAIT_SLICE", 50)
     heartbeats.set()
     # Its own node, since the leases of earlier tests end on the shared one.
     with LocalCluster() as node, Proxy(node.urls[0]) as proxy, working(jobboard.App("idle", urls=proxy.url)):
         direct = jobboard.Client(node.urls, "idle", timeout=TIMEOUT)
         wait_for(lambda: direct.explain_claim().waiting_claims)
-        requests = len(proxy.requests)
-        # A new node logs its plan for the archive, so the first period may have an entry.
-        assert any(log_stands_still() for _ in range(3))
+        with unchanged_log(direct):
+            requests = len(proxy.requests)
+            wait_for(lambda: len(proxy.requests) >= requests + 4)
         assert {method for method, *_ in proxy.requests[requests:]} == {"PUT"}
 
 

@@ -3,6 +3,7 @@ import threading
 from unittest import mock
 
 import pytest
+from Harness.idling import unchanged_log
 from jobboard._core import calls
 from jobboard._nodes import TIMEOUT, wait_for
 from jobboard.testing import LocalCluster
@@ -66,27 +67,17 @@ def test_a_lost_claim_suspends_the_engine_and_the_next_owner_resumes(board, hear
 
 
 def test_an_idle_conductor_only_sends_heartbeats(open_board, heartbeats, monkeypatch):
-    def last_index():
-        return client._transport.run(calls.get(client._cluster, "/v1/cluster"))["last_index"]
-
     def methods(perform):
         return [call.args[0].method for call in perform.call_args_list if isinstance(call.args[0], calls.Attempt)]
 
-    def log_stands_still():
-        before = last_index()
-        with mock.patch.object(client._transport, "_perform", wraps=client._transport._perform) as perform:
-            wait_for(lambda: len(methods(perform)) >= 3)
-        assert set(methods(perform)) == {"PUT"}
-        return last_index() == before
-
     monkeypatch.setattr(calls, "WAIT_SLICE", 50)
     heartbeats.set()
-    # A single node, since an election adds an entry.
     with LocalCluster() as node, conducting(board := open_board(impl_memory.MemoryBackend(), hosts=node.urls, ttl=3600)):
         client = board._client
         wait_for(lambda: client.explain_claim().waiting_claims)
-        # A new node logs its plan for the archive, so the first period may have an entry.
-        assert any(log_stands_still() for _ in range(3))
+        with unchanged_log(client), mock.patch.object(client._transport, "_perform", wraps=client._transport._perform) as perform:
+            wait_for(lambda: len(methods(perform)) >= 3)
+        assert set(methods(perform)) == {"PUT"}
 
 
 def test_a_job_that_arrives_after_stop_is_not_left_claimed(board):

@@ -1,7 +1,10 @@
 import ArgumentParser
 import BoardRules
 import CommandSupport
+import Consensus
+import EventLog
 import Jobboard
+import NodeEngine
 import ProcessHarness
 import WireFormat
 
@@ -12,9 +15,9 @@ struct SessionsCommand: AsyncParsableCommand {
         abstract: "Run many workers whose sessions own claims, while leaders and then all workers fail.",
         discussion: """
             Starts three nodes and several worker processes; each worker has its own connection, session and claims. First the \
-            cluster is idle, and the log must not grow. Then the leader is killed and its successor is suspended, and no live \
-            worker may lose a claim. Finally all workers are killed, and all claims must expire within the session TTL plus \
-            --slack.
+            cluster is idle, and only elections and the archive may add to the log. Then the leader is killed and its successor \
+            is suspended, and no live worker may lose a claim. Finally all workers are killed, and all claims must expire within \
+            the session TTL plus --slack.
             """)
 
     @Option(help: ArgumentHelp("The number of sessions.", valueName: "number"))
@@ -100,18 +103,28 @@ struct SessionsCommand: AsyncParsableCommand {
         return report
     }
 
-    /// Elections and the archive's plans add entries too, but only now and then, so a period that has some is repeated. Entries
-    /// for heartbeats would be in every period.
-    private func idleEntries(_ cluster: TemporaryCluster, _ client: JobboardClient) async throws -> UInt64 {
-        var fewest = UInt64.max
-        for _ in 1...8 where fewest > 0 {
-            Console.note("idling for \(Int(idle.inSeconds)) s")
-            let before = try await leader(cluster, client).lastIndex
-            try await Task.sleep(for: idle)
-            let after = try await leader(cluster, client).lastIndex
-            fewest = min(fewest, after - min(before, after))
+    /// Idles for one period, and counts its entries, except those of elections and the archive's plans.
+    private func idleEntries(_ cluster: TemporaryCluster, _ client: JobboardClient) async throws -> Int {
+        Console.note("idling for \(Int(idle.inSeconds)) s")
+        let before = try await leader(cluster, client).lastIndex
+        try await Task.sleep(for: idle)
+        let last = try await leader(cluster, client)
+        var entries: [Entry] = []
+        let disk = try PosixDisk(path: cluster.dataFolder(of: Int(last.node)), access: .reader)
+        let report = try EventLog.scan(disk, from: before + 1) {
+            entries.append($0)
+            return true
         }
-        return fewest
+        // Entries that a snapshot has replaced can't be shown to be harmless.
+        let compacted = Int(max(before, report.base.index) - before)
+        let decoder = BlockDecoder { try? BlockCodec.payload(of: $0) }
+        return try compacted
+            + entries.count { entry in
+                guard entry.kind == .commands else { return entry.kind != .termStart }
+                return try AppliedState.commands(in: entry, blockDecoder: decoder).contains {
+                    if case .planArchive = $0.command { false } else { true }
+                }
+            }
     }
 
     private func startWorkers(_ cluster: TemporaryCluster) throws -> [ChildProcess] {
