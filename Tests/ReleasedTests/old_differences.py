@@ -22,8 +22,16 @@ class Difference(NamedTuple):
     #: The test races with the change, so it may also pass.
     is_race: bool = False
 
+    @property
+    def pattern(self):
+        return ".*".join(map(re.escape, f"Tests/{self.tests}".split("*")))
+
+    @property
+    def waits_in_vain(self):
+        return "timed out after" in self.symptom
+
     def covers(self, test):
-        return bool(re.match(".*".join(map(re.escape, f"Tests/{self.tests}".split("*"))), test))
+        return bool(re.match(self.pattern, test))
 
 
 DIFFERENCES = [
@@ -34,13 +42,6 @@ DIFFERENCES = [
     Difference(
         "0.2.0", "PythonTests/test_lost_answers.py::test_every_route_has_a_method_and_acts_once", "assert ['POST /v1/", ALLOWED,
         "its last line finds routes that it hasn't called: new ones, and those that exchanges replace",
-    ),
-    *(
-        Difference(
-            release, "SecurityTests/test_access.py::test_each_route_with_each_role", "Extra items in the left set", ALLOWED,
-            "its table of roles lacks the new routes",
-        )
-        for release in ("0.2.0", "0.3.0")
     ),
     Difference(
         "0.2.0", "SecurityTests/test_tls.py::test_a_new_token_new_certificates_and", "= datagram_key(", PRIVATE,

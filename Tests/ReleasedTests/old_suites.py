@@ -57,6 +57,13 @@ def import_statement(module, alias):
     return f"exec({optional!r})"
 
 
+def with_known_routes_only(source):
+    """The test of each route with each role reads the routes from the server, but has no roles for newer ones."""
+    routes = "for method, route in methods.items()]"
+    assert source.count(routes) == 1, "the test of roles lists the routes in another way"
+    return source.replace(routes, routes[:-1] + ' if route["operationId"] in {*allowed, *OPEN.split(), "logIn"}]')
+
+
 def commit_of(release: str) -> str:
     return (releases.RELEASES / release / "commit").read_text().strip()
 
@@ -66,6 +73,8 @@ def unpack(release, tree):
     releases.unpack(commit_of(release.name), tree, ".", ":!Clients")
     for file in tree.glob("Tests/**/*.py"):
         file.write_text(with_optional_private_imports(file.read_text()))
+    if (roles := tree / "Tests/SecurityTests/test_access.py").exists():
+        roles.write_text(with_known_routes_only(roles.read_text()))
     (tree / "Tests/Examples").mkdir()
     shutil.copy(HERE / "old_examples.py", tree / "Tests/Examples/test_old_examples.py")
     # It has the suites of Celery and kombu.
@@ -85,19 +94,24 @@ def program_path() -> str:
     return os.path.abspath(shutil.which(os.environ["JOBBOARD"]) or os.environ["JOBBOARD"])
 
 
-def run(tree, tests, logs, processes):
-    """Returns the outcomes, and the number of processes that used our packages."""
+def run(tree, tests, logs, processes, rows=()):
+    """Returns the outcomes, and the number of processes that used our packages. `rows`: the expected differences."""
     logs.mkdir(parents=True)
     (logs / "imports").touch()
     program = program_path()
     variables = {"JOBBOARD": program, "JOBBOARD_PROGRAM": program, "SUITE_IMPORTS": str(logs / "imports")}
+    variables["SUITE_SHORT_WAITS"] = "|".join(row.pattern for row in rows if row.waits_in_vain)
     path = [HERE / "Injected"]
     if not (tree / "pytest.ini").exists():
         # As Scripts/check-runbooks of 0.2.0 sets it.
         path += [tree / f"Tests/{name}Tests" for name in ("Released", "Backup", "Member")]
     options = [f"--rootdir={tree}", "--continue-on-collection-errors", "--timeout=900", "--dist=loadscope", f"-n{processes}"]
-    outcomes = run_pytest(options + tests, tree, variables, logs, path, seconds=7200)
+    outcomes = run_pytest([*options, "-pshort_waits", *tests], tree, variables, logs, path, seconds=7200)
     return outcomes, check_imports((logs / "imports").read_text())
+
+
+def rows_of(release, suite):
+    return [row for row in DIFFERENCES if row.release == release and row.tests.startswith(f"{suite}/")]
 
 
 def run_suite(release: str, suite: str, tree: Path, logs: Path, only: list[str]) -> tuple[old_clients.Outcomes, str]:
@@ -109,13 +123,14 @@ def run_suite(release: str, suite: str, tree: Path, logs: Path, only: list[str])
     if suite == "Conformance":
         old_clients.provide_libraries(tree, commit_of(release))
     # The tests mostly wait, so there are more processes than cores.
-    outcomes, importers = run(tree, only or [f"Tests/{suite}"], logs, 0 if only or suite == "Examples" else 4)
+    processes = 0 if only or suite == "Examples" else 4
+    outcomes, importers = run(tree, only or [f"Tests/{suite}"], logs, processes, rows_of(release, suite))
     return outcomes, f"; today's packages in {importers} processes"
 
 
 def prove(release, suite, tree):
     """Prints what differs. Returns the number of problems, and the number of tests by outcome or kind of difference."""
-    rows = [row for row in DIFFERENCES if row.release == release and row.tests.startswith(f"{suite}/")]
+    rows = rows_of(release, suite)
     logs = BUILT / "releases" / release / suite
     shutil.rmtree(logs, ignore_errors=True)
     outcomes, remark = run_suite(release, suite, tree, logs, [])

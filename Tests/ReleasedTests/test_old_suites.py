@@ -76,6 +76,16 @@ def test_another_package_in_a_subprocess_is_noticed(run):
         run(test_a=test)
 
 
+def test_only_a_test_that_is_expected_to_wait_in_vain_gives_up_early(tmp_path):
+    test = "def test_{}(): assert wait_for.__defaults__[-1] {} TIMEOUT\n"
+    tests = [test.format("gone", "<"), test.format("fine", "=="), test.format("other", "==")]
+    (tmp_path / "Tests/PythonTests").mkdir(parents=True)
+    (tmp_path / "Tests/PythonTests/test_a.py").write_text("from jobboard._nodes import TIMEOUT, wait_for\n" + "".join(tests))
+    rows = [ROW._replace(symptom="refused|timed out after"), ROW._replace(tests="PythonTests/test_a.py::test_other")]
+    outcomes, _ = old_suites.run(tmp_path, ["."], tmp_path / "logs", 0, rows)
+    assert list(kinds(outcomes).values()) == ["passed"] * 3
+
+
 def test_a_suite_without_tests_fails(run):
     with pytest.raises(AssertionError, match="could not run the tests"):
         run(test_a="")
