@@ -216,9 +216,12 @@ let simulator = [
     "DiskSimulation", "Simulation",
 ]
 
-// Debug builds optimise these: simulated clusters then run ten times as fast, and nothing else gains as much as it costs to
-// compile. Not in the checkout of a package that depends on this one, nor in the fast lane, whose builds should stay quick.
-if !Context.packageDirectory.contains("/checkouts/"), Context.environment["JOBBOARD_CORE"] == nil {
+// For a newcomer's first run, which `Scripts/build` keeps short: nothing is optimised, and only the named tests are compiled.
+if let tested = Context.environment["JOBBOARD_QUICK"]?.split(separator: " ") {
+    package.targets.removeAll { $0.type == .test && !tested.contains($0.name[...]) }
+} else if !Context.packageDirectory.contains("/checkouts/"), Context.environment["JOBBOARD_CORE"] == nil {
+    // Debug builds optimise these: simulated clusters then run ten times as fast, and nothing else gains as much as it costs to
+    // compile. Not in the checkout of a package that depends on this one, nor in the fast lane, whose builds should stay quick.
     for target in package.targets where simulator.contains(target.name) {
         target.swiftSettings = rules + [.unsafeFlags(["-O"], .when(configuration: .debug))]
     }

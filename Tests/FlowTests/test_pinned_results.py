@@ -2,6 +2,7 @@
 
 import shlex
 
+import pytest
 from flow import Flowing
 from jobboard._nodes import wait_for
 
@@ -14,6 +15,7 @@ def consume(cluster: Flowing, board: str, job: dict[str, object]) -> tuple[int, 
     return status, answer
 
 
+@pytest.mark.long
 def test_other_boards_go_on_and_the_commands_that_explain_names_free_the_memory() -> None:
     with Flowing(memory_bytes=128 << 20) as cluster:
         cluster.start().post_all([{"name": "part", "group": "parts"}] * 300, "heavy")

@@ -79,6 +79,7 @@ class StoredClusters(StoredCase):
                 with self.subTest(release=release.name, cluster=archive.name), Cluster.stored(program(), archive) as cluster:
                     self.check_whole(cluster.start(), expected_of(archive))
 
+    @pytest.mark.long
     def test_clusters_of_the_newest_format_open_whole(self):
         self.check_open_whole([NEWEST])
 
