@@ -14,6 +14,16 @@ os.environ["JOBBOARD"] = os.environ["JOBBOARD_PROGRAM"] = os.path.abspath(os.env
 SETTINGS["election_timeout_ms"] = 3000
 
 
+def pytest_addoption(parser):
+    parser.addoption("--slice", default="1/1", metavar="K/N", help="of the selected tests, every Nth, starting with the Kth")
+
+
+@pytest.hookimpl(trylast=True)
+def pytest_collection_modifyitems(config, items):
+    number, count = map(int, config.getoption("slice").split("/"))
+    items[:] = items[number - 1 :: count]
+
+
 def pytest_ignore_collect(collection_path, config):
     """The short tier lacks the libraries of files that have only long tests."""
     is_short = config.getoption("markexpr") == "not long"

@@ -16,25 +16,10 @@ concurrency:
 
 jobs:
   check:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 180
-    container:
-      image: swift:6.3-bookworm
-      # The tests make namespaces and mounts, and wait until orphaned processes are gone.
-      options: --privileged --init
-    steps:
-      - uses: actions/checkout@v6
-        with:
-          # The tests take earlier releases from the history.
-          fetch-depth: 0
-          persist-credentials: false
-      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: mamba-org/setup-micromamba@v3
-        with:
-          init-shell: none
-      - name: Install a Python that is new enough for Django
-        run: |
-          micromamba create --yes --quiet --override-channels --channel conda-forge --prefix /opt/python python=3.13
-          ln -s /opt/python/bin/python3.13 /usr/local/bin/
-      - run: Scripts/setup curl:curl jq:jq ps:procps
-      - run: .ci/run
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [checks, tests, sweeps]
+    uses: ./.github/workflows/run.yml
+    with:
+      command: .ci/run ${{ matrix.part }}

@@ -1,0 +1,48 @@
+"""How Scripts/sweeps chooses what to run."""
+
+import re
+import runpy
+import subprocess
+import sys
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+
+ROOT = Path(__file__).parents[2]
+sweeps = SimpleNamespace(**runpy.run_path(str(ROOT / "Scripts/sweeps")))
+
+
+def test_the_slices_have_each_selected_python_test_once():
+    def collected(*options):
+        command = [sys.executable, "-m", "pytest", "--collect-only", __file__, "-k", "refused", *options]
+        return re.findall(r".*::.*", subprocess.check_output(command, cwd=ROOT, text=True))
+
+    whole, slices = collected(), [collected("--slice", f"{number}/2") for number in (1, 2)]
+    assert len(whole) > 2 and sorted(slices[0] + slices[1]) == sorted(whole) and len(slices[0]) - len(slices[1]) in (0, 1)
+
+
+def test_every_swift_target_with_sweeps_is_sliced():
+    assert sweeps.swift_targets() >= {"BoardRulesTests", "EventLogTests", "SimulationTests", "WireFormatTests"}
+
+
+def test_commits_choose_every_slice_and_new_seeds(monkeypatch, tmp_path):
+    def git(*words):
+        subprocess.run(["git", "-c", "user.name=test", "-c", "user.email=test@example.com", *words], check=True, cwd=tmp_path)
+
+    monkeypatch.setitem(sweeps.choice_of.__globals__, "ROOT", tmp_path)
+    git("init", "--quiet")
+    for number in range(30):
+        (tmp_path / "file").write_text(str(number))
+        git("add", "file")
+        git("commit", "--quiet", "--no-gpg-sign", "--message", "change")
+    slices, seeds = zip(*(sweeps.choice_of(f"HEAD~{number}") for number in range(30)), strict=True)
+    assert set(slices) == {(number + 1, sweeps.SLICES) for number in range(sweeps.SLICES)} and len(set(seeds)) == 30
+    git("commit", "--quiet", "--no-gpg-sign", "--amend", "--message", "reworded")
+    assert sweeps.choice_of("HEAD") == (slices[0], seeds[0])
+
+
+@pytest.mark.parametrize("options", ["--slice 0/5", "--slice 6/5", "--slice 2", "--seed x", "--commit no-such-commit"])
+def test_a_bad_choice_is_refused(options):
+    done = subprocess.run([ROOT / "Scripts/sweeps", *options.split()], capture_output=True, text=True)
+    assert done.returncode == 2 and f"'{options.split()[1]}'" in done.stderr.splitlines()[-1]
