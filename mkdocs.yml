@@ -70,7 +70,7 @@ nav:
       - Design: [Design/*.md]
       - Formats: [Formats/*.md]
       - Benchmarks: [../Benchmarks/*.md]
-      - Testing: [Testing.md, ../Tests/*/README.md]
+      - Testing: [Testing.md, ../Scripts/README.md, ../Tests/README.md, ../Tests/*/README.md]
       - ../CONTRIBUTING.md
 
 extra:

@@ -21,7 +21,8 @@ struct SourceTree {
     /// The files with these endings.
     static func read(_ kinds: [String]) -> [File] {
         let top = ["README.md", "ARCHITECTURE.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "Package.swift"]
-        let all = top + ["Sources", "Tests", "Benchmarks", "Docs", "Examples", "Clients", "Deploy", "Site"].flatMap(paths)
+        let folders = ["Sources", "Tests", "Benchmarks", "Docs", "Examples", "Clients", "Deploy", "Site"]
+        let all = top + ["Scripts/README.md"] + folders.flatMap(paths)
         return all.filter { path in kinds.contains { path.hasSuffix($0) } }.sorted().compactMap(file)
     }
 
