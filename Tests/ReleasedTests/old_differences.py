@@ -28,7 +28,7 @@ class Difference(NamedTuple):
 
     @property
     def waits_in_vain(self):
-        return "timed out after" in self.symptom
+        return "timed out" in self.symptom
 
     def covers(self, test):
         return bool(re.match(self.pattern, test))
@@ -57,7 +57,8 @@ DIFFERENCES = [
         "events now survive a restore, so a watch from one of them continues instead of ending with compacted",
     ),
     Difference(
-        "0.2.0", "MemberTests/test_members.py::Growing::test_bootstrap_on_new_nodes", "waiting for the second cluster", ALLOWED,
+        "0.2.0", "MemberTests/test_members.py::Growing::test_bootstrap_on_new_nodes", "timed out waiting for the second cluster",
+        ALLOWED,
         "new nodes ignore --bootstrap if a listed node runs a cluster, so the mistake that it stages no longer has an effect",
     ),
     Difference(

@@ -17,9 +17,12 @@ def pytest_runtest_call(item):
     pattern = os.environ["SUITE_SHORT_WAITS"]
     if not pattern or not re.match(pattern, item.nodeid):
         return (yield)
-    # Not at the top: the proof checks that the suite itself imports our package.
-    from jobboard._nodes import wait_for
-
-    # The tests have imported the function by name, so replacing it would not reach them.
-    with mock.patch.object(wait_for, "__defaults__", (*wait_for.__defaults__[:-1], SECONDS)):
+    # Changed in place, since the suite's helpers have imported it by name too.
+    wait_for = item.module.wait_for
+    if wait_for.__defaults__:
+        shortened = mock.patch.object(wait_for, "__defaults__", (*wait_for.__defaults__[:-1], SECONDS))
+    else:
+        # That of 0.2.0.
+        shortened = mock.patch.dict(wait_for.__globals__, PATIENCE=SECONDS)
+    with shortened:
         return (yield)
