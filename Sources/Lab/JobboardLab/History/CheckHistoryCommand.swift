@@ -14,8 +14,8 @@ struct CheckHistoryCommand: AsyncParsableCommand {
             without a response may have taken effect at any later time, or never. Prints one line per violation, and exits with \
             code 1 if there are any.
 
-            Leases may expire at any time, unless --clock-slack bounds the clock skew. A claim without a response may always end \
-            early, since the Swift library abandons one that arrives too late.
+            Leases may expire at any time, unless --clock-slack bounds the clock skew. A claim without a response may end even \
+            earlier, since the Swift library abandons one that arrives too late.
 
             Example:
               jobboard-lab check-history history.jsonl --clock-slack 2000
@@ -30,11 +30,14 @@ struct CheckHistoryCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("How early a lease may expire, in milliseconds.", valueName: "number"))
     var clockSlack: UInt64?
 
+    @Flag(help: "Hold claims without a response to their leases too, as the simulator does.")
+    var strictLeases = false
+
     func run() async throws {
         var history: [Simulation.Operation] = []
         for file in files { history += try await HistoryFile.read(file) }
         let slack = clockSlack.map { $0.multipliedReportingOverflow(by: 1000).partialValue }
-        var checker = LinearizabilityChecker(clockSlack: slack, abandonsLateClaims: true)
+        var checker = LinearizabilityChecker(clockSlack: slack, abandonsLateClaims: !strictLeases)
         let verdict = checker.check(history)
         var text = ""
         for violation in verdict.violations { text += "\(violation)\n" }

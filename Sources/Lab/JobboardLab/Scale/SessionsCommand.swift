@@ -109,22 +109,17 @@ struct SessionsCommand: AsyncParsableCommand {
         let before = try await leader(cluster, client).lastIndex
         try await Task.sleep(for: idle)
         let last = try await leader(cluster, client)
-        var entries: [Entry] = []
         let disk = try PosixDisk(path: cluster.dataFolder(of: Int(last.node)), access: .reader)
-        let report = try EventLog.scan(disk, from: before + 1) {
-            entries.append($0)
+        let decoder = BlockDecoder { try? BlockCodec.payload(of: $0) }
+        // An entry that can't be read counts too.
+        var unexplained = Set(stride(from: before + 1, through: last.commit, by: 1))
+        _ = try EventLog.scan(disk, from: before + 1) { entry in
+            let calls = (try? AppliedState.commands(in: entry, blockDecoder: decoder)) ?? []
+            let plans = calls.count { if case .planArchive = $0.command { true } else { false } }
+            if entry.kind == .termStart || plans > 0 && plans == calls.count { unexplained.remove(entry.index) }
             return true
         }
-        // Entries that a snapshot has replaced can't be shown to be harmless.
-        let compacted = Int(max(before, report.base.index) - before)
-        let decoder = BlockDecoder { try? BlockCodec.payload(of: $0) }
-        return try compacted
-            + entries.count { entry in
-                guard entry.kind == .commands else { return entry.kind != .termStart }
-                return try AppliedState.commands(in: entry, blockDecoder: decoder).contains {
-                    if case .planArchive = $0.command { false } else { true }
-                }
-            }
+        return unexplained.count
     }
 
     private func startWorkers(_ cluster: TemporaryCluster) throws -> [ChildProcess] {
