@@ -13,13 +13,14 @@ ROOT = Path(__file__).parents[2]
 sweeps = SimpleNamespace(**runpy.run_path(str(ROOT / "Scripts/sweeps")))
 
 
-def test_the_slices_have_each_selected_python_test_once():
+@pytest.mark.long
+def test_the_slices_have_each_python_sweep_once():
     def collected(*options):
-        command = [sys.executable, "-m", "pytest", "--collect-only", __file__, "-k", "refused", *options]
+        command = [sys.executable, "-m", "pytest", "--collect-only", *options]
         return re.findall(r".*::.*", subprocess.check_output(command, cwd=ROOT, text=True))
 
-    whole, slices = collected(), [collected("--slice", f"{number}/2") for number in (1, 2)]
-    assert len(whole) > 2 and sorted(slices[0] + slices[1]) == sorted(whole) and len(slices[0]) - len(slices[1]) in (0, 1)
+    whole, slices = collected("-m", "proof"), [collected(*sweeps.python_options(number, 2)) for number in (1, 2)]
+    assert len(whole) > 20 and sorted(slices[0] + slices[1]) == sorted(whole) and len(slices[0]) - len(slices[1]) in (0, 1)
 
 
 def test_every_swift_target_with_sweeps_is_sliced():
