@@ -29,7 +29,8 @@ import WireFormat
     /// starts on a full disk.
     @Test(.timeLimit(.minutes(5))) func `a full cluster refuses posts works jobs off and recovers by itself`() async throws {
         var disks: [TestDisk] = []
-        let cluster = try await TestCluster(nodes: 3) { disks.append(try TestDisk(at: $0, mebibytes: 64)) }
+        // Once emptied, a disk must have room for new spares even if a snapshot of all jobs is written first.
+        let cluster = try await TestCluster(nodes: 3) { disks.append(try TestDisk(at: $0, mebibytes: 128)) }
         defer { withExtendedLifetime(cluster) { disks.forEach { $0.remove() } } }
         let client = try JobboardClient(nodes: cluster.addresses)
         var acknowledged = [try await client.post(NewJob(name: "first"), timeout: .seconds(30)).job.id]
