@@ -59,6 +59,9 @@ def import_statement(module, alias):
 
 def with_known_routes_only(source):
     """The test of each route with each role reads the routes from the server, but has no roles for newer ones."""
+    if "OWN_BOARDS" not in source:
+        # 0.2.0 refused these to a token for some boards. Since 0.3.0 they serve it its own, as that release's test shows.
+        source = source.replace("NO_BOARD = {", 'NO_BOARD = {"listBulk", "getBulk", "cancelBulk", "listEntities", ')
     routes = "for method, route in methods.items()]"
     assert source.count(routes) == 1, "the test of roles lists the routes in another way"
     return source.replace(routes, routes[:-1] + ' if route["operationId"] in {*allowed, *OPEN.split(), "logIn"}]')
