@@ -66,7 +66,11 @@ import Testing
         for sweep in sweeps {
             features.add(sweep.features)
             #expect(sweep.acknowledged > 100 * Int(Self.seeds), "the clients must get something done, or nothing was tested")
-            let missing = sweep.neverMet.filter { !Self.rarePoints(nodes: sweep.nodes).contains($0) }
+            var missing = sweep.neverMet.filter { !Self.rarePoints(nodes: sweep.nodes).contains($0) }
+            // Any change of the code changes what a seed meets, so a short sweep can miss a point by chance.
+            for seed in 3 * Self.seeds + 1...3 * Self.seeds + 850 where !missing.isEmpty {
+                missing = missing.filter(Self.sweep(nodes: sweep.nodes, seeds: [seed]).neverMet.contains)
+            }
             #expect(missing.isEmpty, "no run of \(sweep.nodes) nodes met \(missing.map(\.rawValue))")
         }
         #expect(Self.hunt(features.neverReached, nodes: 1, from: 3 * Self.seeds + 1, runs: 2000) == [])
