@@ -5,7 +5,7 @@ import NIOCore
 /// time, and each is followed by a pause as long as it took. Otherwise every small request would queue behind several.
 final class CostlyRequests: Sendable {
     private struct Activity {
-        /// Nil for a request whose path names none, which counts as another than any.
+        /// Nil for a request whose path names none, which always counts as a different board.
         var board: String?
         var at: NIODeadline
     }
@@ -36,7 +36,7 @@ final class CostlyRequests: Sendable {
         }
     }
 
-    /// Returns when the turn began, for `endTurn`; nil if the wait was too long, and the request goes on without one.
+    /// Returns when the turn began, for `endTurn`; nil if the wait was too long, and the request proceeds without one.
     func awaitTurn() async -> NIODeadline? {
         await turns.acquire(until: .now + Duration(Self.longestWait)) ? .now() : nil
     }

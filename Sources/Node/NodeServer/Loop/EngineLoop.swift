@@ -40,6 +40,7 @@ final class EngineLoop: PeerListener, ClientListener, NIOScheduledCallbackHandle
         /// A request or a peer's message has arrived since the last write.
         static let hasReadSockets = Phase(rawValue: 32)
         static let isRemoved = Phase(rawValue: 64)
+        static let isAvoided = Phase(rawValue: 128)
     }
 
     private struct Ticks {
@@ -91,7 +92,7 @@ final class EngineLoop: PeerListener, ClientListener, NIOScheduledCallbackHandle
         }
         if count % 10 == 1 { clients.announce(turns.engine.memberAddresses, history) }
         if count % 10 == 2 { receive(.traffic(bytes: UInt64(exchange(&clients.traffic, with: 0) + peers.takeTraffic()))) }
-        if count % 10 == 3, turns.engine.isAvoided { connections.endRelays() }
+        if count % 10 == 3 { endRelaysOnceSick() }
         if count % 100 == 0 {
             storage.snapshots.scrub()
             if count % 500 == 0 { storage.journal?.writeFinished(isThorough: false) }
@@ -100,6 +101,12 @@ final class EngineLoop: PeerListener, ClientListener, NIOScheduledCallbackHandle
         peers.tick()
         if peers.histories.stop != nil, phase.insert(.isStopped).inserted { ended(.wrongSide) }
         if peers.agreement.isOwnRemoved, phase.insert(.isRemoved).inserted { leave() }
+    }
+
+    /// Only once, since a client that comes back may have no other way to the leader.
+    private func endRelaysOnceSick() {
+        guard turns.engine.isAvoided else { return phase.subtract(.isAvoided) }
+        if phase.insert(.isAvoided).inserted { connections.endRelays() }
     }
 
     /// Ends a node that was removed. Its clients first get a moment to reconnect and learn the voters' addresses.
