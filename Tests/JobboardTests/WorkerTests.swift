@@ -254,6 +254,29 @@ import WireFormat
         try await running.end()
     }
 
+    @Test func `an outcome that is too large to save keeps its claim, and frees its slot`() async throws {
+        var running = try await start { _ in .consume(resultJSON: [49]) }
+        let full = Response.outcome(.refused(JobboardError(.quotaExceeded, "full")))
+        try await running.next().answer(full)
+        try await clock.waitForSleep(of: Self.retries)
+        clock.advance(by: .seconds(301))
+        try await running.next().answer(full)
+        // With the steps, and without them.
+        for _ in 0..<2 { try await running.next().answer(.outcome(.refused(JobboardError(.tooLarge, "large")))) }
+        let consume = Command.consume(credential, result: [49], followUps: [])
+        let both = [try #require(await running.requests.next()), try #require(await running.requests.next())]
+        #expect(both.contains { if case .claimNext = $0.command?.command { true } else { false } })
+        try #require(both.first { $0.command?.command == consume }).answer(full)
+        try await clock.waitForSleep(of: Self.retries)
+        clock.advance(by: .seconds(301))
+        try await running.next().answer(full)
+        try await clock.endSleep(of: Self.retries)
+        let last = try await running.next()
+        #expect(last.command?.command == consume)
+        last.answer(.outcome(.changed(claimedJob())))
+        try await running.end()
+    }
+
     @Test func `a verdict that can't be taken at present is sent again, while the claim is kept`() async throws {
         var running = try await start { _ in .consume() }
         var verdict = try await running.next()

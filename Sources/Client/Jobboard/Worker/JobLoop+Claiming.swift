@@ -10,6 +10,9 @@ extension JobLoop {
         case retryClaim
         /// A job is done with. If its handler could not begin, this is why.
         case handled(JobboardWorker.CannotRun?)
+        /// A job's outcome waits for a quota. It frees its slot, since this worker may be the only one that can make space.
+        case blocked(SavedOutcome, Job, HeldSession)
+        case unblocked
         /// A job was given back without running its handler.
         case givenBack
         /// The pause is over; handlers may be able to begin again.
@@ -22,16 +25,19 @@ extension JobLoop {
 
     /// One child task claims jobs, and one for each job handles it. This loop starts them and processes their results.
     func work(in group: inout ThrowingTaskGroup<Step, any Error>) async throws {
+        let slots = max(1, configuration.concurrency)
         var handling = 0
+        var blocked = 0
         var claiming = false
         var stopping = false
         var pauses = WorkerPauses()
         var retries = Self.backoff(shortest: 500, longest: 5000)
         var fatal: JobboardWorker.CannotRun?
-        while !stopping || claiming || handling > 0 {
-            if !stopping, !claiming, !pauses.isPausing, handling < max(1, configuration.concurrency) {
+        while !stopping || claiming || handling + blocked > 0 {
+            // Beyond this many, blocked jobs keep their slots, so that their outcomes can't pile up.
+            let count = slots - handling - max(0, blocked - slots)
+            if !stopping, !claiming, !pauses.isPausing, count > 0 {
                 claiming = true
-                let count = max(1, configuration.concurrency) - handling
                 let pause = Duration.nanoseconds(retries.next())
                 group.addTask { try await claim(count, pauseAfterFailure: pause) }
             }
@@ -47,6 +53,16 @@ extension JobLoop {
                 handling -= 1
                 pauses.handlerRan()
             case .givenBack: handling -= 1
+            case .blocked(let outcome, let job, let session):
+                handling -= 1
+                blocked += 1
+                configuration.isBusy(true)
+                group.addTask {
+                    defer { configuration.isBusy(false) }
+                    await hold(outcome, of: job, session)
+                    return .unblocked
+                }
+            case .unblocked: blocked -= 1
             case .handled(let trouble?):
                 handling -= 1
                 if trouble.isPassing {
@@ -74,7 +90,7 @@ extension JobLoop {
         configuration.isBusy(true)
         group.addTask {
             defer { configuration.isBusy(false) }
-            guard givingBack else { return .handled(await handle(job, session)) }
+            guard givingBack else { return await handle(job, session) }
             await giveBack(job)
             return .givenBack
         }

@@ -11,7 +11,7 @@ extension JobLoop {
         /// The handler has not returned, although this timeout has cancelled it.
         case overdue(Duration)
         /// Whether the outcome has been reported.
-        case decided(Bool)
+        case decided(Delivery)
         /// The claim has ended, mostly with its session. The job as it is now may tell why.
         case lost(HeldSession.End, Job?)
         /// The handler has consumed its job itself.
@@ -25,8 +25,7 @@ extension JobLoop {
 
     /// Runs the handler and carries out its verdict, as long as the session lives that owns the claim. If the cluster can't carry
     /// out the verdict at present, it is sent again for as long as the claim lasts.
-    /// - Returns: why the handler could not begin, or nil if it did.
-    func handle(_ job: Job, _ session: HeldSession) async -> JobboardWorker.CannotRun? {
+    func handle(_ job: Job, _ session: HeldSession) async -> Step {
         let claim = JobboardWorker.Context(job, loop: self)
         return await withTaskGroup(of: Part.self) { group in
             group.addTask { await runHandler(claim) }
@@ -36,6 +35,7 @@ extension JobLoop {
             }
             var trouble: JobboardWorker.CannotRun?
             var lost: (end: HeldSession.End, job: Job?)?
+            var blocked: SavedOutcome?
             var isConsumed = false
             var isDeciding = false
             while let part = await group.next() {
@@ -64,10 +64,11 @@ extension JobLoop {
                     isDeciding = true
                     claim.logger.error("the handler still runs after its timeout; it keeps its slot until it returns")
                     group.addTask { .decided(await carryOut(.verdict(Self.verdict(exceeding: timeout)), job)) }
-                case .decided(let isDone):
+                case .decided(let delivery):
                     group.cancelAll()
+                    if case .blocked(let outcome) = delivery { blocked = outcome }
                     // If the answer to an earlier copy of the verdict was lost, the claim has ended for that reason.
-                    if !isDone, let lost { logLoss(of: job, lost.end, now: lost.job) }
+                    if case .failed = delivery, let lost { logLoss(of: job, lost.end, now: lost.job) }
                 // The verdict carries the fence of the claim, so it is safe to send late: the cluster refuses it if the claim is
                 // lost.
                 case .lost(let end, _) where isDeciding && !end.isCertain: break
@@ -78,7 +79,17 @@ extension JobLoop {
                 case .answered, .threw, .suspended, .overdue, .released: break
                 }
             }
-            return trouble
+            return blocked.map { .blocked($0, job, session) } ?? .handled(trouble)
+        }
+    }
+
+    /// Sends the outcome until its quota has space, or the claim ends.
+    func hold(_ outcome: SavedOutcome, of job: Job, _ session: HeldSession) async {
+        await withTaskGroup(of: Void.self) { group in
+            group.addTask { _ = await carryOut(.hold(outcome), job) }
+            group.addTask { _ = await session.end(of: job.fence ?? 0) }
+            await group.next()
+            group.cancelAll()
         }
     }
 

@@ -12,6 +12,14 @@ extension JobLoop {
         case trash(String)
         /// The job has failed, since its outcome is refused for now. The outcome is saved for the next attempt.
         case postpone(SavedOutcome, in: CheckpointStore, refusal: JobboardError)
+        /// The outcome is too large to save, so it waits for a quota for as long as the claim lasts.
+        case hold(SavedOutcome)
+    }
+
+    enum Delivery: Sendable {
+        case done, failed
+        /// It has waited long for a quota and can't be saved. The caller is to send it as `hold`, outside the job's slot.
+        case blocked(SavedOutcome)
     }
 
     /// How long follow-ups wait for a quota. There is a limit, since this worker may be the only one that can make space.
@@ -24,23 +32,27 @@ extension JobLoop {
 
     /// Sends the report until the cluster answers or the task is cancelled, because the claim is lost or the worker is shut down.
     /// - Parameter checkpoints: nil if no handler has run.
-    /// - Returns: true if it was carried out.
-    func carryOut(_ report: Report, _ job: Job, _ checkpoints: CheckpointStore? = nil) async -> Bool {
+    func carryOut(_ report: Report, _ job: Job, _ checkpoints: CheckpointStore? = nil) async -> Delivery {
         var report = report
         var pauses = Self.backoff(shortest: 200, longest: 2000)
         var fullSince: Duration?
         while true {
             do throws(JobboardError) {
                 try await send(report, job)
-                return true
+                return .done
             } catch {
                 let details: Logger.Metadata = ["jobboard.job": "\(job.id)", "jobboard.error": "\(error)"]
                 if error.code == .quotaExceeded, case .suspend(let plan) = report, let half = plan.halved {
                     report = .suspend(half)
                     continue
                 }
+                if case .postpone(let outcome, _, let refusal) = report, refusal.code == .quotaExceeded, error.code == .tooLarge {
+                    return .blocked(outcome)
+                }
                 var mayPass = error.isRetriable || error.code == .paused
-                if error.code == .quotaExceeded {
+                if case .hold = report, error.code == .quotaExceeded {
+                    mayPass = true
+                } else if error.code == .quotaExceeded {
                     let since: Duration = fullSince ?? clock.now
                     fullSince = since
                     mayPass = clock.now - since < Self.quotaWait
@@ -49,13 +61,13 @@ extension JobLoop {
                 guard mayPass, !Task.isCancelled else {
                     logger.warning("can't report the job's outcome", metadata: details)
                     guard !mayPass, let other = Self.replacement(of: report, refusedWith: error, job, checkpoints) else {
-                        return false
+                        return .failed
                     }
                     report = other
                     continue
                 }
                 logger.warning("reporting the job's outcome failed, retrying", metadata: details)
-                do { try await clock.sleep(for: .nanoseconds(pauses.next())) } catch { return false }
+                do { try await clock.sleep(for: .nanoseconds(pauses.next())) } catch { return .failed }
             }
         }
     }
@@ -81,6 +93,7 @@ extension JobLoop {
                 return Report.verdict(.abandon(failure: reason))
             }
             return refusesContent(error, hasFollowUps: !plan.children.isEmpty) ? Report.trash(reason) : nil
+        case .hold: return Report.verdict(.abandon(failure: "\(error)"))
         case .postpone(_, _, let refusal):
             return Report.verdict(.abandon(failure: "\(refusal)"))
         case .trash(let reason):
@@ -165,6 +178,8 @@ extension JobLoop {
         case .postpone(let outcome, let checkpoints, let refusal):
             try await checkpoints.save(outcome: outcome.json)
             try await perform(.verdict(.abandon(failure: "\(refusal); the outcome is saved for the next attempt")), job)
+        case .hold(let outcome):
+            try await perform(.verdict(.consume(resultJSON: outcome.result, followUps: outcome.followUps)), job)
         case .trash(let reason):
             guard let trashing = board as? any TrashingJobBoard else {
                 throw JobboardError(.unsupported, "this board does not trash jobs")
