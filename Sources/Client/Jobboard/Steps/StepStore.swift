@@ -82,7 +82,7 @@ final class StepStore: Sendable {
         do {
             // The Python worker keeps a result in the checkpoint if an error or a mark has taken the name.
             if earlier?.state != .done, let stored = checkpoints.result(of: name) { return (stored, true) }
-            if let earlier { return (try Self.result(of: earlier), true) }
+            if let earlier { return (try result(of: earlier), true) }
             isRecorded = try await prepare(name, keepsError: keepsError)
         } catch {
             if !(error is JobboardWorker.StepFailed) { state.withLockedValue { _ = $0.names.remove(Array(name.utf8)) } }
@@ -104,17 +104,17 @@ final class StepStore: Sendable {
         return (try await store(name, isRecorded: isRecorded) { NewStep(name, .value(try encode(value))) }, false)
     }
 
-    private static func result(of step: JobStep) throws -> [UInt8] {
+    private func result(of step: JobStep) throws -> [UInt8] {
         switch step.state {
         case .failed: throw JobboardWorker.StepFailed(step)
-        case .unstored: throw JobboardWorker.Reject(unstored: step.name)
+        case .unstored: throw JobboardWorker.Reject(unstored: step.name, of: job.id, on: job.board)
         default: return step.value
         }
     }
 
     /// Makes sure that at least a mark of the step can be stored. Returns whether it will be recorded.
     private func prepare(_ name: String, keepsError: Bool) async throws -> Bool {
-        guard !checkpoints.isUnstored(name) else { throw JobboardWorker.Reject(unstored: name) }
+        guard !checkpoints.isUnstored(name) else { throw JobboardWorker.Reject(unstored: name, of: job.id, on: job.board) }
         if keepsError {
             try await requireRecords(for: name)
         } else {
@@ -200,7 +200,10 @@ final class StepStore: Sendable {
 
 extension JobboardWorker.Reject {
     /// Work whose result can't be stored would otherwise be repeated each time that the job is restored.
-    fileprivate init(unstored step: String) {
-        self.init("step '\(step)' has run before, but its result couldn't be stored; rename it to repeat it")
+    package init(unstored step: String, of job: JobID, on board: String) {
+        let word = "'" + step.split(separator: "'", omittingEmptySubsequences: false).joined(separator: #"'\''"#) + "'"
+        self.init(
+            "step '\(step)' has run before, but its result couldn't be stored; to repeat it, run: "
+                + "jobboard restore \(job) --board \(board) --from-step \(word)")
     }
 }

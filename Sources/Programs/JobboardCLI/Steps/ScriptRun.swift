@@ -95,7 +95,7 @@ struct ScriptRun {
         let problem: String
         switch step.state {
         case .done: return step.value.isEmpty ? Array("null".utf8) : step.value
-        case .unstored: throw rejection("step '\(step.name)' has run before, but its result couldn't be stored")
+        case .unstored: throw rejection(JobboardWorker.Reject(unstored: step.name, of: id, on: client.board).reason)
         case .timedOut: problem = "timed out"
         default:
             let value = try? JSONReader.read(step.value)
