@@ -78,6 +78,26 @@ def test_the_data_of_named_rows_becomes_details(shell, client, text, details):
     assert jobs == [("welcome", details, "k"), ("welcome", details | {"key": "k"}, None)]
 
 
+@pytest.mark.parametrize(
+    ("header", "own", "other"),
+    [
+        ("", '{"name":"delete-account","details":{}}', '{"name":"welcome","details":{}}'),
+        ("", '{"max_failures":3}', '{"name":"welcome","max_failures":3}'),
+        ("Name,details\n", "delete-account,{}", "welcome,{}"),
+    ],
+)
+def test_a_row_that_is_plainly_another_job_is_refused(shell, client, header, own, other):
+    text = f"{header}{other}\n{own}\n".encode()
+    assert 'a job called "welcome"' in shell("post", "delete-account", "--from", "-", "--skip-bad", "bad", stdin=text, status=4)
+    assert (shell.folder / "bad").read_text() == f"{header}{other}\n" and client.count() == 1
+
+
+def test_the_ids_of_posts_tell_workers_that_no_task_has_checked_them(shell, client):
+    shell("post", "a")
+    shell("post", "a", "--from", "-", stdin=b"width\n1\n2")
+    assert [job.uuid[:6] == job.uuid[-6:] for job in client.jobs()] == [True] * 3
+
+
 def test_no_data_of_a_named_row_is_lost_silently(shell):
     assert "ignored" not in shell("post", "a", "--from", "-", stdin=b'[{"to": 1, "state": "CA"}, {"state": "NY"}]')
     assert "keeps them): owner" in shell("post", "a", "--from", "-", stdin=b'{"owner": "Ada"}')

@@ -27,9 +27,11 @@ struct PostCommand: AsyncParsableCommand {
             another cluster; 'jobboard board copy' copies more, such as policies and schedules.
 
             Options such as --priority are defaults for all rows, and --details adds the keys that a row's details lack. With a \
-            name, the other keys of JSON rows go into the details too, and so does a row's own "name" if it differs. A key that \
-            only the board sets, such as "owner", becomes a detail only if another key of this or an earlier row does. --uuid, \
-            --key and --idempotency-key are refused with --from, and a "schedule" key can't make a job repeat.
+            name, the other keys of JSON rows go into the details too, and so does a row's own "name" if it differs. But a row \
+            is refused if it is plainly another job: it has only a job's keys, among them "details" or one such as \
+            "max_failures". A key that only the board sets, such as "owner", becomes a detail only if another key of this or \
+            an earlier row does. --uuid, --key and --idempotency-key are refused with --from, and a "schedule" key can't make a \
+            job repeat.
 
             Posting a listing drops each job's finished parents, and the checkpoint of a job without steps. Steps that it shows \
             only in the checkpoint are dropped too, with a note. --keep-state has the limits of 'jobboard board copy', and also \
@@ -211,6 +213,7 @@ struct PostCommand: AsyncParsableCommand {
 
     private func newJob() throws -> NewJob {
         var job = try fields.newJob(named: name ?? "", id: uuid)
+        if uuid == nil { job.generate(job.id.ofPlainPost) }
         job.book = book
         job.key = key
         switch keyUntil {

@@ -11,6 +11,7 @@ struct RowRules: Sendable {
 
     private static let optionKeys = Set(JobField.inputs.map(\.key) + ["board"])
     private static let knownKeys = Set(JobField.all.map(\.key))
+    private static let jobOnlyKeys = optionKeys.filter { $0 == "details" || $0.contains("_") && $0 != "not_before" }
     private static let mostNotedKeys = 30
 
     /// The name of all jobs; nil if each has its own.
@@ -23,11 +24,17 @@ struct RowRules: Sendable {
         (self.name, self.isAllDetails, self.defaults) = (name, isAllDetails, defaults)
     }
 
-    mutating func job(_ row: JSONValue, of text: [UInt8]) throws(JobboardError) -> FiledJob {
+    /// `hasOwnData`: its details come from a table's further columns.
+    mutating func job(_ row: JSONValue, of text: [UInt8], hasOwnData: Bool = false) throws(JobboardError) -> FiledJob {
         var (row, text, data) = (row, text, [UInt8]())
         if isAllDetails {
             (data, text) = (Array(text[row.range]), Array("{}".utf8))
         } else if name != nil, let members = row.members, !Self.isListed(members) {
+            if !hasOwnData, let other = otherJob(in: members) {
+                throw JobboardError(
+                    .invalidArgument,
+                    "this is a job called \"\(other)\", not \"\(name ?? "")\"; if the rows are all data, pass --as-details")
+            }
             let keys = dataKeys(of: members)
             if !keys.isEmpty {
                 data = Self.object(members.filter { keys.contains($0.name) }, of: text)
@@ -59,6 +66,14 @@ struct RowRules: Sendable {
     /// A job that `jobboard list` has printed is never data, whatever its name.
     private static func isListed(_ members: [JSONValue.Member]) -> Bool {
         ["uuid", "state", "claims"].allSatisfy { key in members.contains { $0.name == key } }
+    }
+
+    /// The row's own name, if that differs and the row is plainly a job: all its keys are a job's, and one is no everyday word.
+    private func otherJob(in members: [JSONValue.Member]) -> String? {
+        guard let own = members.first(where: { Spelling.word($0.name) == "name" }), let other = own.value.string, other != name
+        else { return nil }
+        let keys = members.map(\.name).filter { $0 != own.name }
+        return keys.allSatisfy(Self.knownKeys.contains) && keys.contains(where: Self.jobOnlyKeys.contains) ? other : nil
     }
 
     /// Keys that only the board sets, such as `owner`, are ignored in a job, but are data beside other data.
