@@ -78,8 +78,8 @@ extension CommandMaker {
 
     private mutating func claimInTurn() -> Command {
         let name = random.chance(35) ? live.randomElement(using: &random)?.name : nil
-        return .claimNext(
-            ClaimNext(board: board(), who: "w1", count: UInt32(random.below(3) + 1), leaseMilliseconds: 2500, name: name))
+        let want = ClaimNext(board: board(), who: "w1", count: UInt32(random.below(3) + 1), leaseMilliseconds: 2500, name: name)
+        return .claimNext(withNames(want))
     }
 
     /// Takes a job that others wait for one step towards its end.

@@ -102,6 +102,14 @@ struct CommandMaker {
             priorities: random.chance(30) ? [random.pick(JobPriority.allCases), random.pick(JobPriority.allCases)] : [],
             name: random.chance(30) ? random.pick(["a", "b", "c"]) : nil, session: owningSession())
         want.seesSteps = usesWorkflows(60)
+        return withNames(want)
+    }
+
+    /// Half of the claims by name get a second one, and one that no job has.
+    mutating func withNames(_ want: ClaimNext) -> ClaimNext {
+        guard let name = want.name, format >= .five, random.chance(50) else { return want }
+        var want = want
+        (want.name, want.names) = (nil, [random.pick(["a", "b", "c"].filter { $0 != name }), "unused", name])
         return want
     }
 

@@ -1,3 +1,4 @@
+import Primitives
 import Testing
 
 @testable import BoardRules
@@ -151,6 +152,28 @@ import Testing
         #expect(fixture.machine.idempotencyKeyCount == 0)
         fixture.session = fixture.openSession()
         #expect(fixture.run(post, key: Self.key(1)).duplicates == [true], "the job's own id still tells")
+    }
+
+    @Test(arguments: [DataFormat.four, .five])
+    func `from format 5 on, automatic keys neither push out nor block those of users`(format: DataFormat) throws {
+        var fixture = BoardFixture(format: format, limits: Self.limits { $0.idempotencyKeys = 2 })
+        func post(_ number: UInt64) -> Command { .post(board: "b", jobs: [newJob(number)]) }
+        func automatic(_ number: UInt64) -> IdempotencyKey {
+            IdempotencyKey(name: Self.key(number).name, content: Self.key(number).content, isAutomatic: true)
+        }
+        _ = fixture.run(post(1), key: Self.key(1))
+        for number: UInt64 in 2...6 {
+            fixture.wait(15 * Self.minutes)
+            fixture.session = fixture.openSession()
+            #expect(fixture.run(post(number), key: automatic(number)).duplicates == [false])
+        }
+        #expect(fixture.run(post(6), key: automatic(6).unmarked).duplicates == [false], "a retry may have lost the mark")
+        #expect(fixture.run(post(1), key: Self.key(1)).duplicates == [format == .four])
+        guard format == .five else { return }
+        #expect(fixture.run(post(7), key: automatic(7)).duplicates == [false])
+        #expect(fixture.run(post(8), key: automatic(8)).code == .overloaded)
+        #expect(fixture.run(post(8), key: Self.key(8)).duplicates == [false])
+        fixture.machine.checkInvariants()
     }
 
     @Test func `of too many keys the oldest goes, but none within 15 minutes`() {

@@ -96,7 +96,7 @@ import Testing
     private static func mayFindNothing(_ call: SessionCommand, _ machine: BoardMachine) -> Bool {
         call.command.operations.contains { operation in
             guard case .claimNext(let want) = operation else { return false }
-            if want.name != nil || machine.isBuildingIndex(for: want) { return true }
+            if want.isByName || machine.isBuildingIndex(for: want) { return true }
             if want.seesSteps { return !machine.setAside.isEmpty }
             return machine.slots.indices.contains { machine.slots[$0].isReady && machine.hidesSteps($0) }
         }

@@ -55,6 +55,7 @@ import WireFormat
         check("filter", limits.filterTerms, limits.filterBytes)
         check("HTTP body", GatewayLimits().bodyBytes, GatewayLimits.waitingBodyBytes)
         check("group policies", limits.groupRules)
+        check("names in a claim", limits.claimNames, limits.claimNamesBytes)
         check("paused names", limits.pausedNames)
         check("pinned jobs", limits.pinnedJobs, limits.pinnedBytes)
         check("empty batches", limits.idleBatches)

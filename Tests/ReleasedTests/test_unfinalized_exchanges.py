@@ -43,3 +43,22 @@ def test_finish_works_in_format_3_and_exchanges_once_it_is_finalized() -> None:
             again = ask("exchange", exchange)[1]["outcomes"][0]["jobs"]
             assert [(job["uuid"], job["claims"]) for job in again] == [(jobs[1]["uuid"], 2)]
             finish(again, unstarted)
+
+
+def test_names_and_automatic_keys_stay_out_of_a_log_of_format_4() -> None:
+    with Cluster.stored(program(), RELEASES / "0.4.0/compacted.tar.xz") as cluster:
+        cluster.start()
+
+        def exchange(key: str) -> Any:
+            operations = [{"action": "post", "job": {"name": "a"}}, {"action": "claim_next", "names": ["a", "b"]}]
+            connection = HTTPConnection("127.0.0.1", cluster.http_port, timeout=TIMEOUT)
+            body = json.dumps({"who": "w", "board": "fresh", "operations": operations})
+            connection.request("POST", "/v1/exchange", body, {"Content-Type": "application/json", "Idempotency-Key": key})
+            with connection.getresponse() as response:
+                return json.load(response)["outcomes"]
+
+        posted, refused = exchange("auto-1")
+        assert refused["error"]["code"] == "unsupported" and "format 5" in refused["error"]["message"]
+        assert cluster.run(["upgrade", "finalize", "--yes"]).returncode == 0
+        assert exchange("auto-1")[0]["posted"][0]["uuid"] == posted["posted"][0]["uuid"]
+        assert exchange("auto-2")[1]["jobs"][0]["uuid"] == posted["posted"][0]["uuid"]

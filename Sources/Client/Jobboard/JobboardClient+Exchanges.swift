@@ -1,4 +1,5 @@
 package import BoardRules
+import WireFormat
 
 // For gateways, whose callers put exchanges together themselves. Other calls share them without asking.
 extension JobboardClient {
@@ -10,9 +11,17 @@ extension JobboardClient {
     package func exchange(
         _ operations: [Command], as number: CallerNumber? = nil, timeout: Duration? = nil
     ) async throws(JobboardError) -> [Outcome] {
-        let work = number.map { Work.numbered(.exchange(operations), $0) } ?? .write(.exchange(operations))
-        guard case .exchanged(var outcomes) = try await ask(work, timeout: timeout).outcome(), outcomes.count == operations.count
-        else { throw Self.unexpectedResponse }
+        func send(_ operations: [Command]) async -> Reply {
+            await ask(number.map { .numbered(.exchange(operations), $0) } ?? .write(.exchange(operations)), timeout: timeout)
+        }
+        var reply = await send(operations)
+        // A leader of an earlier version refuses the whole exchange for such a claim.
+        if case .failed(let error) = reply, error.code == .unsupported, operations.contains(where: \.claimsNames) {
+            reply = await send(operations.map { $0.claimsNames ? .refusing(.namesNeedFormatFive) : $0 })
+        }
+        guard case .exchanged(var outcomes) = try reply.outcome(), outcomes.count == operations.count else {
+            throw Self.unexpectedResponse
+        }
         for offset in outcomes.indices {
             if case .refused(let error) = outcomes[offset] { outcomes[offset] = .refused(error.reworded) }
             guard idempotencyKey != nil, case .claimed(let jobs) = outcomes[offset], let job = jobs.first else { continue }
@@ -24,6 +33,14 @@ extension JobboardClient {
             }
         }
         return outcomes
+    }
+
+    /// Claims the next jobs, and waits for them if there are none.
+    package func claimNext(_ want: ClaimNext, wait: Duration) async throws(JobboardError) -> [Job] {
+        let response = try await ask(.claimNext(want, wait: wait.clampedNanoseconds), timeout: nil).response()
+        guard case .outcome(.claimed(let jobs)) = response else { throw Self.unexpectedResponse }
+        if let first = jobs.first { try await check(first, of: want.session, timeout: nil) }
+        return jobs
     }
 
     private func check(_ job: Job, of secret: SessionKey?, timeout: Duration?) async throws(JobboardError) {

@@ -144,11 +144,16 @@ public final class JobboardClient: Sendable {
             key = IdempotencyKey(idempotencyKey, for: command)
         }
         var reply = await outbox.ask(work, key: key, for: caller, timeout: timeout)
+        // A leader of an earlier version doesn't know the mark.
+        if let marked = key, marked.isAutomatic, case .failed(let error) = reply, error.code == .unsupported {
+            reply = await outbox.ask(work, key: marked.unmarked, for: caller, timeout: timeout)
+        }
         // A client or gateway of an earlier version may have made the first request.
         if case .response(.outcome(.refused(let error))) = reply, error.code == .idempotencyKeyReused,
-            let spaced = work.keyedCommand.flatMap({ IdempotencyKey(idempotencyKey, for: $0, keepsSpaces: true) }), spaced != key
+            let spaced = work.keyedCommand.flatMap({ IdempotencyKey(idempotencyKey, for: $0, keepsSpaces: true) }),
+            spaced.content != key?.content
         {
-            reply = await outbox.ask(work, key: spaced, for: caller, timeout: timeout)
+            reply = await outbox.ask(work, key: spaced.unmarked, for: caller, timeout: timeout)
         }
         if case .response(.replayed) = reply { onReplay?() }
         return reply

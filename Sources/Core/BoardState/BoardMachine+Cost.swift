@@ -5,6 +5,8 @@ extension BoardMachine {
     /// The number of idempotency keys that are kept, and their accounted size.
     package var idempotencyKeyCount: Int { idempotencyKeys.count }
     package var idempotencyBytes: Int { idempotencyKeys.bytes }
+    /// What counts against the limits, which hold for each kind of key.
+    package var fullestKeyTable: (count: Int, bytes: Int) { idempotencyKeys.fullest }
 
     /// The accounted size of the whole state: jobs in all states, kept outcomes, sessions, entities, idempotency keys,
     /// bulk operations, boards, groups and schedules.

@@ -92,7 +92,7 @@ extension EngineSettings {
     /// Ticks cause a turn every 10 ms, so a process that has had none for this many milliseconds has stalled.
     package var stallTime: UInt64 { replica.electionTimeout / 2 }
 
-    /// The largest size of a parked claim, since its texts were checked before.
+    /// The largest size of a parked claim, since its texts were checked before. One with many `names` may find no room.
     var largestParkedClaim: Int { min(limits.boardNameBytes + 2 * limits.nameBytes + 64, waitingLimit) }
 
     var pendingReadLimits: PendingReads.Limits {

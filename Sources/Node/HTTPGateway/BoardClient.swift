@@ -103,19 +103,9 @@ struct BoardClient: Sendable {
     }
 
     /// If the task is cancelled, jobs claimed meanwhile are abandoned, unless there is an idempotency key.
-    func claimNext(
-        on board: String, who: String, count: Int, wait: Duration, _ length: ClaimLength, priorities: JobPriorities,
-        name: String?
-    ) async throws(JobboardError) -> [Job] {
+    func claimNext(_ want: ClaimNext, wait: Duration) async throws(JobboardError) -> [Job] {
         do throws(JobboardError) {
-            switch length {
-            case .lease(let lease):
-                return try await leading.claimNext(
-                    worker: who, count: count, wait: wait, lease: lease, priorities: priorities, name: name, board: board)
-            case .session(let session):
-                return try await leading.claimNext(
-                    worker: who, count: count, wait: wait, session: session, priorities: priorities, name: name, board: board)
-            }
+            return try await leading.claimNext(want, wait: wait)
         } catch {
             guard error.code == .cancelled, !hasKey else { throw error }
             // The library can't tell whether the claim was made, but abandons what it claimed: it is safe to claim again.

@@ -16,12 +16,12 @@ extension Model {
     }
 
     func claimNext(_ want: ClaimNext) throws -> [Answer] {
-        let (board, most) = (board(want.board), min(Int(want.count), try room(in: want.session)))
+        let (board, most) = (board(want.board), min(count(of: want), try room(in: want.session)))
         guard !board.stops(.claims, want.name) else { return [] }
         if want.seesSteps { bringBack(for: want) }
         guard board.items.contains(where: \.isReady) else { return [] }
         // The first claim by name creates the board's index. If the board has many jobs, it does nothing else.
-        if want.name != nil, !board.hasNameIndex {
+        if want.isByName, !board.hasNameIndex {
             board.hasNameIndex = true
             if board.items.count(where: \.isOnBoard) > limits.namesAtOnce { return [] }
         }
@@ -36,10 +36,14 @@ extension Model {
         return taken
     }
 
+    func count(of want: ClaimNext) -> Int {
+        want.names.isEmpty ? Int(want.count) : min(Int(want.count), max(1, limits.claimNameLookups / want.names.count))
+    }
+
     /// The job that a claim gets next: by priority, then by the turns of groups, then by its place in the line.
     func next(for want: ClaimNext, from priority: JobPriority = .veryHigh) -> Item? {
         let fitting = claimable(on: board(want.board)).filter {
-            $0.priority >= priority && (want.name == nil || want.name == $0.name)
+            $0.priority >= priority && want.asks(for: $0.name)
                 && (want.priorities.isEmpty || want.priorities.contains($0.priority))
         }
         let ranked = fitting.map { item in
@@ -50,7 +54,7 @@ extension Model {
         let overtakes = fitting.contains {
             $0.priority == first.priority && $0.group != first.group && $0.position < first.position
         }
-        note(want.name == nil ? .turnBeforeOlderJob : .turnByName, if: overtakes)
+        note(want.isByName ? .turnByName : .turnBeforeOlderJob, if: overtakes)
         return first
     }
 
@@ -216,4 +220,8 @@ extension Model {
         try require(left > 0, else: .overloaded)
         return left
     }
+}
+
+extension ClaimNext {
+    func asks(for job: String) -> Bool { !isByName || name == job || names.contains(job) }
 }

@@ -18,7 +18,7 @@ extension Model {
         guard exchange.claimed < want.count else { return [] }
         want.count -= UInt32(exchange.claimed)
         // Alone, such a claim would wait for the index.
-        try require(want.name == nil || !exchange.beganLargeIndex, else: .overloaded)
+        try require(!want.isByName || !exchange.beganLargeIndex, else: .overloaded)
         let board = board(want.board)
         let lacksLargeIndex = !board.hasNameIndex && board.items.count(where: \.isOnBoard) > limits.namesAtOnce
         let jobs = try claimNext(want)

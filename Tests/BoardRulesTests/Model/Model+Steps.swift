@@ -167,11 +167,11 @@ extension Model {
     /// A claim that sees steps brings back as many jobs as it asks for: by priority, name and position.
     func bringBack(for want: ClaimNext) {
         let fitting = board(want.board).items.filter { item in
-            item.run.isSetAside && (want.name == nil || want.name == item.name)
+            item.run.isSetAside && want.asks(for: item.name)
                 && (want.priorities.isEmpty || want.priorities.contains(item.priority))
         }
         let sorted = fitting.sorted { ($0.priority, $0.name, $0.position) < ($1.priority, $1.name, $1.position) }
-        for item in sorted.prefix(Int(want.count)) { setAside(item, false) }
+        for item in sorted.prefix(count(of: want)) { setAside(item, false) }
     }
 
     // MARK: Comparison

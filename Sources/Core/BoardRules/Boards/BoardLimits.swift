@@ -86,6 +86,11 @@ package struct BoardLimits: Sendable, Equatable {
     package var boardsWithPolicy = 4096
     /// The maximum number of names that are paused on one board.
     package var pausedNames = 64
+    /// The maximum number of names in one claim, and their total size.
+    package var claimNames = 1024
+    package var claimNamesBytes = 32 << 10
+    /// Each job of such a claim costs a look at every name, so it takes fewer jobs than would need more looks than this.
+    package var claimNameLookups = 16384
     /// The maximum length of the name of a group, in bytes.
     package var groupBytes = 128
     /// The number of groups that all boards share; see `BoardMachine.hasShare`.

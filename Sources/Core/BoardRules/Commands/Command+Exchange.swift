@@ -91,3 +91,13 @@ extension SessionCommand {
         self.init(session: 0, sequence: 0, acknowledgedBelow: 0, key: key, command: operation)
     }
 }
+
+extension Command {
+    /// Whether it is a claim with several names, which nodes before format 5 can't even decode.
+    package var claimsNames: Bool { if case .claimNext(let want) = self { !want.names.isEmpty } else { false } }
+}
+
+extension JobboardError {
+    package static let namesNeedFormatFive = JobboardError(
+        .unsupported, "a claim with names needs format 5; upgrade all nodes and run 'jobboard upgrade finalize'")
+}

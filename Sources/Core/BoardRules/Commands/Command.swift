@@ -123,6 +123,8 @@ package struct ClaimNext: Sendable, Equatable {
     package var priorities: JobPriorities
     /// Only jobs with this name; nil for all.
     package var name: String?
+    /// Instead of `name`: only jobs with one of these names, none of which is there twice. Needs format 5.
+    package var names: [String] = []
     /// Owns the claims, which then have no lease.
     package var session: SessionKey?
     /// Only in an exchange: `count` includes the jobs of the claims before it, back to the last one without this flag.
@@ -142,6 +144,14 @@ package struct ClaimNext: Sendable, Equatable {
         self.name = name
         self.session = session
     }
+
+    /// Whether it needs the board's index of names.
+    package var isByName: Bool { name != nil || !names.isEmpty }
+
+    package var namesBytes: Int { names.reduce(0) { $0 + $1.utf8.count } }
+
+    /// The work of looking up each of `names` once. Text that is not ASCII is normalised first, which is slow.
+    package var namesEffort: Int { names.reduce(0) { $0 + 1 + $1.utf8.count { $0 >= 0x80 } / 4 } }
 }
 
 /// Identifies a claim. The command is refused unless `who` made the job's current claim and `fence`, if given, is its fence.

@@ -66,7 +66,8 @@ extension Command {
             CommandFacts(answer: .claimed(1), table: .claimsOfSession, board: board, job: job, who: who)
         case .claimNext(let want):
             CommandFacts(
-                answer: .claimed(Int(want.count)), table: .claimsOfSession, board: want.board, who: want.who, name: want.name)
+                answer: .claimed(Int(want.count)), table: .claimsOfSession, board: want.board, who: want.who,
+                name: want.name ?? want.names.max { $0.utf8.count < $1.utf8.count })
         case .extend(let credential, _, let progress, nil):
             CommandFacts(credential, jsonBytes: progress?.count, fixedGrowth: progress == nil ? 0 : StateCost.rareFields)
         case .extend(let credential, _, let progress, let checkpoint?):

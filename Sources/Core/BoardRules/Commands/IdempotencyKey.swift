@@ -16,13 +16,19 @@ package final class IdempotencyKey: Sendable, Equatable {
     package let name: Name
     /// Covers everything that the caller asks for.
     package let content: ContentDigest
+    /// A library has made it up for its own retries. That decides only which table keeps it, from format 5 on.
+    package let isAutomatic: Bool
 
-    package init(name: Name, content: ContentDigest) {
+    package init(name: Name, content: ContentDigest, isAutomatic: Bool = false) {
         self.name = name
         self.content = content
+        self.isAutomatic = isAutomatic
     }
 
+    /// The same key, as nodes before format 5 can decode it.
+    package var unmarked: IdempotencyKey { IdempotencyKey(name: name, content: content) }
+
     package static func == (left: IdempotencyKey, right: IdempotencyKey) -> Bool {
-        left === right || left.name == right.name && left.content == right.content
+        left === right || left.name == right.name && left.content == right.content && left.isAutomatic == right.isAutomatic
     }
 }

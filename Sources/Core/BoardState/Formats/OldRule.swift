@@ -49,6 +49,10 @@ enum OldRule {
     case listsNoPurges
     /// A board can't be given a limit in bytes.
     case hasNoMaxBytes
+    /// A claim can't ask for several names.
+    case claimsByOneName
+    /// The idempotency keys that libraries make up share a table with the users' own.
+    case mixesAutomaticKeys
 
     /// The last format in which the rule holds. There is no `default`, so that a new rule must name its own.
     var lastFormat: DataFormat {
@@ -61,7 +65,7 @@ enum OldRule {
             .ignoresRunOutcomes:
             .two
         case .hasNoArchive, .hasNoWorkflows: .three
-        case .listsNoPurges, .hasNoMaxBytes: .four
+        case .listsNoPurges, .hasNoMaxBytes, .claimsByOneName, .mixesAutomaticKeys: .four
         }
     }
 }

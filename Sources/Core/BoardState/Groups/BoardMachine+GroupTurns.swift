@@ -85,19 +85,25 @@ extension BoardMachine {
 
     /// The job for a claim on a board with groups. `ungrouped`: the first fitting job without a group.
     mutating func nextInTurn(on board: BoardIndex, _ priority: JobPriority, named name: String?, ungrouped: Slot?) -> Slot? {
+        currentTurn(on: board, priority, named: name).map { job(of: $0, named: name, or: ungrouped) } ?? ungrouped
+    }
+
+    /// The group whose turn it is among those with a fitting job.
+    mutating func currentTurn(on board: BoardIndex, _ priority: JobPriority, named name: String?) -> GroupTurn? {
         while let turn = openGroup(on: board, priority, named: name) {
             // Passes only rise, so the first entry that is up to date is the right one.
             if let name, groups.refresh(turn, named: name) { continue }
-            return job(of: turn, named: name, or: ungrouped)
+            return turn
         }
-        return ungrouped
+        return nil
     }
 
     func job(of turn: GroupTurn, named name: String?, or ungrouped: Slot?) -> Slot? {
-        if let ungrouped, groups.clock(of: turn.board)?.ungrouped[Int(turn.priority.rawValue)] ?? 0 <= turn.pass {
-            return ungrouped
-        }
-        return next(in: turn.group, turn.priority, named: name)
+        ungrouped != nil && comesAfterUngrouped(turn) ? ungrouped : next(in: turn.group, turn.priority, named: name)
+    }
+
+    func comesAfterUngrouped(_ turn: GroupTurn) -> Bool {
+        groups.clock(of: turn.board)?.ungrouped[Int(turn.priority.rawValue)] ?? 0 <= turn.pass
     }
 
     /// Counts the claim of a job that is still ready, on a board with groups.

@@ -128,6 +128,7 @@ extension Mixer {
         combine(key.applied)
         combine(key.outcome)
         if key.board != 0 { combine(UInt64(key.board)) }
+        if key.isAutomatic { combine(UInt64(1)) }
     }
 
     /// Without the claims: each job says which session owns it.

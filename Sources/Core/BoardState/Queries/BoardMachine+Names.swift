@@ -12,7 +12,7 @@ extension BoardMachine {
     package func isBuildingIndex(for want: ClaimNext) -> Bool {
         guard !boards.unbuiltNames.isEmpty, let board = boards.indexes[want.board] else { return false }
         if let policy = boards[board].policy, policy.stopsClaims(of: want.name) { return false }
-        return boards[board][want.name == nil ? .unpaused : .names]?.isComplete == false
+        return boards[board][want.isByName ? .names : .unpaused]?.isComplete == false
     }
 
     /// Whether the board's index of jobs that are not paused is incomplete on this node.
@@ -24,7 +24,7 @@ extension BoardMachine {
     /// Whether this is the first claim by name on its board. It must go through the log, since applying it creates the board's
     /// name index. If the board has many jobs, it does nothing else: it claims no job and must be repeated.
     package func needsNameIndex(_ want: ClaimNext) -> Bool {
-        guard want.name != nil, let board = boards.indexes[want.board] else { return false }
+        guard want.isByName, let board = boards.indexes[want.board] else { return false }
         guard !boards[board].hasNames, boards[board].ready > 0 || firstAside(for: want, on: board) != nil else { return false }
         return !(boards[board].policy?.stopsClaims(of: want.name) ?? false)
     }
@@ -84,6 +84,28 @@ extension BoardMachine {
             if index.hasPassed(priority, .max) { return first?.slot }
             _ = build(kind, of: board, records: max(1, limits.namesAtOnce))
         }
+    }
+
+    /// The job that a claim without a name would get if all other names were paused.
+    mutating func firstReady(among names: [String], _ board: BoardIndex, _ priority: JobPriority) -> Slot? {
+        var ungrouped: Slot?
+        var turn: GroupTurn?
+        var grouped: Slot?
+        for name in names where boards[board].policy?.stopsClaims(of: name) != true {
+            let first = firstReady(named: name, in: .names, board, priority)
+            ungrouped = earlier(ungrouped, first)
+            guard boards[board].flow.groups > 0, let own = currentTurn(on: board, priority, named: name) else { continue }
+            if let turn, turn < own { continue }
+            grouped = earlier(turn?.group == own.group ? grouped : nil, next(in: own.group, priority, named: name))
+            turn = own
+        }
+        guard let turn, ungrouped == nil || !comesAfterUngrouped(turn) else { return ungrouped }
+        return grouped
+    }
+
+    private func earlier(_ one: Slot?, _ other: Slot?) -> Slot? {
+        guard let one, let other else { return one ?? other }
+        return namedEntry(one) < namedEntry(other) ? one : other
     }
 
     /// Builds a part of the index. Returns the number of examined records.

@@ -74,7 +74,7 @@ extension BoardMachine {
     mutating func claimNext(_ want: ClaimNext, on board: BoardIndex, session: OwningSlot?, events: inout [JobEvent]) -> Applied {
         if boards[board].flow.setAside > 0 { bringBack(for: want, on: board) }
         guard boards[board].ready > 0 else { return .nothingClaimed }
-        if want.name != nil, !boards[board].hasNames {
+        if want.isByName, !boards[board].hasNames {
             let isBuilt = !hasManyJobs(board)
             startNames(of: board)
             guard isBuilt else { return .nothingClaimed }
@@ -84,7 +84,8 @@ extension BoardMachine {
         var (bytes, skipped) = (0, 0)
         claiming: for priority in JobPriority.allCases where want.includes(priority) {
             while claimed.count < limit, bytes < limits.claimBytes,
-                let slot = firstReady(want.name, board, priority)
+                let slot = want.names.isEmpty
+                    ? firstReady(want.name, board, priority) : firstReady(among: want.names, board, priority)
             {
                 if !want.seesSteps, slots[slot].extras != nil, hidesSteps(slot) {
                     putAside(slot)
@@ -117,6 +118,7 @@ extension BoardMachine {
     package func hasClaimable(_ want: ClaimNext) -> Bool {
         guard let board = boards.indexes[want.board], boards[board].ready + boards[board].flow.setAside > 0 else { return false }
         if let policy = boards[board].policy, policy.stopsClaims(of: want.name) { return false }
+        guard want.names.isEmpty else { return want.names.contains { hasClaimable(want.narrowed(to: $0)) } }
         if firstAside(for: want, on: board) != nil { return true }
         for priority in JobPriority.allCases where want.includes(priority) {
             if boards[board].flow.groups > 0, openGroup(on: board, priority, named: want.name) != nil { return true }
@@ -138,6 +140,13 @@ extension BoardMachine {
 }
 
 extension ClaimNext {
+    /// The same claim for one of its `names`.
+    func narrowed(to name: String) -> ClaimNext {
+        var want = self
+        (want.name, want.names) = (name, [])
+        return want
+    }
+
     func includes(_ priority: JobPriority) -> Bool {
         priorities.isEmpty || priorities.contains(priority)
     }

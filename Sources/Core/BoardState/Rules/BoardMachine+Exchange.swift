@@ -69,7 +69,7 @@ extension BoardMachine {
         try check(.claimNext(want))
         guard claims.jobs < want.count else { return .nothingClaimed }
         want.count -= claims.jobs
-        if want.name != nil, claims.beganIndex { throw Self.buildingNameIndex(of: want.board) }
+        if want.isByName, claims.beganIndex { throw Self.buildingNameIndex(of: want.board) }
         let plan = try plan(checked: .claimNext(want), in: 0)
         let beginsIndex = needsNameIndex(want) && boards.indexes[want.board].map(hasManyJobs) == true
         let applied = commit(plan, events: &events)
@@ -144,8 +144,9 @@ extension BoardMachine {
 }
 
 extension Command {
-    /// Each name is a search among a job's steps. Counting those as bytes of the answer bounds the work of an exchange.
+    /// Each name is a search among steps or jobs. Counting those as bytes of the answer bounds the work of an exchange.
     fileprivate var searchCost: Int {
+        if case .claimNext(let want) = self { return 32 * want.namesEffort }
         guard case .workflow(.record(let want)) = self else { return 0 }
         return 64 * (want.steps.count + (want.wait?.names.count ?? 0))
     }

@@ -25,9 +25,12 @@ extension BoardMachine {
         guard let key = call.key, let retained = retained(of: applied) else { return applied }
         var saved = SavedKey(name: key.name, content: key.content, applied: now, outcome: retained)
         saved.board = shareholder(of: request)
-        idempotencyKeys.keep(saved, limits)
+        saved.isAutomatic = isKeptApart(key)
+        idempotencyKeys[isAutomatic: saved.isAutomatic].keep(saved, limits)
         return applied
     }
+
+    private func isKeptApart(_ key: IdempotencyKey?) -> Bool { key?.isAutomatic == true && !follows(.mixesAutomaticKeys) }
 
     /// See `SavedKey.board`.
     private func shareholder(of request: RepeatedRequest) -> UInt32 {
@@ -58,10 +61,11 @@ extension BoardMachine {
     package func hasCapacityForKey(of request: RepeatedRequest) -> Bool {
         let jobs = mostKeptJobs(of: request)
         let each = if case .claimed = request.answer { StateCost.retainedClaim } else { StateCost.retainedJob }
-        if idempotencyKeys.hasCapacity(jobs: jobs, each: each, at: now, limits) { return true }
-        let own = idempotencyKeys.bytesByBoard[shareholder(of: request)] ?? 0
-        let (all, bytes) = (idempotencyKeys.count, StateCost.idempotencyKey + max(0, jobs - 1) * each)
-        return hasShare(of: limits.idempotencyBytes, all: idempotencyKeys.bytes, own: own, adding: bytes)
+        let table = idempotencyKeys[isAutomatic: isKeptApart(request.key)]
+        if table.hasCapacity(jobs: jobs, each: each, at: now, limits) { return true }
+        let own = table.bytesByBoard[shareholder(of: request)] ?? 0
+        let (all, bytes) = (table.count, StateCost.idempotencyKey + max(0, jobs - 1) * each)
+        return hasShare(of: limits.idempotencyBytes, all: table.bytes, own: own, adding: bytes)
             && hasShare(of: limits.idempotencyKeys, all: all, own: own / StateCost.idempotencyKey, adding: 1)
     }
 

@@ -51,6 +51,7 @@ extension BoardMachine {
                 throw Self.outside("the number of jobs to claim", 1...limits.claimCount, unit: "")
             }
             if let name = want.name { try check(name, "a job's name") }
+            if !want.names.isEmpty { try checkNames(of: want) }
         case .extend(let credential, let lease, let progress, let checkpoint):
             try check(credential)
             try check(lease: lease)
@@ -97,6 +98,18 @@ extension BoardMachine {
         case .flow(let board, let command):
             try check(board: board)
             try check(command)
+        }
+    }
+
+    private func checkNames(of want: ClaimNext) throws(JobboardError) {
+        guard !follows(.claimsByOneName) else { throw .namesNeedFormatFive }
+        guard want.names.count <= limits.claimNames, want.namesBytes <= limits.claimNamesBytes else {
+            throw JobboardError(
+                .invalidArgument, "a claim can have \(limits.claimNames) names, with \(limits.claimNamesBytes) bytes in all")
+        }
+        for name in want.names { try check(name, "a job's name") }
+        guard want.name == nil, Set(want.names).count == want.names.count else {
+            throw JobboardError(.invalidArgument, "a claim has either one name, or a list of different names")
         }
     }
 

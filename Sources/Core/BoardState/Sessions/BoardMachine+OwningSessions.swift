@@ -25,7 +25,9 @@ extension BoardMachine {
 
     /// How many jobs a claim may take.
     func claimLimit(_ want: ClaimNext, _ owner: OwningSlot?) -> Int {
-        owner.map { min(Int(want.count), limits.sessionClaims - owningSessions[$0].claims.count) } ?? Int(want.count)
+        let count =
+            want.names.isEmpty ? Int(want.count) : min(Int(want.count), max(1, limits.claimNameLookups / want.namesEffort))
+        return owner.map { min(count, limits.sessionClaims - owningSessions[$0].claims.count) } ?? count
     }
 
     /// Whether the session that is to own a claim can. True for a claim with a lease.

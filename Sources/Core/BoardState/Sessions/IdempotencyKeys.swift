@@ -1,91 +1,35 @@
-/// The idempotency keys of the requests that had an effect, with their outcomes, oldest first.
-///
-/// A key is kept for a day of log time. If there are too many, the oldest are forgotten earlier, but none that is younger than a
-/// quarter of an hour: requests with new keys are refused instead (`hasCapacity`).
+/// The idempotency keys of the requests that had an effect. Automatic ones have a table and limits of their own, so that a flood
+/// of short-lived clients can't shorten the day for which users' keys are kept.
 struct IdempotencyKeys: Sendable {
-    private var entries = PagedQueue<SavedKey>()
-    private var numbers = SplitDictionary<IdempotencyKey.Name, Int>()
-    /// The accounted size of all entries.
-    private(set) var bytes = 0
-    /// The same by `SavedKey.board`.
-    private(set) var bytesByBoard: [UInt32: Int] = [:]
+    private var chosen = KeyTable()
+    private var automatic = KeyTable()
 
-    var count: Int { entries.count }
-    var isEmpty: Bool { entries.count == 0 }
+    var count: Int { chosen.count + automatic.count }
+    var isEmpty: Bool { chosen.isEmpty && automatic.isEmpty }
+    var bytes: Int { chosen.bytes + automatic.bytes }
 
-    /// The entry at this place in the order, from 0.
-    subscript(offset: Int) -> SavedKey { entries[entries.start + offset] }
+    /// What the fuller table has, by each measure.
+    var fullest: (count: Int, bytes: Int) { (max(chosen.count, automatic.count), max(chosen.bytes, automatic.bytes)) }
 
-    subscript(name: IdempotencyKey.Name) -> SavedKey? { numbers[name].map { entries[$0] } }
+    /// In the order of a snapshot: the users' keys, and then the automatic ones.
+    subscript(offset: Int) -> SavedKey { offset < chosen.count ? chosen[offset] : automatic[offset - chosen.count] }
 
-    /// Whether the outcome of a request with this many jobs can be kept without forgetting a key too early. Looks at no more
-    /// entries than would have to be forgotten for it. `each`: the accounted size of a further job.
-    func hasCapacity(jobs: Int, each: Int, at now: JobTimestamp, _ limits: BoardLimits) -> Bool {
-        var left = count + 1
-        var bytes = bytes + StateCost.idempotencyKey + max(0, jobs - 1) * each
-        var next = entries.start
-        while left > limits.idempotencyKeys || bytes > limits.idempotencyBytes {
-            guard next < entries.end else { return false }
-            let entry = entries[next]
-            guard entry.applied.adding(milliseconds: limits.idempotencyMilliseconds.lowerBound) <= now else { return false }
-            (left, bytes, next) = (left - 1, bytes - entry.cost, next + 1)
-        }
-        return true
+    /// A copy of a request may have lost its mark on the way, so both tables are searched.
+    subscript(name: IdempotencyKey.Name) -> SavedKey? { chosen[name] ?? automatic[name] }
+
+    subscript(isAutomatic isAutomatic: Bool) -> KeyTable {
+        get { isAutomatic ? automatic : chosen }
+        _modify { if isAutomatic { yield &automatic } else { yield &chosen } }
     }
 
-    /// Precondition: the name is new. Young keys stay, also if they are beyond the limits.
-    mutating func keep(_ key: SavedKey, _ limits: BoardLimits) {
-        append(key)
-        while count > limits.idempotencyKeys || bytes > limits.idempotencyBytes,
-            key.board == 0
-                || entries[entries.start].applied.adding(milliseconds: limits.idempotencyMilliseconds.lowerBound) <= key.applied
-        {
-            forgetFirst()
-        }
-    }
-
-    mutating func append(_ entry: SavedKey) {
-        numbers[entry.name] = entries.end
-        bytes += entry.cost
-        if entry.board != 0 { bytesByBoard[entry.board, default: 0] += entry.cost }
-        entries.append(entry)
-    }
-
-    /// Forgets the keys whose time is over, at most `most`.
+    /// Forgets at most `most` keys of each table whose time is over.
     mutating func forgetOld(at now: JobTimestamp, _ limits: BoardLimits, most: Int) {
-        for _ in 0..<most {
-            guard !isEmpty else { return }
-            let end = entries[entries.start].applied.adding(milliseconds: limits.idempotencyMilliseconds.upperBound)
-            guard end <= now else { return }
-            forgetFirst()
-        }
+        chosen.forgetOld(at: now, limits, most: most)
+        automatic.forgetOld(at: now, limits, most: most)
     }
 
-    private mutating func forgetFirst() {
-        let first = entries[entries.start]
-        numbers[first.name] = nil
-        bytes -= first.cost
-        if let own = bytesByBoard[first.board] { bytesByBoard[first.board] = own == first.cost ? nil : own - first.cost }
-        entries.removeFirst()
-    }
-
-    /// Throws if index, order or counts are wrong.
     func check(at now: JobTimestamp, most: (keys: Int, bytes: Int)) throws(BrokenInvariant) {
-        try require(numbers.count == count, "idempotency keys and their index differ in number")
-        try require(count <= most.keys && bytes <= most.bytes, "too many idempotency keys are kept")
-        var (sum, last) = (0, JobTimestamp(milliseconds: .min))
-        for number in entries.start..<entries.end {
-            let entry = entries[number]
-            try require(numbers[entry.name] == number, "an idempotency key is not found")
-            try require(entry.applied >= last && entry.applied <= now, "an idempotency key is out of order")
-            try require(!entry.outcome.isRefusal, "an idempotency key is kept for a refusal")
-            (sum, last) = (sum + entry.cost, entry.applied)
-        }
-        try require(sum == bytes, "the bytes of the idempotency keys differ from a recount")
+        try chosen.check(at: now, most: most)
+        try automatic.check(at: now, most: most)
     }
-}
-
-extension SavedKey {
-    /// The accounted size.
-    fileprivate var cost: Int { StateCost.idempotencyKey + outcome.cost - StateCost.retained }
 }

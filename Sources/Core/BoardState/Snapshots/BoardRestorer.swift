@@ -317,7 +317,8 @@ package struct BoardRestorer: Sendable {
         try beginPartOfPage()
         try require(machine.idempotencyKeys[saved.name] == nil, "an idempotency key is there twice")
         try require(!saved.outcome.isRefusal, "an idempotency key is kept for a refusal")
-        machine.idempotencyKeys.append(saved)
+        try require(!saved.isAutomatic || !machine.follows(.mixesAutomaticKeys), "an automatic key before format 5")
+        machine.idempotencyKeys[isAutomatic: saved.isAutomatic].append(saved)
         try requireWithinCount()
     }
 

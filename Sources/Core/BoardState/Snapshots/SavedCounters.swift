@@ -192,6 +192,8 @@ package struct SavedKey: Sendable, Equatable {
     package var outcome: RetainedOutcome
     /// A hash of the name of the board on whose share the key counts; 0 before format 3.
     package var board: UInt32 = 0
+    /// See `IdempotencyKey.isAutomatic`.
+    package var isAutomatic = false
 
     package init(name: IdempotencyKey.Name, content: ContentDigest, applied: JobTimestamp, outcome: RetainedOutcome) {
         self.name = name

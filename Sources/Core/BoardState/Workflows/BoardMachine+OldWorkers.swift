@@ -50,7 +50,7 @@ extension BoardMachine {
 
     /// Makes as many fitting jobs ready as the claim can take.
     mutating func bringBack(for want: ClaimNext, on board: BoardIndex) {
-        for _ in 0..<want.count {
+        for _ in 0..<claimLimit(want, nil) {
             guard let slot = firstAside(for: want, on: board) else { return }
             bringBack(slot)
         }
@@ -60,6 +60,9 @@ extension BoardMachine {
 
     func firstAside(for want: ClaimNext, on board: BoardIndex) -> Slot? {
         guard want.seesSteps, boards[board].flow.setAside > 0 else { return nil }
+        guard want.names.isEmpty else {
+            return want.names.compactMap { firstAside(for: want.narrowed(to: $0), on: board).map(entryAside) }.min()?.slot
+        }
         for priority in JobPriority.allCases where want.includes(priority) {
             var location = setAside.location(after: SetAsideJob(board: board, priority: priority, name: want.name ?? ""))
             guard let job = setAside.element(from: &location), job.board == board, job.priority == priority else { continue }

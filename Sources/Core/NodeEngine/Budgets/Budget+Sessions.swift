@@ -62,7 +62,7 @@ extension Budget {
 
     package static let idempotencyKeys = Budget(
         "idempotency_keys", per: .cluster, BoardLimits().idempotencyKeys, .count,
-        meaning: "Stored idempotency keys; each is kept for a day.",
+        meaning: "Stored idempotency keys; each is kept for a day. Automatic ones have the same limits again.",
         whenExceeded:
             "The oldest is dropped if it is 15 minutes old. Otherwise a new key is refused as `overloaded` "
             + "once its board has used its share of a reserve.")

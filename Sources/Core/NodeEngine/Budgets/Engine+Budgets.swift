@@ -27,8 +27,9 @@ extension Engine {
             report.reading(.entityBytes, used: state.machine.entityBytes, limit: state.machine.limits.entityBytes),
             report.reading(.retainedBytes, used: state.machine.retainedBytes, limit: state.machine.limits.retainedBytes),
             report.reading(
-                .idempotencyKeys, used: state.machine.idempotencyKeyCount, limit: state.machine.limits.idempotencyKeys),
-            report.reading(.idempotencyBytes, used: state.machine.idempotencyBytes, limit: state.machine.limits.idempotencyBytes),
+                .idempotencyKeys, used: state.machine.fullestKeyTable.count, limit: state.machine.limits.idempotencyKeys),
+            report.reading(
+                .idempotencyBytes, used: state.machine.fullestKeyTable.bytes, limit: state.machine.limits.idempotencyBytes),
             report.reading(.jobs, used: state.machine.jobCount, limit: state.machine.limits.jobs),
             report.reading(.boards, used: state.machine.boardCount, limit: state.machine.limits.boards),
             report.reading(

@@ -58,7 +58,7 @@ struct HeldClaims: Sendable {
 
     /// A claim's entry was applied; true if it was the first claim by name on its board.
     mutating func settled(_ want: ClaimNext) -> Bool {
-        guard want.name != nil, !firstInFlight.isEmpty else { return false }
+        guard want.isByName, !firstInFlight.isEmpty else { return false }
         return firstInFlight.remove(want.board) != nil
     }
 }

@@ -98,13 +98,14 @@ struct ParkedClaims: Sendable {
         byteCount += Self.bytes(of: want, hasKey: write.call.key != nil)
         Self.change(&boards[want.board, default: Board()]) { board in
             board.tickets.insert(ticket)
-            board.groups[want.name, default: []].update(want.prioritySet) { $0.insert(ticket) }
+            for name in want.queues { board.groups[name, default: []].update(want.prioritySet) { $0.insert(ticket) } }
             if overtaken { board.overtaken.insert(ticket) }
         }
     }
 
     static func bytes(of want: ClaimNext, hasKey: Bool = false) -> Int {
         (hasKey ? 384 : 256) + 2 * want.board.utf8.count + want.who.utf8.count + 2 * (want.name?.utf8.count ?? 0)
+            + 192 * want.names.count + 2 * want.namesBytes
     }
 
     /// So that the board is changed in place and not copied.
@@ -265,8 +266,10 @@ struct ParkedClaims: Sendable {
         deadlines.remove(ParkedDeadline(deadline: write.deadline, ticket: ticket))
         Self.change(&boards[want.board]!) { board in
             board.tickets.remove(ticket)
-            board.groups[want.name]!.update(want.prioritySet) { $0.remove(ticket) }
-            if board.groups[want.name]!.isEmpty { board.groups[want.name] = nil }
+            for name in want.queues {
+                board.groups[name]!.update(want.prioritySet) { $0.remove(ticket) }
+                if board.groups[name]!.isEmpty { board.groups[name] = nil }
+            }
             _ = board.overtaken.removeIfPresent(ticket)
         }
         if boards[want.board]!.tickets.isEmpty { boards[want.board] = nil }
@@ -284,7 +287,7 @@ struct ParkedClaims: Sendable {
             inBoards += board.tickets.count
             board.groups.forEach { _, groups in for group in groups { inGroups += group.tickets.count } }
         }
-        invariant(inBoards == claims.count && inGroups == claims.count, "the groups differ from the claims that are parked")
+        invariant(inBoards == claims.count, "the boards differ from the claims that are parked")
         invariant(deadlines.count == claims.count, "a parked claim has no deadline, or two")
         sessions.checkInvariants(machine)
         var withKey = 0
@@ -292,10 +295,12 @@ struct ParkedClaims: Sendable {
         claims.forEach { _, write in
             guard case .claimNext(let want) = write.call.command else { fatalError("only claims of the next job wait") }
             bytes += Self.bytes(of: want, hasKey: write.call.key != nil)
+            inGroups -= want.queues.count
             if write.call.key != nil { withKey -= 1 }
             guard claims.count <= 1000, boards[want.board]?.isMarked == false, !mayWait(want.board) else { return }
             invariant(!machine.hasClaimable(want), "a job is ready on \(want.board), and a claim that it fits waits for it")
         }
+        invariant(inGroups == 0, "the groups differ from the claims that are parked")
         invariant(withKey == 0, "the parked claims with a key differ from their index")
         invariant(bytes == byteCount, "parked claims take \(bytes) bytes, not \(byteCount)")
     }
@@ -317,6 +322,9 @@ extension [ParkedClaims.Group] {
 }
 
 extension ClaimNext {
+    /// The names under which it is parked.
+    fileprivate var queues: [String?] { names.isEmpty ? [name] : names }
+
     /// One bit for each priority that the claim accepts.
     fileprivate var prioritySet: UInt8 {
         priorities.isEmpty ? 0b1_1111 : priorities.mask

@@ -143,6 +143,7 @@ extension ByteWriter {
         timestamp(key.applied)
         retained(key.outcome)
         if key.board != 0 { u32(key.board) }
+        if key.isAutomatic { u8(1) }
     }
 
     private mutating func retained(_ job: RetainedOutcome.Posted) {
@@ -250,6 +251,9 @@ extension ByteReader {
         guard remaining > 0 else { return key }
         key.board = try u32()
         guard key.board != 0 else { throw WireError("a field for no board") }
+        guard remaining > 0 else { return key }
+        guard try u8() == 1 else { throw WireError("an unknown kind of idempotency key") }
+        key.isAutomatic = true
         return key
     }
 

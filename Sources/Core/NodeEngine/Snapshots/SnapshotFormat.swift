@@ -18,7 +18,8 @@ import BoardState
 ///                   own; then each board's pinned ones
 ///       4 sessions  by last use; each with the number of the outcomes it keeps, which follow it by sequence
 ///       5 events    by position
-///     keys          kind 7 and the number of idempotency keys, then these, oldest first; left out if there are none
+///     keys          kind 7 and the number of idempotency keys, then these, oldest first and automatic ones last; left out
+///                   if there are none
 ///     the end       kind 255, the number of records before, the number of bytes before, the machine's fingerprint
 ///
 /// All but the configuration has no more bytes than the state and the events count for, and a reader takes in nothing

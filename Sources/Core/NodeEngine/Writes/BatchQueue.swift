@@ -83,7 +83,7 @@ extension Command {
     /// The most jobs that it can take or look at, if they are many.
     fileprivate var mostJobs: Int {
         switch self {
-        case .claimNext(let want): Int(want.count)
+        case .claimNext(let want): Int(want.count) + want.namesEffort
         // These build an index of the board's names.
         case .pause(let want) where want.name != nil: BoardLimits().namesAtOnce
         case .resume(_, .some, _): BoardLimits().namesAtOnce

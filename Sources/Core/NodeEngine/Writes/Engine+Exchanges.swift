@@ -13,6 +13,10 @@ extension Engine {
             haveDependencies = haveDependencies || facts.newJobs.haveDependencies
         }
         if refusesForQueueLimit(write, bodyBytes: bodyBytes, waited: false) { return }
+        // An exchange is logged with its refused operations, and an older follower couldn't decode these.
+        if state.machine.format < .five, write.call.command.operations.contains(where: \.claimsNames) {
+            write.call.command.changeOperations { if $0.claimsNames { $0 = .refusing(.namesNeedFormatFive) } }
+        }
         if haveDependencies, !state.machine.wasAnswered(write.call) {
             write.call.command.changeOperations { operation in
                 let facts = operation.facts

@@ -16,6 +16,7 @@ extension Engine {
         if !write.isIdentified, let refusal = identify(&write) {
             return takeRead(.settled(.refused(refusal)), write.client)
         }
+        if let key = write.call.key, key.isAutomatic, state.machine.format < .five { write.call.key = key.unmarked }
         if case .claimNext(let want) = write.call.command, admitClaim(write, want, waited: waited) { return }
         if write.call.command.isExchange { return takeExchange(write) }
         let facts = write.call.command.facts

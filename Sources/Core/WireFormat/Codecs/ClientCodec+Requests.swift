@@ -280,7 +280,9 @@ extension ClientCodec {
         case .explain:
             return .explain(board: try reader.name(), try reader.jobID())
         case .explainClaim:
-            return .explainClaim(try CommandCodec.decodeClaimNext(&reader))
+            let want = try CommandCodec.decodeClaimNext(&reader)
+            guard want.names.isEmpty else { throw .newer("an explanation of a claim with several names") }
+            return .explainClaim(want)
         case .sessions:
             return .sessions(after: try reader.varint(), limit: try reader.varint32())
         case .entities:

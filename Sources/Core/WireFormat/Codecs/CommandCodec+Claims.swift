@@ -20,7 +20,7 @@ extension CommandCodec {
     static func append(_ claim: ClaimNext, to writer: inout ByteWriter) {
         writer.varint(
             flag(claim.leaseMilliseconds != nil, 0) | flag(!claim.priorities.isEmpty, 1) | flag(claim.name != nil, 2)
-                | flag(claim.session != nil, 3) | flag(claim.seesSteps, 4))
+                | flag(claim.session != nil, 3) | flag(claim.seesSteps, 4) | flag(!claim.names.isEmpty, 5))
         writer.string(claim.board)
         writer.string(claim.who)
         writer.varint(UInt64(claim.count))
@@ -28,10 +28,13 @@ extension CommandCodec {
         if !claim.priorities.isEmpty { writer.u8(claim.priorities.mask) }
         if let name = claim.name { writer.string(name) }
         if let session = claim.session { writer.sessionKey(session) }
+        guard !claim.names.isEmpty else { return }
+        writer.varint(UInt64(claim.names.count))
+        for name in claim.names { writer.string(name) }
     }
 
     static func decodeClaimNext(_ reader: inout ByteReader) throws(WireError) -> ClaimNext {
-        let flags = try reader.flags(known: 0b1_1111)
+        let flags = try reader.flags(known: 0b11_1111)
         var claim = ClaimNext(board: try reader.name(), who: try reader.name(), count: try reader.varint32())
         if flags.has(0) { claim.leaseMilliseconds = try reader.varint32() }
         if flags.has(1) {
@@ -41,6 +44,11 @@ extension CommandCodec {
         if flags.has(2) { claim.name = try reader.name() }
         if flags.has(3) { claim.session = try reader.sessionKey() }
         claim.seesSteps = flags.has(4)
+        guard flags.has(5) else { return claim }
+        for _ in 0..<(try reader.count(minimumSize: 1, maximum: RequestBounds.claimNames)) {
+            claim.names.append(try reader.name())
+        }
+        guard !claim.names.isEmpty else { throw WireError("an empty list of names") }
         return claim
     }
 }

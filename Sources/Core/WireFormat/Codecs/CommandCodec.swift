@@ -47,8 +47,8 @@ package enum CommandCodec {
 
     /// The size of the smallest command in bytes: its tag, the flags and the three session numbers.
     private static let smallest = 5
-    /// The known flags. Each is for a field before the session's numbers: bit 0 for the idempotency key.
-    private static let flags: UInt64 = 0b1
+    /// The known flags: bit 0 for an idempotency key before the session's numbers, and bit 1 if that is automatic.
+    private static let flags: UInt64 = 0b11
 
     /// The payload of a block: its commands, one after the other.
     package static func encode(_ calls: [SessionCommand]) -> [UInt8] {
@@ -73,7 +73,7 @@ package enum CommandCodec {
     /// Appends one command.
     package static func append(_ call: SessionCommand, to writer: inout ByteWriter) {
         writer.u8(tag(call.command).rawValue)
-        writer.varint(flag(call.key != nil, 0))
+        writer.varint(flag(call.key != nil, 0) | flag(call.key?.isAutomatic == true, 1))
         if let key = call.key { writer.idempotencyKey(key) }
         writer.varint(call.session)
         writer.varint(call.sequence)
@@ -188,7 +188,8 @@ package enum CommandCodec {
         guard let tag = Tag(rawValue: raw) else { throw .newer("unknown command \(raw)") }
         let flags = try reader.varint()
         guard flags & ~Self.flags == 0 else { throw .newer("unknown flags \(flags & ~Self.flags) of a command") }
-        let key = try flags.has(0) ? reader.idempotencyKey() : nil
+        guard flags != 0b10 else { throw .newer("unknown flags 2 of a command") }
+        let key = try flags.has(0) ? reader.idempotencyKey(isAutomatic: flags.has(1)) : nil
         let session = try reader.varint()
         let sequence = try reader.varint()
         let acknowledgedBelow = try sequence &- reader.varint()

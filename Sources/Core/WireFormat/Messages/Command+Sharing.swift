@@ -10,7 +10,7 @@ extension Command {
         switch self {
         case .post(let board, let jobs): sharedBytes(names: board.utf8.count, body: 0, jobs)
         case .claim(let board, _, let who, _, _, _): sharedBytes(names: board.utf8.count + who.utf8.count, body: 0)
-        case .claimNext(let want) where want.count <= Self.mostSharedJobs:
+        case .claimNext(let want) where want.count <= Self.mostSharedJobs && want.names.isEmpty:
             sharedBytes(names: want.board.utf8.count + want.who.utf8.count + (want.name?.utf8.count ?? 0), body: 0)
         case .consume(let claim, let result, let jobs): sharedBytes(names: claim.nameBytes, body: result?.count ?? 0, jobs)
         case .extend(let claim, _, let progress, let checkpoint):

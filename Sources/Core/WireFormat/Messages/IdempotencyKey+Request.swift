@@ -3,6 +3,8 @@ package import BoardRules
 extension IdempotencyKey {
     /// The maximum length of a caller's text.
     package static let longestText = 128
+    /// The start of the texts that libraries make up.
+    package static let automaticPrefix = "auto-"
 
     /// The error for a text that can't be a key; nil if it can. The library, the command line and HTTP all go by it.
     package static func refusal(of text: String) -> JobboardError? {
@@ -25,7 +27,8 @@ extension IdempotencyKey {
         let call = SessionCommand(session: 0, sequence: 0, acknowledgedBelow: 0, command: command)
         let content = CommandCodec.encode([call])
         // The first byte is the command's tag.
-        self.init(name: Name(text: ContentDigest(of: content.prefix(1) + Array(text.utf8))), content: ContentDigest(of: content))
+        let name = Name(text: ContentDigest(of: content.prefix(1) + Array(text.utf8)))
+        self.init(name: name, content: ContentDigest(of: content), isAutomatic: text.hasPrefix(Self.automaticPrefix))
     }
 }
 
@@ -96,7 +99,7 @@ extension ByteReader {
         return ContentDigest(high: high, low: low)
     }
 
-    mutating func idempotencyKey() throws(WireError) -> IdempotencyKey {
-        IdempotencyKey(name: IdempotencyKey.Name(text: try digest()), content: try digest())
+    mutating func idempotencyKey(isAutomatic: Bool) throws(WireError) -> IdempotencyKey {
+        IdempotencyKey(name: IdempotencyKey.Name(text: try digest()), content: try digest(), isAutomatic: isAutomatic)
     }
 }

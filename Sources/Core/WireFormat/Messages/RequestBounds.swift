@@ -12,6 +12,7 @@ enum RequestBounds {
     static let tags = 4 * limits.tags
     static let dependencies = 2 * limits.dependencies
     static let rates = 16
+    static let claimNames = limits.claimNames
     static let steps = 2 * limits.stepsAtOnce
     /// The maximum length of the cursor of a listing, and of that of a watch, which may follow many parts of a cluster one day.
     static let cursorBytes = 255

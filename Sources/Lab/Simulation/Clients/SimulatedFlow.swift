@@ -10,11 +10,11 @@ struct SimulatedFlow {
     private var random: SplitMix64
     private var known: [JobID] = []
     private var held: [ClaimCredential] = []
-    private var knowsMaxBytes = false
+    private var knowsFormatFive = false
 
     init(seed: UInt64) { random = SplitMix64(seed: seed) }
 
-    mutating func learn(_ format: DataFormat) { knowsMaxBytes = format >= .five }
+    mutating func learn(_ format: DataFormat) { knowsFormatFive = format >= .five }
 
     /// Nil if the client is to work on the usual board.
     mutating func command(as who: String) -> Command? {
@@ -29,12 +29,16 @@ struct SimulatedFlow {
         switch dice {
         case ..<40:
             let name = random.below(3) == 0 ? pick(SimulatedClient.names) : nil
-            return .claimNext(ClaimNext(board: Self.board, who: who, count: pick([1, 1, 3]), leaseMilliseconds: 800, name: name))
+            var want = ClaimNext(board: Self.board, who: who, count: pick([1, 1, 3]), leaseMilliseconds: 800, name: name)
+            if let name, knowsFormatFive, random.below(2) == 0 {
+                (want.name, want.names) = (nil, SimulatedClient.names.filter { $0 != name } + ["unused"])
+            }
+            return .claimNext(want)
         case ..<58: return .post(board: Self.board, jobs: (0...random.below(3)).map { _ in newJob() })
         case ..<62: return .flow(board: Self.board, .setGroup(pattern: pick(Self.groups + ["*"]), policy(), resets: true))
         case ..<64: return .flow(board: Self.board, scheduleCommand())
         case ..<70: return care(as: who)
-        case ..<72 where knowsMaxBytes: return limitBytes()
+        case ..<72 where knowsFormatFive: return limitBytes()
         default: return nil
         }
     }

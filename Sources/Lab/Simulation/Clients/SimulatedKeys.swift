@@ -21,7 +21,7 @@ struct SimulatedKeys {
     mutating func chooseKey(for client: String) {
         guard random?.below(3) == 0 else { return }
         count += 1
-        text = "\(client)/\(count)"
+        text = (count.isMultiple(of: 2) ? IdempotencyKey.automaticPrefix : "") + "\(client)/\(count)"
     }
 
     func key(for command: Command) -> IdempotencyKey? { text.flatMap { IdempotencyKey($0, for: command) } }

@@ -53,6 +53,11 @@ struct ReferenceBoard {
         if configuration?.format == .newest { coverage.add(.configurationsInNewestFormat) }
         for call in calls {
             let before = state.machine.lastPosition
+            if state.machine.format < .five,
+                call.key?.isAutomatic == true || call.command.operations.contains(where: \.claimsNames)
+            {
+                throw Violation("entry \(entry.index) has a command that nodes before format 5 can't decode")
+            }
             let outcome = state.carryOut(call)
             guard state.machine.lastPosition > before else { continue }
             count(call, &coverage)
@@ -91,6 +96,11 @@ struct ReferenceBoard {
             end.milliseconds != Int64(entry.time) + Int64(lease)
         {
             throw Violation("entry \(entry.index) extends a lease by \(lease) ms, but it ends at \(end)")
+        }
+        if case .claimNext(let want) = command, !want.names.isEmpty, case .claimed(let jobs) = outcome,
+            let job = jobs.first(where: { !$0.isGone && !want.names.contains($0.name) })
+        {
+            throw Violation("entry \(entry.index) claims a job called \(job.name), which it has not asked for")
         }
         guard command.facts.board == SimulatedClient.board else { return }
         if case .claimNext(let want) = command, want.name != nil, case .claimed(let jobs) = outcome, !jobs.isEmpty {

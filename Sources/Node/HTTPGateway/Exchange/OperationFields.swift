@@ -39,6 +39,12 @@ struct OperationFields {
     /// The jobs that the operation may create.
     var createdJobs: [NewJob] { action == .record ? recording.steps.compactMap(\.child) : newJobs }
 
+    /// A name that is there twice counts once.
+    mutating func ask(for names: [String]) {
+        var seen: Set<String> = []
+        want.names = names.filter { seen.insert($0).inserted }
+    }
+
     /// For a claim of the next jobs, that from `want.board`.
     func command() throws(Problem) -> Command {
         guard !want.board.isEmpty || !boards.isEmpty else { throw .missing("board") }
@@ -47,7 +53,14 @@ struct OperationFields {
         guard want.session == nil || want.leaseMilliseconds == nil else { throw .leaseWithSession }
         let claim = ClaimCredential(board: want.board, job: job, who: want.who, fence: fence)
         switch action {
-        case .post, .claimNext: return .claimNext(want)
+        case .post, .claimNext:
+            guard want.name == nil || want.names.isEmpty else {
+                throw .invalid("name and names are mutually exclusive", key: "names")
+            }
+            guard want.namesBytes <= Schemas.limits.claimNamesBytes else {
+                throw .invalid("names can have at most \(Schemas.limits.claimNamesBytes) bytes in all", key: "names")
+            }
+            return .claimNext(want)
         case .claim:
             return .claim(
                 board: want.board, job: job, who: want.who, leaseMilliseconds: want.leaseMilliseconds, session: want.session,

@@ -22,7 +22,7 @@ extension OperationReader {
         case unstarted, progress, checkpoint, `return`
         case lease = "lease_ms"
         case delay = "delay_ms"
-        case steps, suspend, value, key
+        case steps, suspend, value, key, names
         case childBoard = "child_board"
 
         static let all = allCases
@@ -78,6 +78,7 @@ extension OperationReader {
         case .lease: fields.want.leaseMilliseconds = UInt32(clamping: try cursor.number(Schemas.lease))
         case .count: fields.want.count = UInt32(clamping: try cursor.number(Schemas.claimCount))
         case .name: fields.want.name = try cursor.text(Schemas.name)
+        case .names: fields.ask(for: try cursor.array(Schemas.claimedNames) { try $0.text(Schemas.name) })
         case .session: fields.want.session = SessionToken(try cursor.text(Schemas.token))?.asKey
         case .priorities:
             fields.want.priorities = JobPriorities(try cursor.array(0...Self.priorities.count, Self.priority))

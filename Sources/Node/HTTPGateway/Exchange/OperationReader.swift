@@ -65,6 +65,7 @@ struct OperationReader {
             session: item.session?.asKey)
         var fields = OperationFields(action: action, want: want)
         fields.want.seesSteps = seesSteps
+        fields.ask(for: item.strings("names"))
         fields.boards = (item.items("boards") ?? []).map { value in
             let board = RequestJSON(text: item.text, value: value)
             return MultiBoardClaim.Board(name: board.string("board") ?? "", weight: board.number("weight") ?? 1)

@@ -96,10 +96,8 @@ struct MultiBoardClaim: Sendable {
     }
 
     private func next(_ board: String, _ count: Int, _ client: BoardClient, wait: Duration) async throws -> [Job] {
-        let session = want.session.map { JobSession(SessionToken(high: $0.high, low: $0.low)) }
-        return try await client.claimNext(
-            on: board, who: want.who, count: count, wait: wait,
-            session.map { .session($0) } ?? .lease(want.leaseMilliseconds.map { .milliseconds($0) }), priorities: want.priorities,
-            name: want.name)
+        var want = want
+        (want.board, want.count) = (board, UInt32(count))
+        return try await client.claimNext(want, wait: wait)
     }
 }

@@ -80,10 +80,10 @@ extension RouteTable {
     }
 
     private static func claimNext(_ request: RouteRequest, _ services: Services) async throws -> RouteResponse {
-        let jobs = try await services.client.claimNext(
-            on: request.board, who: request.who, count: Int(request.body.number("count") ?? 1),
-            wait: request.wait(request.body.number("wait_ms")), try request.body.claimLength(),
-            priorities: JobPriorities(words: request.body.strings("priorities")), name: request.body.string("name"))
+        var fields = try request.reader(services).fields(of: .claimNext, in: request.body)
+        fields.want.board = request.board
+        _ = try fields.command()
+        let jobs = try await services.client.claimNext(fields.want, wait: request.wait(request.body.number("wait_ms")))
         return claimed(jobs, services)
     }
 }

@@ -51,10 +51,12 @@ extension Schemas {
     static let claim = Schema.object([.required("who", name)] + length)
 
     static let claimCount = Schema.number(1...UInt64(limits.claimCount))
+    static let claimedNames = 1...limits.claimNames
     static let wanted: [Schema.Field] =
         [
             .optional("count", claimCount),
             .optional("name", name, "Only jobs with this name."),
+            .optional("names", .array(name, count: claimedNames), "Only jobs with one of these names. Needs format 5."),
             .optional("priorities", .array(priority, count: 0...JobPriority.allCases.count)),
         ] + length
     private static let next: [Schema.Field] =

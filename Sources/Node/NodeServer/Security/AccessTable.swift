@@ -62,6 +62,6 @@ final class Principal: Sendable, Equatable {
                 high: UInt64(bigEndian: code.loadUnaligned(as: UInt64.self)),
                 low: UInt64(bigEndian: code.loadUnaligned(fromByteOffset: 8, as: UInt64.self)))
         }
-        return IdempotencyKey(name: IdempotencyKey.Name(text: digest), content: key.content)
+        return IdempotencyKey(name: IdempotencyKey.Name(text: digest), content: key.content, isAutomatic: key.isAutomatic)
     }
 }
