@@ -120,6 +120,16 @@ def test_a_post_is_not_doubled_if_its_job_finishes_before_the_retry(is_older, cl
         assert client.post("x", key="held", on_conflict=on_conflict, delay=0).duplicate and direct.count() == 0
 
 
+def test_only_the_keys_that_the_library_makes_up_are_marked_as_automatic(is_older, client, proxy):
+    job = client.post("x", key="k", on_conflict="replace")
+    client.abandon(client.claim(job))
+    client.cancel(job)
+    client.restore(job)
+    client.post_many([NewJob("x")], idempotency_key=client.board)
+    *made_up, given = [headers["Idempotency-Key"] for _, _, headers, _ in proxy.requests if "Idempotency-Key" in headers]
+    assert given == client.board and len(made_up) >= 3 and all(key.startswith("auto-") for key in made_up)
+
+
 def test_without_exchanges_the_common_calls_use_no_idempotency_key(client, proxy):
     proxy.lack_exchanges()
     client.post_many([NewJob("x"), NewJob("x"), NewJob("x", key="k", on_conflict="refuse")])

@@ -302,7 +302,8 @@ def worker_name(cluster: Cluster, who: str | None) -> Call[str]:
 
 
 def new_key() -> str:
-    return os.urandom(16).hex()
+    """The prefix tells the cluster to keep it apart from the keys of users, whose time it would shorten."""
+    return f"auto-{os.urandom(16).hex()}"
 
 
 def post_once(cluster: Cluster, path: str, fields: Mapping[str, Any] | None = None) -> Call[Any]:
