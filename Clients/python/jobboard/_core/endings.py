@@ -43,6 +43,10 @@ class Ending:
     _fits_finish = True
     #: Follow-ups of which some have a time limit, until the cluster's format is known.
     _to_limit: list[NewJob] | None = None
+    #: How often a worker has kept it after a refusal, and whether it must not do so again.
+    _refusals, _is_last_try = 0, False
+    #: Refusals that the task doesn't want to wait out.
+    _rejected: tuple[type[BaseException], ...] = ()
 
     def __init__(self, claim: Claim | Job, action: str, fields: Mapping[str, Any], encoded: Mapping[str, bytes | None]) -> None:
         self.who: str = credential(claim)["who"]
@@ -76,7 +80,8 @@ class Ending:
 
     def _may_pass_after(self, refusal: JobboardError) -> bool:
         """A limit may free up, a dependency may be posted, a key's holder may end, and the cluster may be finalized."""
-        return isinstance(refusal, _PASSING_REFUSALS) or (self._has_keys and isinstance(refusal, Duplicate))
+        may_pass = isinstance(refusal, _PASSING_REFUSALS) or (self._has_keys and isinstance(refusal, Duplicate))
+        return may_pass and not isinstance(refusal, self._rejected)
 
     def _is_postponed_by(self, error: JobboardError) -> bool:
         """The job should give up its claim and come back later, without a failure."""

@@ -1,10 +1,15 @@
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 
 from jobboard._core.calls import TRANSIENT, log
 from jobboard._core.endings import Ending
 from jobboard.errors import JobboardError
+
+#: Seconds between two tries of a refused ending, at most.
+_LONGEST_PAUSE = 10
+#: With this many refused endings, they may also take a worker's last slot.
+_MOST_REFUSED = 64
 
 
 class Outbox:
@@ -17,6 +22,8 @@ class Outbox:
         self._purpose, self.passing = purpose, passing
         self.waiting: list[Ending] = []
         self.sent: list[Ending] = []
+        #: Endings that were refused for now, and when each is sent again. They hold up no others, and don't count in `len`.
+        self.refused: dict[Ending, float] = {}
         #: Seconds to wait before the next batch. Some errors come at once, not after the timeout.
         self.pause = 0
 
@@ -26,6 +33,25 @@ class Outbox:
     def take(self) -> list[Ending]:
         self.sent, self.waiting = self.waiting, []
         return self.sent
+
+    def add(self, endings: Iterable[Ending], now: float) -> None:
+        for ending in endings:
+            if ending._refusals:
+                self.refused[ending] = now + min(2 ** (ending._refusals - 1), _LONGEST_PAUSE)
+            else:
+                self.waiting.append(ending)
+
+    def release(self, now: float, *, is_stopping: bool) -> None:
+        """Queues the refused endings that are due. A worker that stops tries each once more."""
+        for ending in [ending for ending, due in self.refused.items() if is_stopping or now >= due]:
+            del self.refused[ending]
+            ending._is_last_try = is_stopping
+            self.waiting.append(ending)
+
+    def slots(self, concurrency: int) -> int:
+        """How many its endings take. Refused ones leave one free, since they may wait for jobs that this worker must run."""
+        refused = len(self.refused)
+        return len(self.waiting) + (refused if refused >= _MOST_REFUSED else min(refused, concurrency - 1))
 
     def sends_again(self, ending: Ending, error: JobboardError) -> bool:
         return isinstance(error, self.passing) and not ending._is_postponed_by(error)

@@ -150,7 +150,7 @@ class WorkerCore:
         self.prefetch.replaced(self._replacing, len(works), now - self._report_sent, now)
         self._replacing = 0
         self.outbox.settle(errors)
-        self.outbox.waiting += instead
+        self.outbox.add(instead, now)
         return self._take(works, now)
 
     @property
@@ -191,6 +191,8 @@ class WorkerCore:
         if not self.is_over:
             if self.waiting:
                 self._start(now)
+            if self.outbox.refused:
+                self.outbox.release(now, is_stopping=self._is_stopping)
             if self.outbox.waiting and not self.outbox.sent:
                 if not (self.running or self.outbox.pause):
                     self._send(now)
@@ -273,7 +275,7 @@ class WorkerCore:
     def _room(self, extra: int) -> int:
         if self._is_stopping or self.solitude.turn is not Turn.SHARED:
             return 0
-        taken = len(self.running) + len(self.waiting) + len(self.outbox.waiting)
+        taken = len(self.running) + len(self.waiting) + self.outbox.slots(self._settings.concurrency)
         return int(max(min(self._settings.concurrency + extra - taken, self._quota) - self._claiming - self._replacing, 0))
 
     def _send(self, now: float) -> None:
