@@ -126,7 +126,7 @@ def test_a_suspect_may_wait_for_another_job(direct):
 
 @pytest.mark.parametrize("size", [10, 100_000])
 @pytest.mark.parametrize("obstacle", ["extend_delay", "replace", "refuse", "dependency", "quota"])
-def test_a_follow_up_that_is_refused_for_now_is_posted_later(job_board, direct, obstacle, size):
+def test_a_follow_up_that_is_refused_for_now_is_posted_later(job_board, direct, caplog, obstacle, size):
     app, runs, uuid = jobboard.App(), [], uuid4()
     child = app.task(name="child")(lambda: None)
     holder = direct.claim(direct.post("child", key="k", group="g"), who="other")
@@ -141,9 +141,9 @@ def test_a_follow_up_that_is_refused_for_now_is_posted_later(job_board, direct, 
 
     handle = parent.post()
     with working(app):
-        wait_for(lambda: direct.get(handle).failures)
+        # The checkpoint has no room for a large outcome.
+        wait_for(lambda: direct.get(handle).failures if size == 10 else "stays claimed" in caplog.text)
         direct.consume(holder)
         direct.post("child", uuid=uuid)
         assert len(handle.result(TIMEOUT)) == size
-    # The checkpoint has no room for a large outcome.
-    assert (len(runs) == 1) == (size == 10) and len(handle.job.follow_ups) == 1
+    assert len(runs) == 1 and len(handle.job.follow_ups) == 1

@@ -258,8 +258,11 @@ class Context(RunState):
         `Task.post` in a step, or `call` the task as a child.
 
         The job fails if its follow-ups are refused for now: by a quota, a key's holder, an unknown dependency or a read-only
-        cluster. The next attempt submits the saved result and follow-ups without running the task. If they exceed 64 KiB, or
-        before format 3, the task runs again.
+        cluster. The next attempt submits the saved result and follow-ups without running the task. To trash the job at once for a
+        key's holder or a dependency, name `Duplicate` or `NotFound` in `reject_on`.
+
+        If they exceed 64 KiB, or before format 3, the worker keeps the claim instead, and submits them again for up to an hour.
+        When it stops, or nears `max_run`, it saves them as a step. If that fails, as above 1 MiB, it trashes the job.
         """
         with self._finals.marking((InvalidArgument, TooLarge, TypeError)):
             if (step := running_step.get()) is not None:

@@ -3,20 +3,30 @@
 from __future__ import annotations
 
 import random
+from collections.abc import Callable
+from datetime import datetime, timedelta, timezone
 
 from jobboard._checkpoint import OUTCOME, STEPS
 from jobboard._client import Client
 from jobboard._context import Context
-from jobboard._core import calls, values
+from jobboard._core import calls, values, workflows
 from jobboard._core.endings import Abandon, Consume, Ending, Trash
 from jobboard._core.posts import NewJob
+from jobboard._core.steps import NewStep
 from jobboard._core.workflows import Suspend
 from jobboard._worker.logs import log
 from jobboard.errors import ClaimLost, InvalidArgument, JobboardError, NotFound, QuotaExceeded, TooLarge
+from jobboard.models import Job
 
 UNSTORED = "the task has run, but its outcome can't be stored"
 #: Seconds until a job tries again to call children that were refused for now.
 _POSTPONEMENT = 5
+#: How often a worker reports an outcome that it has to keep itself, which takes an hour.
+_MOST_REFUSALS = 360
+#: It stops this long before the claim's `max_run`, which would make the task run again.
+_MARGIN = timedelta(seconds=30)
+#: The step that then takes the outcome, since it has more room than the checkpoint.
+_STEP = "$refused outcome"
 
 
 def timeout_text(seconds: float | None) -> str:
@@ -32,11 +42,12 @@ def instead(client: Client, ending: Ending, error: JobboardError) -> Ending | No
         return None
     if isinstance(ending, Suspend) and is_refused:
         return _unsuspended(ending, error)
-    log.error("the cluster refused the outcome of job %s: %s", job.uuid, error)
+    if not ending._refusals:
+        log.error("the cluster refused the outcome of job %s: %s", job.uuid, error)
     if is_refused and isinstance(ending, Consume):
         if ending._may_pass_after(error):
             return _postponed(client, ending, error)
-        return Trash(job, f"the task has run, but the cluster refused the outcome: {error}")
+        return _trashed(ending, error)
     if is_refused and (not isinstance(ending, Abandon) or ending._fields["delay_ms"] is not None):
         return Abandon(job, failure=f"the cluster refused the outcome: {error}")
     # Leave it to the heartbeats to abandon the job.
@@ -57,27 +68,59 @@ def _unsuspended(ending: Suspend, error: JobboardError) -> Ending:
     return Trash(job, text) if isinstance(error, InvalidArgument | TooLarge) else Abandon(job, failure=text)
 
 
+def _trashed(ending: Ending, error: JobboardError) -> Ending:
+    return Trash(ending.claim, f"the task has run, but the cluster refused the outcome: {error}")
+
+
 def _postponed(client: Client, ending: Consume, error: JobboardError) -> Ending:
-    """A failure, after which the next attempt only reports the outcome again."""
-    outcome = {key: values.decode(value) for key, value in ending._encoded.items() if value is not None}
+    """The task must not run again. If the checkpoint can't take its outcome, this worker keeps the claim for a while."""
+    job, outcome = ending.claim, {key: values.decode(value) for key, value in ending._encoded.items() if value is not None}
     try:
-        client.extend(ending.claim, checkpoint={STEPS: {}, OUTCOME: outcome})
+        if ending._refusals or not _succeeds(lambda: client.extend(job, checkpoint={STEPS: {}, OUTCOME: outcome})):
+            if _can_wait(ending):
+                if not ending._refusals:
+                    log.warning("job %s stays claimed while its outcome is refused, since its checkpoint can't hold it", job.uuid)
+                ending._refusals += 1
+                return ending
+            run = client._transport.run
+            if not _succeeds(lambda: run(workflows.record_without_answer(client._cluster, job, [NewStep(_STEP, outcome)]))):
+                log.error("job %s goes to the trash, since its outcome is still refused and can't be stored: %s", job.uuid, error)
+                return _trashed(ending, error)
     except calls.TRANSIENT:
         return ending
+    return Abandon(job, failure=f"the cluster refused the outcome, which is kept for the next attempt: {error}")
+
+
+def _succeeds(store: Callable[[], object]) -> bool:
+    try:
+        store()
+    except calls.TRANSIENT:
+        raise
     except JobboardError:
-        # It is too large, or the cluster has no checkpoints. The task runs again, but skips its steps.
-        return Abandon(ending.claim, failure=f"the cluster refused the outcome: {error}")
-    return Abandon(ending.claim, failure=f"the cluster refused the outcome, which is kept for the next attempt: {error}")
+        return False
+    return True
+
+
+def _can_wait(ending: Ending) -> bool:
+    """A job with few failures left waits less, as it would with an outcome in its checkpoint."""
+    if ending._is_last_try or not isinstance(job := ending.claim, Job):
+        return False
+    most = min((job.max_failures - job.failures) ** 2, _MOST_REFUSALS) if job.max_failures else _MOST_REFUSALS
+    return ending._refusals + 1 < most and (job.run_until is None or job.run_until - datetime.now(timezone.utc) > _MARGIN)
 
 
 def kept(context: Context) -> Ending | None:
     """The outcome that `_postponed` has stored in an earlier attempt."""
-    if not isinstance(outcome := context._checkpoint.members.get(OUTCOME), dict):
+    in_step = next((step.value for step in context.job.steps if step.name == _STEP), None)
+    if not isinstance(outcome := context._checkpoint.members.get(OUTCOME, in_step), dict):
         return None
     try:
-        return Consume(context.job, outcome.get("result"), post=map(_follow_up, outcome.get("post", ())))
+        ending = Consume(context.job, outcome.get("result"), post=map(_follow_up, outcome.get("post", ())))
     except (JobboardError, TypeError, KeyError, AttributeError) as error:
         return Trash(context.job, f"the outcome in the job's checkpoint is invalid: {error}")
+    # It is stored, so no worker has to wait with it.
+    ending._is_last_try = True
+    return ending
 
 
 def _follow_up(fields: dict[str, object]) -> NewJob:

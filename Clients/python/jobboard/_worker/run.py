@@ -24,7 +24,7 @@ from jobboard._run_state import in_thread
 from jobboard._waits import Suspended
 from jobboard._worker import crashes, outcomes, stacks
 from jobboard._worker.logs import log
-from jobboard.errors import ClaimLost, InvalidArgument, TooLarge
+from jobboard.errors import ClaimLost, Duplicate, InvalidArgument, NotFound, TooLarge
 
 if TYPE_CHECKING:
     import asyncio
@@ -63,7 +63,7 @@ class Run:
         self.context, self.job, self._app = context, context.job, app
         self.claimed, context._app = time.monotonic(), app
         is_suspect = crashes.unmark(self.job)
-        self._kept = None if self.job.checkpoint is None else outcomes.kept(context)
+        self._kept = outcomes.kept(context) if self.job.checkpoint or self.job.steps else None
         try:
             if self._kept is None:
                 self._handler = app.handler(self.job)
@@ -212,7 +212,10 @@ class Run:
         self._check_not_suspending()
         try:
             kind = self._app._result_type(self.job) if self.rules.convert else None
-            return Consume(self.job, result if kind is None else kind.dump_loosely(result), post=self.context.follow_ups)
+            ending = Consume(self.job, result if kind is None else kind.dump_loosely(result), post=self.context.follow_ups)
+            if self.rules.reject_on:
+                ending._rejected = tuple(each for each in self.rules.reject_on if each in (Duplicate, NotFound))
+            return ending
         except Exception as error:
             with self.context._finals.marking():
                 if isinstance(error, InvalidArgument | TooLarge):
