@@ -8,7 +8,9 @@ from collections.abc import Callable
 from typing import Any
 
 from jobboard import _convert
-from jobboard._context import Reject, leave_to_another
+from jobboard._context import UNKNOWN_DELAY, Context, Reject, Retry
+from jobboard._core.plain_posts import is_plain_post
+from jobboard._core.running import running
 from jobboard.errors import InvalidArgument
 from jobboard.models import Job
 
@@ -19,9 +21,13 @@ def arguments(job: Job, converter: _convert.Converter, args: list[Any], kwargs: 
         return converter.load(args, kwargs)
     except (InvalidArgument, TypeError) as error:
         problem = f"the details don't fit {job.name}: {error}"
+        if is_plain_post(job):
+            # The board's backoff could hold up the job's group for longer than all the delays would.
+            raise Retry(min(2**job.failures, UNKNOWN_DELAY), failure=True) from InvalidArgument(problem)
         # A task's post has checked the values by its own version of the code, and by default sets `max_failures`.
-        if job.max_failures is not None or getattr(error, "details", {}).get(_convert.UNKNOWN):
-            leave_to_another(job, problem)
+        may_fit = job.max_failures is not None or getattr(error, "details", {}).get(_convert.UNKNOWN)
+        if may_fit and isinstance(context := running.get(), Context):
+            context._leave_to_another(problem)
         raise Reject(problem) from error
 
 

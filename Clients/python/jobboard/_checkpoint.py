@@ -15,6 +15,8 @@ from jobboard.models import Job
 STEPS, VALUE, OUTCOME = "$steps", "$checkpoint", "$outcome"
 #: By a step's name, like `STEPS`: the error that it has kept, and that it has run although its result is missing.
 ERRORS, UNSTORED = "$errors", "$unstored"
+#: How often in a row the job was delayed for values that don't fit, and its `claims` at the last time.
+MISFIT = "$misfit"
 
 
 def _is_envelope(stored: Any) -> bool:
@@ -29,11 +31,25 @@ def own_checkpoint(job: Job) -> Any:
     return job.checkpoint | {STEPS: {name: value for name, value in job.checkpoint[STEPS].items() if name not in shown}}
 
 
+def _without_misfit(envelope: dict[str, Any]) -> dict[str, Any]:
+    return {key: value for key, value in envelope.items() if key != MISFIT}
+
+
+def _stored(members: dict[str, Any]) -> Any:
+    """An envelope only if the task's value needs one."""
+    stored = {key: each for key, each in members.items() if each is not None}
+    is_bare = stored.keys() <= {STEPS, VALUE} and not stored[STEPS] and not _is_envelope(stored.get(VALUE))
+    return stored.get(VALUE) if is_bare else stored
+
+
 class Checkpoint:
     def __init__(self, job: Job, client: Client) -> None:
         self._job, self._client = job, client
         is_opened = _is_envelope(job.checkpoint) and isinstance(job.checkpoint[STEPS], dict)
         self.members: dict[str, Any] = own_checkpoint(job) if is_opened else {STEPS: {}, VALUE: job.checkpoint}
+        self._misfit = self.members.get(MISFIT)
+        if self._misfit is not None:
+            self.members = _without_misfit(self.members)
         self._claimed = self.members
         # Each write replaces the whole checkpoint.
         self._lock = threading.Lock()
@@ -53,10 +69,24 @@ class Checkpoint:
         """`name`: a step's, or None for the whole section."""
         with self._lock:
             members = self._with(section, name, value)
-            stored = {key: each for key, each in members.items() if each is not None}
-            is_bare = stored.keys() == {STEPS, VALUE} and not stored[STEPS] and not _is_envelope(stored[VALUE])
-            self._client.extend(self._job, checkpoint=stored[VALUE] if is_bare else stored)
+            self._client.extend(self._job, checkpoint=_stored(members))
             self.members = members
+
+    @property
+    def misfits(self) -> int:
+        """How many claims in a row have met values that don't fit, if this one does."""
+        match self._misfit:
+            case {"count": int(count), "claims": int(claims)} if claims + 1 == self._job.claims:
+                return count + 1
+        return 1
+
+    def save_misfits(self) -> None:
+        self.save(MISFIT, None, {"count": self.misfits, "claims": self._job.claims})
+
+    def hide_misfits(self) -> None:
+        """Gives the task its job as it was before the delays."""
+        if self._misfit is not None and self._job.checkpoint is not None:
+            self._job.__dict__["checkpoint"] = _stored(_without_misfit(self._job.checkpoint))
 
 
 def warn_of_transaction(job: Job) -> None:

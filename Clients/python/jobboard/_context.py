@@ -18,12 +18,11 @@ from jobboard._rules import Exceptions, warn_once
 from jobboard._run_state import RunState, in_thread
 from jobboard._step import StepCall, running_step
 from jobboard._waits import Wait, Waits
-from jobboard.errors import InvalidArgument, TooLarge
-from jobboard.models import Job
+from jobboard.errors import ClaimLost, InvalidArgument, JobboardError, TooLarge
 
 _P = ParamSpec("_P")
 _T = TypeVar("_T")
-#: Seconds until a job that this worker's code doesn't know is offered again, and how often, if it is only the values.
+#: Seconds until a job that this worker's code doesn't know is offered again, and how often in a row, if it is only the values.
 UNKNOWN_DELAY, _MOST_DELAYS = 10, 360
 
 
@@ -71,13 +70,6 @@ class Failure(Exception):
     """A failure that was logged already, and is recorded with this text instead of a traceback. Raise it from its cause."""
 
 
-def leave_to_another(job: Job, problem: str) -> None:
-    """During a deployment, another worker may have the code that the values were written for."""
-    if (job.claims or 0) < _MOST_DELAYS:
-        calls.log.warning("%s; job %s is delayed by %d s, for a worker with other code", problem, job.uuid, UNKNOWN_DELAY)
-        raise Retry(UNKNOWN_DELAY)
-
-
 class Context(RunState):
     """What `current()` returns in a task. Each run starts with fresh context variables.
 
@@ -89,6 +81,8 @@ class Context(RunState):
     """
 
     _app: _App
+    #: Why the job is left to another worker.
+    _misfit: str | None = None
 
     @property
     def fence(self) -> int:
@@ -290,7 +284,19 @@ class Context(RunState):
             raise self._finals.mark(error) from None
 
     def _leave_to_another(self, problem: str) -> None:
-        leave_to_another(self.job, problem)
+        """During a deployment, another worker may have the code that the values were written for."""
+        if self._checkpoint.misfits < _MOST_DELAYS:
+            self._misfit, uuid = problem, self.job.uuid
+            calls.log.warning("%s; job %s is delayed by %d s, for a worker with other code", problem, uuid, UNKNOWN_DELAY)
+            raise Retry(UNKNOWN_DELAY)
+
+    def _count_misfit(self) -> bool:
+        """Returns whether the job may be delayed. Without a checkpoint for the count, all its claims count."""
+        try:
+            self._checkpoint.save_misfits()
+        except JobboardError as error:
+            return isinstance(error, (ClaimLost, *calls.TRANSIENT)) or self.job.claims < _MOST_DELAYS
+        return True
 
 
 def current() -> Context:

@@ -79,9 +79,11 @@ class TaskOptions(JobOptions, RunOptions, total=False):
 
     Changing types:
     - During a deployment, a worker may get details or a stored step that don't fit its annotations. With `convert`, it returns
-      the job to the board for 10 s without counting a failure. From the job's 360th claim on, it trashes the job instead.
+      the job to the board for 10 s without counting a failure. The 360th time in a row, it trashes the job instead.
     - A job without `max_failures` is taken to come from another program. Its details wait for another worker only if they have an
       unknown argument, field, enum member or tag. Any other mismatch trashes it at once.
+    - A job with `max_failures` that a library has posted without a task, as with `Client.post`, fails instead of waiting, until
+      it reaches that limit. A worker can tell this only if the library is of 0.5.0 or later, and has chosen the job's uuid.
     - By default, pydantic drops a field that the worker's model lacks. Give the model `extra="forbid"` if such a job must wait.
     """
 

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, Literal, Protocol, TypedDict
 from uuid import UUID, uuid5
 
 from jobboard import _integrations
-from jobboard._core import exchange, formats, sharing, values
+from jobboard._core import exchange, formats, plain_posts, sharing, values
 from jobboard._core.calls import Call, Request, T, log, new_key, send
 from jobboard._core.cluster import Cluster
 from jobboard._core.jobs import JobRef, uuid_of
@@ -149,6 +149,9 @@ class NewJob:
     def encode(self, uuid: str | None = None) -> bytes:
         return values.encode_object({"uuid": uuid, **self.fields}, {"details": self._details})
 
+    def _new_uuid(self) -> str:
+        return plain_posts.new_uuid(is_plain=self._home is None and bool(self.fields.get("max_failures")))
+
     def _with(self, **attributes: Any) -> NewJob:
         vars(other := copy.copy(self)).update(attributes)
         return other
@@ -259,7 +262,7 @@ def _post(cluster: Cluster, jobs: list[NewJob], idempotency_key: str | None) -> 
     if key is None and conflicts and not (is_optional and len(jobs) > 16):
         key = new_key()
     # The caller's key must meet the same content in another call.
-    uuids = [None if idempotency_key is not None else values.new_uuid() for _ in jobs]
+    uuids = [None if idempotency_key is not None else job._new_uuid() for job in jobs]
     items = [job.encode(uuid) for job, uuid in zip(jobs, uuids, strict=True)]
     # An error about a single job then names its key without an index.
     member, body = (b"jobs", values.encode_array(items)) if len(items) > 1 else (b"job", items[0])

@@ -85,6 +85,7 @@ class Run:
 
     def _call(self, handler: Callable[[], Any], loop: Callable[[], Loop]) -> Ending:
         running.set(self.context)
+        self.context._checkpoint.hide_misfits()
         self._thread, self.began = stacks.this_thread(), time.monotonic()
         with _integrations.observing(self.job):
             try:
@@ -112,12 +113,13 @@ class Run:
         if self._handler is None or self.context.lost:
             return self._skipped()
         running.set(self.context)
+        self.context._checkpoint.hide_misfits()
         self.began = time.monotonic()
         with _integrations.observing(self.job):
             try:
                 return self._succeeded(await self._cancellably(self._acall(self._handler)))
             except BaseException as error:
-                if self.context._is_suspending and self.context._waiting_steps.needs_several_requests:
+                if self.context._misfit or (self.context._is_suspending and self.context._waiting_steps.needs_several_requests):
                     return await in_thread(self._raised, error)
                 return self._raised(error)
 
@@ -285,7 +287,9 @@ class Run:
         raised = (error.__cause__ or error) if isinstance(error, Failure) else error
         self._warn_of_swallowed(with_members(raised))
         if isinstance(error, Retry) and not error.failure:
-            return Abandon(job, delay=error.delay)
+            if self.context._misfit is None or self.context._count_misfit():
+                return Abandon(job, delay=error.delay)
+            error = Reject(self.context._misfit)
         if not isinstance(error, Exception) and self.context.lost:
             log.warning("%s %s was cancelled, since its claim has ended", job.name, job.uuid)
             return Abandon(job)

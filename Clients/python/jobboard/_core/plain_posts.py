@@ -1,0 +1,20 @@
+"""Tells jobs that were posted with `max_failures` but without a task, so that no version of a task has checked their details.
+
+The uuid of such a job ends with its own first digits. A tag or another field would change what programs see.
+"""
+
+from __future__ import annotations
+
+from jobboard._core import values
+from jobboard.models import Job
+
+_DIGITS = 6
+
+
+def new_uuid(*, is_plain: bool) -> str:
+    uuid = values.new_uuid()
+    return uuid[:-_DIGITS] + uuid[:_DIGITS] if is_plain else uuid
+
+
+def is_plain_post(job: Job) -> bool:
+    return bool(job.max_failures) and job.uuid[:_DIGITS] == job.uuid[-_DIGITS:]

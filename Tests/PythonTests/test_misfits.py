@@ -1,0 +1,109 @@
+"""How long a job waits for other code if its details or steps don't fit."""
+
+import asyncio
+
+import jobboard
+import pytest
+from jobboard import NewJob, NewStep, _context, current
+from jobboard._core.plain_posts import is_plain_post
+
+DUE = "2020-01-01T00:00:00Z"
+
+
+@pytest.fixture(autouse=True)
+def three_delays(monkeypatch):
+    monkeypatch.setattr(_context, "_MOST_DELAYS", 3)
+
+
+def version(annotation, is_async=False):
+    def take(value):
+        return [current().checkpoint, current().job.checkpoint]
+
+    async def atake(value):
+        return take(await asyncio.sleep(0, value))
+
+    function = atake if is_async else take
+    function.__annotations__ = {"value": annotation}
+    return jobboard.App(convert=True).task(name="take")(function)
+
+
+def poll(client, job, times, checkpoint=None):
+    for _ in range(times):
+        client.extend(claim := client.claim(job), checkpoint=checkpoint)
+        client.abandon(claim)
+
+
+def states(job_board, app, job, runs):
+    found = []
+    for _ in range(runs):
+        job_board.client.change(job, not_before=DUE)
+        job_board.run_until_idle(app)
+        found.append(job_board.client.get(job).state)
+    return found
+
+
+@pytest.mark.parametrize("is_async", [False, True])
+def test_only_delays_in_a_row_count_and_a_restore_starts_over(job_board, direct, is_async):
+    job, old = version(str).post("a").job, version(int, is_async).app
+    poll(direct, job, 5)
+    assert states(job_board, old, job, 2) == ["UNCLAIMED"] * 2
+    assert direct.get(job).checkpoint == {"$steps": {}, "$misfit": {"count": 2, "claims": 7}}
+    direct.change(job, not_before=DUE)
+    poll(direct, job, 1)
+    assert states(job_board, old, job, 3) == ["UNCLAIMED", "UNCLAIMED", "TRASHED"]
+    direct.restore(job)
+    assert states(job_board, old, job, 1) == ["UNCLAIMED"]
+
+
+@pytest.mark.parametrize("checkpoint", [None, {"page": 3}, 0])
+def test_the_count_is_hidden_from_the_task(job_board, direct, checkpoint):
+    handle = (new := version(str)).post("a")
+    poll(direct, handle.job, 1, checkpoint)
+    states(job_board, version(int).app, handle, 1)
+    states(job_board, new.app, handle, 1)
+    assert handle.result(0) == [checkpoint] * 2
+
+
+def test_a_step_that_does_not_fit_keeps_what_its_run_has_saved_and_a_save_drops_the_count(job_board, direct):
+    def app(returns):
+        def work():
+            if current().checkpoint is None:
+                current().save_checkpoint("begun")
+            current().step("pick", pytest.fail, returns=returns)
+            current().save_checkpoint("picked")
+            raise jobboard.Retry(3600)
+
+        return jobboard.App().task(work).app
+
+    job = direct.post("work")
+    poll(direct, job, 5, {"$steps": {"pick": "b"}})
+    assert states(job_board, app(int), job, 2) == ["UNCLAIMED"] * 2
+    envelope = {"$steps": {"pick": "b"}, "$checkpoint": "begun"}
+    assert direct.get(job).checkpoint == envelope | {"$misfit": {"count": 2, "claims": 7}}
+    states(job_board, app(str), job, 1)
+    assert direct.get(job).checkpoint == envelope | {"$checkpoint": "picked"}
+
+
+def test_without_room_for_the_count_all_claims_count(job_board, direct):
+    job = version(str).post("a").job
+    poll(direct, job, 1, "x" * 65_530)
+    assert states(job_board, version(int).app, job, 2) == ["UNCLAIMED", "TRASHED"]
+    assert direct.get(job).last_failure.startswith("the details don't fit take")
+
+
+@pytest.mark.parametrize("details", [{"value": "a"}, {"misspelled": 1}])
+def test_a_plain_post_fails_until_its_limit_and_frees_its_group(job_board, direct, details):
+    task = version(int)
+    direct.set_group("g", order="fifo")
+    job, behind = direct.post("take", details, max_failures=2, group="g"), task.using(group="g").post(1)
+    assert states(job_board, task.app, job, 2) == ["UNCLAIMED", "TRASHED"]
+    assert direct.get(job).failures == 2 and "the details don't fit take" in direct.get(job).last_failure
+    behind.result(0)
+
+
+def test_only_plain_posts_with_a_limit_say_so(direct):
+    task = version(int).using(max_failures=2)
+    jobs = [NewJob("take", max_failures=2), NewJob("take"), task.job(1)]
+    assert [is_plain_post(job) for job in direct.post_many(jobs)] == [True, False, False]
+    direct.record(claim := direct.claim(direct.post("parent")), [NewStep.child(str(n), job) for n, job in enumerate(jobs)])
+    assert [is_plain_post(direct.get(step.child.uuid)) for step in direct.steps(claim)] == [True, False, False]
