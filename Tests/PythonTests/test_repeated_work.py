@@ -1,7 +1,10 @@
 """What a retry or a restore does with steps that were open, have raised, or could not be stored."""
 
 import asyncio
+import os
 import re
+import shlex
+import subprocess
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
@@ -245,6 +248,54 @@ def test_a_restore_does_not_repeat_a_step_whose_result_could_not_be_stored(
         names.append("renamed")
         job_board.run_until_idle(app)
         assert (handle.result(0), calls) == (None, [1, 1])
+
+
+@pytest.mark.parametrize("name", ["charge", "-Ann's card"])
+def test_the_failure_names_the_command_that_repeats_a_corrected_step(app, job_board, direct, name):
+    results = [1, {1}]
+    handle = app.task(name="t")(lambda: current().step(name, results.pop)).post()
+    commands = set()
+    for is_retried in True, False:
+        job_board.run_until_idle(app)
+        commands.add(direct.get(handle).last_failure.strip().rpartition("run: jobboard ")[2])
+        direct.restore(handle.uuid) if is_retried else None
+    (command,) = commands
+    nodes = job_board._nodes._nodes.folder / "cluster.json"
+    subprocess.run([os.environ["JOBBOARD"], *shlex.split(command), "--config", nodes], check=True, capture_output=True)
+    job_board.run_until_idle(app)
+    assert handle.result(0) == 1
+
+
+def test_a_program_that_clears_a_checkpoint_to_repeat_steps_is_warned(app, job_board, direct, caplog):
+    @app.task
+    def clears():
+        (run := current()).step("a", int)
+        run.save_checkpoint({})
+        assert not caplog.text
+        direct.extend(run.job, checkpoint={})
+        raise jobboard.Retry(3600)
+
+    handle = clears.post()
+    job_board.run_until_idle(app)
+    direct.change(handle, not_before="2020-01-01T00:00:00Z")
+    direct.extend(direct.claim(handle), checkpoint={})
+    assert caplog.text.count("doesn't repeat its steps") == 2
+
+
+@pytest.mark.parametrize(("count", "size"), [(4096, 0), (4, 1_000_000)])
+def test_the_first_follow_up_too_many_is_warned_of_at_once(app, job_board, caplog, count, size):
+    child, warnings = app.task(name="child")(lambda text: None), []
+
+    @app.task
+    def parent():
+        for _ in range(count + 2):
+            current().post(child, "x" * size)
+            warnings.append(len(caplog.records))
+
+    handle = parent.post()
+    job_board.run_until_idle(app)
+    assert warnings == [0] * count + [1, 1] and "will be trashed when it returns" in caplog.text
+    assert job_board.client.get(handle).state == "TRASHED"
 
 
 def test_progress_that_a_rollback_would_outlive_is_warned_of(project, job_board):

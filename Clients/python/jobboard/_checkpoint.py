@@ -7,7 +7,7 @@ import threading
 from typing import Any
 
 from jobboard._client import Client
-from jobboard._core import values
+from jobboard._core import claims, values
 from jobboard._rules import warn_once
 from jobboard.models import Job
 
@@ -69,14 +69,14 @@ class Checkpoint:
         """`name`: a step's, or None for the whole section."""
         with self._lock:
             members = self._with(section, name, value)
-            self._client.extend(self._job, checkpoint=_stored(members))
+            self._client._transport.run(claims.store(self._client._cluster, self._job, None, None, _stored(members)))
             self.members = members
 
     @property
     def misfits(self) -> int:
         """How many claims in a row have met values that don't fit, if this one does."""
         match self._misfit:
-            case {"count": int(count), "claims": int(claims)} if claims + 1 == self._job.claims:
+            case {"count": int(count), "claims": int(last)} if last + 1 == self._job.claims:
                 return count + 1
         return 1
 

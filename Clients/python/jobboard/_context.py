@@ -24,6 +24,8 @@ _P = ParamSpec("_P")
 _T = TypeVar("_T")
 #: Seconds until a job that this worker's code doesn't know is offered again, and how often in a row, if it is only the values.
 UNKNOWN_DELAY, _MOST_DELAYS = 10, 360
+#: Of one consume; and the least that a follow-up takes besides its details.
+_MOST_FOLLOW_UPS, _MOST_BYTES, _JOB_BYTES = 4096, 4 << 20, 12
 
 
 class Postable(Protocol[_P]):
@@ -83,6 +85,7 @@ class Context(RunState):
     _app: _App
     #: Why the job is left to another worker.
     _misfit: str | None = None
+    _follow_up_bytes, _has_too_many = 0, False
 
     @property
     def fence(self) -> int:
@@ -134,7 +137,8 @@ class Context(RunState):
 
         Steps can run concurrently, in threads or under `gather`. If the task raises an exception, no further step starts, and the
         job stays claimed until the open ones have ended. Coroutines among them are cancelled after 60 s, or when the claim ends;
-        only the task's `timeout` limits the wait for threads. A task that returns normally must wait for its steps itself.
+        only the task's `timeout` limits the wait for threads. But a thread that the task has given up, as with `wait_for` of
+        asyncio, gets 60 s, and may then overlap with the next run. A task that returns normally must wait for its steps itself.
         """
         with StepCall(self, name, function, returns, keep_on) as step:
             if not step.is_replayed:
@@ -246,7 +250,7 @@ class Context(RunState):
     def post(self, task: Postable[_P], /, *args: _P.args, **kwargs: _P.kwargs) -> None:
         """Posts a follow-up job to this job's board if this run succeeds, atomically with its result.
 
-        An invalid follow-up trashes this job. To make one follow-up wait for another, give that one a `uuid`.
+        An invalid follow-up trashes this job, as do more than 4,096 or 4 MiB. To make one wait for another, give that a `uuid`.
 
         A task that names another board is refused, and if its app's board is another, the worker warns. To reach that board, call
         `Task.post` in a step, or `call` the task as a child.
@@ -266,6 +270,11 @@ class Context(RunState):
         if job._board is None and (own := task.client.board) != self.job.board:
             warn_once(f"as a follow-up, {job.fields['name']} runs on the board {self.job.board}, without the limits of {own}")
         self.follow_ups.append(job)
+        self._follow_up_bytes += len(job._details or b"") + _JOB_BYTES
+        if not self._has_too_many and (len(self.follow_ups) > _MOST_FOLLOW_UPS or self._follow_up_bytes > _MOST_BYTES):
+            self._has_too_many, limit = True, f"{_MOST_FOLLOW_UPS} follow-ups or {_MOST_BYTES >> 20} MiB of them"
+            advice = "so it will be trashed when it returns; post them in steps, with Client.post_many"
+            calls.log.warning("%s %s has over %s, %s", self.job.name, self.job.uuid, limit, advice)
 
     def _calling(self, name: str, jobs: list[NewJob], detach: bool, *, is_single: bool) -> Callable[[Waits], Wait]:
         def make(waits: Waits) -> Wait:

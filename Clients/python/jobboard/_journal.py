@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 import threading
 from collections.abc import Callable
 from typing import Any
@@ -84,11 +85,18 @@ class Journal:
         # This run's own marks have no time. It may try such a step again.
         is_marked = (step := self.steps.get(name)) is not None and step.state == "unstored" and step.ended_on is not None
         if is_marked or self._checkpoint.is_unstored(name) or (not is_own and self._checkpoint.is_too_full_for(name)):
-            problem = "an earlier run may have done it, but couldn't store its result; to repeat it, make room and rename it"
-            raise TooLarge(f"the step {name!r} was not started: {problem}")
+            problem = "an earlier run may have done it, but couldn't store its result"
+            raise TooLarge(f"the step {name!r} was not started: {problem}; {self.how_to_repeat(name)}")
         if is_own:
             self.reserve(name)
         return is_own
+
+    def how_to_repeat(self, name: str) -> str:
+        """For a step whose result couldn't be stored. `--from-step` doesn't find the marks in a checkpoint."""
+        if name not in self.steps:
+            return "to repeat it, make room and rename it"
+        option = shlex.quote(f"--from-step={name}") if name.startswith("-") else f"--from-step {shlex.quote(name)}"
+        return f"to repeat it, correct the task and run: jobboard restore {self.job.uuid} --board {self.job.board} {option}"
 
     def reserve(self, name: str, subject: str | None = None) -> None:
         """Keeps room for a step without its value, so that it can at least be marked as unstored."""

@@ -13,7 +13,7 @@ from jobboard._client import Client, Session
 from jobboard._core import calls
 from jobboard._core.posts import NewJob
 from jobboard._journal import Journal
-from jobboard._rules import DEFAULT, FinalErrors
+from jobboard._rules import DEFAULT, FinalErrors, is_group, with_members
 from jobboard._step import StepCall, running_step
 from jobboard._waits import Suspended, Wait, Waits
 from jobboard.errors import ClaimLost, Forgotten, InvalidArgument, ReadOnly, TooLarge
@@ -22,7 +22,10 @@ from jobboard.models import Job
 _P = ParamSpec("_P")
 _T = TypeVar("_T")
 #: Seconds after a run's failure at which its open `astep`s are cancelled. They may be waiting for the part that has failed.
+#: A step that the task has given up gets as long.
 _STEP_GRACE = 60
+#: Seconds after which it is logged that a failed run waits for steps.
+_QUIET_WAIT = 5
 #: What a wait may raise that a retry would not cure.
 _MISTAKES = (InvalidArgument, TooLarge, Forgotten)
 
@@ -31,6 +34,11 @@ async def in_thread(function: Callable[_P, _T], *args: _P.args, **kwargs: _P.kwa
     import asyncio
 
     return await asyncio.to_thread(function, *args, **kwargs)
+
+
+def _is_from_timeout(error: BaseException) -> bool:
+    # Before Python 3.11, asyncio has a class of its own.
+    return "TimeoutError" in (type(error).__name__, type(error.__context__).__name__)
 
 
 class RunState:
@@ -51,6 +59,8 @@ class RunState:
     _preparing = 0
     #: The task has raised an exception, so no further step starts.
     _has_failed = False
+    #: It also waits for the steps that were cancelled; and it has said what it waits for.
+    _awaits_all = _has_named_steps = False
     #: The task is being unwound, and the job will be suspended; and its coroutine has ended, one way or another.
     _is_suspending = _has_returned = False
     #: The kinds of waits that a test lets end at once.
@@ -125,13 +135,30 @@ class RunState:
         return wait.results()
 
     def _has_open_steps(self) -> bool:
-        return self._preparing > 0 or any(step.is_open for step in reversed(list(self._steps.values())))
+        return self._preparing > 0 or any(map(self._is_awaited, reversed(list(self._steps.values()))))
 
-    def _ending_steps(self) -> Iterator[float]:
+    def _is_awaited(self, step: StepCall) -> bool:
+        """A thread that the task has given up, as with `asyncio.wait_for`, may never end."""
+        if not step.is_open or step.is_forgotten:
+            return False
+        if time.monotonic() > step.given_up + _STEP_GRACE and not self._awaits_all:
+            step.is_forgotten, job = True, self.job
+            text = "%s %s has given up the step %r, whose thread still runs after %d s; the next run may overlap with it"
+            calls.log.warning(text, job.name, job.uuid, step.name, _STEP_GRACE)
+        return not step.is_forgotten
+
+    def _ending_steps(self, error: BaseException) -> Iterator[float]:
         """After an exception, yields pauses until the open steps have ended. The next run would do them a second time."""
-        self._has_failed, end = True, time.monotonic() + _STEP_GRACE
-        while steps := [step for step in list(self._steps.values()) if step.is_open]:
-            for step in steps if self.lost or time.monotonic() > end else ():
+        self._has_failed, began = True, time.monotonic()
+        # A TaskGroup cancels its other tasks when one fails, which says nothing about their steps.
+        self._awaits_all = is_group(error) and not any(map(_is_from_timeout, with_members(error)))
+        while steps := [step for step in list(self._steps.values()) if self._is_awaited(step)]:
+            waited = time.monotonic() - began
+            if waited > _QUIET_WAIT and not self._has_named_steps:
+                self._has_named_steps, names = True, ", ".join(repr(step.name) for step in steps[:5])
+                text = "%s %s has ended, but stays claimed for its open steps: %s; the task's timeout limits that"
+                calls.log.warning(text, self.job.name, self.job.uuid, names)
+            for step in steps if self.lost or waited > _STEP_GRACE else ():
                 step.cancel()
             yield 0.02
 

@@ -3,6 +3,9 @@
 from __future__ import annotations
 
 import inspect
+import math
+import threading
+import time
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from contextvars import ContextVar
@@ -18,6 +21,16 @@ from jobboard.errors import ClaimLost, InvalidArgument, StepFailed, TooLarge, Un
 from jobboard.models import Step
 
 running_step: ContextVar[StepCall | None] = ContextVar("jobboard_step", default=None)
+
+#: Its `caller` is set in the event loop's threads.
+this_thread = threading.local()
+
+
+class Caller:
+    """A coroutine that waits for a call in one of the event loop's threads."""
+
+    #: When it stopped waiting, by the monotonic clock.
+    left = math.inf
 
 
 class _Run(Protocol):
@@ -38,11 +51,15 @@ class StepCall:
     """One call of `step` or `astep`. Its name is taken inside `with`, and stays so unless the step fails."""
 
     has_failed = _has_ended = _is_cancelled = False
+    #: Its run no longer waits for its thread.
+    is_forgotten = False
     #: Its result is recorded as a step, and not in the checkpoint.
     _is_own = False
     task: Any = None
+    _began = math.inf
     keep_on: tuple[type[BaseException], ...] = ()
     _type: _convert.Type | None = None
+    _caller = Caller()
     #: The error of `keep_on` that it has raised.
     kept: BaseException | None = None
 
@@ -73,7 +90,8 @@ class StepCall:
         if (earlier := context._steps.setdefault(self.name, self)) is not self and not earlier.has_failed:
             raise self._finals.mark(used_twice(self.name))
         context._steps[self.name], self._threads, self.is_replayed = self, earlier._threads, recorded is not None
-        self._outer = running_step.set(self)
+        self._outer, self._began = running_step.set(self), time.monotonic()
+        self._caller = getattr(this_thread, "caller", self._caller)
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -88,6 +106,14 @@ class StepCall:
             return self.has_failed and bool(self._threads)
         # A task that runs its own event loop may have stopped it.
         return self.task is None or bool(self.task.get_loop().is_running())
+
+    @property
+    def given_up(self) -> float:
+        """Since when it runs although the task has stopped waiting for it, by the monotonic clock."""
+        if not self._has_ended:
+            return max(self._caller.left, self._began)
+        lefts = [getattr(each, "caller", Caller).left for each in list(self._threads)]
+        return math.inf if self._is_cancelled else max(lefts, default=math.inf)
 
     @property
     def _recorded(self) -> Step | None:
@@ -125,7 +151,8 @@ class StepCall:
             self._finals.discard(summary(error))
             with suppress(TooLarge):
                 self._journal.store(self.name, "unstored", None, is_own=self._is_own)
-            text = f"the step {self.name!r} has run, but its result can't be stored: {_convert.advised(error)}"
+            advice = self._journal.how_to_repeat(self.name)
+            text = f"the step {self.name!r} has run, but its result can't be stored: {_convert.advised(error)}; {advice}"
             raise self._finals.mark(type(error)(text)) from None
 
     def start_recording(self, result: Any) -> Awaitable[None]:

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, TypedDict
 from jobboard._core import calls, exchange, jobs, values
 from jobboard._core.calls import Call, Request
 from jobboard._core.cluster import FIRST_WAITS, Cluster
+from jobboard._core.running import running
 from jobboard._core.values import Duration
 from jobboard.errors import InvalidArgument
 from jobboard.models import Claim, ClaimExplanation, Job
@@ -113,6 +114,14 @@ def extend(
 
     None leaves either as it is. The answer omits the details and the checkpoint.
     """
+    run: Any = running.get()
+    has_steps = getattr(claim, "steps", ()) or (getattr(run, "job", None) is claim and run._steps)
+    if has_steps and checkpoint in ({}, {"$steps": {}}):
+        calls.log.warning("clearing the checkpoint of job %s doesn't repeat its steps from format 4 on; use restore", claim.uuid)
+    return (yield from store(cluster, claim, lease, progress, checkpoint))
+
+
+def store(cluster: Cluster, claim: Claim | Job, lease: Duration | None, progress: Any, checkpoint: Any) -> Call[Job]:
     fields = {**credential(claim), "lease_ms": values.milliseconds(lease, "lease"), "progress": progress}
     encoded = None if checkpoint is None else values.encode(checkpoint, "the checkpoint", values.CHECKPOINT_BYTES)
     request = Request("POST", f"{jobs.path(cluster, claim)}/extend", fields, {"checkpoint": encoded})

@@ -7,12 +7,13 @@ import concurrent.futures
 import contextvars
 import threading
 import time
+import weakref
 from collections.abc import Awaitable, Callable, Coroutine, Iterator
 from contextlib import AbstractAsyncContextManager, contextmanager, suppress
 from typing import Any, TypeVar
 
 from jobboard._core.running import running
-from jobboard._step import running_step
+from jobboard._step import Caller, running_step, this_thread
 
 _T = TypeVar("_T")
 
@@ -21,7 +22,19 @@ class _Executor(concurrent.futures.ThreadPoolExecutor):
     """Tells runs and steps of their calls, since cancelling a coroutine doesn't end the thread that it waits for."""
 
     def submit(self, function: Callable[..., _T], /, *args: Any, **kwargs: Any) -> concurrent.futures.Future[_T]:
-        future = super().submit(function, *args, **kwargs)
+        caller = Caller()
+
+        def call() -> _T:
+            this_thread.caller = caller
+            return function(*args, **kwargs)
+
+        def cancel() -> bool:
+            # It is called when the coroutine is cancelled, and has no effect on a running thread.
+            caller.left = min(caller.left, time.monotonic())
+            return (found := reference()) is None or concurrent.futures.Future.cancel(found)
+
+        reference = weakref.ref(future := super().submit(call))
+        vars(future).update(caller=caller, cancel=cancel)
         for owner in filter(None, (running.get(), running_step.get())):
             owner._threads.add(future)
             future.add_done_callback(owner._threads.discard)

@@ -99,7 +99,7 @@ class Run:
                 self._check_not_suspending()
                 return self._succeeded(ending)
             except BaseException as error:
-                for pause in self.context._ending_steps():
+                for pause in self.context._ending_steps(error):
                     time.sleep(pause)
                 return self._raised(error)
 
@@ -160,9 +160,9 @@ class Run:
             if self.context.lost:
                 self.cancel()
             return await awaitable
-        except BaseException:
+        except BaseException as error:
             self.context._has_returned = True
-            for pause in self.context._ending_steps():
+            for pause in self.context._ending_steps(error):
                 # The steps are cancelled instead, since the claim has ended.
                 with suppress(asyncio.CancelledError):
                     await asyncio.sleep(pause)

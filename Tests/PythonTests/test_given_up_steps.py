@@ -1,0 +1,105 @@
+"""Steps whose threads go on after the task has stopped waiting for them."""
+
+import asyncio
+import sys
+import threading
+from contextlib import suppress
+
+import jobboard
+import pytest
+from jobboard import _run_state, current
+from jobboard._nodes import TIMEOUT, wait_for
+from support import working
+
+
+@pytest.fixture
+def app(direct, monkeypatch):
+    monkeypatch.setattr(_run_state, "_STEP_GRACE", 0)
+    monkeypatch.setattr(_run_state, "_QUIET_WAIT", 0)
+    direct.configure(first_backoff=0)
+    return jobboard.App()
+
+
+class Work:
+    def __init__(self):
+        self.started, self.may_end = threading.Event(), threading.Event()
+
+    def __call__(self):
+        self.started.set()
+        self.may_end.wait(2 * TIMEOUT)
+
+    async def start(self, awaitable):
+        task = asyncio.ensure_future(awaitable)
+        await asyncio.to_thread(self.started.wait, TIMEOUT)
+        return task
+
+    async def give_up(self, awaitable):
+        await asyncio.wait_for(await self.start(awaitable), 0.001)
+
+
+@pytest.fixture
+def hung():
+    yield (work := Work())
+    work.may_end.set()
+
+
+FORMS = {
+    "around astep": lambda run, work: work.give_up(run.astep("hung", lambda: asyncio.to_thread(work))),
+    "inside astep": lambda run, work: run.astep("hung", lambda: work.give_up(asyncio.to_thread(work))),
+    "around step": lambda run, work: work.give_up(asyncio.to_thread(run.step, "hung", work)),
+}
+
+
+@pytest.mark.parametrize("then", ["fails", "waits"])
+@pytest.mark.parametrize("form", FORMS)
+def test_a_step_that_the_task_has_given_up_does_not_keep_its_job(app, direct, hung, caplog, form, then):
+    @app.task
+    async def impatient():
+        if (run := current()).job.claims == 1:
+            with suppress(asyncio.TimeoutError if then == "waits" else ()):
+                await FORMS[form](run, hung)
+            await run.await_for("go")
+
+    with working(app):
+        handle = impatient.post()
+        if then == "waits":
+            wait_for(lambda: direct.get(handle).suspended)
+            handle.signal("go")
+        handle.result(TIMEOUT)
+        hung.may_end.set()
+    assert handle.job.claims == 2 and caplog.text.count("has given up the step 'hung'") == 1
+
+
+@pytest.mark.parametrize("other", ["astep", "step", "in a TaskGroup"])
+def test_other_open_steps_are_still_awaited_and_named(app, direct, hung, caplog, other):
+    if other == "in a TaskGroup" and sys.version_info < (3, 11):
+        pytest.skip("TaskGroup needs Python 3.11")
+    slow, looks = Work(), []
+
+    @app.task
+    async def both():
+        if (run := current()).job.failures:
+            return slow.may_end.is_set()
+        is_awaited = run._is_awaited
+        run._is_awaited = lambda step: looks.append(step.name) or is_awaited(step)
+        if other == "step":
+            step = asyncio.to_thread(run.step, "slow", slow)
+        else:
+            step = run.astep("slow", lambda: asyncio.to_thread(slow))
+        if other == "in a TaskGroup":
+            async with asyncio.TaskGroup() as group:
+                group.create_task(step)
+                await asyncio.to_thread(slow.started.wait, TIMEOUT)
+                raise OSError
+        await slow.start(step)
+        await FORMS["around astep"](run, hung)
+
+    with working(app):
+        handle = both.post()
+        try:
+            wait_for(lambda: looks.count("slow") > 10)
+        finally:
+            slow.may_end.set()
+        assert handle.result(TIMEOUT)
+        hung.may_end.set()
+    assert "stays claimed for its open steps: 'slow'" in caplog.text and "given up the step 'slow'" not in caplog.text
