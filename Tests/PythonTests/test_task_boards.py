@@ -1,10 +1,12 @@
 """Tasks whose board is not that of the client or job that posts them."""
 
+from itertools import permutations
 from uuid import uuid4
 
 import jobboard
 import pytest
 from jobboard import errors
+from jobboard._core import flow
 
 
 @pytest.fixture
@@ -47,6 +49,36 @@ def test_a_schedule_that_is_on_the_client_s_board_already_is_not_doubled(tasks, 
     assert deploy(3) == ([[], [3]], False)
     here.schedule("nightly", cron="0 0 1 1 *").set(0)
     assert deploy(4) == ([[0], [4]], False)
+
+
+def scheduled(tasks):
+    return [[each.job["details"]["n"] for each in task.client.schedules()] for task in tasks]
+
+
+@pytest.mark.parametrize("order", permutations(range(3)))
+@pytest.mark.parametrize("how", ["one process", "one process, same arguments", "a process each"])
+def test_one_name_on_three_boards_makes_three_schedules(tasks, order, how):
+    here, _ = tasks
+    variants, numbers = [here.using(board=board) for board in ("shop", "b", "c")], [0] * 3 if "same" in how else range(3)
+    # The first board had it before the others were added.
+    here.schedule("nightly", cron="0 0 1 1 *").set(0)
+    for _ in "first deployment", "second":
+        for position, index in enumerate(order):
+            if position == 0 or how == "a process each":
+                flow._set_for.clear()
+            here.client.set_schedule("nightly", variants[index].job(numbers[index]), cron="0 0 1 1 *")
+        assert scheduled(variants) == [[number] for number in numbers]
+
+
+def test_a_leftover_stands_for_only_one_of_several_boards(tasks):
+    here, _ = tasks
+    variants = [here.using(board=board) for board in ("b", "c")]
+    here.client.set_schedule("nightly", jobboard.NewJob("here", {"n": 0}), cron="0 0 1 1 *")
+    for _ in "first deployment", "second":
+        flow._set_for.clear()
+        for task in variants:
+            here.client.set_schedule("nightly", task.job(0), cron="0 0 1 1 *")
+        assert scheduled([here, *variants]) == [[0], [], [0]]
 
 
 def test_a_follow_up_that_misses_the_app_s_board_is_warned_of(tasks, job_board, caplog):

@@ -229,6 +229,7 @@ class App:
         except InvalidArgument as error:
             raise error if rules.convert else _convert.advised(error) from None
         job._board = board if board is None or self._redirect is None else self._client_for(board).board
+        job._is_diverted = board is not None and name in self.tasks and self.tasks[name].board != board
         job._time_limit_ms, job._home = values.milliseconds(rules.max_run, "timeout"), self._board or ""
         job._has_default_trace = not is_chosen and options.get("traceparent", trace) == trace
         undo = options.get("on_trash")

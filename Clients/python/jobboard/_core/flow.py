@@ -118,28 +118,55 @@ def schedule(cluster: Cluster, name: str) -> Call[Schedule]:
     return Schedule.from_json((yield from calls.get(cluster, _path(cluster, name))))
 
 
-def _has_schedule(cluster: Cluster, name: str, job: NewJob) -> Call[bool]:
+def _scheduled_job(cluster: Cluster, name: str, job: NewJob) -> Call[dict[str, Any] | None]:
+    """That of the schedule, if it has the same name."""
     with suppress(NotFound, Forbidden):
-        return bool((yield from calls.get(cluster, _path(cluster, name)))["job"]["name"] == job.fields["name"])
-    return False
+        found: dict[str, Any] = (yield from calls.get(cluster, _path(cluster, name)))["job"]
+        return found if found["name"] == job.fields["name"] else None
+    return None
+
+
+def _is_left_over(cluster: Cluster, name: str, job: NewJob) -> Call[bool]:
+    """Whether the client's board has this schedule from before the task got its board, or from 0.2.0, which ignored that."""
+    if (found := (yield from _scheduled_job(cluster, name, job))) is None:
+        return False
+    # With `using`, a program may set one name on many boards, each with its own arguments.
+    return not job._is_diverted or found.get("details") == values.decode(job._details or b"null")
+
+
+#: By cluster, client's board and name: for which board this process has set that schedule, and if for another, with what.
+_set_for: dict[tuple[object, ...], tuple[str, tuple[NewJob, ScheduleOptions] | None]] = {}
 
 
 def set_schedule(cluster: Cluster, name: str, job: NewJob, **options: Unpack[ScheduleOptions]) -> Call[Schedule]:
     """Creates or replaces a schedule that posts `job`. Setting the same one again changes nothing.
 
     `help(jobboard.ScheduleOptions)` describes the options.
+
+    A task's job is scheduled on the task's board. But if only the client's board has such a schedule, as from before the task got
+    its board, that one is updated, with a warning. It is kept apart if this process has set it for the client's board, or if the
+    job's board is from `Task.using` and its arguments differ.
     """
     if not isinstance(job, NewJob):
         raise InvalidArgument("set_schedule takes a NewJob; for a task, use task.job(...)")
     for option in sorted(job.fields.keys() & {"uuid", "traceparent"}):
         calls.log.warning("%s: %s has no effect on a schedule, since each run is a new job", job.fields["name"], option)
+    key, board = (cluster.nodes.urls, cluster.board, name), job._board or cluster.board
+    earlier, displaced = _set_for.get(key, (board, None))
+    if board == cluster.board and job._home is not None:
+        if displaced is not None:
+            # What was taken for a leftover is this board's own schedule.
+            yield from _set(cluster, name, *displaced)
+        _set_for[key] = board, None
+    elif board != cluster.board and earlier == board and (yield from _is_left_over(cluster, name, job)):
+        text = "the schedule %r belongs on its task's board %s; delete it on %s, or use Task.schedule to have one on each"
+        calls.log.warning(text, name, board, cluster.board)
+        if (yield from _scheduled_job(cluster.using(board), name, job)) is None:
+            _set_for[key], job = (board, (job, options)), job._with(_board=None)
+    return (yield from _set(cluster, name, job, options))
 
-    if job._board not in (None, cluster.board) and (yield from _has_schedule(cluster, name, job)):
-        # It is from before the task got its board, or from 0.2.0, which ignored that board here.
-        calls.log.warning("the schedule %r belongs on its task's board %s; delete it on %s", name, job._board, cluster.board)
-        if not (yield from _has_schedule(cluster.using(job._board), name, job)):
-            job = job._with(_board=None)
 
+def _set(cluster: Cluster, name: str, job: NewJob, options: ScheduleOptions) -> Call[Schedule]:
     def send(target: Cluster, jobs: list[NewJob]) -> Call[Any]:
         request = Request("POST", f"{_path(target, name)}/set", _fields(options), {"job": jobs[0].encode()}, key=calls.new_key())
         return calls.send(target, request)
@@ -165,6 +192,7 @@ def run_schedule(cluster: Cluster, name: str) -> Call[Job]:
 def delete_schedule(cluster: Cluster, name: str) -> Call[None]:
     """Deletes a schedule. The jobs that it has posted stay."""
     yield from calls.post_once(cluster, f"{_path(cluster, name)}/delete")
+    _set_for.pop((cluster.nodes.urls, cluster.board, name), None)
 
 
 def schedule_times(cluster: Cluster, count: int = 10, **timing: Unpack[Timing]) -> Call[ScheduleTimes]:

@@ -132,6 +132,8 @@ class NewJob:
 
     #: Set for the job of a task that has its own board.
     _board: str | None = None
+    #: That board is from `Task.using`.
+    _is_diverted = False
     #: Set for the job of any task: its app's board, or "" for the default.
     _home: str | None = None
     #: The `max_run` that follows from a task's `timeout`, for a cluster that has time limits.
