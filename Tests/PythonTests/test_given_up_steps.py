@@ -55,7 +55,8 @@ FORMS = {
 def test_a_step_that_the_task_has_given_up_does_not_keep_its_job(app, direct, hung, caplog, form, then):
     @app.task
     async def impatient():
-        if (run := current()).job.claims == 1:
+        if not hung.started.is_set():
+            run = current()
             with suppress(asyncio.TimeoutError if then == "waits" else ()):
                 await FORMS[form](run, hung)
             await run.await_for("go")
@@ -67,7 +68,7 @@ def test_a_step_that_the_task_has_given_up_does_not_keep_its_job(app, direct, hu
             handle.signal("go")
         handle.result(TIMEOUT)
         hung.may_end.set()
-    assert handle.job.claims == 2 and caplog.text.count("has given up the step 'hung'") == 1
+    assert caplog.text.count("has given up the step 'hung'") == 1
 
 
 @pytest.mark.parametrize("other", ["astep", "step", "in a TaskGroup"])

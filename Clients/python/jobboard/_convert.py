@@ -16,6 +16,7 @@ from contextlib import suppress
 from enum import Enum
 from typing import TYPE_CHECKING, Any
 
+from jobboard import _defaults
 from jobboard._core import values
 from jobboard._rules import warn_once
 from jobboard.errors import InvalidArgument, JobboardError
@@ -45,6 +46,9 @@ def _cached_adapter(kind: Any, _spelling: str) -> TypeAdapter[Any]:
 class Type:
     """An annotation. `what` names the value in errors."""
 
+    #: The task asks which fields of a model are set.
+    reads_unset = False
+
     def __init__(self, kind: Any, what: str) -> None:
         require_pydantic()
         self._what, self._is_missing = what, kind is inspect.Parameter.empty
@@ -66,7 +70,7 @@ class Type:
             except InvalidArgument as error:
                 raise InvalidArgument(f"{error}; annotate its parameter to have it converted") from None
             return value
-        return self._compared(*self._plain(value))
+        return self._compared(*self._plain(value), is_argument=True)
 
     def _dumped(self, value: Any, **options: Any) -> Any:
         return self._adapter.dump_python(value, round_trip=True, by_alias=False, warnings=False, **options)
@@ -81,22 +85,30 @@ class Type:
         _refuse_losses(exact, plain, self._what)
         return value, plain
 
-    def _compared(self, value: Any, plain: Any, omits_unset: bool = True) -> Any:
+    def _compared(self, value: Any, plain: Any, omits_unset: bool = True, is_argument: bool = False) -> Any:
         """Reads it back, since making a dataclass checks nothing, and the writer can do more about a misfit than the reader."""
         pairs = list(_pairs(value, arrived := self.load(plain), self._what))
         changes = list(filter(None, itertools.starmap(_change, pairs)))
         if changes and omits_unset:
-            for old, new, _ in pairs:
-                for name in filter(functools.partial(_can_omit, old), _fields(old)):
-                    new.model_fields_set.discard(name)
+            omitted = [(old, new, name) for old, new, _ in pairs for name in _fields(old) if self._omits(old, name)]
+            for _, new, name in omitted:
+                new.model_fields_set.discard(name)
             # The omitted fields may be what tells the members of a union apart.
             with suppress(InvalidArgument):
                 if _are_equal(self.load(lean := self._dumped(arrived, mode="json", exclude_unset=True)), arrived) is not False:
-                    return self._compared(value, lean, omits_unset=False)
+                    lean = self._compared(value, lean, omits_unset=False)
+                    for model, name in dict.fromkeys((type(old), name) for old, _, name in omitted):
+                        _defaults.warn_of_omitted(model, name, is_argument=is_argument)
+                    return lean
         if changes:
             # The last is the innermost.
             warn_once(f"in {self._what}, {changes[-1]}")
         return plain
+
+    def _omits(self, model: Any, name: str) -> bool:
+        if name in model.model_fields_set or not _defaults.is_omitted(type(model), name, reads_unset=self.reads_unset):
+            return False
+        return bool(_are_equal(getattr(model, name, None), _fields(model)[name].get_default(call_default_factory=True)))
 
     def dump_loosely(self, value: Any, omits_unset: bool = False) -> Any:
         """For the results of work that is done: a wrong annotation must not lose them."""
@@ -168,14 +180,6 @@ def _are_equal(first: Any, second: Any) -> bool | None:
     return None
 
 
-def _can_omit(model: Any, name: str) -> bool:
-    """Whether it is unset, and the reader would fill it in alike: not a union's tag, or a field from a factory such as uuid4."""
-    field = _fields(model)[name]
-    is_tag = typing.get_origin(field.annotation) is typing.Literal and len(typing.get_args(field.annotation)) == 1
-    is_fixed = name not in model.model_fields_set and not is_tag and field.default_factory in (None, list, dict, set)
-    return is_fixed and bool(_are_equal(getattr(model, name, None), field.get_default(call_default_factory=True)))
-
-
 def _change(sent: Any, arrived: Any, path: str) -> str | None:
     """What JSON has altered, without the parts. Another type is an error: a subclass, a twin in a union, a date under `Any`."""
     kind, is_text = type(sent).__name__, isinstance(arrived, str) and not isinstance(sent, str | bytes)
@@ -185,7 +189,7 @@ def _change(sent: Any, arrived: Any, path: str) -> str | None:
     if isinstance(sent, Mapping) and isinstance(arrived, Mapping):
         if any(isinstance(new, str) and not isinstance(old, str) for old, new in zip(sent, arrived, strict=False)):
             raise InvalidArgument(f"{path} has keys that would arrive as text; annotate their type")
-    elif _fields(sent) and (names := arrived.model_fields_set - sent.model_fields_set):
+    elif _fields(sent) and (names := arrived.model_fields_set - sent.model_fields_set) and _defaults.choice(type(sent)) != "send":
         return f"unset fields of {kind} arrive as set: {', '.join(sorted(names))}"
     elif hasattr(getattr(sent, "tzinfo", None), "key") and getattr(arrived, "tzinfo", None) != sent.tzinfo:
         return "a time zone arrives as a fixed offset"
@@ -236,7 +240,8 @@ class Converter:
         for index, (name, each) in enumerate(self.signature.parameters.items()):
             # In the order of the kinds, which is that of a signature.
             keys = ((index,), (index, name), (int,), (name,), (str,))[each.kind]
-            found |= dict.fromkeys(keys, annotated(self._function, each.annotation, name))
+            found |= dict.fromkeys(keys, kind := annotated(self._function, each.annotation, name))
+            kind.reads_unset = _defaults.reads_unset(self._function)
         return found
 
     def _apply(self, change: Callable[[Type, Any], Any], args: Sequence[Any], kwargs: Mapping[str, Any]) -> Arguments:

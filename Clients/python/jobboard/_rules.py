@@ -71,11 +71,18 @@ class TaskOptions(JobOptions, RunOptions, total=False):
       refuses a `SecretStr`, and `bytes` that are not UTF-8.
     - A post warns once of other changes, such as a time zone that becomes a fixed offset, or a model's private attributes.
     - Models are written with their field names, and read with those or their aliases.
-    - A model's unset fields are left out of arguments and of steps' results, so they take the worker's defaults. A union's tag
-      and a field from a factory such as `uuid4` are sent, and a task's result has all fields. These arrive as set, with a
-      warning.
     - A result that doesn't match its annotation is stored with a warning. `handle.result()` then raises `InvalidArgument`, and
       `handle.job.result` has the JSON.
+
+    Defaults of models:
+    - An unset field is left out of arguments and of steps' results, so that a partial update arrives as one. The worker fills in
+      its own default, which a worker in another language lacks. A post warns once of that, unless the default is None.
+    - A default is sent if the class's source computes it, as with `os.environ["CURRENCY"]` or `settings.CURRENCY`. So are a
+      union's tag, a value from a factory such as `uuid4`, and all fields of a task's result. They arrive as set, with a warning.
+    - In what seems to be a partial update, a computed default is left out too, with a warning. That is a model with a default of
+      None and no required field, or any model if the task uses `exclude_unset` or `model_fields_set`.
+    - To decide yourself, and end the warnings, set `__jobboard_defaults__` in the class or a base class: "send" sends all
+      defaults, and "omit" leaves out computed ones too. Dataclasses always send all fields.
 
     Changing types:
     - During a deployment, a worker may get details or a stored step that don't fit its annotations. With `convert`, it returns

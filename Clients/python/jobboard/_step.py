@@ -44,6 +44,8 @@ class _Run(Protocol):
     def lost(self) -> bool: ...
     @property
     def _journal(self) -> Journal: ...
+    @property
+    def _reads_unset(self) -> bool: ...
     def _leave_to_another(self, problem: str) -> None: ...
 
 
@@ -76,6 +78,8 @@ class StepCall:
             self._type = None if returns is None else _convert.Type(returns, what)
             if returns is None and context._rules.convert:
                 self._type = _convert.result_of(function, what)
+            if self._type is not None:
+                self._type.reads_unset = context._reads_unset
 
     def __enter__(self) -> StepCall:
         context, self._is_nested = self._context, running_step.get() is not None

@@ -1,0 +1,166 @@
+"""Which of a model's unset fields `convert` sends."""
+
+import enum
+import os
+from dataclasses import dataclass
+from datetime import timedelta
+from decimal import Decimal
+from typing import Annotated, Generic, TypeVar
+
+import jobboard
+import pytest
+from jobboard import _rules, current, errors
+from pydantic import BaseModel, Field, create_model
+
+LIMIT = 5 * 60
+CURRENCY = os.environ.get("NO_SUCH_CURRENCY", "EUR")
+REASSIGNED = 1
+if CURRENCY == "JPY":
+    REASSIGNED = 2
+T = TypeVar("T")
+
+
+class Size(enum.Enum):
+    SMALL = "s"
+
+
+class Config:
+    size, currency = Size.SMALL, "EUR"
+
+
+class Money(BaseModel):
+    amount: int
+    currency: str = CURRENCY
+
+
+class Point(BaseModel):
+    x: int = 0
+
+
+class Literals(BaseModel):
+    id: int
+    none: str | None = None
+    negative: int = -1
+    items: list[str] = ["a"]
+    field: str = Field("a", description=CURRENCY)
+    annotated: Annotated[int, Field(default=1)]
+    factory: list[int] = Field(default_factory=list)
+    member: Size = Size.SMALL
+    decimal: Decimal = Decimal("1.5")
+    span: timedelta = timedelta(seconds=LIMIT)
+    nested: Point = Point()
+
+
+class Computed(BaseModel):
+    id: int
+    none: str | None = os.environ.get("NO_SUCH_VARIABLE")
+    constant: str = CURRENCY
+    reassigned: int = REASSIGNED
+    attribute: str = Config.currency
+    member: Size = Config.size
+    text: str = f"{CURRENCY}!"
+    field: str = Field(default=CURRENCY)
+    annotated: Annotated[str, Field(default=CURRENCY)]
+    decimal: Decimal = Decimal(os.environ.get("NO_SUCH_VARIABLE", "1"))
+    nested: Money = Money(amount=1)
+
+
+class Inherited(Money, Generic[T]):
+    extra: T | None = None
+
+
+@dataclass
+class Basket:
+    prices: list[Money]
+    currency: str = CURRENCY
+
+
+class Patch(BaseModel):
+    note: str | None = None
+    currency: str = CURRENCY
+
+
+class Sent(Patch):
+    __jobboard_defaults__ = "send"
+
+
+class Omitted(Money):
+    __jobboard_defaults__ = "omit"
+
+
+class Change(Money):
+    def changes(self):
+        return self.model_dump(exclude_unset=True)
+
+
+@pytest.fixture(autouse=True)
+def fresh_warnings():
+    _rules.warn_once.cache_clear()
+
+
+def details(value, function=lambda value: None):
+    function.__annotations__ = {"value": type(value)}
+    return jobboard._core.values.decode(jobboard.App(convert=True).task(function).job(value).encode())["details"]["value"]
+
+
+def test_defaults_that_are_the_same_in_every_process_are_left_out():
+    assert details(Literals(id=1)) == {"id": 1}
+
+
+def test_defaults_that_may_differ_are_sent():
+    assert details(Computed(id=1)) == Computed(id=1).model_dump(mode="json")
+
+
+EUROS = {"amount": 1, "currency": "EUR"}
+
+
+@pytest.mark.parametrize(
+    ("value", "plain", "warning"),
+    [
+        (Money(amount=1), EUROS, "unset fields of Money arrive as set: currency"),
+        (Inherited[int](amount=1), EUROS, "arrive as set: currency"),
+        (Basket([Money(amount=1)]), {"prices": [EUROS], "currency": "EUR"}, "arrive as set: currency"),
+        (Point(), {}, "Point.x is unset and not sent, so a worker without this class lacks its default; set __jobboard_"),
+        (create_model("Made", id=(int, ...), currency=(str, CURRENCY))(id=1), {"id": 1}, "Made.currency is unset and not sent"),
+        (Patch(), {}, "Patch.currency is unset and not sent, although a worker may compute another default"),
+        (Sent(), {"note": None, "currency": "EUR"}, ""),
+        (Omitted(amount=1), {"amount": 1}, ""),
+    ],
+)
+def test_a_post_warns_of_what_a_reader_may_miss_unless_the_class_has_chosen(caplog, value, plain, warning):
+    assert details(value) == details(value) == plain
+    assert warning in caplog.text and len(caplog.records) == bool(warning)
+
+
+def helper(value):
+    return value.model_fields_set
+
+
+@pytest.mark.parametrize(
+    "task", [lambda value: value.model_dump(exclude_unset=True), lambda value: [helper(value)], lambda value: value.changes()]
+)
+def test_a_task_that_asks_what_is_set_gets_a_partial_update(caplog, task):
+    assert details(Change(amount=1), task) == {"amount": 1} and "may compute another default" in caplog.text
+
+
+def test_a_step_s_result_has_the_defaults_of_its_first_run(job_board, direct):
+    app = jobboard.App(convert=True)
+
+    @app.task
+    def price():
+        current().step("price", lambda: Money(amount=1), returns=Money)
+        raise jobboard.Retry(3600)
+
+    @app.task
+    def update():
+        helper(current().step("price", lambda: Money(amount=1), returns=Money))
+        raise jobboard.Retry(3600)
+
+    handles = price.post(), update.post()
+    job_board.run_until_idle(app)
+    assert [direct.get(handle).steps[0].value for handle in handles] == [EUROS, {"amount": 1}]
+
+
+def test_a_misspelled_choice_is_refused():
+    with pytest.raises(errors.InvalidArgument, match='must be "send" or "omit"'):
+        details(type("Wrong", (Point,), {"__jobboard_defaults__": True})())
