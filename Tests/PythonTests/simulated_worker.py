@@ -11,7 +11,7 @@ from types import SimpleNamespace
 from jobboard import errors
 from jobboard._core.endings import Abandon, Consume
 from jobboard._core.workflows import Suspend
-from jobboard._worker import solitude
+from jobboard._worker import quarantine
 from jobboard._worker.actions import Activity, Work, WorkerSettings
 from jobboard._worker.core import WorkerCore
 from jobboard._worker.crashes import Crashed
@@ -150,7 +150,7 @@ class World:
         self.after(seconds, lambda: self.tick is tick and self.look())
 
     def look(self):
-        wants_alone, is_busy = self.core.wishes
+        wants_alone, is_busy = self.core.turn_needs
         if self.now < self.others_until:
             assert is_busy or not self.owed, "a claim would be lost with another process's suspect"
             self.turn = Turn.WAIT
@@ -176,7 +176,7 @@ class World:
             if other.run is job:
                 # Without a supervisor, nothing can end a thread.
                 assert not self.settings.is_supervised and self.now >= self.end_of_cleanup(other), "a job has two runs"
-        self.check_solitude(work)
+        self.check_quarantine(work)
         self.started.add(work.job.fence)
         is_isolated = self.settings.is_supervised and (job.is_marked or work.job.lost_claims >= 2)
         is_on_loop = job.is_async and not is_isolated
@@ -185,15 +185,15 @@ class World:
         )
         self.after(0.0001, lambda: self.begin(work))
 
-    def check_solitude(self, work):
+    def check_quarantine(self, work):
         if self.alone is not None and self.alone[0] in self.core.running.values():
             assert self.now >= self.alone[1] or self.alone[0].run.waits_for_jobs, "a job runs beside a suspect"
         if work.job.lost_claims >= 2:
             if self.owed == {work.job.fence} and self.turn is Turn.ALONE:
-                self.alone = work, self.now + solitude._FIRST_LIMIT
+                self.alone = work, self.now + quarantine._FIRST_LIMIT
                 self.seen["alone"] += 1
             else:
-                is_excused = self.now >= solitude._FIRST_LIMIT or any(job.waits_for_jobs for job in self.jobs)
+                is_excused = self.now >= quarantine._FIRST_LIMIT or any(job.waits_for_jobs for job in self.jobs)
                 assert is_excused, "a suspect runs beside other jobs"
 
     def begin(self, work):

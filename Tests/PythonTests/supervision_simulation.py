@@ -13,7 +13,7 @@ from dataclasses import dataclass, replace
 from jobboard._worker.actions import WorkerSettings
 from jobboard._worker.blame import Exit, Running, Snapshot, State
 from jobboard._worker.pool import Pool
-from jobboard._worker.turns import Turn, Wish
+from jobboard._worker.turns import Turn, TurnRequest
 
 #: Seconds: the longest time between steps, that giving jobs back takes, and that a run has faults.
 STEP, GIVING_BACK, STORM = 0.9, 2, 25
@@ -37,7 +37,7 @@ class Process:
         self.world, self.random, self.ready = world, world.random, world.now + world.random.uniform(0, 2)
         self.state, self.exit, self.code, self.pulse, self.expires = State.STARTING, Exit.NONE, None, 0, 0
         self.tasks, self.held, self.lost = [], set(), ()
-        self.wish, self.order, self.turn, self.wants_alone = Wish(), 0, Turn.WAIT, False
+        self.request, self.order, self.turn, self.wants_alone = TurnRequest(), 0, Turn.WAIT, False
         #: Until when the GIL is held, and by which task; None stands for a stuck one.
         self.blocked, self.blocker = 0, None
         self.deadline = self.exits = self.gone = math.inf
@@ -45,7 +45,7 @@ class Process:
 
     def look(self):
         runs = [Running(task.fence, task.deadline, task.is_here, task.has_ended_job) for task in self.tasks]
-        own = self.state, self.exit, self.pulse, self.expires, runs, replace(self.wish)
+        own = self.state, self.exit, self.pulse, self.expires, runs, replace(self.request)
         return Snapshot(*own, self.code, "it crashed", self.lost, self.world.now >= self.gone)
 
     def advance(self, now):
@@ -60,11 +60,11 @@ class Process:
         self.held &= {task.fence for task in self.tasks}
         if self.turn is Turn.ALONE and not self.tasks and self.random.random() < 0.5:
             # Its next suspect may come before the supervisor has seen the turn end.
-            self.turn = self.wish.answer(self.order, False, False)
+            self.turn = self.request.answer(self.order, False, False)
             self.wants_alone = self.world.is_stormy and self.random.random() < 0.5
             self.world.counts["turns"] += 1
         was_alone = self.turn is Turn.ALONE
-        self.turn = self.wish.answer(self.order, self.wants_alone, bool(self.tasks) or self.turn is Turn.SHARED)
+        self.turn = self.request.answer(self.order, self.wants_alone, bool(self.tasks) or self.turn is Turn.SHARED)
         assert self.turn is Turn.ALONE or not was_alone, "a process loses its turn"
         if self.state == State.SERVING and self.deadline == math.inf:
             may_start = self.turn is Turn.SHARED or (self.turn is Turn.ALONE and self.world.is_stormy)

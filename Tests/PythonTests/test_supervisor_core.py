@@ -8,7 +8,7 @@ import pytest
 from jobboard._worker.actions import WorkerSettings
 from jobboard._worker.blame import Exit, Snapshot, State
 from jobboard._worker.pool import Pool
-from jobboard._worker.turns import Wish
+from jobboard._worker.turns import TurnRequest
 from supervision_simulation import World
 
 
@@ -32,7 +32,7 @@ def test_seeded_runs(runs):
 
 
 def seen(state=State.SERVING, exit=Exit.NONE, code=None):
-    return Snapshot(state, exit, 1, 1000 * (state != State.STARTING), [], Wish(), code, "it died")
+    return Snapshot(state, exit, 1, 1000 * (state != State.STARTING), [], TurnRequest(), code, "it died")
 
 
 def end(pool, key, last, others=None):

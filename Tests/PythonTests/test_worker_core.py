@@ -4,14 +4,14 @@ import logging
 from collections import Counter
 
 import pytest
-from jobboard._worker import core, solitude, watch
+from jobboard._worker import core, quarantine, watch
 from jobboard._worker.actions import WorkerSettings
 from simulated_worker import World
 
 
 @pytest.fixture(autouse=True)
 def brisk(monkeypatch):
-    monkeypatch.setattr(solitude, "_FIRST_LIMIT", 3)
+    monkeypatch.setattr(quarantine, "_FIRST_LIMIT", 3)
     logging.disable()
     yield
     logging.disable(logging.NOTSET)
@@ -56,7 +56,7 @@ def test_a_large_process_says_once_that_it_is_replaced(caplog):
         (core.WorkerCore, "_let_run_again", lambda self, _: self._current.clear(), "a job has two runs"),
         (watch, "_BLOCKED", 100, "an innocent job is blamed"),
         (watch.Watch, "_end_of_cleanup", lambda self, work, *_: work.told_to_end + 1, "no time to clean up"),
-        (solitude.Solitude, "is_needed_by", lambda *_: False, "a suspect runs beside other jobs"),
+        (quarantine.Quarantine, "is_needed_by", lambda *_: False, "a suspect runs beside other jobs"),
     ],
 )
 def test_the_simulation_finds_a_mistake(monkeypatch, owner, name, mistake, symptom):

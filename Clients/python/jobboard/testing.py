@@ -28,7 +28,7 @@ from jobboard._core.security import CA_VARIABLE, TOKEN_VARIABLE
 from jobboard._core.values import Duration
 from jobboard._handle import JobHandle
 from jobboard._nodes import Failure, Nodes, find_executable, inherited_environment, wait_for
-from jobboard._worker.worker import MOST_BOARDS, Worker
+from jobboard._worker.worker import MAX_BOARDS, Worker
 from jobboard.errors import JobboardError, NotFound, Unauthorized, Unavailable
 
 _TIMEOUT = 60
@@ -235,13 +235,13 @@ class TestBoard:
         # A task may post to a board that was not known before, or that another worker has served already.
         while served != (boards := sorted({*app.boards, *self._boards()})) or self._are_neglected(served):
             served, ours = boards, [board for board in boards if board.startswith(self.name)]
-            for first in range(0, len(ours), MOST_BOARDS):
-                worker = Worker(app, ours[first : first + MOST_BOARDS], concurrency=concurrency, until_idle=idle)
+            for first in range(0, len(ours), MAX_BOARDS):
+                worker = Worker(app, ours[first : first + MAX_BOARDS], concurrency=concurrency, until_idle=idle)
                 worker._skipped = skipped
                 worker.run()
 
     def _are_neglected(self, boards: list[str]) -> bool:
-        return len(boards) > MOST_BOARDS and any(self.client.using(board=board).explain_claim().job for board in self._boards())
+        return len(boards) > MAX_BOARDS and any(self.client.using(board=board).explain_claim().job for board in self._boards())
 
     def run_schedule(self, app: App, name: str) -> JobHandle[Any]:
         """Posts a schedule's job without waiting for its time, and then runs jobs like `run_until_idle`."""

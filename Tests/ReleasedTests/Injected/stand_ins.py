@@ -6,3 +6,13 @@ from jobboard._nodes import free_port
 def _free_ports(count):
     """It was in `jobboard.testing` of 0.2.0."""
     return [free_port() for _ in range(count)]
+
+
+def __getattr__(name):
+    """Names that the worker of 0.4.0 had. Only tests that ask for them load and patch the worker."""
+    if name not in ("Wish", "solitude"):
+        raise AttributeError(name)
+    from jobboard._worker import core, quarantine, turns
+
+    quarantine.Solitude, core.WorkerCore.wishes = quarantine.Quarantine, core.WorkerCore.turn_needs
+    return turns.TurnRequest if name == "Wish" else quarantine

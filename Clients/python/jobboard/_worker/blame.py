@@ -8,7 +8,7 @@ from collections.abc import Collection
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from jobboard._worker.turns import Wish
+from jobboard._worker.turns import TurnRequest
 
 #: Seconds without a pulse from which a process counts as unresponsive.
 _SILENCE = 2
@@ -50,7 +50,7 @@ class Snapshot:
     #: When its session ends without another heartbeat.
     expires: float
     runs: list[Running]
-    wish: Wish
+    request: TurnRequest
     #: Its exit code, negative for a signal, and the same in words.
     code: int | None = None
     death: str = ""

@@ -49,9 +49,9 @@ def _size(text: str) -> float:
     return float(match[1]) * (1024 << 10 * "kmgt".index(match[2]))
 
 
-def _count(text: str, most: float = math.inf) -> int:
-    if not text.isdecimal() or not 1 <= int(text) <= most:
-        bounds = "a number of at least 1" if most == math.inf else f"between 1 and {most}"
+def _count(text: str, maximum: float = math.inf) -> int:
+    if not text.isdecimal() or not 1 <= int(text) <= maximum:
+        bounds = "a number of at least 1" if maximum == math.inf else f"between 1 and {maximum}"
         raise argparse.ArgumentTypeError(f"must be {bounds}, not {text!r}")
     return int(text)
 

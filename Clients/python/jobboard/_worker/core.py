@@ -16,13 +16,13 @@ from jobboard._worker import watch
 from jobboard._worker.actions import Action, Activity, Work, WorkerSettings
 from jobboard._worker.logs import log
 from jobboard._worker.prefetch import AdaptivePrefetch
-from jobboard._worker.solitude import Solitude
+from jobboard._worker.quarantine import Quarantine
 from jobboard._worker.turns import Turn
 from jobboard.errors import CertificateError, JobboardError, SessionExpired
 from jobboard.models import Job
 
 #: Of one session.
-MOST_CLAIMS = 1000
+MAX_CLAIMS = 1000
 #: Seconds between ticks; that a report waits for running handlers, so that short tasks share one request; and that
 #: finished work gets even after the grace period, since it would run again.
 _TICK, _GATHERING, _LAST_REPORTS = 0.1, 0.002, 2
@@ -34,9 +34,9 @@ class WorkerCore:
     def __init__(self, settings: WorkerSettings, now: float) -> None:
         self._settings, self._quota, size = settings, settings.quota, settings.concurrency
         # Jobs that are being reported and their replacements are in the session at the same time.
-        self.prefetch = AdaptivePrefetch(settings.prefetch, size, MOST_CLAIMS // 2 - size)
-        self._most_replacements = MOST_CLAIMS - size - (settings.prefetch or 0)
-        self.solitude, self.outbox = Solitude(), Outbox("report jobs")
+        self.prefetch = AdaptivePrefetch(settings.prefetch, size, MAX_CLAIMS // 2 - size)
+        self._max_replacements = MAX_CLAIMS - size - (settings.prefetch or 0)
+        self.quarantine, self.outbox = Quarantine(), Outbox("report jobs")
         self._watch = watch.Watch(settings, now)
         self.waiting: deque[Work] = deque()
         #: By the `id` of their job, since a cluster that was re-created hands out the same fences again.
@@ -58,16 +58,17 @@ class WorkerCore:
         self._actions: list[Action] = []
 
     def tick(self, activities: Mapping[Work, Activity], blocked: float, turn: Turn, now: float) -> list[Action]:
-        """Due at `next_tick`. `turn` answers `wishes`; the others are for `Watch.look`."""
+        """Due at `next_tick`. `turn` answers `turn_needs`; the others are for `Watch.look`."""
         for action in self._watch.look(list(self.running.values()), activities, blocked, now):
             if action[0] == "forget":
                 self._give_up(action[1])
             else:
                 self._actions.append(action)
-        self.solitude.turn = turn
+        self.quarantine.turn = turn
         # What they wait for could never run.
-        if now > self.solitude.until or (self.running and all(activities[work].waits_for_jobs for work in self.running.values())):
-            self.solitude.excuse()
+        is_blocked = self.running and all(activities[work].waits_for_jobs for work in self.running.values())
+        if now > self.quarantine.until or is_blocked:
+            self.quarantine.excuse()
         if late := [work for work in self.waiting if now >= self._due(work)]:
             self.prefetch.overshot(now)
             self._abandon(late)
@@ -75,9 +76,9 @@ class WorkerCore:
         return self._advance(now)
 
     @property
-    def wishes(self) -> tuple[bool, bool]:
+    def turn_needs(self) -> tuple[bool, bool]:
         """Whether it wants to be alone, and whether it holds claims or may start a job."""
-        return self.solitude.suspect is not None, not self._is_empty or self.solitude.turn is Turn.SHARED
+        return self.quarantine.suspect is not None, not self._is_empty or self.quarantine.turn is Turn.SHARED
 
     def stop(self, deadline: float) -> None:
         """It takes effect with the next event."""
@@ -99,8 +100,8 @@ class WorkerCore:
         if self._is_idle and not works and self._settings.until_idle is not None:
             self.stop(now + self._settings.grace)
         # The claim has looked for the next suspect.
-        if self._is_empty and self.solitude.turn is Turn.ALONE and not (works and self.solitude.is_needed_by(works[0].job)):
-            self.solitude.end()
+        if self._is_empty and self.quarantine.turn is Turn.ALONE and not (works and self.quarantine.is_needed_by(works[0].job)):
+            self.quarantine.end()
         return self._take(works, now)
 
     def claim_failed(self, error: JobboardError, is_registered: bool, now: float) -> list[Action]:
@@ -163,10 +164,10 @@ class WorkerCore:
 
     def _due(self, work: Work) -> float:
         """When a job that is still waiting goes back to the board."""
-        if work.job is self.solitude.suspect and self.solitude.turn is not Turn.WAIT:
+        if work.job is self.quarantine.suspect and self.quarantine.turn is not Turn.WAIT:
             return work.claimed + (1 if work.job.max_run else math.inf)
         # It would lose its claim with a suspect.
-        return work.claimed + (self.prefetch.longest_wait(work.job) if self.solitude.turn is Turn.SHARED else 0)
+        return work.claimed + (self.prefetch.longest_wait(work.job) if self.quarantine.turn is Turn.SHARED else 0)
 
     def _take(self, works: list[Work], now: float) -> list[Action]:
         self._quota -= len(works)
@@ -178,7 +179,7 @@ class WorkerCore:
         self._start(now)
         if urgent := [work for work in works if work.is_urgent]:
             self.prefetch.rest(now)
-            self._abandon(work for work in urgent if work in self.waiting and work.job is not self.solitude.suspect)
+            self._abandon(work for work in urgent if work in self.waiting and work.job is not self.quarantine.suspect)
         if self._quota <= 0:
             self._retire(is_stuck=False)
         if self.waiting and (due := self._due(self.waiting[0])) < self.next_tick:
@@ -207,19 +208,19 @@ class WorkerCore:
         return actions
 
     def _start(self, now: float) -> None:
-        waiting, solitude = self.waiting, self.solitude
+        waiting, quarantine = self.waiting, self.quarantine
         if self.deadline != math.inf or self.is_over:
             self._abandon(waiting)
-        while waiting and solitude.turn is Turn.SHARED and len(self.running) < self._settings.concurrency:
-            if solitude.is_needed_by(waiting[0].job):
-                solitude.begin(waiting[0].job, now)
+        while waiting and quarantine.turn is Turn.SHARED and len(self.running) < self._settings.concurrency:
+            if quarantine.is_needed_by(waiting[0].job):
+                quarantine.begin(waiting[0].job, now)
             else:
                 self._run(waiting.popleft(), now)
-        if waiting and not self.running and solitude.is_needed_by(job := waiting[0].job):
-            if job is not solitude.suspect:
-                solitude.begin(job, now)
-            if solitude.turn is Turn.ALONE and len(waiting) == 1 and not self.outbox:
-                solitude.begin(job, now)
+        if waiting and not self.running and quarantine.is_needed_by(job := waiting[0].job):
+            if job is not quarantine.suspect:
+                quarantine.begin(job, now)
+            if quarantine.turn is Turn.ALONE and len(waiting) == 1 and not self.outbox:
+                quarantine.begin(job, now)
                 self._run(waiting.popleft(), now)
 
     def _run(self, work: Work, now: float) -> None:
@@ -273,24 +274,24 @@ class WorkerCore:
             self._actions.append(("retire", is_stuck))
 
     def _room(self, extra: int) -> int:
-        if self._is_stopping or self.solitude.turn is not Turn.SHARED:
+        if self._is_stopping or self.quarantine.turn is not Turn.SHARED:
             return 0
         taken = len(self.running) + len(self.waiting) + self.outbox.slots(self._settings.concurrency)
         return int(max(min(self._settings.concurrency + extra - taken, self._quota) - self._claiming - self._replacing, 0))
 
     def _send(self, now: float) -> None:
         endings = self.outbox.take()
-        self._replacing = min(self._room(self.prefetch.extra(now, is_replacing=True)), self._most_replacements)
+        self._replacing = min(self._room(self.prefetch.extra(now, is_replacing=True)), self._max_replacements)
         self._report_sent, self._is_gathering, self._is_idle = now, False, False
         self._actions.append(("report", endings, self._replacing))
 
     def _claim_more(self, now: float) -> None:
-        if self.solitude.turn is Turn.ALONE and self._is_empty:
+        if self.quarantine.turn is Turn.ALONE and self._is_empty:
             # Suspects come in a row, so it keeps the turn for the next job. A claim that waits shows that there is none.
             if not self._claiming:
                 self._claim(1, 0, is_idle=False)
             elif self._claim_wait:
-                self.solitude.end()
+                self.quarantine.end()
         elif not self._claiming and (count := self._room(self.prefetch.extra(now, is_replacing=False))):
             wait = self._settings.until_idle
             if wait is not None and not self._is_empty:

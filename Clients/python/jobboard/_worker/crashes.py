@@ -17,7 +17,7 @@ from jobboard.models import Claim, Job
 
 _COUNT = "$crashes"
 #: The cluster's default for `max_lost_claims`, which also limits crashes.
-_MOST = 16
+_DEFAULT_LIMIT = 16
 
 
 class Crashed(Abandon):
@@ -28,9 +28,9 @@ class Crashed(Abandon):
         self.cause, self.is_marked = cause, False
 
 
-def most_lost_claims(job: Job) -> int:
+def max_lost_claims(job: Job) -> int:
     """0 stands for no limit."""
-    return _MOST if job.max_lost_claims is None else job.max_lost_claims
+    return _DEFAULT_LIMIT if job.max_lost_claims is None else job.max_lost_claims
 
 
 def _count(value: Any) -> int:
@@ -59,7 +59,7 @@ def marked(client: Client, ending: Crashed) -> Ending:
     try:
         job = client.get(ending.claim)
         count = max(_count(job.checkpoint), _count(job.last_progress))
-        is_spent = 0 < most_lost_claims(job) <= count + 1
+        is_spent = 0 < max_lost_claims(job) <= count + 1
         # Only those that crash again and again reach this limit. After a restore, they start over.
         is_spent = is_spent and (count > 0 or ending._fields["failure"] is not None)
         _store(client, ending.claim, job, 1 if is_spent else count + 1)

@@ -38,7 +38,7 @@ ROLE = "alone"
 _CLEANUP = 5
 _HAS_ENDED_JOB = "ended"
 #: Processes for suspects. A crash among hundreds of coroutines must not start as many.
-_MOST_FOR_SUSPECTS = 8
+_MAX_FOR_SUSPECTS = 8
 #: Seconds that a job with `max_run` may wait for a process, and that a process is kept without a job.
 _LONGEST_WAIT, _LONGEST_IDLE = 5, 60
 #: Seconds after which a job with `max_run` leaves a starting process to the next job, and after which the start has failed.
@@ -154,7 +154,7 @@ class Isolation:
                 if (cell := self._take_idle()) is not None:
                     break
                 # Starts take the processor, and a short job may free a process meanwhile.
-                if self._starting < (os.cpu_count() or 1) and (run.rules.isolated or self._busy < _MOST_FOR_SUSPECTS):
+                if self._starting < (os.cpu_count() or 1) and (run.rules.isolated or self._busy < _MAX_FOR_SUSPECTS):
                     break
                 self._changed.wait(0.1)
             self._starting += 1

@@ -3,7 +3,7 @@ from __future__ import annotations
 import time
 
 from jobboard._client import Client
-from jobboard._worker.crashes import most_lost_claims
+from jobboard._worker.crashes import max_lost_claims
 from jobboard.errors import JobboardError
 from jobboard.models import GroupPolicy, Job
 
@@ -23,7 +23,7 @@ class Limits:
         self._known: dict[str, tuple[float, list[GroupPolicy] | None]] = {}
 
     def apply_to(self, job: Job) -> bool:
-        if not self._only_rates and most_lost_claims(job) == job.lost_claims + 1:
+        if not self._only_rates and max_lost_claims(job) == job.lost_claims + 1:
             # It would be trashed without a run if this machine failed.
             return True
         if (group := job.group) is None:

@@ -48,7 +48,7 @@ class Pool:
             actions += self._ended(self._records.pop(key), seen, now) if seen.is_gone else self._look_after(key, seen, now)
         present = {key: snapshots[key] for key in self._records}
         jobless = [key for key, seen in present.items() if seen.state == State.STARTING or seen.exit == Exit.CLEAN]
-        orders = self._turns.orders({key: seen.wish for key, seen in present.items()}, jobless)
+        orders = self._turns.orders({key: seen.request for key, seen in present.items()}, jobless)
         actions += [("order", key, order) for key, order in orders.items()]
         if self._deadline == math.inf and now >= self._next_start:
             actions += self._replenish(present, now)

@@ -9,7 +9,7 @@ from jobboard.models import Job
 
 #: Seconds that a job may wait for a slot if `prefetch` isn't set.
 LONGEST_WAIT = 0.05
-_MOST = 120
+_MAX_SIZE = 120
 #: Seconds without claiming ahead after jobs have waited too long. It doubles if that happens again within `_RELAPSE`.
 _FIRST_REST, _LONGEST_REST, _RELAPSE = 0.25, 60, 10
 
@@ -29,7 +29,7 @@ class AdaptivePrefetch:
 
     def __init__(self, fixed: int | None, concurrency: int, room: int) -> None:
         self._fixed, self.size = fixed, 0
-        self._step, self._most = min(concurrency, 8), max(min(room, _MOST), 0)
+        self._step, self._max_size = min(concurrency, 8), max(min(room, _MAX_SIZE), 0)
         #: Moving averages, in seconds.
         self._task, self._round_trip = math.inf, 0.0
         #: The longest since the last claim.
@@ -70,7 +70,7 @@ class AdaptivePrefetch:
         elif self._wait > LONGEST_WAIT / 2:
             self.size = self.size * 3 // 4
         elif got and self._wait < LONGEST_WAIT / 4:
-            self.size = min(self.size + self._step, self._most)
+            self.size = min(self.size + self._step, self._max_size)
         # A slow cluster is no reason to hold jobs that can't start in time.
         round_trip, self._wait = min(round_trip, LONGEST_WAIT / 2), 0
         self._round_trip += (round_trip - self._round_trip) / 8 if self._round_trip else round_trip

@@ -13,11 +13,11 @@ from typing import Any
 from jobboard._client import Client, Session
 from jobboard._core.ledger import Ledger
 from jobboard._worker.blame import Exit, Running, Snapshot, State
-from jobboard._worker.core import MOST_CLAIMS
-from jobboard._worker.turns import Turn, Wish
+from jobboard._worker.core import MAX_CLAIMS
+from jobboard._worker.turns import Turn, TurnRequest
 
 _PULSE, _STATE, _EXIT, _EXPIRES, _SERIAL, _VOUCHED, _VOUCHED_SERIAL, _TICKET, _QUIET, _ORDER, _TEXT_BYTES, _FIRST_RUN = range(12)
-_NUMBERS = _FIRST_RUN + 3 * MOST_CLAIMS
+_NUMBERS = _FIRST_RUN + 3 * MAX_CLAIMS
 _BYTES = 1 << 20
 
 
@@ -40,11 +40,11 @@ class SharedStatus:
         self._memory = mmap.mmap(file, _BYTES)
         self._numbers = memoryview(self._memory)[: 8 * _NUMBERS].cast("d")
         #: Each has a run's fence, negated if it is isolated; its deadline; and the fence again if the task has ended the claim.
-        self._offsets = range(_FIRST_RUN, _FIRST_RUN + 3 * min(runs, MOST_CLAIMS), 3)
+        self._offsets = range(_FIRST_RUN, _FIRST_RUN + 3 * min(runs, MAX_CLAIMS), 3)
         self._free = list(self._offsets)
         self._taken: dict[int, int] = {}
         self._ledger: Ledger | None = None
-        self._wish = Wish()
+        self._request = TurnRequest()
 
     # The worker's side.
 
@@ -76,8 +76,8 @@ class SharedStatus:
 
     def turn(self, wants_alone: bool, is_busy: bool) -> Turn:
         """`is_busy`: this process runs jobs, or may start one before it asks again."""
-        turn = self._wish.answer(int(self._numbers[_ORDER]), wants_alone, is_busy)
-        self._numbers[_TICKET], self._numbers[_QUIET] = self._wish.ticket, self._wish.quiet
+        turn = self._request.answer(int(self._numbers[_ORDER]), wants_alone, is_busy)
+        self._numbers[_TICKET], self._numbers[_QUIET] = self._request.ticket, self._request.quiet
         return turn
 
     def enter(self, key: int, fence: int, deadline: float, is_here: bool) -> None:
@@ -104,8 +104,8 @@ class SharedStatus:
         rows = (numbers[offset : offset + 3].tolist() for offset in self._offsets if numbers[offset])
         runs = [Running(abs(int(fence)), deadline, fence > 0, abs(fence) == ended) for fence, deadline, ended in rows if fence]
         expires = max(numbers[_EXPIRES], numbers[_VOUCHED] if numbers[_VOUCHED_SERIAL] == numbers[_SERIAL] else 0)
-        wish = Wish(int(numbers[_TICKET]), int(numbers[_QUIET]))
-        return Snapshot(State(int(numbers[_STATE])), Exit(int(numbers[_EXIT])), numbers[_PULSE], expires, runs, wish)
+        request = TurnRequest(int(numbers[_TICKET]), int(numbers[_QUIET]))
+        return Snapshot(State(int(numbers[_STATE])), Exit(int(numbers[_EXIT])), numbers[_PULSE], expires, runs, request)
 
     def access(self) -> Access | None:
         """None if there is no session yet, or it is being replaced."""

@@ -1,6 +1,6 @@
 """How the processes of one worker take turns, so that a job that may have caused a crash is the worker's only job.
 
-Each process shows a `Wish`, and the supervisor answers with an order: `_FREE`, the number of a round in which the process
+Each process shows a `TurnRequest`, and the supervisor answers with an order: `_FREE`, the number of a round in which the process
 must wait, 0 if it is next, or its negated ticket if it is alone. Either side may see the other's numbers late.
 """
 
@@ -26,7 +26,7 @@ class Turn(enum.Enum):
 
 
 @dataclass
-class Wish:
+class TurnRequest:
     #: Odd while the process wants to be alone, and new for each request.
     ticket: int = 0
     #: The last order that it has followed without being busy.
@@ -47,15 +47,16 @@ class Turns:
         self._queue: list[tuple[int, int]] = []
         self._round, self._is_granted = _FREE, False
 
-    def orders(self, wishes: Mapping[int, Wish], jobless: Collection[int]) -> dict[int, int]:
+    def orders(self, requests: Mapping[int, TurnRequest], jobless: Collection[int]) -> dict[int, int]:
         """`jobless`: processes that read an order before their first job, or have run their last."""
-        asking, before = [(key, wish.ticket) for key, wish in wishes.items() if wish.ticket % 2], self._queue[:1]
+        asking, before = [(key, request.ticket) for key, request in requests.items() if request.ticket % 2], self._queue[:1]
         self._queue = [each for each in dict.fromkeys(self._queue + asking) if each in asking]
         if not self._queue:
-            return dict.fromkeys(wishes, _FREE)
+            return dict.fromkeys(requests, _FREE)
         first, ticket = self._queue[0]
         if self._queue[:1] != before:
             self._round, self._is_granted = self._round + 1, False
         else:
-            self._is_granted |= all(key == first or key in jobless or wish.quiet == self._round for key, wish in wishes.items())
-        return dict.fromkeys(wishes, self._round) | {first: -ticket if self._is_granted else 0}
+            others = (request for key, request in requests.items() if key != first and key not in jobless)
+            self._is_granted |= all(request.quiet == self._round for request in others)
+        return dict.fromkeys(requests, self._round) | {first: -ticket if self._is_granted else 0}

@@ -23,7 +23,7 @@ from jobboard._core.values import Duration
 from jobboard._worker import crashes, logs, outcomes
 from jobboard._worker.actions import Action, Work, WorkerSettings
 from jobboard._worker.blame import State
-from jobboard._worker.core import MOST_CLAIMS, WorkerCore
+from jobboard._worker.core import MAX_CLAIMS, WorkerCore
 from jobboard._worker.limits import Limits
 from jobboard._worker.prefetch import UNSET, Unset
 from jobboard._worker.run import Run
@@ -35,7 +35,7 @@ from jobboard.models import Job
 if TYPE_CHECKING:
     from jobboard._worker.child import Supervision
 
-MOST_BOARDS = 16
+MAX_BOARDS = 16
 DEFAULT_GRACE = Unset(30)
 
 
@@ -75,12 +75,12 @@ class Worker:
         grace: Duration = DEFAULT_GRACE,
         until_idle: Duration | None = None,
     ) -> None:
-        if concurrency < 1 or prefetch < 0 or concurrency + prefetch > MOST_CLAIMS:
-            raise InvalidArgument(f"concurrency must be at least 1, prefetch at least 0, and their sum at most {MOST_CLAIMS}")
+        if concurrency < 1 or prefetch < 0 or concurrency + prefetch > MAX_CLAIMS:
+            raise InvalidArgument(f"concurrency must be at least 1, prefetch at least 0, and their sum at most {MAX_CLAIMS}")
         boards = app.boards if boards is None else boards
         self._boards = dict(boards) if isinstance(boards, Mapping) else dict.fromkeys(values.strings(boards), 1)
-        if not 1 <= len(self._boards) <= MOST_BOARDS:
-            raise InvalidArgument(f"a worker serves 1 to {MOST_BOARDS} boards, not {len(self._boards)}")
+        if not 1 <= len(self._boards) <= MAX_BOARDS:
+            raise InvalidArgument(f"a worker serves 1 to {MAX_BOARDS} boards, not {len(self._boards)}")
         self._app, self._who = app, who or None
         ahead = None if isinstance(prefetch, Unset) else int(prefetch)
         idle = None if until_idle is None else values.seconds(until_idle, "until_idle")
@@ -212,7 +212,7 @@ class WorkerLoop:
                 self._supervision.status.advance(State.STUCK if is_stuck else State.RETIRED)
 
     def _tick(self) -> None:
-        core, (wants_alone, is_busy) = self._core, self._core.wishes
+        core, (wants_alone, is_busy) = self._core, self._core.turn_needs
         turn = Turn.ALONE if wants_alone else Turn.SHARED
         if self._supervision is not None:
             self._supervision.tend(self._client, self._session)

@@ -19,7 +19,7 @@ FRESHNESS = 0.1
 _KIND = "kombu-binding"
 #: A binding's job is never ready, so it sets off no alert about waiting jobs.
 _NEVER = "9999-01-01T00:00:00Z"
-_MOST_TABLES = 1000
+_MAX_TABLES = 1000
 
 
 @dataclass(frozen=True)
@@ -77,7 +77,7 @@ class Bindings:
             until, board = time.monotonic() + FRESHNESS, self._board(exchange)
             stored = [job.details for job in board.jobs()] + [each.details for each in board.entities() if each.kind == _KIND]
             table = [binding for binding in map(_parsed, stored) if binding is not None]
-            if len(self._tables) >= _MOST_TABLES:
+            if len(self._tables) >= _MAX_TABLES:
                 self._tables.clear()
             self._tables[exchange] = until, table
         return table

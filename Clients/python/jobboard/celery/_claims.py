@@ -16,8 +16,8 @@ from jobboard.celery._settings import Settings
 from jobboard.errors import JobboardError, SessionExpired
 from jobboard.models import Job
 
-MOST_PER_CLAIM = 100
-_MOST_PER_SESSION = 1000
+MAX_PER_CLAIM = 100
+_MAX_PER_SESSION = 1000
 #: Seconds between two batches, which lets acknowledgements gather.
 _PACE = 0.005
 #: Seconds until unused sessions are closed. Not all programs close their connections.
@@ -61,10 +61,10 @@ class Claims:
 
     def _reserve(self, count: int) -> Session:
         with self._changed:
-            self._changed.wait_for(lambda: len(self._endings) < _MOST_PER_SESSION or self.is_closed)
+            self._changed.wait_for(lambda: len(self._endings) < _MAX_PER_SESSION or self.is_closed)
             if self.is_closed:
                 raise SessionExpired("the connection is closed")
-            session = next((each for each, load in self._loads.items() if load + count <= _MOST_PER_SESSION), None)
+            session = next((each for each, load in self._loads.items() if load + count <= _MAX_PER_SESSION), None)
             session = session or self._settings.client.session(ttl=self._settings.ttl, on_lost=self._on_lost)
             self._loads[session] = self._loads.get(session, 0) + count
             if not self._has_thread:

@@ -12,7 +12,7 @@ from typing import Any, Protocol
 from jobboard._core.calls import DENIED, TRANSIENT, WAIT_SLICE, log
 from jobboard._core.endings import Abandon, Ending
 from jobboard.celery import _celery
-from jobboard.celery._claims import MOST_PER_CLAIM, Claims, Held
+from jobboard.celery._claims import MAX_PER_CLAIM, Claims, Held
 from jobboard.celery._messages import Address
 from jobboard.celery._routes import Routes
 from jobboard.celery._settings import Settings
@@ -184,9 +184,9 @@ class Intake:
                     for held, _ in self._take_waiting():
                         self._link.claims.end(held, Abandon(held.job, unstarted=True))
                     break
-                limit = MOST_PER_CLAIM if no_ack or not self.prefetch_count else self.prefetch_count - len(self.unacked)
+                limit = MAX_PER_CLAIM if no_ack or not self.prefetch_count else self.prefetch_count - len(self.unacked)
                 if (room := limit - len(self._waiting[no_ack])) > 0:
-                    return min(room, MOST_PER_CLAIM)
+                    return min(room, MAX_PER_CLAIM)
                 self._has_room.wait(WAIT_SLICE)
             self._claiming.discard(source)
             return 0

@@ -25,7 +25,7 @@ from kombu.utils import json as kombu_json
 
 GROUP, FENCE, REVOKED = "jobboard_group", "jobboard_fence", "jobboard_revoked"
 #: Before compression. It keeps a small job from unpacking to gigabytes.
-_MOST_BYTES = 64 << 20
+_MAX_BYTES = 64 << 20
 _PACKED = "kombu_zlib"
 _TAG = re.compile(r"[A-Za-z0-9._:=/-]{1,64}")
 _BARE_KEYS = frozenset(("args", "kwargs", "headers", "expires"))
@@ -118,8 +118,8 @@ class Outgoing:
             whole = kombu_json.dumps(envelope).encode()
         except (TypeError, ValueError, RecursionError) as error:
             raise EncodeError(f"the headers and options of {self} can't be encoded as JSON: {error}") from None
-        if len(whole) > _MOST_BYTES:
-            raise self._too_large(f"{len(whole)} bytes", _MOST_BYTES)
+        if len(whole) > _MAX_BYTES:
+            raise self._too_large(f"{len(whole)} bytes", _MAX_BYTES)
         packed = values.encode({_PACKED: base64.b64encode(zlib.compress(whole)).decode()})
         if plain is not None and len(plain) < len(packed):
             return plain
@@ -193,7 +193,7 @@ def incoming(job: Job, queue: str, tag: str, channel: Any, settings: Settings) -
 def envelope_of(job: Job, queue: str, settings: Settings) -> Any:
     details = {} if job.details is None else job.details
     if isinstance(details, dict) and _PACKED in details:
-        details = kombu_json.loads(zlib.decompressobj().decompress(base64.b64decode(details[_PACKED]), _MOST_BYTES))
+        details = kombu_json.loads(zlib.decompressobj().decompress(base64.b64decode(details[_PACKED]), _MAX_BYTES))
     if isinstance(details, dict) and "content-type" in details:
         return details | ({"body": base64.b64decode(details["body"])} if details.get("body_encoding") == "base64" else {})
     is_bare = isinstance(details, dict) and _BARE_KEYS.issuperset(details)

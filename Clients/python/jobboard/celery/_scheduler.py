@@ -38,8 +38,8 @@ class Scheduler(beat.PersistentScheduler):  # type: ignore[misc]
         ordinary.install_default_entries(ordinary.schedule)
         entries: dict[str, Any] = ordinary.schedule
         if self.connection.transport.driver_type == "jobboard":
-            most = self.app.conf.broker_connection_max_retries
-            left = retry_over_time(self._store_all, TRANSIENT, (entries,), errback=_report, max_retries=most or None)
+            retries = self.app.conf.broker_connection_max_retries
+            left = retry_over_time(self._store_all, TRANSIENT, (entries,), errback=_report, max_retries=retries or None)
         else:
             left = dict.fromkeys(entries, "the broker is not jobboard")
         for name, reason in left.items():

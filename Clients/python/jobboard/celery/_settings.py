@@ -32,11 +32,11 @@ def digest(text: str) -> str:
     return hashlib.sha256(text.encode(errors="surrogatepass")).hexdigest()[:16]
 
 
-def fitted(text: str, forbidden: re.Pattern[str], most_bytes: int) -> str:
+def fitted(text: str, forbidden: re.Pattern[str], max_bytes: int) -> str:
     """The text itself if it is acceptable. Otherwise a hash keeps it apart from others that look the same once escaped."""
-    if text and not forbidden.search(text) and len(text.encode()) <= most_bytes:
+    if text and not forbidden.search(text) and len(text.encode()) <= max_bytes:
         return text
-    return f"{forbidden.sub('_', text).encode()[: most_bytes - 17].decode(errors='ignore')}-{digest(text)}"
+    return f"{forbidden.sub('_', text).encode()[: max_bytes - 17].decode(errors='ignore')}-{digest(text)}"
 
 
 def job_name(text: str) -> str:

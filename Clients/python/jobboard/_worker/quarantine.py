@@ -12,7 +12,7 @@ _SUSPICIOUS = 2
 _FIRST_LIMIT = 60
 
 
-class Solitude:
+class Quarantine:
     """A job that keeps losing claims may be killing the whole container, so it runs as the worker's only job."""
 
     def __init__(self) -> None:
