@@ -35,6 +35,7 @@ class Posted:
     is_urgent: bool = False
     waits_for_jobs: bool = False
     lost_claims: int = 0
+    max_lost_claims: int | None = None
     not_before: float = 0
     #: Seconds for which each of its next runs suspends it. With 0, the report's own claim may bring it back.
     suspensions: tuple[float, ...] = ()
@@ -83,6 +84,7 @@ class World:
             job.blocks_loop = job.is_async and self.settings.is_supervised and job.needs > 1 and pick.random() < 0.5
             job.is_urgent, job.waits_for_jobs = pick.random() < 0.2, pick.random() < 0.1
             job.lost_claims, job.not_before = pick.choice([0, 0, 0, 1, 2]), pick.choice([0, 0, pick.random()])
+            job.max_lost_claims = pick.choice([None, 4])
         return job
 
     def run(self):
@@ -227,6 +229,7 @@ class World:
                 job.claim = Job.__new__(Job)
                 vars(job.claim).update(uuid=job.uuid, board="b", name="t", owner="w", state="CLAIMED", fence=next(self.order))
                 vars(job.claim).update(lost_claims=job.lost_claims, max_run=None if job.timeout == INF else job.timeout + 15)
+                vars(job.claim).update(max_lost_claims=job.max_lost_claims)
                 works.append(Work(job.claim, job, job.timeout, job.is_async, job.is_urgent))
                 if job.claim.max_run:
                     self.after(job.claim.max_run, lambda job=job, claim=job.claim: job.claim is claim and self.overrun(job))

@@ -12,6 +12,7 @@ from simulated_worker import World
 @pytest.fixture(autouse=True)
 def brisk(monkeypatch):
     monkeypatch.setattr(quarantine, "_FIRST_LIMIT", 3)
+    monkeypatch.setattr(quarantine, "_BRIEF_LIMIT", 3)
     logging.disable()
     yield
     logging.disable(logging.NOTSET)

@@ -14,8 +14,10 @@ Stopping a task:
 Crashed and replaced processes:
 - When a process crashes, its isolated tasks are killed with it, without cleanup.
 - A job that has lost two claims, as when it gets its whole container killed, runs as the only job in all of the worker's
-  processes. Other jobs are held back for at most a minute before it starts, and a minute after; each further lost claim doubles
-  both. They also go on if a task waits for a result.
+  processes. Such jobs together hold others back for at most 24 s, and then run beside them for at least a minute.
+- Once one of them has lost half of its `max_lost_claims`, each gets its own turn, and the worker logs a warning. Other jobs are
+  held back for up to a minute before it starts, and a minute after; each lost claim beyond the second doubles both. They also go
+  on if a task waits for a result.
 - If importing the app binds a port or takes a lock, isolated tasks fail, and a replacement waits for the old process to end.
 - Four replaced processes may be finishing their tasks at once, or `--processes` if that is more. Beyond that, the oldest with a
   stuck task is killed, and its other jobs run again isolated. If none is stuck, the replacement waits.

@@ -15,4 +15,6 @@ def __getattr__(name):
     from jobboard._worker import core, quarantine, turns
 
     quarantine.Solitude, core.WorkerCore.wishes = quarantine.Quarantine, core.WorkerCore.turn_needs
+    # The simulated jobs lack this field, which the core reads now.
+    quarantine.max_lost_claims = lambda job: getattr(job, "max_lost_claims", None)
     return turns.TurnRequest if name == "Wish" else quarantine

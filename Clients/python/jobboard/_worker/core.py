@@ -36,7 +36,7 @@ class WorkerCore:
         # Jobs that are being reported and their replacements are in the session at the same time.
         self.prefetch = AdaptivePrefetch(settings.prefetch, size, MAX_CLAIMS // 2 - size)
         self._max_replacements = MAX_CLAIMS - size - (settings.prefetch or 0)
-        self.quarantine, self.outbox = Quarantine(), Outbox("report jobs")
+        self.quarantine, self.outbox = Quarantine(now), Outbox("report jobs")
         self._watch = watch.Watch(settings, now)
         self.waiting: deque[Work] = deque()
         #: By the `id` of their job, since a cluster that was re-created hands out the same fences again.
@@ -64,11 +64,8 @@ class WorkerCore:
                 self._give_up(action[1])
             else:
                 self._actions.append(action)
-        self.quarantine.turn = turn
-        # What they wait for could never run.
-        is_blocked = self.running and all(activities[work].waits_for_jobs for work in self.running.values())
-        if now > self.quarantine.until or is_blocked:
-            self.quarantine.excuse()
+        is_blocked = bool(self.running) and all(activities[work].waits_for_jobs for work in self.running.values())
+        self.quarantine.tick(turn, is_blocked, now)
         if late := [work for work in self.waiting if now >= self._due(work)]:
             self.prefetch.overshot(now)
             self._abandon(late)
@@ -165,7 +162,7 @@ class WorkerCore:
     def _due(self, work: Work) -> float:
         """When a job that is still waiting goes back to the board."""
         if work.job is self.quarantine.suspect and self.quarantine.turn is not Turn.WAIT:
-            return work.claimed + (1 if work.job.max_run else math.inf)
+            return work.claimed + self.quarantine.longest_wait(work.job)
         # It would lose its claim with a suspect.
         return work.claimed + (self.prefetch.longest_wait(work.job) if self.quarantine.turn is Turn.SHARED else 0)
 
@@ -173,6 +170,7 @@ class WorkerCore:
         self._quota -= len(works)
         for work in works:
             work.claimed = self._last_job = now
+            self.quarantine.claimed(work.job, now)
         self.waiting += works
         if self._is_retired:
             self._abandon(works)
@@ -220,7 +218,7 @@ class WorkerCore:
             if job is not quarantine.suspect:
                 quarantine.begin(job, now)
             if quarantine.turn is Turn.ALONE and len(waiting) == 1 and not self.outbox:
-                quarantine.begin(job, now)
+                quarantine.begin(job, now, is_starting=True)
                 self._run(waiting.popleft(), now)
 
     def _run(self, work: Work, now: float) -> None:

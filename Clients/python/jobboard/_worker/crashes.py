@@ -17,7 +17,7 @@ from jobboard.models import Claim, Job
 
 _COUNT = "$crashes"
 #: The cluster's default for `max_lost_claims`, which also limits crashes.
-_DEFAULT_LIMIT = 16
+DEFAULT_MAX_LOST_CLAIMS = 16
 
 
 class Crashed(Abandon):
@@ -30,7 +30,7 @@ class Crashed(Abandon):
 
 def max_lost_claims(job: Job) -> int:
     """0 stands for no limit."""
-    return _DEFAULT_LIMIT if job.max_lost_claims is None else job.max_lost_claims
+    return DEFAULT_MAX_LOST_CLAIMS if job.max_lost_claims is None else job.max_lost_claims
 
 
 def _count(value: Any) -> int:
