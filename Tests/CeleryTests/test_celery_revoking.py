@@ -6,7 +6,11 @@ import pytest
 from celery.exceptions import TaskRevokedError
 from celery.result import GroupResult
 from celery_processes import Shop
+from jobboard import NewJob
+from jobboard._core import calls
+from jobboard._core.forking import PerProcess
 from jobboard._nodes import TIMEOUT, wait_for
+from jobboard.celery import _delayed, _revoking
 from jobboard.testing import LocalCluster
 
 HOUR = 3600
@@ -100,3 +104,55 @@ def test_a_worker_that_never_heard_the_command_reports_the_task_as_revoked(tmp_p
         shop.start("control", "revoke", retried.id).popen.wait(TIMEOUT)
         wait_for(lambda: not shop.board.count(), "an empty board")
         assert [len(shop.runs(each)) for each in (task, "part", "body", retried)] == [0, 0, 0, 1]
+
+
+@pytest.fixture
+def listings(monkeypatch):
+    """The answers to the requests that list jobs."""
+    answers, send = [], calls.send
+
+    def watched(cluster, request, **options):
+        answer = yield from send(cluster, request, **options)
+        if request.method == "GET" and request.path.endswith("/jobs") and "kombu." not in request.path:
+            answers.append(answer["jobs"])
+        return answer
+
+    monkeypatch.setattr(calls, "send", watched)
+    monkeypatch.setattr(_revoking, "_delayed_tasks", PerProcess(_delayed.DelayedTasks))
+    monkeypatch.setattr(_delayed, "_LOOP_GAP", HOUR)
+    monkeypatch.setattr(_delayed, "_INDEX_LIFETIME", HOUR)
+    return answers
+
+
+def add_backlog(broker, count):
+    for first in range(0, count, 1000):
+        broker.board().post_many([NewJob("add", tags=[f"id:other-{first + index}"], delay=HOUR) for index in range(1000)])
+
+
+@pytest.mark.parametrize(("ids", "backlog"), [(20, 3000), pytest.param(500, 20_000, marks=pytest.mark.long)])
+def test_many_ids_take_one_pass_over_the_delayed_tasks(broker, listings, ids, backlog):
+    app = broker.app()
+    add_backlog(broker, backlog)
+    app.control.revoke([app.send_task("add", countdown=HOUR).id for _ in range(ids)])
+    assert broker.board().count("TRASHED") == ids
+    assert sum(map(len, listings)) == backlog + ids and len(listings) <= backlog // 500
+
+
+def test_a_loop_of_revokes_reads_the_backlog_once_and_still_finds_new_tasks(broker, listings):
+    app = broker.app()
+    add_backlog(broker, 5000)
+    earlier = [app.send_task("add", countdown=HOUR) for _ in range(20)]
+    earlier[0].revoke()
+    # A single one is not worth a download.
+    assert sum(map(len, listings)) == 1
+    for result in earlier[1:10]:
+        result.revoke()
+    listings.clear()
+    for result in earlier[10:]:
+        result.revoke()
+        app.send_task("add", countdown=HOUR).revoke()
+    assert len(listings) == 20 and sum(map(len, listings)) < 1000
+    behind = app.send_task("add", countdown=HOUR)
+    add_backlog(broker, 2000)
+    app.control.revoke([behind.id, earlier[-1].id])
+    assert broker.board().count("TRASHED") == 31

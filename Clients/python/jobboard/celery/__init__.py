@@ -32,6 +32,8 @@ Celery's boards:
 Revoked tasks:
 - When `revoke` cancels a delayed task, it posts a copy that the next worker discards. That updates the result, ends the task's
   chord and sends `task_revoked`. Without the role `cancel`, it logs a warning instead.
+- For up to 8 ids, `revoke` searches the queues that have delayed tasks. For more, also in a loop, it downloads each such queue
+  once, and remembers the ids of its delayed tasks for a minute.
 - A revoke with a `destination` or by stamped headers reaches only the workers' memory. So does one that comes before the task or
   its retry is published.
 

@@ -2,17 +2,20 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Iterator
 from contextlib import suppress
 
 from jobboard._core import calls, values
+from jobboard._core.forking import PerProcess
+from jobboard.celery._delayed import DelayedTasks
 from jobboard.celery._messages import REVOKED, Address, Outgoing, envelope_of, tag_for
 from jobboard.celery._routes import Routes
 from jobboard.celery._settings import Settings
 from jobboard.errors import InvalidArgument, JobboardError, NotFound, Unclaimable
 from jobboard.models import Job
 from kombu.utils.functional import maybe_list
+
+_delayed_tasks = PerProcess(DelayedTasks)
 
 
 def cancel_revoked(message: Outgoing, routes: Routes, settings: Settings) -> None:
@@ -35,11 +38,9 @@ def cancel_revoked(message: Outgoing, routes: Routes, settings: Settings) -> Non
 def _delayed(ids: list[str], settings: Settings) -> Iterator[Job]:
     client = settings.client
     limited = client._transport.run(calls.caller(client._cluster)).get("boards")
-    for board in limited or [each.board for each in client.boards() if each.unclaimed > each.ready]:
-        for task in ids if board.startswith(settings.prefix) and not board.startswith(settings.bindings_board("")) else ():
-            jobs = client.using(board=board).jobs(tag=tag_for(task), state="UNCLAIMED")
-            # One that is about to be claimed is left to its worker, which a cancel would make reconnect.
-            yield from (job for job in jobs if job.not_before and job.not_before.timestamp() > time.time() + 1)
+    boards = limited or [each.board for each in client.boards() if each.unclaimed > each.ready]
+    ours = [board for board in boards if board.startswith(settings.prefix) and not board.startswith(settings.bindings_board(""))]
+    return _delayed_tasks.get().find(client, ours, set(map(tag_for, ids)))
 
 
 def _cancel(job: Job, routes: Routes, settings: Settings) -> None:
