@@ -127,7 +127,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     is_supervised = arguments is None or options.processes > 1
     try:
         set_up_logs = functools.partial(logs.configure, options.log_level, has_level)
-        return command.work(load, set_up_logs, options, [sys.executable, *again] if is_supervised else None, afresh=False)
+        return command.work(load, set_up_logs, options, [sys.executable, *again] if is_supervised else None)
     except JobboardError as error:
         print(f"jobboard-worker: {without_tokens(str(error))}", file=sys.stderr)
         return command.exit_code(error)

@@ -19,14 +19,14 @@ from jobboard._app import App
 from jobboard._core import durations
 from jobboard._core.calls import DENIED, TRANSIENT
 from jobboard._core.security import CA_VARIABLE, TOKEN_VARIABLE, _load_authorities, _load_token
-from jobboard._worker import isolation, logs, processes
+from jobboard._worker import isolation, logs, processes, supervisor
 from jobboard._worker.actions import WorkerSettings
 from jobboard._worker.child import Supervision
 from jobboard._worker.pool import INVALID, NO_ACCESS, UNAVAILABLE
 from jobboard._worker.prefetch import UNSET
 from jobboard._worker.processes import Command
+from jobboard._worker.shared_status import SharedStatus
 from jobboard._worker.signals import handling_stops, share_own_stops
-from jobboard._worker.supervisor import supervise, supervise_afresh
 from jobboard._worker.worker import DEFAULT_GRACE, Worker, grace_seconds
 from jobboard.errors import InvalidArgument, JobboardError
 
@@ -103,12 +103,15 @@ def _export_credentials(options: Namespace, has_children: bool) -> None:
 
 
 def work(
-    load: Callable[[], App], set_up_logs: Callable[[], None], options: Namespace, again: Sequence[str] | None, afresh: bool
+    load: Callable[[], App],
+    set_up_logs: Callable[[], None],
+    options: Namespace,
+    again: Sequence[str] | None,
+    supervise: Callable[[Command, WorkerSettings], int] = supervisor.supervise,
 ) -> int:
     """Runs the worker, and returns its exit code. `load` imports the app; only processes that run tasks call it.
 
     `again`: the command line that leads here in another process. Without one, the tasks run in this process.
-    `afresh`: this process has imported an app, and nothing in it is needed afterwards.
     """
     if (role := processes.role()) is None:
         _export_credentials(options, again is not None and os.name == "posix")
@@ -116,14 +119,17 @@ def work(
     quota, memory = options.max_jobs_per_process or math.inf, options.max_memory or math.inf
     times = options.ttl, grace_seconds(options.grace), options.until_idle
     settings = WorkerSettings(options.concurrency, *times, processes=options.processes, quota=quota, memory=memory)
+    logs.name_jobs()
     if role is None and again is not None and (os.name == "posix" or options.processes > 1):
         set_up_logs()
         if os.name != "posix":
             return _restart_plainly([*again, "--processes=1"], options.processes)
-        return (supervise_afresh if afresh else supervise)(command, settings)
+        return supervise(command, settings)
     if role is not None and options.processes == 1:
         share_own_stops(role.supervisor)
-    logs.name_jobs()
+    if role is not None and role.name == processes.FIRST:
+        # Whatever fails from here on is not for something that the supervisor holds.
+        SharedStatus(role.channel, 0).pulse()
     logs.show_prints_at_once()
     app = load()
     if role is not None:

@@ -29,6 +29,8 @@ class Pool:
         self._last_return = self._next_start = 0.0
         self._starts = self._crashes = self._interrupts = self.exit_code = 0
         self._has_loaded = self._has_served = False
+        #: The first process has ended before it reached the worker's code, which the supervisor has reached.
+        self.has_failed_early = False
         #: The end of the grace period, once the worker is stopping.
         self._deadline = math.inf
 
@@ -97,6 +99,7 @@ class Pool:
         if not self._has_loaded or -code in record.forwarded or (last.exit and code in (INVALID, UNAVAILABLE, NO_ACCESS)):
             if code < 0 and not self._has_loaded:
                 log.error("the app could not be loaded: %s", cause)
+            self.has_failed_early = not (self._has_loaded or last.pulse)
             self.exit_code = code if code >= 0 else 128 - code
             yield from self._signalled(signal.SIGTERM, {}, now)
         elif last.state == State.STARTING:

@@ -79,12 +79,18 @@ def role() -> Role | None:
     return found
 
 
+def descriptors() -> set[int]:
+    """The open ones, and the one that has listed them."""
+    with suppress(OSError):
+        return set(map(int, os.listdir("/dev/fd")))
+    return set()
+
+
 def inheritable() -> set[int]:
     found = set()
-    with suppress(OSError):
-        for descriptor in map(int, os.listdir("/dev/fd")):
-            with suppress(OSError):
-                found |= {descriptor} if os.get_inheritable(descriptor) else set()
+    for descriptor in descriptors():
+        with suppress(OSError):
+            found |= {descriptor} if os.get_inheritable(descriptor) else set()
     return found
 
 
@@ -179,6 +185,13 @@ class Process:
             time.sleep(0.01)
         self.wait(5)
         self.close()
+
+    def leaves_programs(self) -> bool:
+        """Call it after its exit. Helpers, such as those of `multiprocessing`, take a moment to follow it."""
+        end = time.monotonic() + 0.5
+        while (has_any := any(self._relatives(spare_detached=True))) and time.monotonic() < end:
+            time.sleep(0.02)
+        return has_any
 
     def close(self) -> None:
         """Its programs live on."""

@@ -1,4 +1,4 @@
-"""Keeps worker processes running. It runs no task and doesn't import the app, so nothing that tasks do can harm it."""
+"""Keeps worker processes running. It runs no task, so nothing that tasks do can harm it."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ import signal
 import sys
 import threading
 import time
-from collections.abc import Collection
+from collections.abc import Callable, Collection
 from contextlib import suppress
 from dataclasses import replace
 from typing import Any, NoReturn
@@ -75,6 +75,8 @@ class SupervisedProcess:
         process, seen = self.process, self._status.read()
         failure = "" if verdict.culprit is None else process.stacks() + outcomes.timeout_text(None)
         if seen.exit == Exit.CLEAN and seen.state == State.SERVING and process.status is not None:
+            if process.leaves_programs():
+                log.warning("worker process %d has left programs running; with isolated=True, they would end", process.pid)
             process.close()
         else:
             process.send(signal.SIGKILL)
@@ -119,7 +121,7 @@ class SupervisedProcess:
         return client._transport.run(calls.send(client._cluster, request, timeout=timeout))
 
 
-def supervise(command: Command, settings: WorkerSettings) -> int:
+def supervise(command: Command, settings: WorkerSettings, on_early_failure: Callable[[], None] | None = None) -> int:
     """Tells a `Pool` what happens, and carries out what it decides. Returns the exit code."""
     pool, (received, receiving) = Pool(settings), os.pipe()
     children: dict[int, SupervisedProcess] = {}
@@ -146,6 +148,8 @@ def supervise(command: Command, settings: WorkerSettings) -> int:
                 if any(child.process.pid == found.si_pid for child in children.values()):
                     break
                 os.waitpid(found.si_pid, 0)
+    if pool.has_failed_early and on_early_failure is not None:
+        on_early_failure()
     return pool.exit_code
 
 

@@ -1,8 +1,7 @@
 from django.apps import AppConfig
-from jobboard._worker import processes
 
-# Before any app's `ready` opens files, which `jobboard_worker` must not pass on.
-processes.inherited()
+# It notes what the process has before any app's `ready` runs.
+from jobboard.django import _startup  # noqa: F401
 
 
 class JobboardConfig(AppConfig):

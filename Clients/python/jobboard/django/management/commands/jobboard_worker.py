@@ -4,7 +4,7 @@ import argparse
 import io
 import logging
 import sys
-from typing import Any
+from typing import Any, NoReturn
 
 from django.conf import settings
 from django.core.management.base import BaseCommand, CommandError, CommandParser, OutputWrapper
@@ -12,8 +12,10 @@ from django.db import connections
 from django.tasks import task_backends
 from django.utils.module_loading import autodiscover_modules
 from jobboard._app import App
-from jobboard._worker import command, logs, processes
+from jobboard._worker import command, logs, processes, supervisor
+from jobboard._worker.actions import WorkerSettings
 from jobboard._worker.pool import INVALID
+from jobboard.django._startup import held_resource
 from jobboard.django.backend import JobboardBackend
 from jobboard.errors import JobboardError
 
@@ -23,14 +25,20 @@ class Command(BaseCommand):
 
     It imports tasks only from installed apps and the package of your settings. Configure its logs with Django's `LOGGING`.
 
-    The command sets up Django once before it becomes the supervisor, so `AppConfig.ready` runs an extra time. Its ports, locks
-    and threads are freed before a worker process starts. With `call_command` and one process, there is no supervisor.
+    The supervisor sets up Django too, so `AppConfig.ready` runs an extra time. With `call_command` and one process, there is no
+    supervisor.
+
+    That startup may take what a worker process needs: it listens on a socket, holds a file lock (seen only on Linux), starts a
+    thread in an app, or fails the second time. The supervisor then logs a warning, runs the `atexit` handlers, and goes on
+    without Django, so it reports crashes on standard error. `--keep-django` prevents that.
     """
 
     help = "Runs the tasks of a jobboard backend. Each queue is a board; the default is all of the backend's QUEUES."
 
     def add_arguments(self, parser: CommandParser) -> None:
         parser.add_argument("--backend", default="default", help="the backend's key in TASKS (default: default)")
+        keep = "keep Django and LOGGING in the supervisor, even if the startup holds a port, lock or thread"
+        parser.add_argument("--keep-django", action="store_true", help=keep)
         command.add_arguments(parser)
 
     def check(self, *args: Any, **kwargs: Any) -> None:
@@ -71,12 +79,24 @@ class Command(BaseCommand):
         if again is not None:
             # The startup may have opened them, and this thread has no more use for them.
             connections.close_all()
+        supervise = _supervise if is_command and not options["keep_django"] else supervisor.supervise
         try:
-            status = command.work(load, set_up_logs, argparse.Namespace(**options), again, afresh=is_command)
+            status = command.work(load, set_up_logs, argparse.Namespace(**options), again, supervise)
         except JobboardError as error:
             raise CommandError(error, returncode=command.exit_code(error)) from None
         if status:
             sys.exit(status)
+
+
+def _supervise(again: processes.Command, worker_settings: WorkerSettings) -> int:
+    def drop_django(reason: str) -> NoReturn:
+        effect = "runs the atexit handlers now and reports crashes on standard error; --keep-django prevents that"
+        logs.log.warning("Django's startup %s, so the supervisor %s", reason, effect)
+        supervisor.supervise_afresh(again, worker_settings)
+
+    if (held := held_resource()) is not None:
+        drop_django(f"holds {held}")
+    return supervisor.supervise(again, worker_settings, lambda: drop_django("fails in a second process"))
 
 
 def _command_line() -> list[str]:
