@@ -77,7 +77,9 @@ def test_a_cancelled_task_without_a_time_limit_has_the_grace_period_to_clean_up(
     for job in jobs:
         direct.cancel(job)
     wait_for(lambda: project.output.count("has lost its claim") == 2)
-    finish_later(project, direct, jobs, 6)
+    wait_for(lambda: project.output.count("keeps its slot for up to") >= 2)
+    finish_later(project, direct, jobs, 1)
+    assert project.output.count("keeps its slot for up to") == 2
 
 
 def test_a_job_does_not_run_beside_its_run_that_has_lost_the_claim(direct):

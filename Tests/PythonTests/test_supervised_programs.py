@@ -106,6 +106,7 @@ def test_programs_outlive_a_clean_exit_but_only_detached_ones_a_replacement(site
     site.start("--until-idle", "0", *options)
     assert site.worker.wait(TIMEOUT) == 0
     assert len(site.processes()) == survivors and (site.result(job) in site.processes()) == (not options)
+    assert ("has left programs running" in site.project.output) == (not options)
 
 
 @pytest.mark.parametrize(
@@ -118,6 +119,44 @@ def test_a_task_that_signals_its_own_process_stops_the_worker(site, kind, how):
     site.open("gate")
     assert site.worker.wait(TIMEOUT) == 0
     site.result(job)
+    assert "has signalled its own process" in site.project.output and "left programs" not in site.project.output
+
+
+def assert_goes_on(site):
+    # A worker that is stopping may still take the first.
+    for _ in range(2):
+        site.serving()
+        site.let_pass(0.3)
+    assert site.worker.poll() is None
+
+
+@pytest.mark.parametrize("kind", [".isolated", pytest.param("", marks=long)])
+def test_a_task_that_signals_its_process_group_does_not_stop_the_worker(site, kind):
+    site.start()
+    for how in ("killpg", "killpg by id", "kill", "kill by id"):
+        assert site.result(site.post(f"signal_programs{kind}", how=how)) in (-signal.SIGTERM, -signal.SIGINT)
+    assert_goes_on(site)
+
+
+@long
+def test_neither_a_signal_that_a_task_handles_nor_its_keyboard_interrupt_stops_the_worker(site):
+    site.start()
+    assert site.result(site.post("handle_own_signal.isolated")) == [signal.SIGTERM]
+    site.result(site.post("interrupt_once"))
+    assert_goes_on(site)
+    assert "has raised KeyboardInterrupt" in site.project.output
+
+
+@long
+def test_a_program_that_outlives_its_coroutine_is_logged(site):
+    site.start()
+    site.assert_trashed(tidy := site.post("await_program.timed", tidily=True), "timeout of 1 s")
+    timed, cancelled = site.post("await_program.timed"), site.post("await_program", shell=True)
+    site.assert_trashed(timed, "timeout of 1 s")
+    site.client.cancel(cancelled)
+    for job in (timed, cancelled):
+        site.wait_for_log(f"{job.uuid} was stopped, but its program")
+    assert f"{tidy.uuid} was stopped" not in site.project.output
 
 
 @long

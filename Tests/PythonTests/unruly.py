@@ -209,6 +209,45 @@ def signal_itself(how, gate):
 
 
 @task
+def signal_programs(how):
+    """Returns the exit code of its program."""
+    program = subprocess.Popen(["sleep", "3600"])
+    {
+        "killpg": lambda: os.killpg(0, signal.SIGTERM),
+        "killpg by id": lambda: os.killpg(os.getpgrp(), signal.SIGINT),
+        "kill": lambda: kill(0, signal.SIGTERM),
+        "kill by id": lambda: kill(-os.getpgrp(), signal.SIGTERM),
+    }[how]()
+    return program.wait()
+
+
+@task
+def handle_own_signal():
+    received = []
+    earlier = signal.signal(signal.SIGTERM, lambda number, _: received.append(number))
+    kill(os.getpid(), signal.SIGTERM)
+    signal.signal(signal.SIGTERM, earlier)
+    return received
+
+
+@task
+def interrupt_once():
+    if jobboard.current().job.claims == 1:
+        raise KeyboardInterrupt
+
+
+@task
+async def await_program(shell=False, tidily=False):
+    start = asyncio.create_subprocess_shell("exec sleep 3600") if shell else asyncio.create_subprocess_exec("sleep", "3600")
+    program = await start
+    try:
+        await program.wait()
+    finally:
+        if tidily:
+            program.kill()
+
+
+@task
 def tidy(gate=None):
     """It and its program both clean up."""
     program = subprocess.Popen(["sh", "-c", "trap 'touch trapped; exit' TERM; echo; sleep 3600 & wait"], stdout=subprocess.PIPE)

@@ -6,6 +6,7 @@ Stopping a task:
 - After a timeout, a thread has 1 s to return and a coroutine 5 s. After a cancel or a lost claim, both have `--grace`, or the
   rest of their time limit if that is shorter. Meanwhile their process doesn't start the same job again.
 - If the task hasn't returned by then, a new process takes over, and the old one is killed once its other tasks finish.
+- Cancelling a coroutine doesn't end its programs. The worker logs a warning for each one that `asyncio` has started.
 - A task that consumes, abandons or trashes its own job is not stopped for that.
 - A task that holds the GIL, or computes under gevent or eventlet, blocks its whole process. The process keeps its claims, but is
   killed if one of its jobs times out, or `--grace` after one is cancelled.
@@ -21,16 +22,18 @@ Crashed and replaced processes:
 - If importing the app binds a port or takes a lock, isolated tasks fail, and a replacement waits for the old process to end.
 - Four replaced processes may be finishing their tasks at once, or `--processes` if that is more. Beyond that, the oldest with a
   stuck task is killed, and its other jobs run again isolated. If none is stuck, the replacement waits.
-- Programs that a task leaves running survive a worker that stops with no task left. They end with a process that is isolated,
-  replaced for a limit or a fault, or killed. One started with `start_new_session=True` survives unless its process crashes or is
-  killed by the worker, and always on macOS.
+- Programs that a task leaves running survive a worker that stops with no task left, which logs a warning. They end with a process
+  that is isolated, replaced for a limit or a fault, or killed. One started with `start_new_session=True` survives unless its
+  process crashes or is killed by the worker, and always on macOS.
 
 Unix signals:
 - After SIGTERM or Ctrl-C, tasks that outlast `--grace` are killed, isolated ones after up to 5 s for their cleanup.
 - SIGHUP, SIGUSR1 and SIGUSR2 are passed to the worker processes. Unless your app handles the signal, the worker ends at once.
 - SIGKILL to the supervisor ends all processes.
 - SIGTERM to a single worker process replaces only that process. But with `--processes 1`, a task that signals its own process
-  with `os.kill` or `signal.raise_signal` stops the whole worker.
+  with `os.kill` or `signal.raise_signal` stops the whole worker, unless it has installed a handler.
+- A signal to a task's process group, as from `os.killpg(0, SIGTERM)`, ends the programs of all tasks in its process. The worker
+  goes on, and replaces the process unless it is isolated. A `KeyboardInterrupt` from a task replaces its process too.
 
 Prefetch:
 - Without `--prefetch`, a process claims up to 120 extra jobs while tasks take less time than a request. It abandons any that

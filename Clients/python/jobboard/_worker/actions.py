@@ -45,6 +45,8 @@ class Work:
     verdict: Ending | None = None
     #: It has lost much of its time, perhaps to another task.
     is_delayed: bool = False
+    #: It has outlasted the shortest time for a cleanup.
+    is_lingering: bool = False
 
 
 class Activity(NamedTuple):

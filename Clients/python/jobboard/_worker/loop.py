@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import concurrent.futures
 import contextvars
+import functools
 import threading
 import time
 import weakref
@@ -14,8 +15,12 @@ from typing import Any, TypeVar
 
 from jobboard._core.running import running
 from jobboard._step import Caller, running_step, this_thread
+from jobboard._worker.logs import log
+from jobboard.models import Job
 
 _T = TypeVar("_T")
+#: Seconds that a program gets to exit after its task has ended it.
+_EXIT = 1
 
 
 class _Executor(concurrent.futures.ThreadPoolExecutor):
@@ -64,6 +69,12 @@ class Loop:
         self._loop.set_default_executor(_Executor(thread_name_prefix="asyncio"))
         self._loop.set_task_factory(_new_task)
         self._tasks: set[asyncio.Task[None]] = set()
+        #: The programs that runs have started.
+        self._programs: dict[asyncio.SubprocessTransport, Job] = {}
+        for name in ("subprocess_exec", "subprocess_shell"):
+            # A loop of another library may not allow it.
+            with suppress(AttributeError):
+                setattr(self._loop, name, functools.partial(self._start_program, getattr(self._loop, name)))
         self._is_closed = False
         #: When the probe was sent that the loop has not reached yet.
         self._probed: float | None = None
@@ -84,6 +95,26 @@ class Loop:
             loop.run_until_complete(asyncio.wait(tasks))
         loop.run_until_complete(loop.shutdown_asyncgens())
         loop.close()
+
+    async def _start_program(self, start: Callable[..., Awaitable[Any]], /, *args: Any, **kwargs: Any) -> Any:
+        transport, protocol = await start(*args, **kwargs)
+        if (context := running.get()) is not None:
+            self._programs = {each: job for each, job in self._programs.items() if each.get_returncode() is None}
+            self._programs[transport] = context.job
+        return transport, protocol
+
+    def warn_of_programs(self, job: Job) -> None:
+        """For a run that was stopped. Cancelling a coroutine doesn't end the program that it waits for."""
+
+        def warn() -> None:
+            for program, owner in self._programs.items():
+                if owner is job and program.get_returncode() is None:
+                    text = "%s %s was stopped, but its program (pid %d) still runs; kill it in a finally, or use isolated=True"
+                    log.warning(text, job.name, job.uuid, program.get_pid())
+
+        # The event loop may have ended.
+        with suppress(RuntimeError):
+            self._loop.call_soon_threadsafe(self._loop.call_later, _EXIT, warn)
 
     def start(self, make: Callable[[], Coroutine[Any, Any, None]]) -> None:
         """Runs a coroutine in a fresh context."""

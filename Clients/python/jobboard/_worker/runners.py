@@ -121,6 +121,8 @@ class Runners:
     def _finish(self, work: Work, ending: Ending) -> None:
         if self._supervision is not None:
             self._supervision.status.remove(id(work.run))
+        if work.told_to_end != math.inf and self.loop is not None:
+            self.loop.warn_of_programs(work.job)
         self._done(work, ending)
 
     def forget(self, work: Work) -> None:

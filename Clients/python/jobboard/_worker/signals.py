@@ -10,13 +10,18 @@ import threading
 from collections.abc import Callable, Iterator
 from typing import Any
 
+from jobboard._worker.logs import log
+
 _STOP_SIGNALS = (signal.SIGTERM, signal.SIGINT)
 _replaced: dict[int, Any] = {}
+_handler: object = None
 _forking = threading.local()
 
 
 @contextlib.contextmanager
 def handling_stops(handler: Callable[[int, object], None]) -> Iterator[None]:
+    global _handler
+    _handler = handler
     _replaced.update({number: signal.signal(number, handler) for number in _STOP_SIGNALS})
     try:
         yield
@@ -25,13 +30,18 @@ def handling_stops(handler: Callable[[int, object], None]) -> Iterator[None]:
 
 
 def share_own_stops(supervisor: int) -> None:
-    """A task that signals its own process means the whole worker. A handler can't see the sender, so this wraps the calls."""
-    for module, name in ((os, "kill"), (os, "killpg"), (signal, "raise_signal"), (signal, "pthread_kill")):
+    """A task that signals its own process means the whole worker. A handler can't see the sender, so this wraps the calls.
+
+    One that signals its process group means the programs that it has started.
+    """
+    for module, name in ((os, "kill"), (signal, "raise_signal"), (signal, "pthread_kill")):
         setattr(module, name, functools.partial(_send, supervisor, module is signal, getattr(module, name)))
 
 
 def _send(supervisor: int, is_own: bool, send: Callable[..., None], *arguments: int) -> None:
-    if _replaced and arguments[-1] in _STOP_SIGNALS and (is_own or abs(arguments[0]) in (0, os.getpid())):
+    # An isolated task may have a handler of its own.
+    if arguments[-1] in _replaced and signal.getsignal(arguments[-1]) is _handler and (is_own or arguments[0] == os.getpid()):
+        log.warning("a task has signalled its own process, which stops the worker; with --processes 2 or more, it would go on")
         os.kill(supervisor, signal.SIGTERM)
     send(*arguments)
 

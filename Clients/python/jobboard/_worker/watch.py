@@ -49,6 +49,10 @@ class Watch:
             elif now >= work.told_to_end:
                 if now > self._end_of_cleanup(work, activity, blocked):
                     yield "forget", work
+                elif not work.is_lingering and now > _earliest_end(work, activity, blocked):
+                    work.is_lingering, left = True, self._end_of_cleanup(work, activity, blocked) - now
+                    text = "%s %s keeps its slot for up to %.0f s more; a timeout, isolated=True or less grace frees it sooner"
+                    log.warning(text, work.job.name, work.job.uuid, left)
             elif now - activity.began > work.timeout:
                 if work.is_delayed:
                     yield _suspect(work, "the task exceeded its timeout while its process or the event loop was blocked", now)
@@ -70,7 +74,7 @@ class Watch:
         self._look_for_deadlock(runs, activities, now)
 
     def _end_of_cleanup(self, work: Work, activity: Activity, blocked: float) -> float:
-        least = work.told_to_end + (_COROUTINE_CLEANUP if activity.is_in_coroutine and blocked <= _BLOCKED else _THREAD_CLEANUP)
+        least = _earliest_end(work, activity, blocked)
         if work.verdict is not None:
             return least
         # Its claim has ended. It may clean up as it could at a stop, but not beyond its time limits.
@@ -86,6 +90,10 @@ class Watch:
             self._warned, names = now, ", ".join(sorted({work.job.name for work in runs}))
             advice = "unless another worker runs those, this is a deadlock; post a job with after= instead of waiting"
             log.warning("all %d slots wait for other jobs (in %s); %s", len(runs), names, advice)
+
+
+def _earliest_end(work: Work, activity: Activity, blocked: float) -> float:
+    return work.told_to_end + (_COROUTINE_CLEANUP if activity.is_in_coroutine and blocked <= _BLOCKED else _THREAD_CLEANUP)
 
 
 def _suspect(work: Work, cause: str, now: float) -> Action:

@@ -231,6 +231,8 @@ class WorkerLoop:
     def _finished(self, work: Work, ending: Ending) -> None:
         run: Run = work.run
         if run.interrupt is not None:
+            if self._supervision is not None:
+                logs.log.warning("%s has raised KeyboardInterrupt, which replaces only its process", run.job.name)
             self._step(self._core.fail, run.interrupt)
         if self._supervision is not None and (memory := self._supervision.measure()):
             self._step(self._core.measured, memory)
