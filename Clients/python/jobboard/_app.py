@@ -193,7 +193,7 @@ class App:
         return await in_thread(self.handle, uuid, board=board)
 
     def handler(self, job: Job) -> Callable[[], Any] | None:
-        """What to call for a job. None if its name is unknown: the worker then delays it by 10 s, which counts in `claims`."""
+        """What to call for a job. None if its name is unknown: the worker then returns the job without a failure."""
         if (task := self.tasks.get(job.name)) is None:
             return None
         return bind_details(job, task.function, task._converter)

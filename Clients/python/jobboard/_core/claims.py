@@ -21,9 +21,13 @@ Boards = Mapping[str, int] | Iterable[str]
 
 
 class Wanted(TypedDict, total=False):
-    """Which jobs to claim. `boards` has names, or maps them to weights; the default is the client's board."""
+    """Which jobs to claim. `boards` has names, or maps them to weights; the default is the client's board.
+
+    `names` takes the place of `name`, for the jobs of any of up to 1,024. It needs format 5.
+    """
 
     name: str | None
+    names: Iterable[str] | None
     priorities: Iterable[str] | None
     boards: Boards | None
 
@@ -36,6 +40,8 @@ class Claimed(NamedTuple):
 
 def wanted_fields(count: int, wanted: Wanted) -> dict[str, Any]:
     fields: dict[str, Any] = {**wanted, "count": count, "priorities": values.words(wanted.get("priorities"))}
+    if (names := wanted.get("names")) is not None:
+        fields["names"] = values.strings(names)
     if (boards := wanted.get("boards")) is not None:
         weights = boards if isinstance(boards, Mapping) else dict.fromkeys(values.strings(boards), 1)
         fields["boards"] = [{"board": board, "weight": weight} for board, weight in weights.items()]

@@ -288,7 +288,9 @@ def _finish_batch(
         try:
             answer = yield from calls.send(cluster, request, timeout=max(end - time.monotonic(), 1))
         except JobboardError as error:
-            if isinstance(error, InvalidArgument | TooLarge | NotFound):
+            if claim and claim.get("names") and isinstance(error, InvalidArgument | Unsupported):
+                result.claim_error = error
+            if isinstance(error, InvalidArgument | TooLarge | NotFound) or error is result.claim_error:
                 # One invalid item refuses the whole request, and a node of 0.1.0 lacks the route.
                 yield from _end_singly(cluster, batch, result, uncertain)
             else:

@@ -75,6 +75,10 @@ class Run:
         #: It should have a process to itself.
         self.is_alone = (is_suspect or self.rules.isolated) and self._handler is not None
 
+    @property
+    def is_unknown(self) -> bool:
+        return self._handler is None and self._kept is None and self._error is None
+
     def call(self, loop: Callable[[], Loop]) -> Ending:
         """Runs the handler from a thread."""
         if self._handler is None or self.context.lost:
