@@ -237,7 +237,7 @@ class TestBoard:
             served, ours = boards, [board for board in boards if board.startswith(self.name)]
             for first in range(0, len(ours), MAX_BOARDS):
                 worker = Worker(app, ours[first : first + MAX_BOARDS], concurrency=concurrency, until_idle=idle)
-                worker._skipped = skipped
+                worker._skipped, worker._delays_unknown = skipped, True
                 worker.run()
 
     def _are_neglected(self, boards: list[str]) -> bool:

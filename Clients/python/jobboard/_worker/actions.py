@@ -39,6 +39,8 @@ class Work:
     is_async: bool
     #: It must not wait for a slot: see `Limits`.
     is_urgent: bool
+    #: No task has its name, and the worker could ask for those that have one.
+    is_unknown: bool = False
     claimed: float = 0
     told_to_end: float = math.inf
     #: What to report, whatever the handler does from now on.

@@ -15,6 +15,7 @@ from jobboard._core.outbox import Outbox
 from jobboard._worker import watch
 from jobboard._worker.actions import Action, Activity, Work, WorkerSettings
 from jobboard._worker.logs import log
+from jobboard._worker.names import NameFilter
 from jobboard._worker.prefetch import AdaptivePrefetch
 from jobboard._worker.quarantine import Quarantine
 from jobboard._worker.turns import Turn
@@ -36,7 +37,7 @@ class WorkerCore:
         # Jobs that are being reported and their replacements are in the session at the same time.
         self.prefetch = AdaptivePrefetch(settings.prefetch, size, MAX_CLAIMS // 2 - size)
         self._max_replacements = MAX_CLAIMS - size - (settings.prefetch or 0)
-        self.quarantine, self.outbox = Quarantine(now), Outbox("report jobs")
+        self.quarantine, self.names, self.outbox = Quarantine(now), NameFilter(), Outbox("report jobs")
         self._watch = watch.Watch(settings, now)
         self.waiting: deque[Work] = deque()
         #: By the `id` of their job, since a cluster that was re-created hands out the same fences again.
@@ -99,11 +100,11 @@ class WorkerCore:
         # The claim has looked for the next suspect.
         if self._is_empty and self.quarantine.turn is Turn.ALONE and not (works and self.quarantine.is_needed_by(works[0].job)):
             self.quarantine.end()
-        return self._take(works, now)
+        return self._take(works, self.names.in_claim, now)
 
     def claim_failed(self, error: JobboardError, is_registered: bool, now: float) -> list[Action]:
         self._claiming, self._has_started = 0, self._has_started or is_registered
-        if not self._is_stopping:
+        if not self._is_stopping and not self.names.explains(error, self.names.in_claim, now):
             if not _may_pass(error, self._has_started) or (self._is_idle and self._settings.until_idle is not None):
                 return self.fail(error, now)
             log.warning("can't claim jobs, retrying: %s", error)
@@ -149,7 +150,7 @@ class WorkerCore:
         self._replacing = 0
         self.outbox.settle(errors)
         self.outbox.add(instead, now)
-        return self._take(works, now)
+        return self._take(works, self.names.in_report, now)
 
     @property
     def _is_stopping(self) -> bool:
@@ -166,7 +167,13 @@ class WorkerCore:
         # It would lose its claim with a suspect.
         return work.claimed + (self.prefetch.longest_wait(work.job) if self.quarantine.turn is Turn.SHARED else 0)
 
-    def _take(self, works: list[Work], now: float) -> list[Action]:
+    def _take(self, works: list[Work], was_filtered: bool, now: float) -> list[Action]:
+        if (unknown := [work.job for work in works if work.is_unknown]) and self.names.met_unknown(was_filtered, now):
+            for job in unknown:
+                log.warning("no task is named %r; job %s is left to other workers", job.name, job.uuid)
+                self.outbox.waiting.append(Abandon(job, unstarted=True))
+            # They don't count towards the quota, since the next process would get them again.
+            works = [work for work in works if not work.is_unknown]
         self._quota -= len(works)
         for work in works:
             work.claimed = self._last_job = now
@@ -281,13 +288,14 @@ class WorkerCore:
         endings = self.outbox.take()
         self._replacing = min(self._room(self.prefetch.extra(now, is_replacing=True)), self._max_replacements)
         self._report_sent, self._is_gathering, self._is_idle = now, False, False
+        self.names.in_report = self.names.is_on(now)
         self._actions.append(("report", endings, self._replacing))
 
     def _claim_more(self, now: float) -> None:
         if self.quarantine.turn is Turn.ALONE and self._is_empty:
             # Suspects come in a row, so it keeps the turn for the next job. A claim that waits shows that there is none.
             if not self._claiming:
-                self._claim(1, 0, is_idle=False)
+                self._claim(1, 0, False, now)
             elif self._claim_wait:
                 self.quarantine.end()
         elif not self._claiming and (count := self._room(self.prefetch.extra(now, is_replacing=False))):
@@ -295,10 +303,11 @@ class WorkerCore:
             if wait is not None and not self._is_empty:
                 # The idle time can only start with the next claim, so a wait beside running jobs grows with their age.
                 wait = min(max((now - self._last_job) / 2, 0.02), 1)
-            self._claim(count, calls.WAIT_SLICE if wait is None else wait, self._is_empty)
+            self._claim(count, calls.WAIT_SLICE if wait is None else wait, self._is_empty, now)
 
-    def _claim(self, count: int, wait: float, is_idle: bool) -> None:
+    def _claim(self, count: int, wait: float, is_idle: bool, now: float) -> None:
         self._claiming, self._claim_wait, self._is_idle = count, wait, is_idle
+        self.names.in_claim = self.names.is_on(now)
         self._actions.append(("claim", count, wait, self._failures))
 
     def _drain(self, now: float) -> None:

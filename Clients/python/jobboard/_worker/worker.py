@@ -25,6 +25,7 @@ from jobboard._worker.actions import Action, Work, WorkerSettings
 from jobboard._worker.blame import State
 from jobboard._worker.core import MAX_CLAIMS, WorkerCore
 from jobboard._worker.limits import Limits
+from jobboard._worker.names import MAX_NAMES
 from jobboard._worker.prefetch import UNSET, Unset
 from jobboard._worker.run import Run
 from jobboard._worker.runners import Runners
@@ -90,6 +91,8 @@ class Worker:
         self._has_run = False
         #: For tests: the kinds of waits that end at once.
         self._skipped: frozenset[str] = frozenset()
+        #: Also for tests: a job that has no task is delayed, and so is not left ready.
+        self._delays_unknown = False
         self._supervision: Supervision | None = None
 
     def stop(self, *, now: bool = False) -> None:
@@ -244,16 +247,24 @@ class WorkerLoop:
         runs = [Run(self._worker._app, Context(job, self._client, self._session)) for job in jobs]
         for run in runs if self._worker._skipped else ():
             run.context._skipped = self._worker._skipped
-        return [
-            Work(run.job, run, run.rules.timeout or math.inf, run.is_async, may_wait and self._limits.apply_to(run.job))
-            for run in runs
-        ]
+        works = []
+        for run in runs:
+            is_unknown, is_urgent = run.is_unknown and self._names() is not None, may_wait and self._limits.apply_to(run.job)
+            works.append(Work(run.job, run, run.rules.timeout or math.inf, run.is_async, is_urgent, is_unknown))
+        return works
+
+    def _names(self) -> list[str] | None:
+        """None if a claim can't list the jobs that the app takes. One with its own `handler`, like Django's, may take any."""
+        app = self._worker._app
+        is_listed = getattr(app.handler, "__func__", None) is App.handler and not self._worker._delays_unknown
+        return list(app.tasks) if is_listed and 0 < len(app.tasks) <= MAX_NAMES else None
 
     def _claim(self, count: int, wait: float) -> None:
         try:
             if not self._is_registered:
                 self._register()
-            jobs = self._session.claim_next(count, wait=wait, boards=self._worker._boards)
+            names = self._names() if self._core.names.in_claim else None
+            jobs = self._session.claim_next(count, wait=wait, boards=self._worker._boards, names=names)
         except JobboardError as error:
             self._tell(self._core.claim_failed, error, self._is_registered)
         else:
@@ -269,7 +280,11 @@ class WorkerLoop:
 
     def _report(self, endings: list[Ending], count: int) -> None:
         endings = [crashes.marked(self._client, each) if isinstance(each, crashes.Crashed) else each for each in endings]
-        finished = self._session.finish(endings, count, boards=self._worker._boards)
+        names = self._names() if self._core.names.in_report else None
+        finished = self._session.finish(endings, count, boards=self._worker._boards, names=names)
+        if finished.claim_error is not None:
+            with self._lock:
+                self._core.names.explains(finished.claim_error, names is not None, time.monotonic())
         instead: list[Ending] = []
         for ending, error in finished.errors.items():
             if self._core.outbox.sends_again(ending, error):

@@ -1,0 +1,39 @@
+"""A worker that shares a board with other services asks for its own tasks' jobs, but only after it has met one of theirs.
+
+So it still learns of names that no worker knows, and a worker with a board to itself sends plain claims.
+"""
+
+from __future__ import annotations
+
+import math
+
+from jobboard.errors import InvalidArgument, JobboardError, Unsupported
+
+#: In one claim.
+MAX_NAMES = 1024
+#: Seconds for which claims have the names, or go without them because they are of no use.
+_PERIOD = 60
+
+
+class NameFilter:
+    def __init__(self) -> None:
+        self._on_until = self._useless_until = -math.inf
+        #: Whether the claim in flight has the names, and whether the one that goes with the report has.
+        self.in_claim = self.in_report = False
+
+    def is_on(self, now: float) -> bool:
+        return self._useless_until <= now < self._on_until
+
+    def met_unknown(self, was_filtered: bool, now: float) -> bool:
+        """Returns whether the job can go back at once. Otherwise it needs a delay, or this worker would get it again."""
+        if was_filtered:
+            self._useless_until = now + _PERIOD
+        elif now >= self._useless_until:
+            self._on_until = now + _PERIOD
+        return self.is_on(now)
+
+    def explains(self, error: JobboardError | None, was_filtered: bool, now: float) -> bool:
+        """Whether a claim was refused for its names, as by an older node. Any other cause shows in the next claim."""
+        if is_refused := was_filtered and isinstance(error, Unsupported | InvalidArgument):
+            self._useless_until = now + _PERIOD
+        return is_refused

@@ -1,0 +1,148 @@
+"""Services with different tasks share a board."""
+
+import json
+import math
+import threading
+
+import jobboard
+import pytest
+from jobboard import errors
+from jobboard._nodes import TIMEOUT, wait_for
+from jobboard._worker.actions import Work, WorkerSettings
+from jobboard._worker.core import WorkerCore
+from jobboard._worker.turns import Turn
+from jobboard.models import Job
+from support import operations, working
+
+
+def work(name, fence=1):
+    job = Job.from_json({"uuid": name, "board": "b", "name": name, "owner": "w", "fence": fence, "lost_claims": 0})
+    return Work(job, None, math.inf, False, False, is_unknown=name == "other")
+
+
+def kinds(actions):
+    return [action[0] for action in actions]
+
+
+def after_unknown(**settings):
+    """A core that got an unknown job at the time 0, and whose next claim is in flight."""
+    core = WorkerCore(WorkerSettings(1, 30, 30, **{"until_idle": None} | settings), 0)
+    assert kinds(core.tick({}, 0, Turn.SHARED, 0)) == ["claim"] and not core.names.in_claim
+    ((_, (ending,), count),) = core.claimed([work("other")], 0)
+    assert ending._is_unstarted and not ending._fields["delay_ms"] and count == 1 and core.names.in_report
+    assert kinds(core.reported({}, [], [], 0)) == ["claim"] and core.names.in_claim
+    return core
+
+
+def test_claims_have_the_names_for_a_minute():
+    core = after_unknown()
+    assert kinds(core.claimed([], 59)) == ["claim"] and core.names.in_claim
+    assert kinds(core.claimed([], 61)) == ["claim"] and not core.names.in_claim
+    assert kinds(core.claimed([work("other")], 62)) == ["report"] and core.names.in_report
+
+
+def test_an_unknown_job_does_not_use_up_a_process():
+    assert kinds(after_unknown(quota=1, is_supervised=True).claimed([work("own")], 1)) == ["start", "retire"]
+
+
+@pytest.mark.parametrize("until_idle", [None, 0])
+@pytest.mark.parametrize("refusal", [errors.Unsupported("format 4"), errors.InvalidArgument("unknown key")])
+def test_refused_names_are_dropped_for_a_minute(refusal, until_idle):
+    core = after_unknown(until_idle=until_idle)
+    ((kind, _, _, failures),) = core.claim_failed(refusal, True, 1)
+    assert (kind, failures, core.names.in_claim, core.error) == ("claim", 0, False, None)
+    delayed = work("other")
+    assert kinds(core.claimed([delayed], 60)) == ["start"]
+    core.finished(delayed, jobboard.Abandon(delayed.job, delay=10), 60, 60)
+    assert not core.names.in_report
+    assert kinds(core.reported({}, [], [work("other", 2)], 62)) == ["report"] and core.names.in_report
+
+
+def test_a_claim_that_is_also_refused_without_names_ends_the_worker():
+    core, refusal = after_unknown(), errors.InvalidArgument("no such board")
+    for _ in range(2):
+        core.claim_failed(refusal, True, 1)
+    assert core.error is refusal
+
+
+def test_an_unknown_job_in_spite_of_the_names_is_delayed():
+    assert kinds(after_unknown().claimed([work("other")], 1)) == ["start"]
+
+
+def test_a_claim_from_before_the_filter_does_not_count_against_it():
+    core = WorkerCore(WorkerSettings(2, 30, 30, None), 0)
+    core.tick({}, 0, Turn.SHARED, 0)
+    core.claimed([own := work("own")], 0)
+    core.finished(own, jobboard.Consume(own.job), 0, 0)
+    core.reported({}, [], [work("other")], 0)
+    assert not core.names.in_claim and "start" not in kinds(core.claimed([work("other", 2)], 0))
+
+
+def service(name):
+    app = jobboard.App()
+    app.task(name=name)(lambda: name)
+    return app
+
+
+@pytest.fixture
+def through_proxy(job_board, proxy, monkeypatch):
+    with jobboard.Client(proxy.url, job_board.name, timeout=TIMEOUT) as client, monkeypatch.context() as patch:
+        patch.setattr(jobboard.App, "_redirect", client)
+        yield
+
+
+def was_delayed(job):
+    return job.not_before is not None and job.state == "UNCLAIMED"
+
+
+@pytest.mark.parametrize("concurrency", [1, 8])
+def test_no_job_waits_for_a_worker_that_lacks_its_task(direct, concurrency):
+    with working(service("mail"), concurrency=concurrency), working(service("bill"), concurrency=concurrency):
+        jobs = [direct.post(name) for name in ("mail", "bill") * 20]
+        done = [direct.wait(job, TIMEOUT) for job in jobs]
+    assert {(job.result == job.name, job.claims, job.failures, job.not_before) for job in done} == {(True, 1, 0, None)}
+
+
+def test_a_backlog_of_another_service_is_left_as_it_is(direct, caplog):
+    others, own = [direct.post("bill") for _ in range(30)], direct.post("mail")
+    jobboard.Worker(service("mail"), until_idle=0).run()
+    assert direct.get(own).state == "COMPLETE" and caplog.text.count("no task is named 'bill'") == 8
+    assert {(job.state, job.claims, job.not_before) for job in map(direct.get, others)} == {("UNCLAIMED", 0, None)}
+
+
+def test_a_worker_with_a_board_to_itself_sends_no_names(direct, proxy, through_proxy):
+    with working(service("mail")):
+        direct.wait(direct.post("mail"), TIMEOUT)
+    assert operations(proxy) and not any(b"names" in body for *_, body in proxy.requests)
+
+
+@pytest.mark.parametrize("has_exchanges", [True, False])
+@pytest.mark.parametrize(("status", "code"), [(400, "invalid_argument"), (501, "unsupported")])
+def test_a_node_that_refuses_names_costs_no_outcome(direct, proxy, through_proxy, status, code, has_exchanges):
+    refusal = json.dumps({"error": {"code": code, "message": "names", "outcome": "not_applied"}}).encode()
+    if not has_exchanges:
+        proxy.lack_exchanges()
+    earlier, last = proxy.answers, threading.local()
+
+    class Requests(list):
+        def append(self, request):
+            last.body = request[3]
+
+    proxy.requests = Requests()
+    proxy.answers = lambda *request: earlier(*request) or ((status, refusal) if b'"names"' in last.body else None)
+    other, *own = direct.post_many([jobboard.NewJob(name) for name in ("bill", *["mail"] * 20)])
+    with working(service("mail")):
+        assert {(job.result, job.claims) for job in (direct.wait(each, TIMEOUT) for each in own)} == {("mail", 1)}
+        wait_for(lambda: was_delayed(direct.get(other)))
+    assert direct.get(other).failures == 0
+
+
+def test_an_app_with_its_own_handler_keeps_getting_all_names(direct):
+    class Dynamic(jobboard.App):
+        def handler(self, job):
+            return (lambda: job.name) if job.name.startswith("mail.") else super().handler(job)
+
+    (app := Dynamic()).task(name="listed")(lambda: None)
+    other, own = direct.post("bill"), direct.post("mail.welcome")
+    jobboard.Worker(app, concurrency=1, until_idle=0).run()
+    assert direct.get(own).state == "COMPLETE" and was_delayed(direct.get(other))
