@@ -51,7 +51,7 @@ func callChildren[R any](ctx context.Context, names []string, jobs []NewJob) ([]
 func awaitChildren(ctx context.Context, names []string, jobs []NewJob) ([]StepInfo, error) {
 	var trace string
 	if s := scopeOf(ctx); s != nil {
-		trace = s.run.shift.session.cluster.trace(ctx)
+		trace = s.run.loop.cluster.trace(ctx)
 	}
 	s, w, err := beginWait(ctx, "child", func(r *run, w *wait) error {
 		for i, job := range jobs {
@@ -95,7 +95,7 @@ func (r *run) resolve(ctx context.Context, steps []StepInfo) error {
 			parameters["limit"] = strconv.Itoa(len(steps) - i)
 			var found page[StepInfo]
 			if err := r.insist(ctx, func() (problem *Error) {
-				errors.As(r.shift.session.cluster.get(ctx, path, parameters, 0, &found), &problem)
+				errors.As(r.loop.cluster.get(ctx, path, parameters, 0, &found), &problem)
 				return problem
 			}); err != nil {
 				return err

@@ -3,7 +3,6 @@ package jobboard
 import (
 	"encoding/json"
 	"log/slog"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"time"
@@ -22,9 +21,10 @@ const (
 // ending is a request that ends a claim, or one that has to come before such a request.
 type ending struct {
 	job    *JobInfo
-	ledger *ledger
 	action string
 	body   []byte
+	// work is set once it is in the outbox.
+	work *work
 	// then is sent once this one has succeeded, and otherwise is sent if it was refused.
 	then, otherwise *ending
 
@@ -59,24 +59,25 @@ func withOutcome(body jsontext.Object, result json.RawMessage, followUps []NewJo
 	return body.Raw("result", result).Array("post", items).End()
 }
 
-func abandon(job *JobInfo, body jsontext.Object, delay time.Duration) *ending {
+// withDelay completes an abandon.
+func withDelay(job *JobInfo, body jsontext.Object, delay time.Duration) *ending {
 	if delay >= 0 {
 		body = body.Int("delay_ms", milliseconds(delay))
 	}
 	return &ending{job: job, action: "abandon", body: body.End(), hasDelay: delay >= 0}
 }
 
-// giveBack returns a job to the board without a failure. If it is unstarted, the claim is not counted either.
-func giveBack(job *JobInfo, delay time.Duration, isUnstarted bool) *ending {
+// abandon returns a job to the board without a failure. If it is unstarted, the claim is not counted either.
+func abandon(job *JobInfo, delay time.Duration, isUnstarted bool) *ending {
 	body := about(job, "abandon")
 	if isUnstarted {
 		body = body.Raw("unstarted", []byte("true"))
 	}
-	return abandon(job, body, delay)
+	return withDelay(job, body, delay)
 }
 
 func fail(job *JobInfo, failure string, delay time.Duration) *ending {
-	return abandon(job, about(job, "abandon").String("failure", failureText(failure)), delay)
+	return withDelay(job, about(job, "abandon").String("failure", failureText(failure)), delay)
 }
 
 func trash(job *JobInfo, reason string) *ending {
@@ -195,7 +196,7 @@ func (e *ending) unsuspended(err *Error, log *slog.Logger) *ending {
 	}
 	if e.isPostponedBy(err) {
 		log.Warn("a job is postponed, since the cluster refused what it waits for")
-		return giveBack(e.job, postponement/2+rand.N(postponement/2), true)
+		return abandon(e.job, postponement/2+spread(e.job.Fence, postponement/2), true)
 	}
 	log.Error("the cluster refused what a job waits for")
 	text := "the cluster refused what the job waits for: " + err.Message
@@ -203,6 +204,12 @@ func (e *ending) unsuspended(err *Error, log *slog.Logger) *ending {
 		return trash(e.job, text)
 	}
 	return fail(e.job, text, boardsDelay)
+}
+
+// spread scatters consecutive fences over a span, so that jobs that are postponed together don't return together.
+func spread(fence int64, span time.Duration) time.Duration {
+	const golden = 0x9e3779b97f4a7c15
+	return time.Duration(uint64(fence) * golden % uint64(span))
 }
 
 // unconsumed keeps the outcome in the checkpoint if the refusal may pass, so that the next attempt only reports it again.

@@ -44,7 +44,7 @@ func FollowUp(ctx context.Context, jobs ...NewJob) error {
 		return Reject(invalid("a follow-up in the step %q would be lost when a run skips it; add it afterwards", s.step))
 	}
 	r := s.run
-	trace, traced := r.shift.session.cluster.trace(ctx), make([]NewJob, len(jobs))
+	trace, traced := r.loop.cluster.trace(ctx), make([]NewJob, len(jobs))
 	for i, job := range jobs {
 		if job.board != "" && job.board != r.job.Board {
 			return Reject(invalid("a follow-up must be on the board %s, but %s is on %s", r.job.Board, job.Name(), job.board))
@@ -77,7 +77,7 @@ func Parents(ctx context.Context) iter.Seq2[*JobInfo, error] {
 		// Failing would use up the job's attempts while the node with its parents is away.
 		err = s.run.insist(ctx, func() (problem *Error) {
 			index := 0
-			for parent, err := range s.run.shift.worker.client.WithBoard(job.Board).Parents(ctx, job.UUID) {
+			for parent, err := range s.run.loop.worker.client.WithBoard(job.Board).Parents(ctx, job.UUID) {
 				if errors.As(err, &problem) {
 					break
 				}

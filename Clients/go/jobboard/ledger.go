@@ -141,7 +141,7 @@ func (l *ledger) takeStrays(beat *heartbeat, now time.Time, timeout time.Duratio
 		if unknown[claim.Fence] = s; !now.Before(s.due) && !l.mayBring(s.since) {
 			l.disowned[claim.Fence] = true
 			job := &JobInfo{Board: claim.Board, UUID: claim.UUID, Fence: claim.Fence}
-			strays = append(strays, giveBack(job, boardsDelay, claim.Fence > l.lastDoubted))
+			strays = append(strays, abandon(job, boardsDelay, claim.Fence > l.lastDoubted))
 		}
 	}
 	l.unknown = unknown

@@ -2,7 +2,6 @@ package jobboard
 
 import (
 	"slices"
-	"sync"
 	"time"
 )
 
@@ -15,7 +14,6 @@ const (
 
 // pace follows the recent answer times, so that a cluster that is merely slow gets no copies. It does no I/O.
 type pace struct {
-	mu sync.Mutex
 	// recent is judged by its median, which one election doesn't move.
 	recent    [5]time.Duration
 	sampledAt time.Time
@@ -23,8 +21,6 @@ type pace struct {
 
 // sample takes one answer for each round trip, since requests that were held up together show only one delay.
 func (p *pace) sample(owedSince, now time.Time) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
 	if owedSince.Before(p.sampledAt) {
 		return
 	}
@@ -32,13 +28,12 @@ func (p *pace) sample(owedSince, now time.Time) {
 		clear(p.recent[:])
 	}
 	copy(p.recent[1:], p.recent[:])
-	p.recent[0], p.sampledAt = now.Sub(owedSince), now
+	p.recent[0] = now.Sub(owedSince)
+	p.sampledAt = now
 }
 
 // threshold returns the silence after which a node is suspect.
 func (p *pace) threshold(now time.Time) time.Duration {
-	p.mu.Lock()
-	defer p.mu.Unlock()
 	if now.Sub(p.sampledAt) > paceMemory {
 		return shortestSilence
 	}

@@ -64,8 +64,8 @@ func (r *run) startEarly(ctx context.Context, waits []*wait) {
 	steps := r.journal.missing(waits)
 	r.mu.Unlock()
 	for _, batch := range stepBatches(steps) {
-		body := withSteps(about(r.job, "record"), r.job, batch).String("who", r.shift.session.who).End()
-		if len(batch) == 0 || r.shift.session.cluster.share(ctx, operation{body: body, isPatient: true}).Err != nil {
+		body := withSteps(about(r.job, "record"), r.job, batch).String("who", r.loop.session.who).End()
+		if len(batch) == 0 || r.loop.cluster.share(ctx, operation{body: body, isPatient: true}).Err != nil {
 			return
 		}
 		r.mu.Lock()

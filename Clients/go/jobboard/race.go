@@ -14,6 +14,24 @@ const promptAttempts = 4
 
 var errOvertaken = errors.New("another attempt has ended the race")
 
+// sharedPace is a pace for concurrent requests.
+type sharedPace struct {
+	mu   sync.Mutex
+	pace pace
+}
+
+func (s *sharedPace) sample(owedSince, now time.Time) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.pace.sample(owedSince, now)
+}
+
+func (s *sharedPace) threshold(now time.Time) time.Duration {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.pace.threshold(now)
+}
+
 // race is an attempt, and the copies that are sent while it is silent. It stays open, since the cluster may only be slow.
 type race struct {
 	ctx       context.Context

@@ -17,7 +17,7 @@ const stepGrace = time.Minute
 
 // run is one claim of a job, and the call of its handler.
 type run struct {
-	shift   *shift
+	loop    *workerLoop
 	ledger  *ledger
 	job     *JobInfo
 	handler *handler
@@ -25,12 +25,8 @@ type run struct {
 	cancel  context.CancelCauseFunc
 	root    scope
 	result  json.RawMessage
-	// ending is set before the run is sent to shift.finished. It is nil if the claim is lost.
-	ending *ending
-
-	// These belong to the shift's goroutine.
-	toldAt  time.Time
-	isStuck bool
+	// work belongs to the core.
+	work work
 
 	// mu guards the rest, the journal and the scopes, since a handler may have several goroutines.
 	mu          sync.Mutex
@@ -60,44 +56,47 @@ func scopeOf(ctx context.Context) *scope {
 	return s
 }
 
-func newRun(s *shift, l *ledger, job *JobInfo) *run {
-	r := &run{shift: s, ledger: l, job: job, handler: s.worker.handler(job.Name), checkpoint: job.Checkpoint}
+func newRun(loop *workerLoop, claims *ledger, job *JobInfo) *run {
+	r := &run{loop: loop, ledger: claims, job: job, handler: loop.worker.handler(job.Name), checkpoint: job.Checkpoint}
+	r.work = work{job: job, run: r, hasTask: r.handler != nil}
 	r.root.run = r
-	r.ctx, r.cancel = context.WithCancelCause(context.WithValue(s.base, scopeKey{}, &r.root))
+	r.ctx, r.cancel = context.WithCancelCause(context.WithValue(loop.base, scopeKey{}, &r.root))
 	return r
 }
 
-func (r *run) logger() *slog.Logger { return r.shift.log.With("task", r.job.Name, "job", r.job.UUID) }
+func (r *run) logger() *slog.Logger { return r.loop.log.With("task", r.job.Name, "job", r.job.UUID) }
 
 func (r *run) execute() {
-	if r.ending = keptOutcome(r.job); r.ending != nil {
-		r.finish()
+	if kept := keptOutcome(r.job); kept != nil {
+		r.finish(kept)
 		return
 	}
 	ctx, release := r.ctx, func() {}
 	if limit := r.handler.timeLimit; limit > 0 {
-		// The run's own context is ended too, since that is what the shift watches.
+		// The run's own context is ended too, since that is what the loop watches.
 		limited, cancel := context.WithTimeoutCause(ctx, limit, ErrTimeLimit)
 		stop := context.AfterFunc(limited, func() { r.cancel(context.Cause(limited)) })
 		ctx, release = limited, func() { stop(); cancel() }
 	}
-	protect(func() error { return r.call(ctx, r.shift.config.Middleware) }, func(err error) {
+	protect(func() error { return r.call(ctx, r.loop.config.Middleware) }, func(err error) {
 		cause := context.Cause(ctx)
 		r.awaitSteps()
 		release()
 		// The error's methods and the predicate are users' code too.
-		protect(func() error { r.ending = r.decide(err, cause); return nil }, func(another error) {
+		var e *ending
+		protect(func() error { e = r.decide(err, cause); return nil }, func(another error) {
 			if another != nil {
-				r.ending = r.failed(fmt.Sprintf("an error of the type %T could not be handled: %v", err, another), boardsDelay)
+				e = r.failed(fmt.Sprintf("an error of the type %T could not be handled: %v", err, another), boardsDelay)
 			}
-			r.finish()
+			r.finish(e)
 		})
 	})
 }
 
-func (r *run) finish() {
+// finish takes nil if the claim is lost.
+func (r *run) finish(e *ending) {
 	r.cancel(nil)
-	r.shift.finished <- r
+	r.loop.finished <- finishedRun{&r.work, e}
 }
 
 func (r *run) call(ctx context.Context, middleware []Middleware) error {
@@ -137,6 +136,7 @@ var errLeftRunning = errors.New("jobboard: the handler has returned while a step
 // decide takes the handler's error, and the cause with which its context had ended, if any.
 func (r *run) decide(err, cause error) *ending {
 	if cause != nil {
+		r.logVerdict(cause)
 		return r.verdict(cause)
 	}
 	// What a handler or a middleware makes of a wait that has not ended is no result.
@@ -152,7 +152,7 @@ func (r *run) decide(err, cause error) *ending {
 	text := fmt.Sprint(err)
 	if retry := (*retryError)(nil); errors.As(err, &retry) {
 		if retry.cause == nil {
-			return giveBack(r.job, retry.delay, false)
+			return abandon(r.job, retry.delay, false)
 		}
 		return r.failed(text, retry.delay)
 	}
@@ -167,24 +167,39 @@ func (r *run) decide(err, cause error) *ending {
 func (r *run) verdict(cause error) *ending {
 	switch cause {
 	case ErrClaimLost:
-		r.logger().Warn("a job has lost its claim")
 		return nil
 	case ErrWorkerStopped:
-		return giveBack(r.job, boardsDelay, false)
-	case ErrTimeLimit:
-		text := fmt.Sprintf("timeout: the handler has exceeded its time limit of %v", r.handler.timeLimit)
-		return r.failed(text, r.handler.delay(r.job.Failures))
+		return abandon(r.job, boardsDelay, false)
 	}
-	return r.failed(cause.Error(), r.handler.delay(r.job.Failures))
+	return fail(r.job, r.causeText(cause), r.handler.delay(r.job.Failures))
+}
+
+func (r *run) logVerdict(cause error) {
+	if cause == ErrClaimLost {
+		r.logger().Warn("a job has lost its claim")
+	} else if cause != ErrWorkerStopped {
+		r.logFailure(r.causeText(cause))
+	}
+}
+
+func (r *run) causeText(cause error) string {
+	if cause == ErrTimeLimit {
+		return fmt.Sprintf("timeout: the handler has exceeded its time limit of %v", r.handler.timeLimit)
+	}
+	return cause.Error()
 }
 
 func (r *run) failed(text string, delay time.Duration) *ending {
+	r.logFailure(text)
+	return fail(r.job, text, delay)
+}
+
+func (r *run) logFailure(text string) {
 	message := "a job has failed, and will run again"
 	if r.job.MaxFailures > 0 && r.job.Failures+1 >= r.job.MaxFailures {
 		message = "a job has failed, and goes to the trash"
 	}
 	r.logger().Error(message, "failures", r.job.Failures+1, "error", text)
-	return fail(r.job, text, delay)
 }
 
 // insist makes a call about the claim, and outlasts an outage for as long as the claim does.
@@ -206,6 +221,6 @@ func (r *run) insist(ctx context.Context, call func() *Error) error {
 
 // perform applies an operation that has begun with `about`. It must be safe to repeat.
 func (r *run) perform(ctx context.Context, body jsontext.Object) error {
-	op := operation{body: body.String("who", r.shift.session.who).End()}
-	return r.insist(ctx, func() *Error { return r.shift.session.cluster.share(ctx, op).Err })
+	op := operation{body: body.String("who", r.loop.session.who).End()}
+	return r.insist(ctx, func() *Error { return r.loop.cluster.share(ctx, op).Err })
 }

@@ -36,7 +36,7 @@ type cluster struct {
 	calls  chan struct{}
 	isDown atomic.Bool
 
-	readPace, writePace pace
+	readPace, writePace sharedPace
 	// uploading counts the bytes of the large bodies in flight, and uploadRate is the last one's, in bytes per second.
 	uploading, uploadRate atomic.Int64
 	// A proxy may ignore or refuse "Expect: 100-continue". These are set once it was met, and once it was refused.

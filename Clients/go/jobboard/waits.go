@@ -101,7 +101,7 @@ func SleepUntil(ctx context.Context, name string, t time.Time) error {
 func sleepStep(ctx context.Context, name string, deadline func(jsontext.Object) jsontext.Object) error {
 	s, w, err := beginWait(ctx, "sleep", func(r *run, w *wait) error {
 		return w.add(r.journal, r.journal.numbered(name), "", func(body jsontext.Object) (jsontext.Object, error) {
-			if r.shift.isTest {
+			if r.loop.isTest {
 				return body.Int("delay_ms", 0), nil
 			}
 			return deadline(body), nil

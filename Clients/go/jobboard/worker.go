@@ -139,7 +139,7 @@ func (w *Worker) Run(ctx context.Context) error {
 		return interrupted(w.client.cluster.life)
 	}
 	defer w.client.cluster.work.Done()
-	return newShift(ctx, w, &config).work(ctx)
+	return newWorkerLoop(ctx, w, &config).work(ctx)
 }
 
 func (w *Worker) completeConfig() (WorkerConfig, error) {

@@ -1,0 +1,121 @@
+package jobboard
+
+import (
+	"slices"
+	"time"
+)
+
+const (
+	// gathering is how long a report waits for running handlers, so that short ones share a request.
+	gathering = time.Millisecond
+	// reportPause follows an error, since some come at once and not after the timeout.
+	reportPause = time.Second
+	maxReports  = 2
+)
+
+// outbox has the endings on their way to the cluster.
+type outbox struct {
+	waiting []*ending
+	// reports counts the requests in flight.
+	reports int
+	// It has had endings since gatheredSince, and rests until pausedUntil after an error.
+	gatheredSince, pausedUntil time.Time
+	// While isGathering is set, the event `gathered` will come at gatheredAt.
+	isGathering bool
+	gatheredAt  time.Time
+}
+
+func (o *outbox) isEmpty() bool { return len(o.waiting) == 0 && o.reports == 0 }
+
+// retract puts an ending into the outbox. There is none if the claim is lost.
+func (c *workerCore) retract(w *work, e *ending, now time.Time) {
+	if e == nil {
+		c.ask(action{kind: doSettle, work: w, wasRefused: true})
+		return
+	}
+	if len(c.outbox.waiting) == 0 {
+		c.outbox.gatheredSince = now
+	}
+	e.work = w
+	c.outbox.waiting = append(c.outbox.waiting, e)
+	c.claims.isIdle = false
+}
+
+func (c *workerCore) gathered(now time.Time) []action {
+	c.outbox.isGathering = false
+	return c.advance(now)
+}
+
+func (c *workerCore) reportMore(now time.Time) {
+	o := &c.outbox
+	for len(o.waiting) > 0 && o.reports < maxReports {
+		due := c.reportDue()
+		if !now.Before(due) {
+			c.report()
+			continue
+		}
+		if !o.isGathering || !due.Equal(o.gatheredAt) {
+			o.isGathering = true
+			o.gatheredAt = due
+			c.ask(action{kind: doGather, delay: due.Sub(now)})
+		}
+		return
+	}
+}
+
+// reportDue returns when to send the outbox. Waiting is of no use once it has half of the jobs.
+func (c *workerCore) reportDue() time.Time {
+	o := &c.outbox
+	due := o.gatheredSince
+	if o.reports > 0 && 2*len(o.waiting) < c.settings.concurrency {
+		due = due.Add(shortestGathering)
+	} else if len(o.waiting) < c.awaited() {
+		due = due.Add(gathering)
+	}
+	if due.Before(o.pausedUntil) {
+		return o.pausedUntil
+	}
+	return due
+}
+
+func (c *workerCore) report() {
+	o := &c.outbox
+	taken := fitting(o.waiting, func(e *ending) int { return len(e.body) })
+	r := &reportRequest{endings: slices.Clone(o.waiting[:taken])}
+	o.waiting = slices.Delete(o.waiting, 0, taken)
+	o.reports++
+	if !c.lacksSession {
+		r.count = c.room()
+	}
+	c.reserved += r.count
+	c.ask(action{kind: doReport, report: r})
+}
+
+func (c *workerCore) reported(r *reportRequest, answer reportAnswer, now time.Time) []action {
+	o := &c.outbox
+	o.reports--
+	c.reserved -= r.count
+	var problem *Error
+	for i, e := range r.endings {
+		err := answer.errs[i]
+		next := e.next(err, c.log)
+		if next == nil {
+			c.ask(action{kind: doSettle, work: e.work, wasRefused: err != nil})
+		} else {
+			next.work = e.work
+			o.waiting = append(o.waiting, next)
+		}
+		if next == e {
+			problem = err
+		}
+		if err.has(ErrUnauthorized) {
+			c.fail(err, now)
+		}
+	}
+	if problem != nil {
+		c.log.Warn("can't report jobs yet", "error", problem)
+		o.pausedUntil = now.Add(reportPause)
+	}
+	c.take(answer.works, now)
+	return c.advance(now)
+}
