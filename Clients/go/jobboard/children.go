@@ -59,10 +59,7 @@ func awaitChildren(ctx context.Context, names []string, jobs []NewJob) ([]StepIn
 			if err := w.add(r.journal, names[i], board, func(body jsontext.Object) (jsontext.Object, error) {
 				job.fields.UUID = cmp.Or(job.fields.UUID, newUUID())
 				encoded, err := job.encode(board, trace)
-				if job.isDetached {
-					body = body.Raw("detach", []byte("true"))
-				}
-				return body.Raw("job", encoded), cmp.Or(err, checkBoard(board))
+				return body.Flag("detach", job.isDetached).Raw("job", encoded), cmp.Or(err, checkBoard(board))
 			}); err != nil {
 				return err
 			}

@@ -4,10 +4,8 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
-	"net/http"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 )
@@ -161,15 +159,6 @@ func (c *cluster) trace(ctx context.Context) string {
 	return ""
 }
 
-// Cancel moves a waiting or running job to the trash. It fails with [ErrUnclaimable] if the job is complete.
-func (c *Client) Cancel(ctx context.Context, uuid string) error {
-	path, err := c.jobPath(uuid)
-	if err != nil {
-		return err
-	}
-	return c.cluster.call(ctx, &request{method: http.MethodPost, path: path + "/cancel", key: newUUID()})
-}
-
 // Signal sends a named value of up to 64 KiB to a job, which gets it from [WaitFor].
 func (c *Client) Signal(ctx context.Context, uuid, name string, value any) error {
 	if err := checkUUID(uuid); err != nil {
@@ -180,8 +169,8 @@ func (c *Client) Signal(ctx context.Context, uuid, name string, value any) error
 
 // SignalKey is Signal for the job that holds a [Key].
 func (c *Client) SignalKey(ctx context.Context, key, name string, value any) error {
-	if !utf8.ValidString(key) {
-		return invalid("a key must be UTF-8; got %.80q", key)
+	if err := checkText("a key", key); err != nil {
+		return err
 	}
 	return c.signal(ctx, "key", key, name, value)
 }

@@ -69,11 +69,7 @@ func withDelay(job *JobInfo, body jsontext.Object, delay time.Duration) *ending 
 
 // abandon returns a job to the board without a failure. If it is unstarted, the claim is not counted either.
 func abandon(job *JobInfo, delay time.Duration, isUnstarted bool) *ending {
-	body := about(job, "abandon")
-	if isUnstarted {
-		body = body.Raw("unstarted", []byte("true"))
-	}
-	return withDelay(job, body, delay)
+	return withDelay(job, about(job, "abandon").Flag("unstarted", isUnstarted), delay)
 }
 
 func fail(job *JobInfo, failure string, delay time.Duration) *ending {

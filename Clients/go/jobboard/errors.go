@@ -19,7 +19,7 @@ const (
 	ErrInvalidArgument      Code = "invalid_argument"       // The request can never succeed.
 	ErrUnauthorized         Code = "unauthorized"           // The token is missing or not accepted.
 	ErrForbidden            Code = "forbidden"              // The token lacks a role or a board.
-	ErrNotFound             Code = "not_found"              // The job or schedule is unknown.
+	ErrNotFound             Code = "not_found"              // The job, schedule or policy is unknown.
 	ErrUnclaimable          Code = "unclaimable"            // The job's state forbids it.
 	ErrNotOwner             Code = "not_owner"              // Another worker has the job.
 	ErrNotClaimed           Code = "not_claimed"            // No worker has the job.

@@ -104,7 +104,7 @@ func (x exchange) send(ctx context.Context, ops []*operation) (outcomes []outcom
 		s = c.sequence(ctx, x.shunsKey)
 	}
 	if s == nil && x.key == "" && (!x.shunsKey || slices.ContainsFunc(ops, func(op *operation) bool { return op.needsKey })) {
-		r.key = newUUID()
+		r.key = newKey()
 	}
 	r.makeBody = func(isRepeat bool) []byte {
 		body := make(jsontext.Object, 0, size).String("who", x.who)

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 )
@@ -155,6 +156,17 @@ func newUUID() string {
 	id[6], id[8] = id[6]&0x0f|0x40, id[8]&0x3f|0x80
 	text := hex.EncodeToString(id[:])
 	return text[:8] + "-" + text[8:12] + "-" + text[12:16] + "-" + text[16:20] + "-" + text[20:]
+}
+
+// newKey returns an idempotency key. Its prefix makes the cluster keep it apart from users' keys, whose time it would shorten.
+func newKey() string { return "auto-" + newUUID() }
+
+// checkText refuses what JSON would change.
+func checkText(what, text string) error {
+	if !utf8.ValidString(text) {
+		return invalid("%s must be UTF-8; got %.80q", what, text)
+	}
+	return nil
 }
 
 func checkUUID(text string) error {

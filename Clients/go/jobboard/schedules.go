@@ -106,7 +106,7 @@ func (c *Client) SetSchedule(ctx context.Context, name string, s Schedule) (*Sch
 		body = body.Int("jitter_ms", milliseconds(s.Jitter))
 	}
 	answer := &scheduleAnswer{}
-	r := &request{method: http.MethodPost, path: path + "/set", body: body.End(), key: newUUID(), answer: answer}
+	r := &request{method: http.MethodPost, path: path + "/set", body: body.End(), key: newKey(), answer: answer}
 	return answer.info(c.cluster.call(ctx, r))
 }
 
@@ -135,8 +135,5 @@ func (c *Client) Schedules(ctx context.Context) iter.Seq2[*ScheduleInfo, error] 
 // DeleteSchedule deletes a schedule. The jobs that it has posted stay.
 func (c *Client) DeleteSchedule(ctx context.Context, name string) error {
 	path, err := c.schedulePath(name)
-	if err != nil {
-		return err
-	}
-	return c.cluster.call(ctx, &request{method: http.MethodPost, path: path + "/delete", key: newUUID()})
+	return c.change(ctx, path+"/delete", err, nil)
 }

@@ -44,6 +44,17 @@ func TestTheFirstProgram(t *testing.T) {
 	t.Setenv("JOBBOARD_URL", jobboardtest.Config(t).URLs[0])
 	main()
 }
+
+func TestRepair(t *testing.T) {
+	ctx, client := context.Background(), jobboardtest.NewClient(t)
+	posted, _ := client.Post(ctx, Resize.Job(Image{}), Resize.Job(Image{}), Publish.Job(""))
+	for _, each := range posted {
+		client.Cancel(ctx, each.UUID)
+	}
+	if trashed, err := repair(ctx, client, posted[0].UUID); trashed != 1 || err != nil {
+		t.Fatal(trashed, err)
+	}
+}
 `
 
 func TestEveryBlockCompilesAndTheProgramAndTheTestRun(t *testing.T) {

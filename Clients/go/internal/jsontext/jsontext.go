@@ -120,6 +120,14 @@ func (o Object) String(key, value string) Object {
 	return append(append(append(o.key(key), '"'), value...), '"')
 }
 
+// Flag adds a member, unless its value is false.
+func (o Object) Flag(key string, value bool) Object {
+	if !value {
+		return o
+	}
+	return append(o.key(key), "true"...)
+}
+
 // Int adds a member.
 func (o Object) Int(key string, value int64) Object {
 	return strconv.AppendInt(o.key(key), value, 10)

@@ -1,0 +1,117 @@
+package jobboard
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
+)
+
+// GroupOrder says which of a group's jobs can be claimed.
+type GroupOrder string
+
+// The rules for [GroupPolicy.Order].
+const (
+	OrderReady GroupOrder = "ready" // Any that is ready.
+	OrderFIFO  GroupOrder = "fifo"  // Only the oldest.
+)
+
+// NoJobs stands for a limit of 0 in a [GroupPolicy], where 0 means that the limit is not set.
+const NoJobs = -1
+
+// GroupPolicy limits each [Group] that matches its pattern.
+type GroupPolicy struct {
+	Pattern string // A group's name, or a prefix followed by *.
+	Running int    // The most claimed jobs, or [NoJobs].
+	Rates   []Rate // Up to three, which must all hold.
+	Weight  int    // The group's share of claims, compared with other busy groups: 1 to 1,000.
+	Order   GroupOrder
+	MaxJobs int // The most unclaimed and claimed jobs, or [NoJobs].
+	// Reset makes [Client.SetGroup] remove the limits that are not set here. Otherwise they stay as they are.
+	Reset bool
+}
+
+// Rate allows Count claims in each period.
+type Rate struct {
+	Count int
+	Per   time.Duration
+	Burst int // Claims at once after a quiet time. Default: 1, or 50 ms worth if that is more.
+}
+
+type policyFields struct {
+	Pattern string       `json:"pattern"`
+	Running *int         `json:"running,omitempty"`
+	Rates   []rateFields `json:"rates,omitempty"`
+	Weight  int          `json:"weight,omitempty"`
+	Order   GroupOrder   `json:"order,omitempty"`
+	MaxJobs *int         `json:"max_jobs,omitempty"`
+	Reset   bool         `json:"reset,omitempty"`
+}
+
+type rateFields struct {
+	Count int          `json:"count"`
+	Per   Milliseconds `json:"per_ms"`
+	Burst int          `json:"burst,omitempty"`
+}
+
+func encodeLimit(limit int) *int {
+	switch limit {
+	case 0:
+		return nil
+	case NoJobs:
+		return new(int)
+	}
+	return &limit
+}
+
+func decodeLimit(limit *int) int {
+	if limit == nil {
+		return 0
+	}
+	return cmp.Or(*limit, NoJobs)
+}
+
+// SetGroup creates or changes the policy with this pattern.
+func (c *Client) SetGroup(ctx context.Context, p GroupPolicy) error {
+	fields := policyFields{
+		Pattern: p.Pattern, Running: encodeLimit(p.Running), Weight: p.Weight, Order: p.Order, MaxJobs: encodeLimit(p.MaxJobs),
+		Reset: p.Reset,
+	}
+	path, err := c.path()
+	for _, rate := range p.Rates {
+		fields.Rates = append(fields.Rates, rateFields{rate.Count, Milliseconds(milliseconds(rate.Per)), rate.Burst})
+		err = cmp.Or(err, checkUnit("Per", rate.Per))
+	}
+	return c.change(ctx, path+"/groups/set", cmp.Or(err, checkText("a pattern", p.Pattern)), jsontext.Must(fields))
+}
+
+// GroupPolicies returns the board's policies.
+func (c *Client) GroupPolicies(ctx context.Context) ([]GroupPolicy, error) {
+	path, err := c.path()
+	if err != nil {
+		return nil, err
+	}
+	var answer struct{ Policies []policyFields }
+	if err := c.cluster.get(ctx, path+"/groups", query{"limit": "1"}, 0, &answer); err != nil {
+		return nil, err
+	}
+	var policies []GroupPolicy
+	for _, f := range answer.Policies {
+		p := GroupPolicy{
+			Pattern: f.Pattern, Running: decodeLimit(f.Running), Weight: f.Weight, Order: f.Order, MaxJobs: decodeLimit(f.MaxJobs),
+		}
+		for _, rate := range f.Rates {
+			p.Rates = append(p.Rates, Rate{rate.Count, rate.Per.Duration(), rate.Burst})
+		}
+		policies = append(policies, p)
+	}
+	return policies, nil
+}
+
+// DeleteGroup deletes the policy with this pattern, or fails with [ErrNotFound]. The jobs stay.
+func (c *Client) DeleteGroup(ctx context.Context, pattern string) error {
+	body := jsontext.Object{}.String("pattern", pattern)
+	path, err := c.path()
+	return c.change(ctx, path+"/groups/delete", cmp.Or(err, checkText("a pattern", pattern)), body.End())
+}
