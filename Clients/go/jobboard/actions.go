@@ -8,6 +8,8 @@ type workerSettings struct {
 	grace       time.Duration
 	// untilIdle makes it stop once no job is running or ready.
 	untilIdle bool
+	// taskNames returns the names that have a handler by now.
+	taskNames func() []string
 }
 
 // work is a claimed job, until it has an ending and its handler has returned.
@@ -17,8 +19,8 @@ type work struct {
 	run     *run
 	hasTask bool
 
-	// isTold is set once the handler has been told to return. If it doesn't, verdict is reported: nil for a lost claim.
-	isTold  bool
+	// cause is set once the handler has been told to return. If it doesn't, verdict is reported: nil for a lost claim.
+	cause   error
 	toldAt  time.Time
 	verdict *ending
 	// isStuck is set if it was reported although its handler has not returned.
@@ -39,7 +41,7 @@ const (
 	doStart actionKind = "start"
 	// work, cause. Ends the handler's context.
 	doEnd actionKind = "end"
-	// work. Its job is being reported, although its handler has not returned.
+	// work, cause. Its job is being reported, although its handler has not returned.
 	doForget actionKind = "forget"
 	// work, wasRefused. Nothing more will be sent about its claim.
 	doSettle actionKind = "settle"
@@ -61,6 +63,8 @@ type action struct {
 type claimRequest struct {
 	count int
 	wait  time.Duration
+	// names, unless nil, are the only ones that it may bring.
+	names []string
 	// failures is how many claims in a row have failed, to back off by.
 	failures int
 	// recoversStrays is set if it first abandons what an unanswered claim may have got.
@@ -87,13 +91,18 @@ type claimAnswer struct {
 type reportRequest struct {
 	endings []*ending
 	count   int
+	names   []string
+
+	// slots belongs to the core.
+	slots int
 }
 
 // reportAnswer is what has become of a reportRequest.
 type reportAnswer struct {
 	// errs has an error or nil for each ending.
-	errs  []*Error
-	works []*work
+	errs     []*Error
+	claimErr *Error
+	works    []*work
 }
 
 // finishedRun is a handler that has returned. Its ending is nil if the claim is lost.

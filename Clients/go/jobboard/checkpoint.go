@@ -11,8 +11,12 @@ import (
 
 // A checkpoint with the first key is an envelope, which all libraries share. Any other is the handler's value alone.
 const (
-	stepsKey, errorsKey, unstoredKey = "$steps", "$errors", "$unstored"
-	valueKey, outcomeKey             = "$checkpoint", "$outcome"
+	stepsKey    = "$steps"
+	errorsKey   = "$errors"
+	unstoredKey = "$unstored"
+	valueKey    = "$checkpoint"
+	outcomeKey  = "$outcome"
+	misfitKey   = "$misfit"
 )
 
 // members are those of a JSON object.
@@ -36,25 +40,41 @@ func envelope(checkpoint []byte) members {
 	return nil
 }
 
-// withValue returns the checkpoint with another value of the handler's.
+// envelopeToSave returns any checkpoint as an envelope.
 // It leaves out the recorded steps, which the cluster shows in it for workers of 0.3.0.
-func withValue(checkpoint, value []byte, recorded []StepInfo) []byte {
-	m, steps := envelope(checkpoint), members{}
+func envelopeToSave(checkpoint []byte, recorded []StepInfo) members {
+	m := envelope(checkpoint)
 	if m == nil {
-		m = members{}
-	} else {
-		steps = membersOf(m[stepsKey])
+		m = members{stepsKey: []byte("{}")}
+		if !jsontext.IsNull(checkpoint) {
+			m[valueKey] = checkpoint
+		}
 	}
+	steps := membersOf(m[stepsKey])
 	for _, step := range recorded {
 		if step.State == "done" {
 			delete(steps, step.Name)
 		}
 	}
-	m[stepsKey], m[valueKey] = jsontext.Must(steps), value
-	if len(m) == 2 && len(steps) == 0 && membersOf(value)[stepsKey] == nil {
-		return value
+	m[stepsKey] = jsontext.Must(steps)
+	return m
+}
+
+// checkpoint returns the JSON of an envelope, or the handler's value alone if that is all it has.
+func (m members) checkpoint() []byte {
+	value, hasValue := m[valueKey]
+	hasOthers := len(m) > 2 || (len(m) == 2 && !hasValue)
+	if hasOthers || len(membersOf(m[stepsKey])) > 0 || membersOf(value)[stepsKey] != nil {
+		return jsontext.Must(m)
 	}
-	return jsontext.Must(m)
+	return value
+}
+
+// withValue returns the checkpoint with another value of the handler's.
+func withValue(checkpoint, value []byte, recorded []StepInfo) []byte {
+	m := envelopeToSave(checkpoint, recorded)
+	m[valueKey] = value
+	return m.checkpoint()
 }
 
 // keptOutcome returns the ending that an earlier attempt has stored because it was refused for now, or nil.

@@ -41,7 +41,7 @@ func callChildren[R any](ctx context.Context, names []string, jobs []NewJob) ([]
 	}
 	results := make([]R, len(steps))
 	for i, step := range steps {
-		if results[i], err = stepValue[R](ctx, step); err != nil {
+		if results[i], err = stepValue[R](step); err != nil {
 			return nil, err
 		}
 	}

@@ -31,6 +31,7 @@ type workerCore struct {
 	reserved     int
 	lacksSession bool
 	claims       claimState
+	filter       nameFilter
 	outbox       outbox
 
 	// Running handlers are told to return at the deadline. From drainedAt, none is awaited any more.
@@ -51,15 +52,16 @@ func newWorkerCore(settings workerSettings, log *slog.Logger) *workerCore {
 func (c *workerCore) tick(now time.Time) []action {
 	for _, w := range c.running {
 		switch {
-		case !w.isTold && c.isStopping && !now.Before(c.deadline):
+		case w.cause == nil && c.isStopping && !now.Before(c.deadline):
 			c.tell(w, ErrWorkerStopped, abandon(w.job, boardsDelay, false), now)
-		case w.isTold && !w.isStuck && now.Sub(w.toldAt) >= cleanUp:
+		case w.cause != nil && !w.isStuck && now.Sub(w.toldAt) >= cleanUp:
 			w.isStuck = true
 			c.stuck++
-			c.ask(action{kind: doForget, work: w})
+			c.ask(action{kind: doForget, work: w, cause: w.cause})
 			c.retract(w, w.verdict, now)
 		}
 	}
+	c.retryHeld(now)
 	return c.advance(now)
 }
 
@@ -110,10 +112,10 @@ func (c *workerCore) ask(a action) { c.actions = append(c.actions, a) }
 
 // tell asks a handler to return. Only the first cause counts.
 func (c *workerCore) tell(w *work, cause error, verdict *ending, now time.Time) {
-	if w.isTold || c.running[w.link()] != w {
+	if w.cause != nil || c.running[w.link()] != w {
 		return
 	}
-	w.isTold = true
+	w.cause = cause
 	w.toldAt = now
 	w.verdict = verdict
 	c.ask(action{kind: doEnd, work: w, cause: cause})
@@ -146,11 +148,11 @@ func (c *workerCore) room() int {
 	if c.isStopping {
 		return 0
 	}
-	return max(c.settings.concurrency-len(c.running)-len(c.outbox.waiting)-c.reserved, 0)
+	return max(c.settings.concurrency-len(c.running)-len(c.outbox.waiting)-len(c.outbox.held)-c.reserved, 0)
 }
 
-// take starts the jobs of an answer.
-func (c *workerCore) take(works []*work, now time.Time) {
+// take starts the jobs of an answer. wasFiltered says whether the claim had names.
+func (c *workerCore) take(works []*work, wasFiltered bool, now time.Time) {
 	for _, w := range works {
 		switch {
 		case c.isStopping || len(c.running) >= c.settings.concurrency:
@@ -160,8 +162,7 @@ func (c *workerCore) take(works []*work, now time.Time) {
 			// The run that has lost the earlier claim is still cleaning up.
 			c.retract(w, abandon(w.job, time.Second, true), now)
 		case !w.hasTask:
-			c.log.Warn("no task has this name; the job is delayed", "task", w.job.Name, "job", w.job.UUID, "delay", unknownDelay)
-			c.retract(w, abandon(w.job, unknownDelay, false), now)
+			c.retract(w, c.leaveUnknown(w.job, wasFiltered, now), now)
 		default:
 			c.running[w.link()] = w
 			c.claims.isIdle = false
@@ -193,7 +194,7 @@ func (c *workerCore) drain(now time.Time) {
 		c.isDrained = true
 		c.drainedAt = now
 	}
-	isDone := c.outbox.isEmpty() && !c.claims.isClaiming
+	isDone := c.outbox.isEmpty() && len(c.outbox.held) == 0 && !c.claims.isClaiming
 	isLate := now.After(c.deadline) && now.Sub(c.drainedAt) > lastReports
 	c.isOver = isDone || isLate || c.isClosed
 }

@@ -29,12 +29,16 @@ type claimState struct {
 
 func (c *workerCore) claimMore(now time.Time) {
 	s := &c.claims
+	if c.settings.untilIdle && len(c.outbox.held) >= c.settings.concurrency-c.stuck && len(c.outbox.held) > 0 {
+		// No claim could show that it is idle.
+		c.beginStop(now, nil)
+	}
 	// Reports claim too, and the next decision is only a round trip away.
 	if c.room() == 0 || s.isClaiming || (!c.outbox.isEmpty() && !c.lacksSession) {
 		return
 	}
 	r := &claimRequest{
-		count: c.room(), wait: claimSlice, failures: s.failures, recoversStrays: s.mayHaveStrays,
+		count: c.room(), wait: claimSlice, names: c.claimNames(now), failures: s.failures, recoversStrays: s.mayHaveStrays,
 		mayBeOverdue: s.overdue < maxOverdue, threshold: max(s.pace.threshold(now), s.emptyPace.threshold(now)),
 	}
 	if r.recoversStrays {
@@ -70,7 +74,7 @@ func (c *workerCore) claimed(r *claimRequest, answer claimAnswer, now time.Time)
 	} else {
 		s.emptyPace.sample(answer.sent.Add(r.wait), now)
 	}
-	c.take(answer.works, now)
+	c.take(answer.works, r.names != nil, now)
 	c.endClaim(r, answer.mayHaveStrays)
 	if r.isOverdue {
 		return c.advance(now)
@@ -89,7 +93,7 @@ func (c *workerCore) claimed(r *claimRequest, answer claimAnswer, now time.Time)
 func (c *workerCore) claimFailed(r *claimRequest, err *Error, mayHaveStrays, hasStarted bool, now time.Time) []action {
 	c.endClaim(r, mayHaveStrays || r.recoversStrays)
 	switch {
-	case r.isOverdue || c.isStopping:
+	case c.dropFilterIfRefused(r.names, err, now) || r.isOverdue || c.isStopping:
 	case !mayPass(err, hasStarted):
 		c.fail(err, now)
 	default:

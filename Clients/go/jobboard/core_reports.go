@@ -11,11 +11,15 @@ const (
 	// reportPause follows an error, since some come at once and not after the timeout.
 	reportPause = time.Second
 	maxReports  = 2
+	// A held outcome is sent again after a delay that doubles between these.
+	firstHold, longestHold = time.Second, 10 * time.Second
 )
 
 // outbox has the endings on their way to the cluster.
 type outbox struct {
 	waiting []*ending
+	// held has the outcomes that the cluster refuses for now, and that only this worker has. Each keeps its slot.
+	held []heldOutcome
 	// reports counts the requests in flight.
 	reports int
 	// It has had endings since gatheredSince, and rests until pausedUntil after an error.
@@ -25,6 +29,12 @@ type outbox struct {
 	gatheredAt  time.Time
 }
 
+type heldOutcome struct {
+	ending *ending
+	due    time.Time
+}
+
+// isEmpty ignores the held outcomes, for which nothing waits.
 func (o *outbox) isEmpty() bool { return len(o.waiting) == 0 && o.reports == 0 }
 
 // retract puts an ending into the outbox. There is none if the claim is lost.
@@ -41,6 +51,25 @@ func (c *workerCore) retract(w *work, e *ending, now time.Time) {
 	c.claims.isIdle = false
 }
 
+func (c *workerCore) hold(e *ending, now time.Time) {
+	if e.holds == 1 {
+		const text = "the cluster refuses the outcome of a job for now, and it can't be stored; the worker keeps it and retries"
+		c.log.Warn(text, "task", e.job.Name, "job", e.job.UUID)
+	}
+	delay := min(firstHold<<min(e.holds-1, 8), longestHold)
+	c.outbox.held = append(c.outbox.held, heldOutcome{e, now.Add(delay)})
+}
+
+func (c *workerCore) retryHeld(now time.Time) {
+	c.outbox.held = slices.DeleteFunc(c.outbox.held, func(each heldOutcome) bool {
+		isDue := !now.Before(each.due)
+		if isDue {
+			c.retract(each.ending.work, each.ending, now)
+		}
+		return isDue
+	})
+}
+
 func (c *workerCore) gathered(now time.Time) []action {
 	c.outbox.isGathering = false
 	return c.advance(now)
@@ -51,7 +80,7 @@ func (c *workerCore) reportMore(now time.Time) {
 	for len(o.waiting) > 0 && o.reports < maxReports {
 		due := c.reportDue()
 		if !now.Before(due) {
-			c.report()
+			c.report(now)
 			continue
 		}
 		if !o.isGathering || !due.Equal(o.gatheredAt) {
@@ -78,30 +107,41 @@ func (c *workerCore) reportDue() time.Time {
 	return due
 }
 
-func (c *workerCore) report() {
+func (c *workerCore) report(now time.Time) {
 	o := &c.outbox
 	taken := fitting(o.waiting, func(e *ending) int { return len(e.body) })
 	r := &reportRequest{endings: slices.Clone(o.waiting[:taken])}
 	o.waiting = slices.Delete(o.waiting, 0, taken)
 	o.reports++
-	if !c.lacksSession {
-		r.count = c.room()
+	for _, e := range r.endings {
+		if e.keepsSlot {
+			r.slots++
+		}
 	}
-	c.reserved += r.count
+	if !c.lacksSession {
+		r.count = max(c.room()-r.slots, 0)
+		r.names = c.claimNames(now)
+	}
+	r.slots += r.count
+	c.reserved += r.slots
 	c.ask(action{kind: doReport, report: r})
 }
 
 func (c *workerCore) reported(r *reportRequest, answer reportAnswer, now time.Time) []action {
 	o := &c.outbox
 	o.reports--
-	c.reserved -= r.count
+	c.reserved -= r.slots
 	var problem *Error
 	for i, e := range r.endings {
 		err := answer.errs[i]
 		next := e.next(err, c.log)
-		if next == nil {
+		switch {
+		case next == nil:
 			c.ask(action{kind: doSettle, work: e.work, wasRefused: err != nil})
-		} else {
+		case next != e && next.holds > 0:
+			next.work = e.work
+			c.hold(next, now)
+		default:
 			next.work = e.work
 			o.waiting = append(o.waiting, next)
 		}
@@ -116,6 +156,7 @@ func (c *workerCore) reported(r *reportRequest, answer reportAnswer, now time.Ti
 		c.log.Warn("can't report jobs yet", "error", problem)
 		o.pausedUntil = now.Add(reportPause)
 	}
-	c.take(answer.works, now)
+	c.dropFilterIfRefused(r.names, answer.claimErr, now)
+	c.take(answer.works, r.names != nil, now)
 	return c.advance(now)
 }

@@ -25,12 +25,16 @@ type ending struct {
 	body   []byte
 	// work is set once it is in the outbox.
 	work *work
+	// keepsSlot is set if no job may replace it yet, since its outcome may have to be held.
+	keepsSlot bool
 	// then is sent once this one has succeeded, and otherwise is sent if it was refused.
 	then, otherwise *ending
 
 	// Of a consume.
 	result    json.RawMessage
 	followUps []NewJob
+	// holds counts how often it has had to wait in the worker, since the checkpoint can't take it.
+	holds int
 	// Of an abandon.
 	hasDelay bool
 	// Of a record.
@@ -78,6 +82,11 @@ func fail(job *JobInfo, failure string, delay time.Duration) *ending {
 
 func trash(job *JobInfo, reason string) *ending {
 	return &ending{job: job, action: "trash", body: about(job, "trash").String("reason", failureText(reason)).End()}
+}
+
+// saving stores a checkpoint, if there is one, before the claim ends.
+func saving(job *JobInfo, checkpoint []byte) *ending {
+	return &ending{job: job, action: "extend", body: about(job, "extend").Raw("checkpoint", checkpoint).End()}
 }
 
 // failureText makes any text acceptable as a failure. A long one loses its middle.
@@ -172,6 +181,8 @@ func (e *ending) next(err *Error, log *slog.Logger) *ending {
 		return e.unsuspended(err, log)
 	case isRefused && e.otherwise != nil:
 		return e.otherwise
+	case isRefused && e.holds > 0 && e.mayPassAfter(err):
+		return e.heldAgain(err)
 	}
 	log.Error("the cluster refused the outcome of a job")
 	switch {
@@ -208,16 +219,42 @@ func spread(fence int64, span time.Duration) time.Duration {
 	return time.Duration(uint64(fence) * golden % uint64(span))
 }
 
-// unconsumed keeps the outcome in the checkpoint if the refusal may pass, so that the next attempt only reports it again.
-func (e *ending) unconsumed(err *Error) *ending {
+// mayPassAfter reports whether a consume that was refused may succeed later.
+func (e *ending) mayPassAfter(err *Error) bool {
 	hasKeys := slices.ContainsFunc(e.followUps, func(job NewJob) bool { return job.fields.Key != nil })
-	if !err.has(ErrReadOnly, ErrQuotaExceeded, ErrNotFound, ErrUnsupported) && !(hasKeys && err.has(ErrDuplicate)) {
+	return err.has(ErrReadOnly, ErrQuotaExceeded, ErrNotFound, ErrUnsupported) || (hasKeys && err.has(ErrDuplicate))
+}
+
+// held returns the consume for its next try.
+func (e *ending) held() *ending {
+	again := *e
+	again.holds++
+	again.keepsSlot = true
+	return &again
+}
+
+func (e *ending) heldAgain(err *Error) *ending {
+	if !err.has(ErrNotFound) {
+		return e.held()
+	}
+	// This shows whether it is a dependency that is missing, or the job.
+	probe := saving(e.job, nil)
+	probe.keepsSlot = true
+	probe.then = e.held()
+	probe.otherwise = probe.then
+	return probe
+}
+
+// unconsumed keeps the outcome in the checkpoint if the refusal may pass, so that the next attempt only reports it again.
+// If that is refused too, the worker holds it.
+func (e *ending) unconsumed(err *Error) *ending {
+	if !e.mayPassAfter(err) {
 		return trash(e.job, "the task has run, but the cluster refused the outcome: "+err.Message)
 	}
 	kept := jsontext.Object{}.Raw(stepsKey, []byte("{}")).Raw(outcomeKey, withOutcome(nil, e.result, e.followUps))
-	return &ending{
-		job: e.job, action: "extend", body: about(e.job, "extend").Raw("checkpoint", kept.End()).End(),
-		then:      fail(e.job, "the cluster refused the outcome, which is kept for the next attempt: "+err.Message, boardsDelay),
-		otherwise: fail(e.job, "the cluster refused the outcome: "+err.Message, boardsDelay),
-	}
+	save := saving(e.job, kept.End())
+	save.keepsSlot = true
+	save.then = fail(e.job, "the cluster refused the outcome, which is kept for the next attempt: "+err.Message, boardsDelay)
+	save.otherwise = e.held()
+	return save
 }

@@ -24,6 +24,8 @@ type operation struct {
 	prefersKey bool
 	// isPatient is set if its sender has a better answer to `overloaded` than to send it again at once.
 	isPatient bool
+	// mayBeUnsupported is set if it needs a later format than exchanges do.
+	mayBeUnsupported bool
 	// wasRepeated is set if it may have taken effect in a way that the cluster wouldn't recognise.
 	wasRepeated bool
 	// onSettled, if set, is called as soon as the outcome is final.
@@ -54,7 +56,8 @@ type exchange struct {
 func (x exchange) perform(ctx context.Context, ops []*operation) {
 	for round := 0; len(ops) > 0; round++ {
 		outcomes, wasRepeated, err := x.send(ctx, ops)
-		if len(ops) > 1 && err.has(ErrInvalidArgument, ErrTooLarge) {
+		isTooNew := err.has(ErrUnsupported) && slices.ContainsFunc(ops, func(op *operation) bool { return op.mayBeUnsupported })
+		if len(ops) > 1 && (isTooNew || err.has(ErrInvalidArgument, ErrTooLarge)) {
 			// Every copy was refused, perhaps for a single operation.
 			x.perform(ctx, ops[:len(ops)/2])
 			x.perform(ctx, ops[len(ops)/2:])

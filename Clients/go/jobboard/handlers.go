@@ -7,6 +7,8 @@ import (
 	"iter"
 )
 
+const maxFollowUps = 4096
+
 // CurrentJob returns the job whose handler has got ctx, as it was claimed, or nil outside a handler. Don't change it.
 func CurrentJob(ctx context.Context) *JobInfo {
 	if s := scopeOf(ctx); s != nil {
@@ -61,7 +63,12 @@ func FollowUp(ctx context.Context, jobs ...NewJob) error {
 	if r.hasReturned {
 		return invalid("a follow-up can't be added after the handler has returned")
 	}
+	before := len(r.followUps)
 	r.followUps = append(r.followUps, traced...)
+	if before <= maxFollowUps && len(r.followUps) > maxFollowUps {
+		// It is no error yet, since the run may still end otherwise and drop them.
+		r.logger().Warn("a job has too many follow-ups, and will be trashed when its handler returns", "limit", maxFollowUps)
+	}
 	return nil
 }
 

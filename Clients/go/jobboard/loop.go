@@ -39,7 +39,9 @@ type event func(now time.Time) []action
 
 func newWorkerLoop(ctx context.Context, w *Worker, config *WorkerConfig) *workerLoop {
 	c := w.client.cluster
-	settings := workerSettings{concurrency: config.Concurrency, grace: config.Grace, untilIdle: testmode.IsOn(ctx)}
+	settings := workerSettings{
+		concurrency: config.Concurrency, grace: config.Grace, untilIdle: testmode.IsOn(ctx), taskNames: w.taskNames,
+	}
 	return &workerLoop{
 		worker: w, config: config, cluster: c, log: c.log, session: &session{cluster: c, config: config},
 		isTest: settings.untilIdle, base: context.WithoutCancel(ctx), core: newWorkerCore(settings, c.log),
@@ -102,14 +104,13 @@ func (l *workerLoop) serve(ctx context.Context) {
 // noticeEndedContexts is needed since heartbeats and time limits end a handler's context directly, without a detour.
 func (l *workerLoop) noticeEndedContexts() {
 	for _, w := range l.core.running {
-		if w.isTold {
+		if w.cause != nil {
 			continue
 		}
 		switch cause := context.Cause(w.run.ctx); cause {
-		case nil, context.Canceled:
 		case ErrClaimLost:
 			l.feed(func(now time.Time) []action { return l.core.lost(w, now) })
-		default:
+		case ErrTimeLimit:
 			l.feed(func(now time.Time) []action { return l.core.timedOut(w, w.run.verdict(cause), now) })
 		}
 	}
@@ -137,9 +138,8 @@ func (l *workerLoop) perform(a action) {
 		a.work.run.cancel(a.cause)
 	case doForget:
 		r := a.work.run
-		cause := context.Cause(r.ctx)
-		r.logger().Warn("a handler has not returned since its context ended, and keeps its slot", "cause", cause)
-		r.logVerdict(cause)
+		r.logger().Warn("a handler has not returned since its context ended, and keeps its slot", "cause", a.cause)
+		r.logVerdict(a.cause)
 	case doSettle:
 		r := a.work.run
 		// It may never have started.

@@ -27,10 +27,10 @@ import (
 const timeout = 5 * time.Minute
 
 var (
-	nodeURL string
-	boards  atomic.Int64
-	errBoom = errors.New("boom")
-	echo    = jobboard.NewTask[any, any]("echo")
+	nodeURL, nodeAddress string
+	boards               atomic.Int64
+	errBoom              = errors.New("boom")
+	echo                 = jobboard.NewTask[any, any]("echo")
 )
 
 // TestMain starts the node that the examples find in the environment.
@@ -44,7 +44,7 @@ func TestMain(m *testing.M) {
 		os.Exit(1)
 	}
 	defer n.Stop()
-	nodeURL = n.URL
+	nodeURL, nodeAddress = n.URL, n.Address
 	os.Setenv("JOBBOARD_URL", n.URL)
 	for _, name := range []string{"JOBBOARD_BOARD", "JOBBOARD_TLS_CA", "JOBBOARD_TOKEN_FILE"} {
 		os.Unsetenv(name)

@@ -9,10 +9,13 @@ import (
 )
 
 // wanted adds the members that every claim has.
-func (l *workerLoop) wanted(body jsontext.Object, claims *ledger, count int) jsontext.Object {
+func (l *workerLoop) wanted(body jsontext.Object, claims *ledger, count int, names []string) jsontext.Object {
 	var boards [][]byte
 	for board, weight := range l.config.Boards {
 		boards = append(boards, jsontext.Object{}.String("board", board).Int("weight", int64(weight)).End())
+	}
+	if names != nil {
+		body = body.Raw("names", jsontext.Must(names))
 	}
 	return body.String("session", claims.token).Int("count", int64(count)).Array("boards", boards)
 }
@@ -37,7 +40,8 @@ func (l *workerLoop) claim(asked *claimRequest) {
 
 func (l *workerLoop) sendClaim(asked *claimRequest, claims *ledger) event {
 	var answer outcome
-	body := l.wanted(nil, claims, asked.count).String("who", l.session.who).Int("wait_ms", milliseconds(asked.wait))
+	body := l.wanted(nil, claims, asked.count, asked.names)
+	body = body.String("who", l.session.who).Int("wait_ms", milliseconds(asked.wait))
 	r := &request{
 		method: http.MethodPost, path: "/v1/claim", body: body.End(), answer: &answer, isClaim: true,
 		wait: asked.wait, threshold: asked.threshold, overtime: asked.overtime,
@@ -84,8 +88,9 @@ func (l *workerLoop) report(asked *reportRequest) {
 		}
 		claim := &all[len(asked.endings)]
 		if asked.count > 0 {
-			claim.body = l.wanted(jsontext.Object{}.String("action", "claim_next"), claims, asked.count).End()
+			claim.body = l.wanted(jsontext.Object{}.String("action", "claim_next"), claims, asked.count, asked.names).End()
 			claim.isPatient = true
+			claim.mayBeUnsupported = asked.names != nil
 			ops = append(ops, claim)
 		}
 		exchange{cluster: l.cluster, who: l.session.who, end: time.Now().Add(l.cluster.timeout)}.perform(l.io, ops)
@@ -96,7 +101,8 @@ func (l *workerLoop) report(asked *reportRequest) {
 		}
 		return func(now time.Time) []action {
 			defer arrived()
-			return l.core.reported(asked, reportAnswer{errs: errs, works: l.admit(claims, claim.Jobs, now)}, now)
+			works := l.admit(claims, claim.Jobs, now)
+			return l.core.reported(asked, reportAnswer{errs: errs, claimErr: claim.Err, works: works}, now)
 		}
 	})
 }

@@ -1,23 +1,16 @@
 package jobboard
 
 import (
-	"context"
 	"fmt"
 	"runtime/debug"
 	"time"
 )
 
-const (
-	// unknownDelay is the time until a job that this worker's code doesn't know is offered again.
-	unknownDelay = 10 * time.Second
-	// mostDelays is how often that happens if it is only the job's values that don't fit.
-	mostDelays = 360
-)
-
 type retryError struct {
 	delay time.Duration
-	// cause is set if it counts as a failure.
-	cause error
+	// cause is set if it counts as a failure, or if a value of the job doesn't fit its type.
+	cause    error
+	isMisfit bool
 }
 
 func (e *retryError) Error() string {
@@ -38,7 +31,7 @@ func RetryAfter(delay time.Duration, err error) error {
 	if err == nil {
 		return nil
 	}
-	return &retryError{max(delay, 0), err}
+	return &retryError{delay: max(delay, 0), cause: err}
 }
 
 type rejection struct{ error }
@@ -51,16 +44,6 @@ func Reject(err error) error {
 		return nil
 	}
 	return rejection{err}
-}
-
-// leaveToAnother is for values that don't fit. During a deployment, another worker may have the code that they are meant for.
-func leaveToAnother(ctx context.Context, problem error) error {
-	r := scopeOf(ctx).run
-	if r.job.Claims >= mostDelays {
-		return Reject(problem)
-	}
-	r.logger().Warn("the job is delayed, for a worker with other code", "delay", unknownDelay, "error", problem)
-	return fmt.Errorf("%w (%w)", problem, Retry(unknownDelay))
 }
 
 // PanicError is the failure of a handler that has panicked or called [runtime.Goexit].

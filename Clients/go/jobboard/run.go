@@ -12,9 +12,6 @@ import (
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 )
 
-// stepGrace is how long the steps that a handler has left running may go on. They may be waiting for the handler.
-const stepGrace = time.Minute
-
 // run is one claim of a job, and the call of its handler.
 type run struct {
 	loop    *workerLoop
@@ -25,6 +22,7 @@ type run struct {
 	cancel  context.CancelCauseFunc
 	root    scope
 	result  json.RawMessage
+	misfit  misfit
 	// work belongs to the core.
 	work work
 
@@ -33,8 +31,8 @@ type run struct {
 	followUps   []NewJob
 	journal     *journal
 	hasReturned bool
-	// openSteps counts the steps whose functions are running. stepsEnded, if set, is closed when there are none left.
-	openSteps  int
+	// openSteps has the steps whose functions are running. stepsEnded, if set, is closed when there are none left.
+	openSteps  map[string]bool
 	stepsEnded chan struct{}
 	// saving orders the writes of the checkpoint, each of which replaces all of it.
 	saving     sync.Mutex
@@ -57,7 +55,7 @@ func scopeOf(ctx context.Context) *scope {
 }
 
 func newRun(loop *workerLoop, claims *ledger, job *JobInfo) *run {
-	r := &run{loop: loop, ledger: claims, job: job, handler: loop.worker.handler(job.Name), checkpoint: job.Checkpoint}
+	r := &run{loop: loop, ledger: claims, job: job, handler: loop.worker.handler(job.Name)}
 	r.work = work{job: job, run: r, hasTask: r.handler != nil}
 	r.root.run = r
 	r.ctx, r.cancel = context.WithCancelCause(context.WithValue(loop.base, scopeKey{}, &r.root))
@@ -67,6 +65,8 @@ func newRun(loop *workerLoop, claims *ledger, job *JobInfo) *run {
 func (r *run) logger() *slog.Logger { return r.loop.log.With("task", r.job.Name, "job", r.job.UUID) }
 
 func (r *run) execute() {
+	r.checkpoint, r.misfit = takeMisfit(r.job.Checkpoint)
+	r.job.Checkpoint = r.checkpoint
 	if kept := keptOutcome(r.job); kept != nil {
 		r.finish(kept)
 		return
@@ -117,22 +117,6 @@ func (r *run) call(ctx context.Context, middleware []Middleware) error {
 	return nil
 }
 
-// awaitSteps lets no further step start, and waits for the open ones, which the next run would do a second time.
-func (r *run) awaitSteps() {
-	r.mu.Lock()
-	r.hasReturned = true
-	if r.openSteps > 0 {
-		r.stepsEnded = make(chan struct{})
-	}
-	r.mu.Unlock()
-	if r.stepsEnded != nil {
-		defer time.AfterFunc(stepGrace, func() { r.cancel(errLeftRunning) }).Stop()
-		<-r.stepsEnded
-	}
-}
-
-var errLeftRunning = errors.New("jobboard: the handler has returned while a step was running")
-
 // decide takes the handler's error, and the cause with which its context had ended, if any.
 func (r *run) decide(err, cause error) *ending {
 	if cause != nil {
@@ -151,6 +135,9 @@ func (r *run) decide(err, cause error) *ending {
 	}
 	text := fmt.Sprint(err)
 	if retry := (*retryError)(nil); errors.As(err, &retry) {
+		if retry.isMisfit {
+			return r.misfitted(text)
+		}
 		if retry.cause == nil {
 			return abandon(r.job, retry.delay, false)
 		}
@@ -163,6 +150,18 @@ func (r *run) decide(err, cause error) *ending {
 	return r.failed(text, r.handler.delay(r.job.Failures))
 }
 
+func (r *run) misfitted(text string) *ending {
+	r.saving.Lock()
+	defer r.saving.Unlock()
+	e := delayMisfit(r.job, r.checkpoint, r.misfit, text)
+	if e.action == "trash" {
+		r.logger().Error("no worker has had code for a job for an hour, so it goes to the trash", "error", text)
+	} else {
+		r.logger().Warn("the job is delayed, for a worker with other code", "delay", unknownDelay, "error", text)
+	}
+	return e
+}
+
 // verdict is what to report once the handler's context has ended, whatever the handler does.
 func (r *run) verdict(cause error) *ending {
 	switch cause {
@@ -171,22 +170,19 @@ func (r *run) verdict(cause error) *ending {
 	case ErrWorkerStopped:
 		return abandon(r.job, boardsDelay, false)
 	}
-	return fail(r.job, r.causeText(cause), r.handler.delay(r.job.Failures))
+	return fail(r.job, r.timeoutText(), r.handler.delay(r.job.Failures))
 }
 
 func (r *run) logVerdict(cause error) {
 	if cause == ErrClaimLost {
 		r.logger().Warn("a job has lost its claim")
 	} else if cause != ErrWorkerStopped {
-		r.logFailure(r.causeText(cause))
+		r.logFailure(r.timeoutText())
 	}
 }
 
-func (r *run) causeText(cause error) string {
-	if cause == ErrTimeLimit {
-		return fmt.Sprintf("timeout: the handler has exceeded its time limit of %v", r.handler.timeLimit)
-	}
-	return cause.Error()
+func (r *run) timeoutText() string {
+	return fmt.Sprintf("timeout: the handler has exceeded its time limit of %v", r.handler.timeLimit)
 }
 
 func (r *run) failed(text string, delay time.Duration) *ending {

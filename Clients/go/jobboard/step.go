@@ -5,9 +5,18 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 )
+
+// stepGrace is how long the steps that a handler has left running may go on. They may be waiting for the handler.
+const stepGrace = time.Minute
+
+var errLeftRunning = errors.New("jobboard: the handler has returned while a step was running")
 
 // StepError is a step's error that is stored with the job; see [Keep].
 type StepError struct {
@@ -38,7 +47,7 @@ func Keep(err error) error {
 // Either way, the result is what its JSON decodes to. The function can run twice if the worker dies before that is stored.
 //
 // A function that fails can be tried again under the same name. Otherwise a name may be used only once in a run.
-// Steps may run concurrently.
+// Steps may run concurrently. Once the handler has returned, those that are still running get a minute.
 func Step[T any](ctx context.Context, name string, function func(ctx context.Context) (T, error)) (result T, err error) {
 	s, err := handlerScope(ctx, "Step")
 	if err != nil {
@@ -55,20 +64,20 @@ func Step[T any](ctx context.Context, name string, function func(ctx context.Con
 		}
 		return result, Reject(failure)
 	case step.State == "unstored":
-		const text = "the step %q has run before, but that run couldn't store its result; to repeat it, rename it"
-		return result, Reject(newError(ErrTooLarge, text, name))
+		const text = "the step %q has run before, but that run couldn't store its result; to repeat it, run: %s"
+		return result, Reject(newError(ErrTooLarge, text, name, restoreCommand(s.run.job, name)))
 	}
-	return stepValue[T](ctx, step)
+	return stepValue[T](step)
 }
 
-func stepValue[T any](ctx context.Context, step StepInfo) (T, error) {
+func stepValue[T any](step StepInfo) (T, error) {
 	value, err := decodeValue[T](step.Value, fmt.Sprintf("the value of the step %q", step.Name))
 	if err != nil {
 		// This code has just made it, or someone has sent it: no other worker would do better.
 		if step.StartedOn.IsZero() || step.Kind == "signal" {
 			return value, Reject(err)
 		}
-		return value, leaveToAnother(ctx, err)
+		return value, leaveToAnother(err)
 	}
 	return value, nil
 }
@@ -83,10 +92,11 @@ func (s *scope) admit(ctx context.Context) (*journal, error) {
 		return nil, interrupted(ctx)
 	case r.ctx.Err() != nil:
 		return nil, interrupted(r.ctx)
-	case r.hasReturned && (s.step == "" || r.openSteps == 0):
+	case r.hasReturned && (s.step == "" || len(r.openSteps) == 0):
 		return nil, invalid("a step can't begin after the handler has returned")
 	case r.journal == nil:
 		r.journal = newJournal(r.job)
+		r.openSteps = map[string]bool{}
 	}
 	return r.journal, nil
 }
@@ -100,7 +110,7 @@ func (s *scope) beginStep(ctx context.Context, name string) (step StepInfo, isRe
 		return step, false, err
 	}
 	if isRecorded, err = j.take(name, "value", ""); err == nil && !isRecorded {
-		s.run.openSteps++
+		s.run.openSteps[name] = true
 	}
 	return j.steps[name], isRecorded, Reject(err)
 }
@@ -115,7 +125,8 @@ func (s *scope) runStep(ctx context.Context, name string, function func(context.
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.journal.release(name)
-		if r.openSteps--; r.openSteps == 0 && r.stepsEnded != nil {
+		delete(r.openSteps, name)
+		if len(r.openSteps) == 0 && r.stepsEnded != nil {
 			close(r.stepsEnded)
 		}
 	}()
@@ -138,9 +149,57 @@ func (s *scope) runStep(ctx context.Context, name string, function func(context.
 		if _, problem := r.record(recording, name, stepBody(name, "unstored"), "unstored", nil); problem != nil {
 			r.logger().Warn("can't record that a step has run", "step", name, "error", problem)
 		}
-		err = Reject(fmt.Errorf("the step %q has run, but its result can't be stored: %w", name, err))
+		const text = "the step %q has run, but its result can't be stored: %w; " +
+			"return only plain data that later steps need, and to repeat the step, run: %s"
+		err = Reject(fmt.Errorf(text, name, err, restoreCommand(r.job, name)))
 	}
 	return step, err
+}
+
+// restoreCommand is needed since a plain restore keeps the step, so that its work is not repeated by accident.
+func restoreCommand(job *JobInfo, step string) string {
+	quoted := "'" + strings.ReplaceAll(step, "'", `'\''`) + "'"
+	return fmt.Sprintf("jobboard restore %s --board %s --from-step=%s", job.UUID, job.Board, quoted)
+}
+
+// awaitSteps lets no further step start, and waits for the open ones, which the next run would do a second time.
+// It leaves those behind that outlast their time, since the handler may have given up a step that hangs.
+func (r *run) awaitSteps() {
+	r.mu.Lock()
+	r.hasReturned = true
+	if len(r.openSteps) > 0 {
+		r.stepsEnded = make(chan struct{})
+	}
+	r.mu.Unlock()
+	grace := r.loop.worker.stepGrace
+	moment := min(cleanUp, grace)
+	if r.stepsEnded == nil || r.stepsEndWithin(moment) {
+		return
+	}
+	r.warnOfOpenSteps("a handler has returned, and its job waits for steps that are still running", "limit", grace)
+	if r.stepsEndWithin(grace - moment) {
+		return
+	}
+	r.cancel(errLeftRunning)
+	if !r.stepsEndWithin(moment) {
+		r.warnOfOpenSteps("a job goes on without steps that ignore the end of their context; another run repeats them")
+	}
+}
+
+func (r *run) stepsEndWithin(d time.Duration) bool {
+	select {
+	case <-r.stepsEnded:
+		return true
+	case <-time.After(d):
+		return false
+	}
+}
+
+func (r *run) warnOfOpenSteps(message string, attributes ...any) {
+	r.mu.Lock()
+	names := slices.Sorted(maps.Keys(r.openSteps))
+	r.mu.Unlock()
+	r.logger().With("steps", names).Warn(message, attributes...)
 }
 
 func (r *run) record(ctx context.Context, name string, body jsontext.Object, state string, value []byte) (StepInfo, error) {

@@ -71,11 +71,7 @@ func (t Task[D, R]) Handle(worker *Worker, handler func(ctx context.Context, job
 	worker.register(t.name, t.board(worker.client), options, func(ctx context.Context, info *JobInfo) (any, error) {
 		details, err := decodeValue[D](info.RawDetails, "the details")
 		if err != nil {
-			// A task's post sets MaxFailures, and its details fit some version of the code.
-			if info.MaxFailures > 0 {
-				return nil, leaveToAnother(ctx, err)
-			}
-			return nil, Reject(err)
+			return nil, misfitDetails(info, err)
 		}
 		return handler(ctx, &Job[D]{info, details})
 	})

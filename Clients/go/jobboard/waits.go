@@ -151,7 +151,7 @@ func WaitFor[T any](ctx context.Context, name string, options ...WaitOption) (va
 	if step.State == "timed_out" {
 		return value, Reject(fmt.Errorf("%w: %s", ErrWaitTimeout, o.signal))
 	}
-	return stepValue[T](ctx, step)
+	return stepValue[T](step)
 }
 
 func awaitSignal(ctx context.Context, name string, o waitOptions) (StepInfo, error) {

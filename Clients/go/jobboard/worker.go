@@ -86,13 +86,17 @@ func (h *handler) delay(failures int) time.Duration {
 }
 
 // Worker claims jobs, and runs each in a goroutine with the handler that [Task.Handle] has set for its name.
-// A job without a handler goes back to the board for 10 s, since another worker may have newer code.
+// A job without a handler goes back to the board, since another worker may have one.
 type Worker struct {
 	client *Client
 	config WorkerConfig
+	// stepGrace is shorter in tests.
+	stepGrace time.Duration
 
 	mu       sync.RWMutex
 	handlers map[string]*handler
+	// names has those of the handlers, sorted. It is nil until they are needed.
+	names []string
 }
 
 // NewWorker returns a worker without handlers. [Worker.Run] checks the configuration.
@@ -100,7 +104,7 @@ func NewWorker(client *Client, config WorkerConfig) *Worker {
 	config.Concurrency = cmp.Or(config.Concurrency, 16)
 	config.TTL, config.Grace = cmp.Or(config.TTL, 30*time.Second), cmp.Or(config.Grace, client.grace)
 	config.Middleware, config.Boards = slices.Clone(config.Middleware), maps.Clone(config.Boards)
-	return &Worker{client: client, config: config, handlers: map[string]*handler{}}
+	return &Worker{client: client, config: config, stepGrace: stepGrace, handlers: map[string]*handler{}}
 }
 
 func (w *Worker) register(name, board string, options []HandlerOption, call func(context.Context, *JobInfo) (any, error)) {
@@ -116,6 +120,16 @@ func (w *Worker) register(name, board string, options []HandlerOption, call func
 		panic(fmt.Sprintf("jobboard: the task %q already has a handler", name))
 	}
 	w.handlers[name] = h
+	w.names = nil
+}
+
+func (w *Worker) taskNames() []string {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.names == nil {
+		w.names = slices.Sorted(maps.Keys(w.handlers))
+	}
+	return w.names
 }
 
 func (w *Worker) handler(name string) *handler {

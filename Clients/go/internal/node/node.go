@@ -23,6 +23,8 @@ var errExited = errors.New("the node has exited")
 
 // Node is a running node with its data in a temporary folder.
 type Node struct {
+	// Address is for the command line.
+	Address string
 	URL     string
 	folder  string
 	process *os.Process
@@ -84,6 +86,7 @@ func (n *Node) launch(program string) error {
 		return err
 	}
 	n.URL = fmt.Sprint("http://127.0.0.1:", ports[0])
+	n.Address = fmt.Sprint("127.0.0.1:", ports[2])
 	if err := os.WriteFile(filepath.Join(n.folder, "cluster.json"), fmt.Appendf(nil, cluster, ports...), 0o600); err != nil {
 		return err
 	}

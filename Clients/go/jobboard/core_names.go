@@ -1,0 +1,54 @@
+package jobboard
+
+import (
+	"strings"
+	"time"
+)
+
+const (
+	// filterTime is how long a worker remembers that its boards have jobs of other tasks, or that it can't avoid them.
+	filterTime = time.Minute
+	maxNames   = 1024
+)
+
+// nameFilter says when claims name the worker's tasks. That costs the cluster more, so they do only where it is needed.
+type nameFilter struct{ neededUntil, uselessUntil time.Time }
+
+// claimNames returns the names for a claim, or nil for any job.
+func (c *workerCore) claimNames(now time.Time) []string {
+	if !now.Before(c.filter.neededUntil) {
+		return nil
+	}
+	return c.usableNames(now)
+}
+
+func (c *workerCore) usableNames(now time.Time) []string {
+	if names := c.settings.taskNames(); len(names) <= maxNames && !now.Before(c.filter.uselessUntil) {
+		return names
+	}
+	return nil
+}
+
+// leaveUnknown returns the ending for a job without a task. wasFiltered says whether its claim had names.
+func (c *workerCore) leaveUnknown(job *JobInfo, wasFiltered bool, now time.Time) *ending {
+	if wasFiltered {
+		c.filter.uselessUntil = now.Add(filterTime)
+	}
+	if c.usableNames(now) == nil {
+		c.log.Warn("no task has this name; the job is delayed", "task", job.Name, "job", job.UUID, "delay", unknownDelay)
+		return abandon(job, unknownDelay, false)
+	}
+	c.log.Warn("no task has this name; the job is left to other workers", "task", job.Name, "job", job.UUID)
+	c.filter.neededUntil = now.Add(filterTime)
+	return abandon(job, boardsDelay, true)
+}
+
+// dropFilterIfRefused takes a claim's names and its error, and reports whether the cluster has refused the names.
+func (c *workerCore) dropFilterIfRefused(names []string, err *Error, now time.Time) bool {
+	// The key may also name one of them, which no job can have.
+	isRefused := names != nil && (err.has(ErrUnsupported) || (err.has(ErrInvalidArgument) && strings.Contains(err.Key, "names")))
+	if isRefused {
+		c.filter.uselessUntil = now.Add(filterTime)
+	}
+	return isRefused
+}

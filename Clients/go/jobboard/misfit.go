@@ -1,0 +1,76 @@
+package jobboard
+
+import (
+	"encoding/json"
+	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
+)
+
+const (
+	// unknownDelay is the time until a job that this worker's code doesn't know is offered again.
+	unknownDelay = 10 * time.Second
+	// maxMisfits is how many claims in a row may find that a job's values don't fit: about an hour.
+	maxMisfits = 360
+)
+
+// misfit is the checkpoint's record of the claims in a row whose worker had no code for the job's values.
+type misfit struct {
+	Count int `json:"count"`
+	// Claims is the job's count of claims at the last of them.
+	Claims int `json:"claims"`
+}
+
+// leaveToAnother is for values that don't fit. During a deployment, another worker may have the code that they are meant for.
+func leaveToAnother(problem error) error {
+	return &retryError{delay: unknownDelay, cause: problem, isMisfit: true}
+}
+
+// misfitDetails returns the handler's error for details that don't fit.
+func misfitDetails(job *JobInfo, problem error) error {
+	switch {
+	case job.MaxFailures == 0:
+		// A task's post sets it, and its details fit some version of the code.
+		return Reject(problem)
+	case isPlainPost(job.UUID):
+		return RetryAfter(min(time.Second<<min(job.Failures, 4), unknownDelay), problem)
+	}
+	return leaveToAnother(problem)
+}
+
+// isPlainPost reports whether the poster has marked the job as not made by a task.
+func isPlainPost(uuid string) bool { return len(uuid) == 36 && uuid[:6] == uuid[30:] }
+
+// takeMisfit returns the checkpoint without its record, which is zero if there is no valid one.
+func takeMisfit(checkpoint []byte) (rest []byte, record misfit) {
+	m := envelope(checkpoint)
+	if m[misfitKey] == nil {
+		return checkpoint, misfit{}
+	}
+	if json.Unmarshal(m[misfitKey], &record) != nil || record.Count < 0 {
+		record = misfit{}
+	}
+	delete(m, misfitKey)
+	return m.checkpoint(), record
+}
+
+// delayMisfit counts this claim in the checkpoint and delays the job, or trashes it if it has had its hour.
+func delayMisfit(job *JobInfo, checkpoint []byte, last misfit, problem string) *ending {
+	next := misfit{Count: 1, Claims: job.Claims}
+	if job.Claims == last.Claims+1 {
+		next.Count = min(last.Count, maxMisfits) + 1
+	}
+	if next.Count >= maxMisfits {
+		return trash(job, problem)
+	}
+	m := envelopeToSave(checkpoint, job.Steps)
+	m[misfitKey] = jsontext.Must(next)
+	e := saving(job, jsontext.Must(m))
+	e.then = abandon(job, unknownDelay, false)
+	// Without the record, all claims count.
+	e.otherwise = e.then
+	if job.Claims >= maxMisfits {
+		e.otherwise = trash(job, problem)
+	}
+	return e
+}
