@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-const mostAnswerBytes = 256 << 20
+const maxAnswerBytes = 256 << 20
 
 // attempt is one HTTP request to one address.
 type attempt struct {
@@ -187,7 +187,7 @@ func (a *attempt) roundTrip(outgoing *http.Request) (*reply, error) {
 	}
 	a.note(func(p *progress) { p.receive(0, time.Now()) })
 	body := bytes.NewBuffer(make([]byte, 0, min(max(response.ContentLength, 0), 4<<20)+bytes.MinRead))
-	if _, err := body.ReadFrom(io.LimitReader(meter{response.Body, a}, mostAnswerBytes)); err != nil {
+	if _, err := body.ReadFrom(io.LimitReader(meter{response.Body, a}, maxAnswerBytes)); err != nil {
 		return nil, err
 	}
 	get := response.Header.Get

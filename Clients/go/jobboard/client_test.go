@@ -71,11 +71,11 @@ func TestInvalidJobsAreRefusedWithoutAnEffect(t *testing.T) {
 func TestPostsShareExchangesAndFailAlone(t *testing.T) {
 	t.Parallel()
 	const count = 200
-	var mostShared atomic.Int64
+	var maxShared atomic.Int64
 	release := make(chan struct{})
 	ctx, client := setUp(t, through(t, func(w http.ResponseWriter, r *http.Request, node http.Handler) {
 		body := must(io.ReadAll(r.Body))
-		if shared := int64(bytes.Count(body, []byte(`"post"`))); shared > 1 && mostShared.CompareAndSwap(0, shared) {
+		if shared := int64(bytes.Count(body, []byte(`"post"`))); shared > 1 && maxShared.CompareAndSwap(0, shared) {
 			close(release)
 		}
 		<-release

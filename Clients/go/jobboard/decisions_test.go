@@ -56,7 +56,7 @@ func TestOnlyABusyClientOpensASequenceAndARefusalStopsIt(t *testing.T) {
 		}
 	}
 	expect(t, opened, busyExchanges+1)
-	n.giveBack(&sequence{usableUntil: now.Add(time.Second)})
+	n.release(&sequence{usableUntil: now.Add(time.Second)})
 	n.refused(now)
 	s, shouldOpen := n.take(true, now.Add(2*time.Second))
 	expect(t, []any{s == nil, shouldOpen, n.open}, []any{true, false, 0})
@@ -104,14 +104,14 @@ func TestWhatFollowsARefusedEnding(t *testing.T) {
 
 func TestStepsAreSplitByBoardAndCountWithChildrenFirst(t *testing.T) {
 	steps := []newStep{{name: "sleep"}, {board: "a"}}
-	for range mostStepsAtOnce + 1 {
+	for range maxStepsAtOnce + 1 {
 		steps = append(steps, newStep{board: "b"})
 	}
 	var sizes []int
 	for _, batch := range stepBatches(steps) {
 		sizes = append(sizes, len(batch))
 	}
-	expect(t, sizes, []int{mostStepsAtOnce, 1, 2})
+	expect(t, sizes, []int{maxStepsAtOnce, 1, 2})
 }
 
 func TestACheckpointKeepsOnlyTheStepsThatAreNotRecorded(t *testing.T) {

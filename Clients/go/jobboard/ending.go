@@ -14,8 +14,8 @@ const (
 	// boardsDelay leaves the delay to the board: its backoff after a failure, and otherwise none.
 	boardsDelay time.Duration = -1
 	// postponement is the longest until a job tries again to call children that were refused for now.
-	postponement     = 5 * time.Second
-	mostFailureBytes = 16 << 10
+	postponement    = 5 * time.Second
+	maxFailureBytes = 16 << 10
 )
 
 // ending is a request that ends a claim, or one that has to come before such a request.
@@ -91,8 +91,8 @@ func saving(job *JobInfo, checkpoint []byte) *ending {
 
 // failureText makes any text acceptable as a failure. A long one loses its middle.
 func failureText(text string) string {
-	if text = strings.ToValidUTF8(text, "\ufffd"); len(text) > mostFailureBytes {
-		const half = mostFailureBytes/2 - 8
+	if text = strings.ToValidUTF8(text, "\ufffd"); len(text) > maxFailureBytes {
+		const half = maxFailureBytes/2 - 8
 		return strings.ToValidUTF8(text[:half]+"\n[...]\n"+text[len(text)-half:], "")
 	}
 	if strings.TrimSpace(text) == "" {
@@ -141,7 +141,7 @@ func (e *ending) halved() *ending {
 	}
 	awaited := []string{e.steps[all/2-1].name}
 	for _, name := range e.awaited {
-		if !e.needsAll && !dropped[name] && name != awaited[0] && len(awaited) < mostStepsAtOnce {
+		if !e.needsAll && !dropped[name] && name != awaited[0] && len(awaited) < maxStepsAtOnce {
 			awaited = append(awaited, name)
 		}
 	}

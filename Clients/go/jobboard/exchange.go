@@ -12,7 +12,7 @@ import (
 const (
 	exchangePath = "/v1/exchange"
 	// An exchange takes no further operation beyond these. So it stays within the cluster's limits and what proxies accept.
-	mostOperations, mostExchangeBytes = 512, 256 << 10
+	maxOperations, maxExchangeBytes = 512, 256 << 10
 )
 
 // operation is a post, claim, record, signal or ending. The cluster applies an exchange of them once, however often it is sent.
@@ -137,9 +137,9 @@ func (x exchange) send(ctx context.Context, ops []*operation) (outcomes []outcom
 			s.usableUntil = sent.Add(s.TTL.Duration() / 2)
 		}
 		if err.has(ErrSessionExpired) {
-			c.numbering.giveBack(nil)
+			c.numbering.release(nil)
 		} else {
-			c.numbering.giveBack(s)
+			c.numbering.release(s)
 		}
 		if r.wasRepeated && err.has(ErrInvalidArgument) {
 			// A session that has dropped the first copy's answer says this too, which is as bad as its end.
@@ -161,7 +161,7 @@ func (o outcome) hadEffect() bool {
 func fitting[T any](items []T, size func(T) int) int {
 	total := 0
 	for i, item := range items {
-		if total += size(item); i > 0 && (i == mostOperations || total > mostExchangeBytes) {
+		if total += size(item); i > 0 && (i == maxOperations || total > maxExchangeBytes) {
 			return i
 		}
 	}

@@ -14,9 +14,9 @@ import (
 
 const (
 	// A job's room for steps and signals, and what each takes besides its names and value.
-	mostSteps, mostStepBytes, stepOverhead = 10_000, 3 << 20, 96
-	// mostStepsAtOnce limits the steps of one request, and the names that a job can wait for.
-	mostStepsAtOnce = 1000
+	maxSteps, maxStepBytes, stepOverhead = 10_000, 3 << 20, 96
+	// maxStepsAtOnce limits the steps of one request, and the names that a job can wait for.
+	maxStepsAtOnce = 1000
 )
 
 var kindNames = map[string]string{"value": "a result", "sleep": "a sleep", "signal": "a wait for a signal", "child": "a call"}
@@ -48,7 +48,7 @@ func stepBatches(steps []newStep) [][]newStep {
 	for _, step := range steps {
 		if last := batches[len(batches)-1]; len(last) > 0 {
 			isOtherBoard := step.board != "" && step.board != last[0].board
-			if isOtherBoard || len(last) == mostStepsAtOnce || size+len(step.body) > mostValueBytes {
+			if isOtherBoard || len(last) == maxStepsAtOnce || size+len(step.body) > maxValueBytes {
 				batches, size = append(batches, nil), 0
 			}
 		}
@@ -125,9 +125,9 @@ func (j *journal) take(name, kind, subject string) (isRecorded bool, err error) 
 		return false, invalid("the step %q was recorded as %s, but is now %s; rename it", name, recorded, kindNames[kind])
 	}
 	if size := stepOverhead + len(name) + len(subject); !isRecorded {
-		if j.count >= mostSteps || j.bytes+size > mostStepBytes {
+		if j.count >= maxSteps || j.bytes+size > maxStepBytes {
 			const text = "the step %q was not started: a job has room for %d steps and signals, and 3 MiB; go on in a child"
-			return false, newError(ErrTooLarge, text, name, mostSteps)
+			return false, newError(ErrTooLarge, text, name, maxSteps)
 		}
 		j.count, j.bytes = j.count+1, j.bytes+size
 	}
@@ -179,7 +179,7 @@ func (j *journal) missing(waits []*wait) (steps []newStep) {
 func (j *journal) suspension(job *JobInfo, waits []*wait) *ending {
 	if len(waits) == 1 {
 		names := j.pending(waits[0].names)
-		return suspend(job, j.missing(waits), names[max(len(names)-mostStepsAtOnce, 0):], true)
+		return suspend(job, j.missing(waits), names[max(len(names)-maxStepsAtOnce, 0):], true)
 	}
 	// Each can go on alone, but not before its last step is settled. If they are too many, some children are left out.
 	var names, children []string
@@ -191,5 +191,5 @@ func (j *journal) suspension(job *JobInfo, waits []*wait) *ending {
 		}
 	}
 	names = append(names, children...)
-	return suspend(job, j.missing(waits), names[:min(len(names), mostStepsAtOnce)], false)
+	return suspend(job, j.missing(waits), names[:min(len(names), maxStepsAtOnce)], false)
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-const mostDisowned = 10_000
+const maxDisowned = 10_000
 
 // ledger has the claims of one session, as the worker knows them. It does no I/O.
 type ledger struct {
@@ -124,7 +124,7 @@ func (l *ledger) mayBring(existed time.Time) bool {
 func (l *ledger) takeStrays(beat *heartbeat, now time.Time, timeout time.Duration) (strays []*ending) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if len(l.disowned) > mostDisowned {
+	if len(l.disowned) > maxDisowned {
 		clear(l.disowned)
 	}
 	unknown := map[int64]suspicion{}

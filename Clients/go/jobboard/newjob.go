@@ -11,7 +11,7 @@ import (
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 )
 
-const mostValueBytes = 1 << 20
+const maxValueBytes = 1 << 20
 
 // NewJob is a job that has not been posted. [Task.Job] makes one. If its details or options are invalid, using it fails.
 //
@@ -131,8 +131,8 @@ func encodeValue(value any, what string) (json.RawMessage, error) {
 	switch {
 	case err != nil:
 		return nil, invalid("%s can't be written as JSON: %w", what, err)
-	case len(data) > mostValueBytes:
-		return nil, newError(ErrTooLarge, "%s would take %d bytes; the limit is %d", what, len(data), mostValueBytes)
+	case len(data) > maxValueBytes:
+		return nil, newError(ErrTooLarge, "%s would take %d bytes; the limit is %d", what, len(data), maxValueBytes)
 	case !jsontext.KeepsText(value, data):
 		return nil, invalid("the text in %s must be UTF-8; use []byte for other data", what)
 	case jsontext.IsNull(data):

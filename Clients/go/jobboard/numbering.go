@@ -11,7 +11,7 @@ const (
 	sequencesPath = exchangePath + "/sessions"
 	// A client is busy after this many exchanges without a session, within a minute. One that posts once opens none.
 	busyExchanges = 16
-	mostSequences = 8
+	maxSequences  = 8
 	// trialTime is how long a new session is used unless it has an effect: half of what the cluster gives it.
 	trialTime = 30 * time.Second
 )
@@ -36,7 +36,7 @@ type numbering struct {
 	refusedUntil time.Time
 }
 
-// take returns a sequence for the caller alone, or else whether the caller should open one. Either way it then calls giveBack.
+// take returns a sequence for the caller alone, or else whether the caller should open one. Either way it then calls release.
 func (n *numbering) take(isUrgent bool, now time.Time) (s *sequence, shouldOpen bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -50,15 +50,15 @@ func (n *numbering) take(isUrgent bool, now time.Time) (s *sequence, shouldOpen 
 	if now.Sub(n.countedSince) > time.Minute {
 		n.count, n.countedSince = 0, now
 	}
-	if n.count++; (n.count <= busyExchanges && !isUrgent) || now.Before(n.refusedUntil) || n.open >= mostSequences {
+	if n.count++; (n.count <= busyExchanges && !isUrgent) || now.Before(n.refusedUntil) || n.open >= maxSequences {
 		return nil, false
 	}
 	n.open++
 	return nil, true
 }
 
-// giveBack takes nil for a sequence that has ended or was never opened.
-func (n *numbering) giveBack(s *sequence) {
+// release takes nil for a sequence that has ended or was never opened.
+func (n *numbering) release(s *sequence) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if s == nil {
@@ -87,7 +87,7 @@ func (c *cluster) sequence(ctx context.Context, isUrgent bool) *sequence {
 		if !err.has(ErrUnavailable, ErrInterrupted) {
 			c.numbering.refused(now)
 		}
-		c.numbering.giveBack(nil)
+		c.numbering.release(nil)
 		return nil
 	}
 	return s

@@ -7,8 +7,8 @@ import (
 )
 
 const (
-	// mostWaits have a connection each. Further waits for results share one that watches their board's events.
-	mostWaits, mostWatches = 32, 16
+	// maxWaits have a connection each. Further waits for results share one that watches their board's events.
+	maxWaits, maxWatches = 32, 16
 	// A shared wait reads its job this often, in case the events are late; and that often if there are none.
 	recheckTime, pollTime = 10 * time.Second, time.Second
 )
@@ -78,7 +78,7 @@ func (c *Client) awaitEvent(ctx context.Context, uuid string, read func(time.Dur
 func (r *results) beginDirect() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.direct == mostWaits {
+	if r.direct == maxWaits {
 		return false
 	}
 	r.direct++
@@ -101,7 +101,7 @@ func (c *Client) subscribe(uuid string, woken chan struct{}) *watch {
 		w = &watch{begun: make(chan struct{}), over: make(chan struct{}), waiters: map[string]map[chan struct{}]bool{}}
 		var ctx context.Context
 		ctx, w.cancel = context.WithCancel(context.Background())
-		if len(all.watches) < mostWatches && c.cluster.enter() {
+		if len(all.watches) < maxWatches && c.cluster.enter() {
 			all.watches[c.board] = w
 			go c.follow(ctx, w)
 		} else {

@@ -165,7 +165,7 @@ func (s *session) recover(ctx context.Context, l *ledger) *Error {
 // abandon leaves what it has no time for to a later heartbeat.
 func (s *session) abandon(ctx context.Context, strays []*ending) {
 	var ops []*operation
-	for _, stray := range strays[:min(len(strays), mostOperations)] {
+	for _, stray := range strays[:min(len(strays), maxOperations)] {
 		ops = append(ops, &operation{body: stray.body})
 	}
 	end := time.Now().Add(s.config.TTL / 4)

@@ -12,7 +12,7 @@ const (
 	promptExchanges = 1
 	// Calls gather for at most this long, which doubles with each further exchange in flight.
 	shortestGathering, longestGathering = 10 * time.Millisecond, 250 * time.Millisecond
-	mostExchanges                       = 64
+	maxExchanges                        = 64
 )
 
 // queue has the calls that wait to share an exchange. A call without company is sent at once.
@@ -96,7 +96,7 @@ func (c *cluster) share(ctx context.Context, op operation) outcome {
 // dispatch starts the exchanges that are due. The caller holds the queue's lock.
 func (c *cluster) dispatch(isOverdue bool) {
 	q := &c.queue
-	for len(q.waiting) > 0 && (q.inFlight < promptExchanges || (isOverdue && q.inFlight < mostExchanges)) {
+	for len(q.waiting) > 0 && (q.inFlight < promptExchanges || (isOverdue && q.inFlight < maxExchanges)) {
 		if isOverdue = false; !c.prune() {
 			break
 		}

@@ -15,8 +15,8 @@ import (
 	"time"
 )
 
-// mostCalls are in flight at once, apart from waits, shared exchanges and a worker's claims and heartbeats.
-const mostCalls = 64
+// maxCalls are in flight at once, apart from waits, shared exchanges and a worker's claims and heartbeats.
+const maxCalls = 64
 
 // cluster is what the clients of all boards share.
 type cluster struct {
@@ -32,7 +32,7 @@ type cluster struct {
 	// surveying admits one survey at a time.
 	surveying chan struct{}
 	results   results
-	// calls admits mostCalls. isDown is set if the last of them found no node.
+	// calls admits maxCalls. isDown is set if the last of them found no node.
 	calls  chan struct{}
 	isDown atomic.Bool
 
@@ -53,7 +53,7 @@ func newCluster(config Config, urls []string, credentials *credentials) *cluster
 	c := &cluster{
 		timeout: config.Timeout, log: config.Logger, traceparent: config.Traceparent, credentials: credentials,
 		nodes: newNodes(urls, config.Logger), surveying: make(chan struct{}, 1),
-		results: results{watches: map[string]*watch{}}, calls: make(chan struct{}, mostCalls),
+		results: results{watches: map[string]*watch{}}, calls: make(chan struct{}, maxCalls),
 	}
 	c.life, c.end = context.WithCancelCause(context.Background())
 	dialer := &dialer{Dialer: net.Dialer{Timeout: c.timeout}, credentials: credentials}
@@ -61,7 +61,7 @@ func newCluster(config Config, urls []string, credentials *credentials) *cluster
 		DialContext:         dialer.dial,
 		DialTLSContext:      dialer.dialTLS,
 		DisableCompression:  true,
-		MaxIdleConnsPerHost: 2 * mostCalls,
+		MaxIdleConnsPerHost: 2 * maxCalls,
 		IdleConnTimeout:     20 * time.Second,
 		WriteBufferSize:     32 << 10,
 	}
@@ -89,7 +89,7 @@ func (c *cluster) join(ctx context.Context) (joined context.Context, leave func(
 	return joined, func() { stop(); cancel(nil); c.work.Done() }, nil
 }
 
-// inTurn makes a call once fewer than mostCalls are in flight. Time in a queue that moves doesn't count towards its timeout.
+// inTurn makes a call once fewer than maxCalls are in flight. Time in a queue that moves doesn't count towards its timeout.
 func (c *cluster) inTurn(ctx context.Context, call func() *Error) *Error {
 	since := time.Now()
 	select {
