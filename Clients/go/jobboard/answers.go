@@ -32,12 +32,14 @@ func decodeAnswer(data []byte, target any) error {
 	r := jsontext.NewReader(data)
 	switch answer := target.(type) {
 	case *exchangeAnswer:
-		if answer.read(r); r.IsDone() {
+		answer.read(r)
+		if r.IsDone() {
 			return nil
 		}
 		*answer = exchangeAnswer{}
 	case *outcome:
-		if answer.read(r); r.IsDone() {
+		answer.read(r)
+		if r.IsDone() {
 			return nil
 		}
 		*answer = outcome{}

@@ -86,7 +86,8 @@ func (a *attempt) expire() {
 
 // perform sets the reply or the error.
 func (a *attempt) perform(token string) {
-	c, p := a.cluster, a.observe()
+	c := a.cluster
+	p := a.observe()
 	a.note(func(*progress) { a.timer = time.AfterFunc(p.wait+p.limit, a.expire) })
 	defer a.cancel(nil)
 	defer a.note(func(*progress) { a.timer.Stop(); a.timer = nil })
@@ -117,9 +118,11 @@ func (a *attempt) perform(token string) {
 	}
 	a.reply, err = a.roundTrip(outgoing)
 	a.wasResent = a.request.key != "" && connections.Load() > 1
-	now, due := time.Now(), p.began.Add(p.wait)
+	now := time.Now()
+	due := p.began.Add(p.wait)
 	if err == nil {
-		if c.nodes.identify(a.to, a.reply); a.reply.isSick {
+		c.nodes.identify(a.to, a.reply)
+		if a.reply.isSick {
 			c.nodes.sick(a.to, now)
 		}
 		return
@@ -135,7 +138,8 @@ func (a *attempt) perform(token string) {
 }
 
 func (a *attempt) outgoing(ctx context.Context, token string, wait time.Duration) (*http.Request, error) {
-	r, target := a.request, a.to.url+a.request.path
+	r := a.request
+	target := a.to.url + a.request.path
 	if r.method == http.MethodGet && wait > 0 {
 		separator := "?"
 		if strings.Contains(r.path, "?") {
@@ -149,7 +153,8 @@ func (a *attempt) outgoing(ctx context.Context, token string, wait time.Duration
 	}
 	header := http.Header{"Accept": {"application/json"}, "User-Agent": {"jobboard-go/" + Version}}
 	if a.body != nil {
-		header["Content-Type"], header["Jobboard-Steps"] = []string{"application/json"}, []string{"1"}
+		header["Content-Type"] = []string{"application/json"}
+		header["Jobboard-Steps"] = []string{"1"}
 	}
 	if a.expects {
 		header["Expect"] = []string{"100-continue"}

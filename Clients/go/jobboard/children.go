@@ -88,7 +88,8 @@ func (r *run) resolve(ctx context.Context, steps []StepInfo) error {
 	for i, step := range steps {
 		if _, isRead := read[step.Name]; step.Referenced && !isRead {
 			offset := slices.IndexFunc(r.job.Steps, func(each StepInfo) bool { return each.Name == step.Name })
-			path, parameters := "/v1/boards/"+r.job.Board+"/jobs/"+r.job.UUID+"/steps", query{"cursor": strconv.Itoa(offset)}
+			path := "/v1/boards/" + r.job.Board + "/jobs/" + r.job.UUID + "/steps"
+			parameters := query{"cursor": strconv.Itoa(offset)}
 			parameters["limit"] = strconv.Itoa(len(steps) - i)
 			var found page[StepInfo]
 			if err := r.insist(ctx, func() (problem *Error) {

@@ -86,12 +86,14 @@ func (c *Client) post(ctx context.Context, key string, jobs []NewJob) ([]Posted,
 	if len(jobs) == 0 {
 		return nil, nil
 	}
-	board, trace := cmp.Or(jobs[0].board, c.board), ""
+	board := cmp.Or(jobs[0].board, c.board)
+	trace := ""
 	if key == "" {
 		trace = c.cluster.trace(ctx)
 	}
 	var op operation
-	items, posted := make([][]byte, len(jobs)), make([]Posted, len(jobs))
+	items := make([][]byte, len(jobs))
+	posted := make([]Posted, len(jobs))
 	for i, job := range jobs {
 		if other := cmp.Or(job.board, c.board); other != board {
 			return nil, invalid("the jobs of one post must be on one board, not on %s and %s", board, other)
@@ -102,7 +104,8 @@ func (c *Client) post(ctx context.Context, key string, jobs []NewJob) ([]Posted,
 		}
 		// A post that meets its key's holder leaves no trace of its UUID, so that can't identify a retry.
 		if rule := cmp.Or(job.fields.OnConflict, ConflictSame); job.fields.Key != nil && rule != ConflictRefuse {
-			op.prefersKey, op.needsKey = true, op.needsKey || rule != ConflictSame
+			op.prefersKey = true
+			op.needsKey = op.needsKey || rule != ConflictSame
 		}
 		var err error
 		if items[i], err = job.encode(board, trace); err != nil {

@@ -209,7 +209,8 @@ func TestNoGoroutineOutlivesClose(t *testing.T) {
 	ctx, client := setUp(t, func(config *jobboard.Config) {
 		config.URLs = []string{nodeURL, strings.Replace(nodeURL, "127.0.0.1", "localhost", 1)}
 	})
-	worker, started := newWorker(client), make(chan struct{}, 100)
+	worker := newWorker(client)
+	started := make(chan struct{}, 100)
 	echo.Handle(worker, func(ctx context.Context, job *job) (any, error) {
 		if job.Details == "hang" {
 			started <- struct{}{}

@@ -74,7 +74,8 @@ func (c Config) nodeURLs() ([]string, error) {
 	}
 	var urls []string
 	for _, text := range strings.Split(strings.Join(c.URLs, ","), ",") {
-		if text = strings.TrimSpace(text); text == "" {
+		text = strings.TrimSpace(text)
+		if text == "" {
 			continue
 		}
 		address, err := nodeURL(text, scheme)
@@ -98,7 +99,8 @@ func nodeURL(text, scheme string) (string, error) {
 	if strings.Contains(text, "@") || issuedToken.MatchString(text) {
 		return "", invalid("a node's URL must not contain a user name, a password or a token")
 	}
-	full, isBare := text, !strings.Contains(text, "://")
+	full := text
+	isBare := !strings.Contains(text, "://")
 	if isBare {
 		full = scheme + "://" + text
 	}

@@ -120,7 +120,8 @@ func TestTheCoreHasNoClockGoroutineLockOrRandomness(t *testing.T) {
 
 func TestAReportWaitsBrieflyForOtherHandlersAndClaimsReplacements(t *testing.T) {
 	r := newRig(t, workerSettings{concurrency: 4})
-	a, b := r.work("a"), r.work("b")
+	a := r.work("a")
+	b := r.work("b")
 	r.want(r.bring(a, b, r.work("c"), r.work("d")), "start a", "start b", "start c", "start d")
 	r.want(r.complete(a), "gather 1ms")
 	r.want(r.gathered(r.after(gathering)), "report consume a, claim 1")

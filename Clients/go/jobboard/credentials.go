@@ -55,7 +55,9 @@ func (f *watchedFile[T]) load(stamp fs.FileInfo) error {
 	if err != nil {
 		return invalid("the %s %s %v", f.what, f.path, err)
 	}
-	f.content, f.stamp, f.problem = content, stamp, ""
+	f.content = content
+	f.stamp = stamp
+	f.problem = ""
 	return nil
 }
 

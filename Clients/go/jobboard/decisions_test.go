@@ -27,7 +27,8 @@ func TestURLsAreCompletedAndNamedOnce(t *testing.T) {
 }
 
 func TestCallsBeginAtTheLeaderUnlessItIsSilentOrHasFailed(t *testing.T) {
-	n, now := newNodes([]string{"a", "b", "c"}, quiet), time.Now()
+	n := newNodes([]string{"a", "b", "c"}, quiet)
+	now := time.Now()
 	for i, each := range n.all {
 		answer := &reply{status: 200, history: "1.2.3.0.5.3", node: strconv.Itoa(i), leader: "2"}
 		n.identify(each, answer)
@@ -49,7 +50,8 @@ func TestCallsBeginAtTheLeaderUnlessItIsSilentOrHasFailed(t *testing.T) {
 
 func TestOnlyABusyClientOpensASequenceAndARefusalStopsIt(t *testing.T) {
 	var n numbering
-	now, opened := time.Now(), 0
+	now := time.Now()
+	opened := 0
 	for i := 1; i <= busyExchanges+1; i++ {
 		if _, shouldOpen := n.take(false, now); shouldOpen {
 			opened = i
@@ -64,7 +66,8 @@ func TestOnlyABusyClientOpensASequenceAndARefusalStopsIt(t *testing.T) {
 
 func TestAClaimIsAStrayOnlyAfterAWhileAndThenNeverStarts(t *testing.T) {
 	now := time.Now()
-	l, beat := newLedger("token", now.Add(time.Hour)), &heartbeat{}
+	l := newLedger("token", now.Add(time.Hour))
+	beat := &heartbeat{}
 	expect(t, (&reply{status: 200, body: []byte(`{"claims": [{"fence": 1}, {"fence": 2}]}`)}).read("", beat), (*Error)(nil))
 	expect(t, len(l.takeStrays(beat, now, time.Second))+len(l.takeStrays(beat, now.Add(time.Millisecond), time.Second)), 0)
 	expect(t, l.add(&run{job: &JobInfo{Fence: 1}}, now), true)

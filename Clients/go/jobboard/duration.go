@@ -52,7 +52,8 @@ func ParseDuration(text string) (time.Duration, error) {
 	for i, amount := range amounts {
 		// An empty amount gives 0, and a huge one infinity.
 		number, _ := strconv.ParseFloat(amount, 64)
-		exact, rounded = exact+number*unitLengths[i], rounded+math.Round(number*unitLengths[i])
+		exact += number * unitLengths[i]
+		rounded += math.Round(number * unitLengths[i])
 	}
 	switch {
 	case exact > 3_155_760_000_000:

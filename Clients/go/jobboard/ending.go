@@ -91,7 +91,8 @@ func saving(job *JobInfo, checkpoint []byte) *ending {
 
 // failureText makes any text acceptable as a failure. A long one loses its middle.
 func failureText(text string) string {
-	if text = strings.ToValidUTF8(text, "\ufffd"); len(text) > maxFailureBytes {
+	text = strings.ToValidUTF8(text, "\ufffd")
+	if len(text) > maxFailureBytes {
 		const half = maxFailureBytes/2 - 8
 		return strings.ToValidUTF8(text[:half]+"\n[...]\n"+text[len(text)-half:], "")
 	}
@@ -166,7 +167,8 @@ func (e *ending) next(err *Error, log *slog.Logger) *ending {
 	if err == nil {
 		return e.then
 	}
-	isRefused, job := e.isRefusedBy(err), e.job
+	isRefused := e.isRefusedBy(err)
+	job := e.job
 	if !isRefused && (err.isTransient() || err.has(ErrBadAnswer, ErrInterrupted, ErrClosed)) {
 		return e
 	}

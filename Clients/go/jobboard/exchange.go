@@ -34,7 +34,8 @@ type operation struct {
 }
 
 func (op *operation) settle(result outcome) {
-	if op.outcome = result; result.Err != nil {
+	op.outcome = result
+	if result.Err != nil {
 		op.Err = result.Err.after(op.wasRepeated)
 	}
 	if op.onSettled != nil {
@@ -76,8 +77,10 @@ func (x exchange) perform(ctx context.Context, ops []*operation) {
 			isLeftOver := refusal != nil && refusal.Reason == "exchange_full"
 			mayPass := err.has(ErrSessionExpired, ErrOverloaded) || (err == nil && refusal.isTransient() && !op.isPatient)
 			if (isLeftOver || (mayPass && !isLate)) && !(op.needsKey && op.wasRepeated) {
-				if again = append(again, op); !isLeftOver {
-					pause, x.shunsKey = backoff(round), x.shunsKey || refusal.has(ErrOverloaded)
+				again = append(again, op)
+				if !isLeftOver {
+					pause = backoff(round)
+					x.shunsKey = x.shunsKey || refusal.has(ErrOverloaded)
 				}
 				continue
 			}
@@ -86,7 +89,8 @@ func (x exchange) perform(ctx context.Context, ops []*operation) {
 			}
 			op.settle(result)
 		}
-		if ops = again; pause > 0 {
+		ops = again
+		if pause > 0 {
 			sleep(ctx, pause)
 		}
 	}
@@ -94,14 +98,17 @@ func (x exchange) perform(ctx context.Context, ops []*operation) {
 
 // send makes one exchange. wasRepeated says that a copy may have had effects that the outcomes don't show.
 func (x exchange) send(ctx context.Context, ops []*operation) (outcomes []outcome, wasRepeated bool, err *Error) {
-	c, size := x.cluster, 512
+	c := x.cluster
+	size := 512
 	bodies := make([][]byte, len(ops))
 	for i, op := range ops {
-		bodies[i], size = op.body, size+len(op.body)+1
+		bodies[i] = op.body
+		size += len(op.body) + 1
 	}
 	answer := exchangeAnswer{make([]outcome, 0, len(ops))}
 	r := &request{method: http.MethodPost, path: exchangePath, key: x.key, answer: &answer, needsFormat4: true}
-	r.limit, r.stopsIfOverloaded = min(c.timeout/3, 3*time.Second), !x.shunsKey
+	r.limit = min(c.timeout/3, 3*time.Second)
+	r.stopsIfOverloaded = !x.shunsKey
 	var s *sequence
 	if x.key == "" && (x.shunsKey || !slices.ContainsFunc(ops, func(op *operation) bool { return op.prefersKey })) {
 		s = c.sequence(ctx, x.shunsKey)
@@ -115,7 +122,8 @@ func (x exchange) send(ctx context.Context, ops []*operation) (outcomes []outcom
 			// A number whose copy was refused for certain may stay refused.
 			retry := "true"
 			if !isRepeat {
-				s.number, retry = s.number+1, "false"
+				s.number++
+				retry = "false"
 			}
 			numbers := jsontext.Object{}.String("session", s.Token).Int("number", s.number).Int("acknowledged", s.number-1)
 			body = body.Raw("sequence", numbers.Raw("retry", []byte(retry)).End())
@@ -153,7 +161,8 @@ func (x exchange) send(ctx context.Context, ops []*operation) (outcomes []outcom
 }
 
 func (o outcome) hadEffect() bool {
-	isEmptyClaim, isDuplicate := o.Jobs != nil && len(o.Jobs) == 0, len(o.Posted) > 0 && o.Posted[0].Duplicate
+	isEmptyClaim := o.Jobs != nil && len(o.Jobs) == 0
+	isDuplicate := len(o.Posted) > 0 && o.Posted[0].Duplicate
 	return o.Err == nil && !isEmptyClaim && !isDuplicate
 }
 
@@ -161,7 +170,8 @@ func (o outcome) hadEffect() bool {
 func fitting[T any](items []T, size func(T) int) int {
 	total := 0
 	for i, item := range items {
-		if total += size(item); i > 0 && (i == maxOperations || total > maxExchangeBytes) {
+		total += size(item)
+		if i > 0 && (i == maxOperations || total > maxExchangeBytes) {
 			return i
 		}
 	}

@@ -75,19 +75,23 @@ func (c *cluster) send(ctx context.Context, r *request) *Error {
 }
 
 func (c *cluster) tryNodes(ctx context.Context, r *request) *Error {
-	timeout, count := cmp.Or(r.timeout, c.timeout), len(c.nodes.all)
+	timeout := cmp.Or(r.timeout, c.timeout)
+	count := len(c.nodes.all)
 	// A silent node must not use up the call.
 	limit := cmp.Or(r.limit, min(timeout/3, 3*time.Second))
 	if deadline, ok := ctx.Deadline(); ok && count > 1 {
 		limit = min(limit, max(time.Until(deadline)/3, silentInFlight))
 	}
-	end, errs := time.Now().Add(timeout), map[*node]*Error{}
+	end := time.Now().Add(timeout)
+	errs := map[*node]*Error{}
 	c.survey(ctx, c.nodes.needsSurvey)
 	to, isShortcut := c.nodes.first(r.wait == 0, time.Now())
 	for failures := 0; ctx.Err() == nil; {
-		began, token := time.Now(), c.credentials.token.get()
+		began := time.Now()
+		token := c.credentials.token.get()
 		a := c.race(ctx, to, r, token, max(min(limit, end.Sub(began)), 10*time.Millisecond))
-		to, isShortcut = a.to, isShortcut && !a.isCopy
+		to = a.to
+		isShortcut = isShortcut && !a.isCopy
 		if a.expects && a.reply != nil && a.reply.status == http.StatusExpectationFailed {
 			c.refusesExpect.Store(true)
 			continue
@@ -102,10 +106,12 @@ func (c *cluster) tryNodes(ctx context.Context, r *request) *Error {
 			r.wasRepeated = r.wasRepeated || err.mayHaveActed()
 			return err
 		}
-		now, progress := time.Now(), a.observe()
+		now := time.Now()
+		progress := a.observe()
 		if err.has(ErrUnauthorized) && c.credentials.token.get() != token {
 			// The token was replaced and revoked meanwhile, so the new one gets its turn.
-			r.wasRepeated, end = r.wasRepeated || err.mayHaveActed(), end.Add(progress.excused(now))
+			r.wasRepeated = r.wasRepeated || err.mayHaveActed()
+			end = end.Add(progress.excused(now))
 			continue
 		}
 		if err.has(ErrBadAnswer) {
@@ -124,17 +130,21 @@ func (c *cluster) tryNodes(ctx context.Context, r *request) *Error {
 		}
 		c.log.Debug("a request has failed", "url", to.url, "error", err)
 		failed := to
-		if to = c.nodes.failed(failed, now); isShortcut {
-			isShortcut, end = false, end.Add(progress.excused(now))
+		to = c.nodes.failed(failed, now)
+		if isShortcut {
+			isShortcut = false
+			end = end.Add(progress.excused(now))
 			continue
 		}
 		errs[failed] = err
-		if failures++; failures <= count {
+		failures++
+		if failures <= count {
 			end = end.Add(progress.excused(now))
 		}
 		var pause time.Duration
 		if failures >= count {
-			if pause = backoff(failures - count); now.Sub(began) >= r.wait+limit {
+			pause = backoff(failures - count)
+			if now.Sub(began) >= r.wait+limit {
 				// Every node has had its turn, so the cluster may be slow rather than silent.
 				limit *= 2
 			}
@@ -151,7 +161,10 @@ func (c *cluster) tryNodes(ctx context.Context, r *request) *Error {
 
 // accept reads an attempt's answer, if it is from the client's own cluster.
 func (c *cluster) accept(ctx context.Context, a *attempt) *Error {
-	to, r, answer, err := a.to, a.request, a.reply, a.err
+	to := a.to
+	r := a.request
+	answer := a.reply
+	err := a.err
 	if err != nil {
 		return err
 	}
@@ -200,7 +213,8 @@ func (c *cluster) givenUp(errs map[*node]*Error, timeout time.Duration) *Error {
 				// This node knows more than the silent ones.
 				return err
 			}
-			if reasons = append(reasons, each.url+": "+err.Message); len(reasons) > 1 && err.Reason != reason {
+			reasons = append(reasons, each.url+": "+err.Message)
+			if len(reasons) > 1 && err.Reason != reason {
 				reason = ""
 			} else {
 				reason = err.Reason
@@ -209,7 +223,8 @@ func (c *cluster) givenUp(errs map[*node]*Error, timeout time.Duration) *Error {
 	}
 	text := strings.Join(reasons, "; ")
 	err := newError(ErrUnavailable, "no node answered within %v (%s)", timeout.Round(10*time.Millisecond), text)
-	if err.Reason = reason; reason == badCertificate {
+	err.Reason = reason
+	if reason == badCertificate {
 		err.Message = text
 	}
 	return err

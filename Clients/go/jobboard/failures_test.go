@@ -76,14 +76,16 @@ func TestCallsThatWaitTheirTurnInAnOutageEndAtTheirTimeout(t *testing.T) {
 		refuse(w, http.StatusServiceUnavailable, jobboard.ErrUnavailable)
 	}), func(c *jobboard.Config) { c.Timeout = 100 * time.Millisecond })
 	// Each fills an exchange.
-	large, errs := echo.Job(strings.Repeat("x", 130<<10)), make(chan error)
+	large := echo.Job(strings.Repeat("x", 130<<10))
+	errs := make(chan error)
 	for range count {
 		go func() { _, err := client.Post(ctx, large); errs <- err }()
 	}
 	unsent := 0
 	for range count {
 		err := <-errs
-		if is(t, err, jobboard.ErrUnavailable); strings.Contains(err.Error(), "was not sent") {
+		is(t, err, jobboard.ErrUnavailable)
+		if strings.Contains(err.Error(), "was not sent") {
 			failedWith(t, err, jobboard.ErrUnavailable, jobboard.NotApplied)
 			unsent++
 		}
@@ -147,7 +149,8 @@ func TestAStepOutlastsAProxyWithoutItsNodes(t *testing.T) {
 	var runs, refusals atomic.Int64
 	ctx, client := setUp(t, through(t, func(w http.ResponseWriter, r *http.Request, node http.Handler) {
 		body := must(io.ReadAll(r.Body))
-		if r.Body = io.NopCloser(bytes.NewReader(body)); bytes.Contains(body, []byte(`"record"`)) && refusals.Add(1) == 1 {
+		r.Body = io.NopCloser(bytes.NewReader(body))
+		if bytes.Contains(body, []byte(`"record"`)) && refusals.Add(1) == 1 {
 			http.NotFound(w, r)
 		} else {
 			node.ServeHTTP(w, r)
@@ -194,7 +197,8 @@ func TestSignalsAreNotRepeatedIfTheirSessionHasDroppedTheAnswer(t *testing.T) {
 	}))
 	eventually(t, "a lost answer", func() bool {
 		const count = 8
-		handle, errs := must(echo.Post(ctx, client, nil)), make(chan error, count)
+		handle := must(echo.Post(ctx, client, nil))
+		errs := make(chan error, count)
 		for range count {
 			go func() { errs <- handle.Signal(ctx, "tick", nil) }()
 		}

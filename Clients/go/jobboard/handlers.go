@@ -46,7 +46,8 @@ func FollowUp(ctx context.Context, jobs ...NewJob) error {
 		return Reject(invalid("a follow-up in the step %q would be lost when a run skips it; add it afterwards", s.step))
 	}
 	r := s.run
-	trace, traced := r.loop.cluster.trace(ctx), make([]NewJob, len(jobs))
+	trace := r.loop.cluster.trace(ctx)
+	traced := make([]NewJob, len(jobs))
 	for i, job := range jobs {
 		if job.board != "" && job.board != r.job.Board {
 			return Reject(invalid("a follow-up must be on the board %s, but %s is on %s", r.job.Board, job.Name(), job.board))
@@ -54,7 +55,8 @@ func FollowUp(ctx context.Context, jobs ...NewJob) error {
 		if _, err := job.encode(r.job.Board, trace); err != nil {
 			return Reject(err)
 		}
-		if traced[i] = job; !job.hasTrace {
+		traced[i] = job
+		if !job.hasTrace {
 			traced[i] = job.With(Traceparent(trace))
 		}
 	}
@@ -80,7 +82,8 @@ func Parents(ctx context.Context) iter.Seq2[*JobInfo, error] {
 			yield(nil, err)
 			return
 		}
-		job, seen := s.run.job, 0
+		job := s.run.job
+		seen := 0
 		// Failing would use up the job's attempts while the node with its parents is away.
 		err = s.run.insist(ctx, func() (problem *Error) {
 			index := 0
@@ -88,8 +91,10 @@ func Parents(ctx context.Context) iter.Seq2[*JobInfo, error] {
 				if errors.As(err, &problem) {
 					break
 				}
-				if index++; index > seen {
-					if seen = index; !yield(parent, nil) {
+				index++
+				if index > seen {
+					seen = index
+					if !yield(parent, nil) {
 						break
 					}
 				}

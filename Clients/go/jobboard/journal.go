@@ -14,7 +14,9 @@ import (
 
 const (
 	// A job's room for steps and signals, and what each takes besides its names and value.
-	maxSteps, maxStepBytes, stepOverhead = 10_000, 3 << 20, 96
+	maxSteps     = 10_000
+	maxStepBytes = 3 << 20
+	stepOverhead = 96
 	// maxStepsAtOnce limits the steps of one request, and the names that a job can wait for.
 	maxStepsAtOnce = 1000
 )
@@ -44,15 +46,18 @@ func stepBody(name, kind string) jsontext.Object {
 func stepBatches(steps []newStep) [][]newStep {
 	steps = slices.Clone(steps)
 	slices.SortStableFunc(steps, func(a, b newStep) int { return strings.Compare(b.board, a.board) })
-	batches, size := [][]newStep{nil}, 0
+	batches := [][]newStep{nil}
+	size := 0
 	for _, step := range steps {
 		if last := batches[len(batches)-1]; len(last) > 0 {
 			isOtherBoard := step.board != "" && step.board != last[0].board
 			if isOtherBoard || len(last) == maxStepsAtOnce || size+len(step.body) > maxValueBytes {
-				batches, size = append(batches, nil), 0
+				batches = append(batches, nil)
+				size = 0
 			}
 		}
-		batches[len(batches)-1], size = append(batches[len(batches)-1], step), size+len(step.body)
+		batches[len(batches)-1] = append(batches[len(batches)-1], step)
+		size += len(step.body)
 	}
 	return batches
 }
@@ -85,7 +90,8 @@ func newJournal(job *JobInfo) *journal {
 	j := &journal{steps: map[string]StepInfo{}, used: map[string]bool{}, repeats: map[string]int{}}
 	j.inbox = slices.Clone(job.Signals)
 	for _, signal := range job.Signals {
-		j.count, j.bytes = j.count+1, j.bytes+stepOverhead+len(signal.Name)+len(signal.Value)
+		j.count++
+		j.bytes += stepOverhead + len(signal.Name) + len(signal.Value)
 	}
 	for _, step := range job.Steps {
 		// A reopened one must be recorded again.
@@ -93,7 +99,8 @@ func newJournal(job *JobInfo) *journal {
 			continue
 		}
 		j.steps[step.Name] = step
-		j.count, j.bytes = j.count+1, j.bytes+stepOverhead+len(step.Name)+len(step.Signal)+len(step.Value)
+		j.count++
+		j.bytes += stepOverhead + len(step.Name) + len(step.Signal) + len(step.Value)
 		if step.Child != nil {
 			j.bytes += len(step.Child.Board)
 		}
@@ -129,7 +136,8 @@ func (j *journal) take(name, kind, subject string) (isRecorded bool, err error) 
 			const text = "the step %q was not started: a job has room for %d steps and signals, and 3 MiB; go on in a child"
 			return false, newError(ErrTooLarge, text, name, maxSteps)
 		}
-		j.count, j.bytes = j.count+1, j.bytes+size
+		j.count++
+		j.bytes += size
 	}
 	j.used[name] = true
 	return isRecorded, nil
@@ -139,13 +147,15 @@ func (j *journal) take(name, kind, subject string) (isRecorded bool, err error) 
 func (j *journal) release(name string) {
 	if _, isRecorded := j.steps[name]; !isRecorded {
 		delete(j.used, name)
-		j.count, j.bytes = j.count-1, j.bytes-stepOverhead-len(name)
+		j.count--
+		j.bytes -= stepOverhead + len(name)
 	}
 }
 
 // numbered returns the step's name for the next sleep or wait with this name.
 func (j *journal) numbered(name string) string {
-	if j.repeats[name]++; j.repeats[name] > 1 {
+	j.repeats[name]++
+	if j.repeats[name] > 1 {
 		return fmt.Sprintf("%s#%d", name, j.repeats[name])
 	}
 	return name
@@ -153,7 +163,8 @@ func (j *journal) numbered(name string) string {
 
 // note takes a step that the cluster has recorded.
 func (j *journal) note(name, kind, state string, value json.RawMessage) StepInfo {
-	j.steps[name], j.bytes = StepInfo{Name: name, Kind: kind, State: state, Value: value}, j.bytes+len(value)
+	j.steps[name] = StepInfo{Name: name, Kind: kind, State: state, Value: value}
+	j.bytes += len(value)
 	return j.steps[name]
 }
 

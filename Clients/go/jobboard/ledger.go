@@ -71,7 +71,8 @@ func (l *ledger) add(r *run, now time.Time) bool {
 func (l *ledger) remove(fence int64, wasRefused bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if delete(l.runs, fence); wasRefused {
+	delete(l.runs, fence)
+	if wasRefused {
 		l.lastDoubted = max(l.lastDoubted, fence)
 	}
 }
@@ -138,7 +139,8 @@ func (l *ledger) takeStrays(beat *heartbeat, now time.Time, timeout time.Duratio
 		} else if timeout == 0 {
 			s.due = now
 		}
-		if unknown[claim.Fence] = s; !now.Before(s.due) && !l.mayBring(s.since) {
+		unknown[claim.Fence] = s
+		if !now.Before(s.due) && !l.mayBring(s.since) {
 			l.disowned[claim.Fence] = true
 			job := &JobInfo{Board: claim.Board, UUID: claim.UUID, Fence: claim.Fence}
 			strays = append(strays, abandon(job, boardsDelay, claim.Fence > l.lastDoubted))
@@ -152,7 +154,9 @@ func (l *ledger) takeStrays(beat *heartbeat, now time.Time, timeout time.Duratio
 func (l *ledger) end() (lost map[int64]*run, isFirst bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	lost, isFirst = l.runs, !l.hasEnded
-	l.runs, l.hasEnded = map[int64]*run{}, true
+	lost = l.runs
+	isFirst = !l.hasEnded
+	l.runs = map[int64]*run{}
+	l.hasEnded = true
 	return lost, isFirst
 }

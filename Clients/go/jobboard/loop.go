@@ -73,7 +73,8 @@ func (l *workerLoop) serve(ctx context.Context) {
 		l.feed(func(now time.Time) []action { return l.core.stop(now, now) })
 	}
 	l.feed(l.core.tick)
-	stop, closed := ctx.Done(), l.cluster.life.Done()
+	stop := ctx.Done()
+	closed := l.cluster.life.Done()
 	var runs []finishedRun
 	for !l.core.isOver {
 		select {

@@ -156,7 +156,8 @@ func trashed(ctx context.Context, t *testing.T, handle jobboard.JobHandle[any]) 
 // through puts a proxy between the client and the node.
 func through(t *testing.T, serve func(w http.ResponseWriter, r *http.Request, node http.Handler)) func(*jobboard.Config) {
 	forward := httputil.NewSingleHostReverseProxy(must(url.Parse(nodeURL)))
-	forward.Transport, forward.ErrorLog = &http.Transport{DisableKeepAlives: true}, log.New(io.Discard, "", 0)
+	forward.Transport = &http.Transport{DisableKeepAlives: true}
+	forward.ErrorLog = log.New(io.Discard, "", 0)
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { serve(w, r, forward) }))
 	t.Cleanup(proxy.Close)
 	return func(config *jobboard.Config) { config.URLs = []string{proxy.URL} }

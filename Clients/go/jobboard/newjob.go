@@ -88,7 +88,8 @@ func (j *NewJob) UnmarshalJSON(data []byte) error {
 	if err := json.Unmarshal(data, &all); err != nil {
 		return err
 	}
-	if *j = (NewJob{fields: all.jobFields, board: all.Board, hasTrace: all.Traceparent != ""}); !jsontext.IsNull(all.Details) {
+	*j = NewJob{fields: all.jobFields, board: all.Board, hasTrace: all.Traceparent != ""}
+	if !jsontext.IsNull(all.Details) {
 		j.details = all.Details
 	}
 	return nil

@@ -123,7 +123,8 @@ func (n *nodes) overtaken(silent, winner *node, now time.Time) {
 		silent.failedAt = now
 	}
 	// The first attempt has ended later, and may have marked the same address.
-	n.current, winner.silentFrom = winner, time.Time{}
+	n.current = winner
+	winner.silentFrom = time.Time{}
 }
 
 // doubtful returns addresses to ask who they are, since one may be the leader's although it has not answered before.

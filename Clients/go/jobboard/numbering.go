@@ -48,9 +48,11 @@ func (n *numbering) take(isUrgent bool, now time.Time) (s *sequence, shouldOpen 
 		n.open--
 	}
 	if now.Sub(n.countedSince) > time.Minute {
-		n.count, n.countedSince = 0, now
+		n.count = 0
+		n.countedSince = now
 	}
-	if n.count++; (n.count <= busyExchanges && !isUrgent) || now.Before(n.refusedUntil) || n.open >= maxSequences {
+	n.count++
+	if (n.count <= busyExchanges && !isUrgent) || now.Before(n.refusedUntil) || n.open >= maxSequences {
 		return nil, false
 	}
 	n.open++

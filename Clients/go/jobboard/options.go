@@ -72,7 +72,10 @@ func Group(name string) Option { return set(func(f *jobFields) { f.Group = name 
 
 // Traceparent sets the job's W3C trace context, instead of [Config.Traceparent]. With "", the job is in no trace.
 func Traceparent(value string) Option {
-	return Option{func(j *NewJob) { j.fields.Traceparent, j.hasTrace = value, true }}
+	return Option{func(j *NewJob) {
+		j.fields.Traceparent = value
+		j.hasTrace = true
+	}}
 }
 
 // Delay sets how long after the post the job can first be claimed. A negative delay is none.
@@ -83,7 +86,8 @@ func Delay(d time.Duration) Option {
 // NotBefore sets when the job can first be claimed. The zero time is no delay.
 func NotBefore(t time.Time) Option {
 	return set(func(f *jobFields) {
-		if f.Delay, f.NotBefore = nil, ""; !t.IsZero() {
+		f.Delay, f.NotBefore = nil, ""
+		if !t.IsZero() {
 			f.NotBefore = timestamp(t)
 		}
 	})
@@ -150,8 +154,13 @@ func AfterFailed(rule FailureRule) Option { return set(func(f *jobFields) { f.Af
 // That job must not name another board, and its own trace and OnTrash are ignored.
 func OnTrash(job NewJob) Option {
 	board := job.board
-	job.board, job.fields.Traceparent, job.fields.OnTrash = "", "", nil
-	return Option{func(j *NewJob) { j.fields.OnTrash, j.onTrashBoard = &job, board }}
+	job.board = ""
+	job.fields.Traceparent = ""
+	job.fields.OnTrash = nil
+	return Option{func(j *NewJob) {
+		j.fields.OnTrash = &job
+		j.onTrashBoard = board
+	}}
 }
 
 // Detach lets a child go on when the job that has called it is trashed. It has no effect on other jobs.

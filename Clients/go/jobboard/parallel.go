@@ -25,7 +25,9 @@ func Parallel(ctx context.Context, branches ...func(ctx context.Context) error) 
 	if err != nil {
 		return err
 	}
-	scopes, errs, ended := make([]scope, len(branches)), make([]error, len(branches)), make(chan int)
+	scopes := make([]scope, len(branches))
+	errs := make([]error, len(branches))
+	ended := make(chan int)
 	for i, branch := range branches {
 		scopes[i] = scope{run: r, step: s.step}
 		call := func() error { return branch(context.WithValue(ctx, scopeKey{}, &scopes[i])) }
@@ -39,7 +41,9 @@ func Parallel(ctx context.Context, branches ...func(ctx context.Context) error) 
 			left--
 			r.mu.Lock()
 			if waits := scopes[i].awaited; len(waits) > 0 {
-				if awaited, errs[i] = append(awaited, waits...), nil; early == nil {
+				awaited = append(awaited, waits...)
+				errs[i] = nil
+				if early == nil {
 					early = time.After(earlyStart)
 				}
 			}

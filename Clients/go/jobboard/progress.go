@@ -35,7 +35,8 @@ func (p *progress) receive(bytes int, now time.Time) {
 	if p.firstByte.IsZero() {
 		p.firstByte = now
 	}
-	p.lastByte, p.received = now, p.received+int64(bytes)
+	p.lastByte = now
+	p.received += int64(bytes)
 }
 
 func (p *progress) isFlowing() bool { return !p.acceptedAt.IsZero() || !p.firstByte.IsZero() }

@@ -51,7 +51,8 @@ type race struct {
 
 // race returns the attempt with the first usable answer, or else the first one. Until there is a copy, it needs no goroutine.
 func (c *cluster) race(ctx context.Context, to *node, r *request, token string, limit time.Duration) *attempt {
-	pace, first := &c.readPace, c.newAttempt(ctx, to, r, limit, false)
+	pace := &c.readPace
+	first := c.newAttempt(ctx, to, r, limit, false)
 	if r.method == http.MethodPost {
 		// Only these wait for a disk.
 		pace = &c.writePace
@@ -88,7 +89,8 @@ func (c *cluster) race(ctx context.Context, to *node, r *request, token string, 
 			continue
 		}
 		if refusal := each.refusal(); refusal == nil || refusal.mayHaveActed() {
-			r.wasRepeated, r.hasLooseCopy = true, isUnmarked
+			r.wasRepeated = true
+			r.hasLooseCopy = isUnmarked
 		}
 	}
 	return chosen
@@ -101,7 +103,10 @@ func (x *race) check() {
 	if x.isOver {
 		return
 	}
-	c, r, now, p := x.first.cluster, x.first.request, time.Now(), x.first.observe()
+	c := x.first.cluster
+	r := x.first.request
+	now := time.Now()
+	p := x.first.observe()
 	due := p.suspectFrom(x.threshold, c.uploadRate.Load())
 	for _, each := range x.open {
 		if other := each.observe(); other.isFlowing() && other.suspectFrom(x.threshold, 0).After(due) {

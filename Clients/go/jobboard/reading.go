@@ -58,7 +58,8 @@ func pagesWithLosses[T any](
 		}
 	}
 	return func(yield func(T, error) bool) {
-		parameters, err := query{"limit": "1000"}, problem
+		parameters := query{"limit": "1000"}
+		err := problem
 		maps.Copy(parameters, filters)
 		for err == nil {
 			var found page[T]
@@ -73,7 +74,8 @@ func pagesWithLosses[T any](
 					return
 				}
 			}
-			if parameters["cursor"] = found.Cursor; found.Cursor == "" {
+			parameters["cursor"] = found.Cursor
+			if found.Cursor == "" {
 				return
 			}
 		}

@@ -119,7 +119,8 @@ func (c *Client) subscribe(uuid string, woken chan struct{}) *watch {
 func (r *results) unsubscribe(board string, w *watch, uuid string, woken chan struct{}) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if delete(w.waiters[uuid], woken); len(w.waiters[uuid]) == 0 {
+	delete(w.waiters[uuid], woken)
+	if len(w.waiters[uuid]) == 0 {
 		delete(w.waiters, uuid)
 	}
 	if len(w.waiters) == 0 {
@@ -134,7 +135,8 @@ func (r *results) unsubscribe(board string, w *watch, uuid string, woken chan st
 func (c *Client) follow(ctx context.Context, w *watch) {
 	defer c.cluster.work.Done()
 	defer close(w.over)
-	all, path := &c.cluster.results, "/v1/boards/"+c.board+"/events"
+	all := &c.cluster.results
+	path := "/v1/boards/" + c.board + "/events"
 	parameters := query{"kinds": "CONSUMED,TRASHED,PURGED,REPLACED", "limit": "1000"}
 	for wait := time.Duration(0); ; wait = waitSlice {
 		var found page[struct{ UUID string }]
@@ -155,7 +157,8 @@ func (c *Client) follow(ctx context.Context, w *watch) {
 			delete(all.watches, c.board)
 		}
 		all.mu.Unlock()
-		if parameters["from"] = found.Cursor; err != nil {
+		parameters["from"] = found.Cursor
+		if err != nil {
 			return
 		}
 	}

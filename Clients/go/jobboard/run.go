@@ -71,12 +71,14 @@ func (r *run) execute() {
 		r.finish(kept)
 		return
 	}
-	ctx, release := r.ctx, func() {}
+	ctx := r.ctx
+	release := func() {}
 	if limit := r.handler.timeLimit; limit > 0 {
 		// The run's own context is ended too, since that is what the loop watches.
 		limited, cancel := context.WithTimeoutCause(ctx, limit, ErrTimeLimit)
 		stop := context.AfterFunc(limited, func() { r.cancel(context.Cause(limited)) })
-		ctx, release = limited, func() { stop(); cancel() }
+		ctx = limited
+		release = func() { stop(); cancel() }
 	}
 	protect(func() error { return r.call(ctx, r.loop.config.Middleware) }, func(err error) {
 		cause := context.Cause(ctx)

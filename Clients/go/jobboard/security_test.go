@@ -39,7 +39,11 @@ func TestARedirectIsNotFollowed(t *testing.T) {
 			http.Redirect(w, r, "/elsewhere", http.StatusTemporaryRedirect)
 		}
 	})
-	ctx, client := setUp(t, func(c *jobboard.Config) { c.URLs, c.CAFile, c.Token = []string{url}, caFile, token })
+	ctx, client := setUp(t, func(c *jobboard.Config) {
+		c.URLs = []string{url}
+		c.CAFile = caFile
+		c.Token = token
+	})
 	_, err := echo.Post(ctx, client, nil)
 	is(t, err, jobboard.ErrBadAnswer)
 	contains(t, err.Error(), "307")
@@ -65,7 +69,8 @@ func TestProxiesFromTheEnvironmentAreIgnored(t *testing.T) {
 		return server.URL
 	}
 	// Go exempts "localhost" from proxies only in this spelling.
-	proxy, direct := serve("proxied"), strings.Replace(serve("direct"), "127.0.0.1", "LOCALHOST", 1)
+	proxy := serve("proxied")
+	direct := strings.Replace(serve("direct"), "127.0.0.1", "LOCALHOST", 1)
 	command := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
 	command.Env = []string{"HTTP_PROXY=" + proxy, "HTTPS_PROXY=" + proxy, "URL_BESIDE_PROXY=" + direct}
 	if output, err := command.CombinedOutput(); err != nil {
@@ -80,7 +85,11 @@ func TestTheTokenFileIsReadAgainUnlessItIsInvalid(t *testing.T) {
 	})
 	file := filepath.Join(t.TempDir(), "token")
 	is(t, os.WriteFile(file, []byte("\xff\xfea\x00\r\x00\n\x00"), 0o600), nil)
-	ctx, client := setUp(t, func(c *jobboard.Config) { c.URLs, c.CAFile, c.TokenFile = []string{url}, caFile, file })
+	ctx, client := setUp(t, func(c *jobboard.Config) {
+		c.URLs = []string{url}
+		c.CAFile = caFile
+		c.TokenFile = file
+	})
 	equal(t, must(client.Job(ctx, anyID)).Name, "Bearer a")
 	for _, content := range []string{"second\n", "two words", ""} {
 		is(t, os.WriteFile(file, []byte(content), 0o600), nil)

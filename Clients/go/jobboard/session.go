@@ -49,12 +49,14 @@ func (s *session) open(ctx context.Context) (*ledger, *Error) {
 	l := s.live()
 	if l == nil {
 		var answer struct{ Token string }
-		sent, body := time.Now(), jsontext.Object{}.String("who", s.who).Int("ttl_ms", milliseconds(s.config.TTL)).End()
+		sent := time.Now()
+		body := jsontext.Object{}.String("who", s.who).Int("ttl_ms", milliseconds(s.config.TTL)).End()
 		r := &request{method: http.MethodPost, path: "/v1/sessions", body: body, answer: &answer}
 		if err := s.cluster.send(ctx, r); err != nil {
 			return nil, err
 		}
-		l, s.isRegistered = newLedger(answer.Token, sent.Add(s.config.TTL)), false
+		l = newLedger(answer.Token, sent.Add(s.config.TTL))
+		s.isRegistered = false
 		s.current.Store(l)
 	}
 	if !s.isRegistered {
@@ -72,7 +74,8 @@ func (s *session) start(ctx context.Context) *Error {
 	var caller struct {
 		Prefix string `json:"who_prefix"`
 	}
-	if s.who = s.config.Who; s.who == "" {
+	s.who = s.config.Who
+	if s.who == "" {
 		if s.cluster.credentials.token.get() != "" {
 			if err := s.cluster.send(ctx, &request{method: http.MethodGet, path: "/v1/whoami", answer: &caller}); err != nil {
 				return err
@@ -177,7 +180,10 @@ func (s *session) abandon(ctx context.Context, strays []*ending) {
 // beat sends a heartbeat, and stops the handlers whose claims it lacks. It returns the answer, if there is one.
 func (s *session) beat(ctx context.Context, l *ledger) (*heartbeat, *Error) {
 	// The heartbeat may be older than any claim that is not known yet.
-	known, sent, ttl, answer := l.known(), time.Now(), s.config.TTL, &heartbeat{}
+	known := l.known()
+	sent := time.Now()
+	ttl := s.config.TTL
+	answer := &heartbeat{}
 	r := &request{method: http.MethodPut, path: "/v1/sessions/" + l.token, answer: answer, limit: min(ttl/4, 3*time.Second)}
 	// Short, so that `sent` stays close to the attempt that is answered.
 	r.timeout = max(min(l.timeLeft(sent), ttl/2), time.Millisecond)

@@ -62,7 +62,8 @@ func (c *cluster) share(ctx context.Context, op operation) outcome {
 		return outcome{Err: interrupted(c.life)}
 	}
 	defer c.work.Done()
-	q, own := &c.queue, &call{operation: op, began: time.Now(), done: make(chan struct{})}
+	q := &c.queue
+	own := &call{operation: op, began: time.Now(), done: make(chan struct{})}
 	own.onSettled = func() { close(own.done) }
 	q.mu.Lock()
 	q.waiting = append(q.waiting, own)
@@ -74,7 +75,8 @@ func (c *cluster) share(ctx context.Context, op operation) outcome {
 	case <-ctx.Done():
 	}
 	q.mu.Lock()
-	b, isLast := own.batch, false
+	b := own.batch
+	isLast := false
 	if b == nil {
 		own.isWithdrawn = true
 	} else {
@@ -87,7 +89,8 @@ func (c *cluster) share(ctx context.Context, op operation) outcome {
 	}
 	// No caller wants more retries, and the caller's next try should know if the node was silent.
 	b.cancel()
-	if <-own.done; own.Err.has(ErrInterrupted) {
+	<-own.done
+	if own.Err.has(ErrInterrupted) {
 		return outcome{Err: interrupted(ctx).after(own.Err.mayHaveActed())}
 	}
 	return own.outcome
@@ -97,7 +100,8 @@ func (c *cluster) share(ctx context.Context, op operation) outcome {
 func (c *cluster) dispatch(isOverdue bool) {
 	q := &c.queue
 	for len(q.waiting) > 0 && (q.inFlight < promptExchanges || (isOverdue && q.inFlight < maxExchanges)) {
-		if isOverdue = false; !c.prune() {
+		isOverdue = false
+		if !c.prune() {
 			break
 		}
 		count := fitting(q.waiting, func(each *call) int { return len(each.body) })
@@ -134,7 +138,9 @@ func (c *cluster) dispatch(isOverdue bool) {
 // prune drops the waiting calls that are withdrawn or out of time, and reports whether any are left.
 // The first one still gets its turn, and so an error that names the cause.
 func (c *cluster) prune() bool {
-	q, now, isFirst := &c.queue, time.Now(), true
+	q := &c.queue
+	now := time.Now()
+	isFirst := true
 	q.waiting = slices.DeleteFunc(q.waiting, func(each *call) bool {
 		if each.isWithdrawn {
 			return true

@@ -85,7 +85,8 @@ func answeringLate(t *testing.T, text string, bodies *diary) func(*jobboard.Conf
 	var count atomic.Int64
 	return through(t, func(w http.ResponseWriter, r *http.Request, node http.Handler) {
 		if body := bodyOf(r); strings.Contains(body, text) {
-			if bodies.add(body); count.Add(1) > 1 {
+			bodies.add(body)
+			if count.Add(1) > 1 {
 				hang(r)
 				return
 			}
@@ -120,7 +121,8 @@ func TestAClientLeavesANodeThatIsSilentOrSick(t *testing.T) {
 				}
 				// On a slow machine, the survey may have chosen either.
 				if r.Method == http.MethodPost {
-					if met.add(name); name == met.all()[0] && isSilent {
+					met.add(name)
+					if name == met.all()[0] && isSilent {
 						hang(r)
 						return
 					} else if name == met.all()[0] {
@@ -155,7 +157,8 @@ func workThrough(t *testing.T, claim func(http.ResponseWriter, *http.Request, ht
 		}
 		node.ServeHTTP(w, r)
 	}))
-	handle, worker := must(echo.Post(ctx, client, nil)), newWorker(client)
+	handle := must(echo.Post(ctx, client, nil))
+	worker := newWorker(client)
 	echo.Handle(worker, func(context.Context, *job) (any, error) { return nil, nil })
 	start(t, worker)
 	must(handle.Result(ctx))
@@ -218,7 +221,8 @@ func TestTransfersThatFlowOutlastTheTimeoutAndAreNotSentAgain(t *testing.T) {
 		// An upload takes the same time, as if its body were still in a buffer.
 		isUpload := bodyOf(r) != ""
 		for range 60 {
-			if time.Sleep(20 * time.Millisecond); !isUpload {
+			time.Sleep(20 * time.Millisecond)
+			if !isUpload {
 				fmt.Fprint(w, strings.Repeat(" ", 16<<10))
 			}
 		}
@@ -247,7 +251,8 @@ func TestManyWaitsForResultsShareConnections(t *testing.T) {
 		var waiting atomic.Int64
 		var isWatched atomic.Bool
 		ctx, client := setUp(t, through(t, func(w http.ResponseWriter, r *http.Request, node http.Handler) {
-			isEvents, waits := strings.HasSuffix(r.URL.Path, "/events"), r.URL.Query().Has("wait_ms")
+			isEvents := strings.HasSuffix(r.URL.Path, "/events")
+			waits := r.URL.Query().Has("wait_ms")
 			switch {
 			case isEvents && !hasEvents:
 				refuse(w, http.StatusForbidden, jobboard.ErrForbidden)

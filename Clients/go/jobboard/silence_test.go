@@ -27,7 +27,8 @@ func TestAnAttemptLastsWhileItsBytesFlowButNotIfTheyTrickle(t *testing.T) {
 	began := time.Now()
 	seconds := func(moment time.Time) int { return int(moment.Sub(began).Seconds()) }
 	flowing := progress{began: began, wait: time.Second, limit: 3 * time.Second}
-	trickling, upload := flowing, progress{began: began, limit: 3 * time.Second, size: 4 << 20, backlog: 4 << 20}
+	trickling := flowing
+	upload := progress{began: began, limit: 3 * time.Second, size: 4 << 20, backlog: 4 << 20}
 	expect(t, seconds(upload.suspectFrom(time.Second, 0)), 21)
 	upload.owesInterim = true
 	expect(t, []int{seconds(flowing.suspectFrom(time.Second, 0)), seconds(flowing.deadline())}, []int{2, 4})
@@ -44,9 +45,13 @@ func TestAnAttemptLastsWhileItsBytesFlowButNotIfTheyTrickle(t *testing.T) {
 }
 
 func TestASickNodeIsAvoidedForAWhileUnlessTheOthersFail(t *testing.T) {
-	n, now := newNodes([]string{"a", "b", "c"}, quiet), time.Now()
-	a, b, c := n.all[0], n.all[1], n.all[2]
-	a.id, n.leader = "1", "1"
+	n := newNodes([]string{"a", "b", "c"}, quiet)
+	now := time.Now()
+	a := n.all[0]
+	b := n.all[1]
+	c := n.all[2]
+	a.id = "1"
+	n.leader = "1"
 	first := func(later time.Duration) string {
 		chosen, _ := n.first(true, now.Add(later))
 		return chosen.url
@@ -59,9 +64,11 @@ func TestASickNodeIsAvoidedForAWhileUnlessTheOthersFail(t *testing.T) {
 }
 
 func TestAClaimIsNoStrayWhileARequestThatMayBringItIsInFlight(t *testing.T) {
-	now, beat := time.Now(), &heartbeat{}
+	now := time.Now()
+	beat := &heartbeat{}
 	expect(t, json.Unmarshal([]byte(`{"claims": [{"board": "b", "uuid": "u", "fence": 1}]}`), beat), nil)
-	l, later := newLedger("token", now.Add(time.Hour)), now.Add(time.Minute)
+	l := newLedger("token", now.Add(time.Hour))
+	later := now.Add(time.Minute)
 	arrived := l.await(now)
 	expect(t, len(l.takeStrays(beat, now, 0))+len(l.takeStrays(beat, later, strayTime)), 0)
 	arrived()

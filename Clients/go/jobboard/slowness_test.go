@@ -55,12 +55,17 @@ func TestAClaimMayTakeFarLongerThanItsSliceAndTheLimitOfAnAttempt(t *testing.T) 
 	t.Parallel()
 	ctx, direct := setUp(t)
 	_, client := setUp(t, through(t, func(w http.ResponseWriter, r *http.Request, node http.Handler) {
-		if bodyOf(r); r.URL.Path == "/v1/claim" {
+		bodyOf(r)
+		if r.URL.Path == "/v1/claim" {
 			time.Sleep(1500 * time.Millisecond)
 		}
 		node.ServeHTTP(w, r)
-	}), func(c *jobboard.Config) { c.Board, c.Timeout = direct.Board(), 1500*time.Millisecond })
-	handle, worker := must(echo.Post(ctx, direct, nil)), newWorker(client)
+	}), func(c *jobboard.Config) {
+		c.Board = direct.Board()
+		c.Timeout = 1500 * time.Millisecond
+	})
+	handle := must(echo.Post(ctx, direct, nil))
+	worker := newWorker(client)
 	echo.Handle(worker, func(context.Context, *job) (any, error) { return nil, nil })
 	start(t, worker)
 	must(handle.Result(ctx))
@@ -91,7 +96,8 @@ func TestTheJobsOfAnOverdueClaimAreKeptWhileItsAnswerArrives(t *testing.T) {
 		eventually(t, "the next claim", func() bool { return claims.Load() > 1 })
 		w.Write(answer.Body.Bytes())
 	}))
-	handle, worker := must(echo.Post(ctx, client, nil)), newWorker(client)
+	handle := must(echo.Post(ctx, client, nil))
+	worker := newWorker(client)
 	echo.Handle(worker, func(context.Context, *job) (any, error) { return nil, nil })
 	start(t, worker)
 	must(handle.Result(ctx))
@@ -104,7 +110,8 @@ func TestAnIdleWorkerOnALinkWithALongDelayStopsTakingItsClaimsForLost(t *testing
 	_, client := setUp(t, through(t, func(w http.ResponseWriter, r *http.Request, node http.Handler) {
 		if r.URL.Path == "/v1/claim" {
 			// The claim after an overdue one doesn't wait.
-			if waitsInARow.Add(1); strings.Contains(bodyOf(r), `"wait_ms":0`) {
+			waitsInARow.Add(1)
+			if strings.Contains(bodyOf(r), `"wait_ms":0`) {
 				waitsInARow.Store(0)
 			}
 			time.Sleep(400 * time.Millisecond)

@@ -52,7 +52,8 @@ func (c *cluster) survey(ctx context.Context, isNeeded func() bool) {
 		index    int
 		sighting history.Sighting
 	}
-	all, token := c.nodes.all, c.credentials.token.get()
+	all := c.nodes.all
+	token := c.credentials.token.get()
 	results := make(chan result)
 	for index, each := range all {
 		go func() {
@@ -64,11 +65,14 @@ func (c *cluster) survey(ctx context.Context, isNeeded func() bool) {
 			results <- result{index, sighting}
 		}()
 	}
-	byIndex, began, isSettled := make([]history.Sighting, len(all)), time.Now(), false
+	byIndex := make([]history.Sighting, len(all))
+	began := time.Now()
+	isSettled := false
 	var sightings []history.Sighting
 	for missing := len(all) - 1; missing >= 0; missing-- {
 		got := <-results
-		byIndex[got.index], sightings = got.sighting, nil
+		byIndex[got.index] = got.sighting
+		sightings = nil
 		for _, each := range byIndex {
 			if each.History.Text != "" {
 				sightings = append(sightings, each)

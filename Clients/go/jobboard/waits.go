@@ -28,7 +28,8 @@ type wait struct {
 // add takes a name, and makes its step unless the job has it.
 func (w *wait) add(j *journal, name, subject string, members func(jsontext.Object) (jsontext.Object, error)) error {
 	isRecorded, err := j.take(name, w.kind, subject)
-	if w.names = append(w.names, name); isRecorded || err != nil {
+	w.names = append(w.names, name)
+	if isRecorded || err != nil {
 		return err
 	}
 	body, err := members(stepBody(name, w.kind))
@@ -158,7 +159,8 @@ func awaitSignal(ctx context.Context, name string, o waitOptions) (StepInfo, err
 	s, w, err := beginWait(ctx, "signal", func(r *run, w *wait) error {
 		j := r.journal
 		return w.add(j, j.numbered(name), o.signal, func(body jsontext.Object) (jsontext.Object, error) {
-			if body = body.String("signal", o.signal).String("until", o.until); o.timeout != nil {
+			body = body.String("signal", o.signal).String("until", o.until)
+			if o.timeout != nil {
 				body = body.Int("timeout_ms", *o.timeout)
 			}
 			return body, checkName(o.signal)
@@ -195,7 +197,9 @@ func (r *run) receive(ctx context.Context, step newStep, signal string) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	value := j.inbox[i].Value
-	j.inbox, j.count, j.bytes = slices.Delete(j.inbox, i, i+1), j.count-1, j.bytes-stepOverhead-len(signal)-len(value)
+	j.inbox = slices.Delete(j.inbox, i, i+1)
+	j.count--
+	j.bytes -= stepOverhead + len(signal) + len(value)
 	j.note(step.name, "signal", "done", value)
 	return nil
 }

@@ -57,7 +57,11 @@ func TimeLimit(d time.Duration) HandlerOption {
 // Backoff sets the delay after a failure. It doubles from first up to longest, and is shortened by up to 25 % at random.
 // If the two are equal, it is exact. Default: the board's backoff.
 func Backoff(first, longest time.Duration) HandlerOption {
-	return HandlerOption{func(h *handler) { h.hasBackoff, h.first, h.longest = true, max(first, 0), max(first, longest, 0) }}
+	return HandlerOption{func(h *handler) {
+		h.hasBackoff = true
+		h.first = max(first, 0)
+		h.longest = max(first, longest, 0)
+	}}
 }
 
 // RetryIf trashes the job after any error or panic for which the predicate is false. Default: all are retried.
@@ -102,8 +106,10 @@ type Worker struct {
 // NewWorker returns a worker without handlers. [Worker.Run] checks the configuration.
 func NewWorker(client *Client, config WorkerConfig) *Worker {
 	config.Concurrency = cmp.Or(config.Concurrency, 16)
-	config.TTL, config.Grace = cmp.Or(config.TTL, 30*time.Second), cmp.Or(config.Grace, client.grace)
-	config.Middleware, config.Boards = slices.Clone(config.Middleware), maps.Clone(config.Boards)
+	config.TTL = cmp.Or(config.TTL, 30*time.Second)
+	config.Grace = cmp.Or(config.Grace, client.grace)
+	config.Middleware = slices.Clone(config.Middleware)
+	config.Boards = maps.Clone(config.Boards)
 	return &Worker{client: client, config: config, stepGrace: stepGrace, handlers: map[string]*handler{}}
 }
 

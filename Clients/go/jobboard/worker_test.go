@@ -101,7 +101,8 @@ func TestAHandlerThatIgnoresItsTimeLimitIsReportedAndNotRunTwice(t *testing.T) {
 }
 
 func TestACancelEndsTheHandlersContext(t *testing.T) {
-	started, causes := make(chan struct{}, 100), make(chan error, 100)
+	started := make(chan struct{}, 100)
+	causes := make(chan error, 100)
 	ctx, handle := runOne(t, func(ctx context.Context, _ *job) (any, error) {
 		started <- struct{}{}
 		<-ctx.Done()
@@ -117,14 +118,16 @@ func TestAfterTheGracePeriodJobsReturnWithoutAFailure(t *testing.T) {
 	t.Parallel()
 	ctx, client := setUp(t)
 	worker := jobboard.NewWorker(client, jobboard.WorkerConfig{TTL: timeout, Grace: -1})
-	started, causes := make(chan struct{}, 100), make(chan error, 100)
+	started := make(chan struct{}, 100)
+	causes := make(chan error, 100)
 	echo.Handle(worker, func(ctx context.Context, _ *job) (any, error) {
 		started <- struct{}{}
 		<-ctx.Done()
 		causes <- context.Cause(ctx)
 		return nil, ctx.Err()
 	})
-	stop, handle := start(t, worker), must(echo.Post(ctx, client, nil))
+	stop := start(t, worker)
+	handle := must(echo.Post(ctx, client, nil))
 	<-started
 	stop()
 	is(t, <-causes, jobboard.ErrWorkerStopped)
@@ -137,7 +140,8 @@ func TestAWorkerServesSeveralBoardsWithinItsConcurrency(t *testing.T) {
 	ctx, client := setUp(t)
 	other := client.Board() + "-other"
 	config := jobboard.WorkerConfig{TTL: timeout, Concurrency: 3, Boards: map[string]int{client.Board(): 1, other: 5}}
-	worker, full := jobboard.NewWorker(client, config), make(chan struct{})
+	worker := jobboard.NewWorker(client, config)
+	full := make(chan struct{})
 	var running, started atomic.Int64
 	echo.Handle(worker, func(_ context.Context, job *job) (any, error) {
 		defer running.Add(-1)
@@ -198,7 +202,8 @@ func TestTheTraceHookComesBeforeTheJobsOwnTrace(t *testing.T) {
 	ctx, client := setUp(t, func(config *jobboard.Config) {
 		config.Traceparent = func(ctx context.Context) string { text, _ := ctx.Value(key{}).(string); return text }
 	})
-	worker, later := newWorker(client), echo.Job(nil, jobboard.Delay(time.Hour))
+	worker := newWorker(client)
+	later := echo.Job(nil, jobboard.Delay(time.Hour))
 	echo.Handle(worker, func(ctx context.Context, _ *job) (any, error) {
 		return nil, errors.Join(
 			jobboard.FollowUp(ctx, later, later.With(jobboard.Traceparent(""))),
@@ -231,7 +236,8 @@ func TestAnInvalidWorkerDoesNotStart(t *testing.T) {
 func TestAWorkerServesTheBoardsOfItsTasks(t *testing.T) {
 	t.Parallel()
 	ctx, client := setUp(t)
-	worker, elsewhere := newWorker(client), jobboard.NewTask[any, any]("elsewhere", jobboard.Board(client.Board()+"-other"))
+	worker := newWorker(client)
+	elsewhere := jobboard.NewTask[any, any]("elsewhere", jobboard.Board(client.Board()+"-other"))
 	for _, task := range []jobboard.Task[any, any]{echo, elsewhere} {
 		task.Handle(worker, func(_ context.Context, job *job) (any, error) { return job.Board, nil })
 	}

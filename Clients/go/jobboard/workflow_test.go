@@ -98,7 +98,8 @@ func TestConcurrentStepsRunOnceAcrossAFailure(t *testing.T) {
 				})
 			}()
 		}
-		if begun.Wait(); job.Failures == 0 {
+		begun.Wait()
+		if job.Failures == 0 {
 			return nil, errBoom
 		}
 		return nil, nil

@@ -35,7 +35,8 @@ func use() {
 func release() {
 	shared.Lock()
 	defer shared.Unlock()
-	if shared.users--; shared.users == 0 && shared.node != nil {
+	shared.users--
+	if shared.users == 0 && shared.node != nil {
 		shared.node.Stop()
 		shared.node = nil
 	}

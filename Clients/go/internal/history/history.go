@@ -18,7 +18,8 @@ type History struct {
 
 // Parse reads the header's value.
 func Parse(text string) (History, bool) {
-	h, parts := History{Text: text}, strings.SplitN(text, ".", 7)
+	h := History{Text: text}
+	parts := strings.SplitN(text, ".", 7)
 	if len(parts) < 6 {
 		return History{}, false
 	}

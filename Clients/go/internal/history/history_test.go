@@ -33,14 +33,18 @@ func TestWhichClusterAClientUses(t *testing.T) {
 	} {
 		pin := NewPin()
 		pin.Decide(each.before)
-		if pin.Decide(each.now); pin.History.Text != each.want {
+		pin.Decide(each.now)
+		if pin.History.Text != each.want {
 			t.Errorf("%s: got %s", name, pin.History.Text)
 		}
 	}
 }
 
 func TestANodeWithoutAHistoryIsNoOtherCluster(t *testing.T) {
-	pin, blank, young, old := NewPin(), sightings("1.0.0.0.0.3")[0].History, time.UnixMilli(10), time.UnixMilli(5000)
+	pin := NewPin()
+	blank := sightings("1.0.0.0.0.3")[0].History
+	young := time.UnixMilli(10)
+	old := time.UnixMilli(5000)
 	pin.Decide(sightings(ours))
 	if !pin.IsNewNode("b", blank, young) || !pin.IsNewNode("a", blank, old) {
 		t.Error("a node of a new cluster, or an emptied one, is taken for another cluster")

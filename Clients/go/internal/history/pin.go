@@ -73,7 +73,8 @@ func (p *Pin) Decide(sightings []Sighting) (url string, hasMoved bool) {
 		}
 	}
 	if len(candidates) > 0 && !left.isAlive() {
-		p.History, hasMoved = choose(candidates), before.Text != ""
+		p.History = choose(candidates)
+		hasMoved = before.Text != ""
 		clear(p.members)
 	}
 	for _, each := range sightings {

@@ -34,7 +34,8 @@ func EncodeWithRoom(value any, room int) ([]byte, error) {
 	}
 	size := e.buffer.Len() - 1
 	data := append(make([]byte, 0, size+room), e.buffer.Bytes()[:size]...)
-	if e.buffer.Reset(); size < 64<<10 {
+	e.buffer.Reset()
+	if size < 64<<10 {
 		encoders.Put(e)
 	}
 	return data, nil
@@ -78,7 +79,8 @@ func findInterface(t reflect.Type, seen map[reflect.Type]bool) bool {
 	if seen[t] {
 		return false
 	}
-	switch seen[t] = true; t.Kind() {
+	seen[t] = true
+	switch t.Kind() {
 	case reflect.Pointer, reflect.Slice, reflect.Array, reflect.Map:
 		return findInterface(t.Elem(), seen)
 	case reflect.Struct:

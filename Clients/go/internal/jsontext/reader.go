@@ -18,7 +18,10 @@ type Reader struct {
 func NewReader(data []byte) *Reader { return &Reader{rest: data} }
 
 // Fail gives up.
-func (r *Reader) Fail() { r.rest, r.hasFailed = nil, true }
+func (r *Reader) Fail() {
+	r.rest = nil
+	r.hasFailed = true
+}
 
 // IsDone reports whether it has read everything without a failure.
 func (r *Reader) IsDone() bool { return !r.hasFailed && len(bytes.TrimSpace(r.rest)) == 0 }
@@ -58,11 +61,13 @@ func (r *Reader) Members(read func(key []byte)) {
 }
 
 func (r *Reader) sequence(open, end string, read func()) {
-	if r.expect(open); r.Take(end) {
+	r.expect(open)
+	if r.Take(end) {
 		return
 	}
 	for !r.hasFailed {
-		if read(); !r.Take(",") {
+		read()
+		if !r.Take(",") {
 			r.expect(end)
 			return
 		}
@@ -81,7 +86,8 @@ func (r *Reader) Raw() []byte {
 		case '}', ']', ',':
 			if depth == 0 {
 				value := r.rest[:i]
-				if r.rest = r.rest[i:]; i == 0 {
+				r.rest = r.rest[i:]
+				if i == 0 {
 					r.Fail()
 				}
 				return value

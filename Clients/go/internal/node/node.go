@@ -96,7 +96,10 @@ func (n *Node) launch(program string) error {
 	}
 	defer log.Close()
 	command := exec.Command(program, "serve", "--config", "cluster.json", "--node", "1", "--data", "data")
-	command.Dir, command.Stdout, command.Stderr, command.SysProcAttr = n.folder, log, log, endsWithParent()
+	command.Dir = n.folder
+	command.Stdout = log
+	command.Stderr = log
+	command.SysProcAttr = endsWithParent()
 	command.Env = slices.DeleteFunc(os.Environ(), func(each string) bool { return strings.HasPrefix(each, "JOBBOARD_") })
 	started := make(chan error)
 	go func() {
@@ -106,7 +109,8 @@ func (n *Node) launch(program string) error {
 		defer close(n.exited)
 		err := command.Start()
 		n.process = command.Process
-		if started <- err; err == nil {
+		started <- err
+		if err == nil {
 			_ = command.Wait()
 		}
 	}()
@@ -122,7 +126,8 @@ func (n *Node) awaitReady() error {
 		case <-time.After(10 * time.Millisecond):
 		}
 		if response, err := client.Get(n.URL + "/readyz"); err == nil {
-			if response.Body.Close(); response.StatusCode == http.StatusOK {
+			response.Body.Close()
+			if response.StatusCode == http.StatusOK {
 				return nil
 			}
 		}
