@@ -1,5 +1,8 @@
 """The Go and TypeScript libraries still offer what each release offered."""
 
+import json
+import posixpath
+
 import library_apis
 import pytest
 from releases import RELEASES, ROOT, SINCE_0_4, load
@@ -130,9 +133,15 @@ def edited(text, old, new):
     return text.replace(old, new)
 
 
+def with_todays_path(record):
+    """A publisher may have run Scripts/rename-go-module."""
+    module = (ROOT / "Clients/go/go.mod").read_text().split()[1]
+    return json.loads(json.dumps(record).replace(posixpath.commonpath(record), module))
+
+
 def test_the_go_library_keeps_the_released_api():
     today = library_apis.go_facts(ROOT / "Clients/go")
-    records = [load(release / "go.json.xz") for release in SINCE_0_4]
+    records = [with_todays_path(load(release / "go.json.xz")) for release in SINCE_0_4]
     assert "func NewClient(Config) (*Client, error)" in records[0]["jobboard.example/jobboard.git/Clients/go/jobboard"]
     assert [line for released in records for line in library_apis.go_breaks(released, today)] == []
 
