@@ -99,7 +99,8 @@ func (c *Client) GroupPolicies(ctx context.Context) ([]GroupPolicy, error) {
 	var policies []GroupPolicy
 	for _, f := range answer.Policies {
 		p := GroupPolicy{
-			Pattern: f.Pattern, Running: decodeLimit(f.Running), Weight: f.Weight, Order: f.Order, MaxJobs: decodeLimit(f.MaxJobs),
+			Pattern: f.Pattern, Weight: f.Weight, Order: f.Order,
+			Running: decodeLimit(f.Running), MaxJobs: decodeLimit(f.MaxJobs),
 		}
 		for _, rate := range f.Rates {
 			p.Rates = append(p.Rates, Rate{rate.Count, rate.Per.Duration(), rate.Burst})

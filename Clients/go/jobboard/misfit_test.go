@@ -34,7 +34,8 @@ func TestAllClaimsCountIfTheMisfitCannotBeStored(t *testing.T) {
 
 func TestTheRecordOfAMisfitLeavesTheRestOfTheCheckpointAsItIs(t *testing.T) {
 	for _, checkpoint := range []string{
-		``, `7`, `{"row":7}`, `{"$steps":{"a":1}}`, `{"$checkpoint":{"$steps":{}},"$steps":{}}`, `{"$errors":{"a":1},"$steps":{}}`,
+		``, `7`, `{"row":7}`, `{"$steps":{"a":1}}`,
+		`{"$checkpoint":{"$steps":{}},"$steps":{}}`, `{"$errors":{"a":1},"$steps":{}}`,
 	} {
 		e := delayMisfit(&JobInfo{Claims: 3}, []byte(checkpoint), misfit{}, "no")
 		rest, record := takeMisfit(membersOf(e.body)["checkpoint"])
