@@ -42,11 +42,12 @@ func misfitDetails(job *JobInfo, problem error) error {
 func isPlainPost(uuid string) bool { return len(uuid) == 36 && uuid[:6] == uuid[30:] }
 
 // takeMisfit returns the checkpoint without its record, which is zero if there is no valid one.
-func takeMisfit(checkpoint []byte) (rest []byte, record misfit) {
+func takeMisfit(checkpoint []byte) ([]byte, misfit) {
 	m := envelope(checkpoint)
 	if m[misfitKey] == nil {
 		return checkpoint, misfit{}
 	}
+	var record misfit
 	if json.Unmarshal(m[misfitKey], &record) != nil || record.Count < 0 {
 		record = misfit{}
 	}

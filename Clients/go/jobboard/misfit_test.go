@@ -42,3 +42,7 @@ func TestTheRecordOfAMisfitLeavesTheRestOfTheCheckpointAsItIs(t *testing.T) {
 		expect(t, []any{string(rest), record}, []any{checkpoint, misfit{1, 3}})
 	}
 }
+
+func TestAJobWithoutAMisfitPaysNoAllocationForIt(t *testing.T) {
+	expect(t, testing.AllocsPerRun(100, func() { takeMisfit(nil) }), 0.0)
+}
