@@ -1,4 +1,4 @@
-// Package outbox posts jobs inside a database/sql transaction, so that a job exists if and only if the transaction commits.
+// Package outbox posts jobs inside a database transaction, so that a job exists if and only if the transaction commits.
 //
 // [Outbox.Post] writes the job to a table, and [Outbox.Relay] moves it from there to the cluster. The table is the one of the
 // Python library's recipe. Options of jobs go into a second table, so programs that know only the first keep working.
@@ -49,7 +49,7 @@ type Outbox struct {
 	Interval time.Duration
 }
 
-// Execer runs statements. [*sql.Tx] is one.
+// Execer runs statements. [*sql.Tx] is one, and [Pgx] makes one.
 type Execer interface {
 	ExecContext(ctx context.Context, query string, arguments ...any) (sql.Result, error)
 }
@@ -94,13 +94,19 @@ func (o Outbox) CreateTables(ctx context.Context, db Execer) error {
 		"CREATE TABLE IF NOT EXISTS @_options (id " + id + " PRIMARY KEY, options " + text + " NOT NULL)",
 	} {
 		if _, err := db.ExecContext(ctx, o.sql(statement+suffix)); err != nil {
+			// On PostgreSQL, it fails if another process creates the table at the same time.
+			if _, again := db.ExecContext(ctx, o.sql(statement+suffix)); again == nil {
+				continue
+			}
 			return fmt.Errorf("outbox: can't create a table: %w", err)
 		}
 	}
 	return nil
 }
 
-// Post writes jobs to the outbox. tx should be the transaction that makes the change that they belong to.
+// Post writes jobs to the outbox. tx should be the transaction that makes the change that they belong to. If the
+// cluster would refuse a job for its form, Post writes none, and fails with [jobboard.ErrInvalidArgument] or
+// [jobboard.ErrTooLarge].
 //
 // A job keeps all its options. Durations such as [jobboard.Delay] count from when the relay posts it, and it is in a trace
 // only if it has the option [jobboard.Traceparent]. To know its id beforehand, give it a [jobboard.UUID].
@@ -112,6 +118,9 @@ func (o Outbox) Post(ctx context.Context, tx Execer, jobs ...jobboard.NewJob) er
 	for i, job := range jobs {
 		var err error
 		if rows[i], err = newRow(job); err != nil {
+			return err
+		}
+		if err := rows[i].check(time.Now()); err != nil {
 			return err
 		}
 	}

@@ -46,6 +46,7 @@ func TestNothingIsWrittenIfAJobOrTheOutboxIsInvalid(t *testing.T) {
 		Outbox{}.Post(ctx, &got, mail.Job(1)),
 		Outbox{Dialect: SQLite, Table: "a; b"}.CreateTables(ctx, &got),
 		Outbox{Dialect: SQLite}.Post(ctx, &got, mail.Job(1), mail.Job(func() {})),
+		Outbox{Dialect: SQLite}.Post(ctx, &got, mail.Job(1), mail.Job(2, jobboard.UUID("order-7"))),
 	} {
 		if !errors.Is(err, jobboard.ErrInvalidArgument) || len(got) > 0 {
 			t.Error(err, got)

@@ -1,0 +1,95 @@
+package outbox
+
+import (
+	"cmp"
+	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/jobboard"
+)
+
+// A row that stays rests for this long before Relay tries it again.
+const restTime = 30 * time.Second
+
+// scope is a group of a board, or a key under which a late row would replace newer details. Ids need none, since the cluster
+// itself refuses an After that it doesn't know.
+type scope struct{ board, group, key string }
+
+// rest is what a relay remembers of a row that stays.
+type rest struct {
+	id    string
+	until time.Time
+	// blocks has the scopes in which later rows must wait for it.
+	blocks []scope
+}
+
+// holds decides which rows stay. A pass tells it of its rows in their order, so no row waits for a later one.
+type holds struct {
+	// board is that of rows without one.
+	board   string
+	now     time.Time
+	resting map[string]rest
+	blocked map[scope]rest
+}
+
+// next returns the holds for a pass over these rows, and forgets those that are gone or have rested enough.
+func (h holds) next(board string, ids []string, now time.Time) holds {
+	next := holds{board, now, map[string]rest{}, map[scope]rest{}}
+	for _, id := range ids {
+		if r := h.resting[id]; r.until.After(now) {
+			next.resting[id] = r
+		}
+	}
+	return next
+}
+
+func (h holds) isResting(id string) bool {
+	_, isResting := h.resting[id]
+	return isResting
+}
+
+// skip passes a resting row.
+func (h holds) skip(id string) {
+	for _, s := range h.resting[id].blocks {
+		h.blocked[s] = h.resting[id]
+	}
+}
+
+// refuse lets a row rest that can't be posted.
+func (h holds) refuse(e entry, err error) {
+	// A row that can never be posted overwrites nothing, and must not block its key forever.
+	mayPass := isAny(err, jobboard.ErrQuotaExceeded, jobboard.ErrPaused, jobboard.ErrDuplicate)
+	h.keep(e, h.now.Add(restTime), mayPass)
+}
+
+// blocker returns a resting row that this one depends on.
+func (h holds) blocker(e entry) (rest, bool) {
+	for _, s := range h.scopes(e, e.form.AfterGroup, true) {
+		if blocker, isBlocked := h.blocked[s]; isBlocked {
+			return blocker, true
+		}
+	}
+	return rest{}, false
+}
+
+// hold lets a row rest as long as its blocker, and returns that one's id.
+func (h holds) hold(e entry) string {
+	blocker, _ := h.blocker(e)
+	h.keep(e, blocker.until, true)
+	return blocker.id
+}
+
+func (h holds) keep(e entry, until time.Time, mayPass bool) {
+	h.resting[e.id] = rest{e.id, until, h.scopes(e, e.form.Group, mayPass)}
+	h.skip(e.id)
+}
+
+func (h holds) scopes(e entry, group string, withKey bool) (scopes []scope) {
+	board := cmp.Or(e.form.Board, h.board)
+	if group != "" {
+		scopes = append(scopes, scope{board: board, group: group})
+	}
+	if withKey && e.hasRule(jobboard.ConflictReplace) {
+		scopes = append(scopes, scope{board: board, key: *e.form.Key})
+	}
+	return scopes
+}

@@ -1,0 +1,32 @@
+package outbox
+
+import (
+	"testing"
+	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/jobboard"
+)
+
+func TestAHeldRowRestsExactlyAsLongAsItsBlocker(t *testing.T) {
+	part, sum := entry{row: row{id: "1"}, form: form{Group: "g"}}, entry{row: row{id: "2"}, form: form{AfterGroup: "g"}}
+	start, ids := time.Unix(0, 0), []string{"1", "2"}
+	h := holds{}.next("b", ids[:1], start)
+	h.refuse(part, jobboard.ErrPaused)
+
+	h = h.next("b", ids, start.Add(restTime/2))
+	if _, isHeld := h.blocker(sum); isHeld {
+		t.Error("it waits for a row that the pass has not reached")
+	}
+	if h.skip("1"); h.hold(sum) != "1" {
+		t.Error("it doesn't wait")
+	}
+	if h = h.next("b", ids, start.Add(restTime-1)); !h.isResting("1") || !h.isResting("2") {
+		t.Error("the rest has ended early")
+	}
+	if gone := h.next("b", ids[1:], start); gone.isResting("1") {
+		t.Error("a deleted row is remembered")
+	}
+	if h = h.next("b", ids, start.Add(restTime)); len(h.resting) > 0 {
+		t.Error("the rest hasn't ended")
+	}
+}
