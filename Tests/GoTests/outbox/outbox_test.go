@@ -2,155 +2,130 @@ package outbox
 
 import (
 	"context"
-	"database/sql"
 	"errors"
-	"os"
-	"reflect"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/jackc/pgx/v4/pgxpool"
+	"github.com/jackc/pgx/v4/stdlib"
+
 	"jobboard.example/jobboard.git/Clients/go/jobboard"
-	"jobboard.example/jobboard.git/Clients/go/jobboardtest"
 	"jobboard.example/jobboard.git/Clients/go/outbox"
 )
 
-var (
-	ctx  = context.Background()
-	box  = outbox.Outbox{Dialect: outbox.PostgreSQL, Interval: 10 * time.Millisecond}
-	mail = jobboard.NewTask[any, any]("mail")
-)
-
-func equal(t *testing.T, got, want any) {
-	t.Helper()
-	if !reflect.DeepEqual(got, want) {
-		t.Fatalf("got %v, want %v", got, want)
+// numbered returns jobs with the details from, from+1 and so on, and those details.
+func numbered(from, count int, options ...jobboard.Option) (jobs []jobboard.NewJob, details []string) {
+	for i := from; i < from+count; i++ {
+		jobs, details = append(jobs, mail.Job(i, options...)), append(details, strconv.Itoa(i))
 	}
-}
-
-func setUp(t *testing.T) (*sql.DB, *jobboard.Client) {
-	db := newDatabase(t)
-	check(box.CreateTables(ctx, db))
-	return db, jobboardtest.NewClient(t)
-}
-
-func commit(db *sql.DB, jobs ...jobboard.NewJob) {
-	tx := must(db.Begin())
-	check(box.Post(ctx, tx, jobs...))
-	check(tx.Commit())
-}
-
-// rows counts those of both tables.
-func rows(db *sql.DB) (count int) {
-	check(db.QueryRow("SELECT (SELECT count(*) FROM outbox) + (SELECT count(*) FROM outbox_options)").Scan(&count))
-	return count
-}
-
-// posted returns the details of all jobs that the board has had.
-func posted(client *jobboard.Client) (details []string) {
-	for job, err := range client.Jobs(ctx, jobboard.JobQuery{States: []jobboard.State{jobboard.Unclaimed, jobboard.Trashed}}) {
-		details = append(details, string(must(job, err).RawDetails))
-	}
-	return details
+	return jobs, details
 }
 
 func TestOnlyACommitPostsAndOptionsSurvive(t *testing.T) {
-	db, client := setUp(t)
-	rolledBack, open := must(db.Begin()), must(db.Begin())
-	check(box.Post(ctx, rolledBack, mail.Job("never", jobboard.Key("k"))))
-	check(rolledBack.Rollback())
-	details := []any{uint64(1<<64 - 1), "<é'\x00>"}
-	check(box.Post(ctx, open, mail.Job(details, jobboard.Board(client.Board()+"-b"), jobboard.Key("k"), jobboard.MaxFailures(3))))
-	equal(t, must(box.Flush(ctx, db, client)), 0)
+	onEachDatabase(t, func(t *testing.T, at address) {
+		a := newApp(t, at)
+		check(a.begin(mail.Job("never", jobboard.Key("k"))).Rollback())
+		other, long := a.client.WithBoard(a.client.Board()+"-b"), strings.Repeat("😀", 200_000)
+		details := []any{uint64(1<<64 - 1), "<é'\x00>", long}
+		open := a.begin(mail.Job(details, jobboard.Board(other.Board()), jobboard.Key("k😀"), jobboard.MaxFailures(3)))
+		equal(t, must(a.flush()), 0)
 
-	check(open.Commit())
-	equal(t, []int{must(box.Flush(ctx, db, client)), rows(db), len(posted(client))}, []int{1, 0, 0})
-	other := client.WithBoard(client.Board() + "-b")
-	equal(t, posted(other), []string{`[18446744073709551615,"<é'\u0000>"]`})
-	for job := range other.Jobs(ctx, jobboard.JobQuery{}) {
-		equal(t, []any{job.Key, job.MaxFailures}, []any{"k", 3})
-	}
+		check(open.Commit())
+		equal(t, []int{must(a.flush()), a.rows(), len(a.posted())}, []int{1, 0, 0})
+		var got []any
+		for job, err := range other.Jobs(ctx, jobboard.JobQuery{}) {
+			isIntact := string(must(job, err).RawDetails) == `[18446744073709551615,"<é'\u0000>","`+long+`"]`
+			got = append(got, isIntact, job.Key, job.MaxFailures)
+		}
+		equal(t, got, []any{true, "k😀", 3})
+	})
 }
 
 func TestACrashBeforeTheDeletePostsNothingTwiceEvenIfTheJobsHaveEnded(t *testing.T) {
-	db, client := setUp(t)
-	commit(db, mail.Job(1), mail.Job(2, jobboard.Key("own")), mail.Job(3, jobboard.Tags("t")))
-	must(db.Exec(`CREATE FUNCTION crash() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE EXCEPTION ''crash''; END';
-		CREATE TRIGGER crash BEFORE DELETE ON outbox_options EXECUTE FUNCTION crash()`))
-	_, err := box.Flush(ctx, db, client)
-	equal(t, []any{err != nil, rows(db), posted(client)}, []any{true, 5, []string{"1", "2", "3"}})
-	for job, err := range client.Jobs(ctx, jobboard.JobQuery{}) {
-		check(client.Cancel(ctx, must(job, err).UUID))
-	}
-
-	must(db.Exec("DROP TRIGGER crash ON outbox_options"))
-	equal(t, []int{must(box.Flush(ctx, db, client)), rows(db), len(posted(client))}, []int{3, 0, 3})
+	onEachDatabase(t, func(t *testing.T, at address) {
+		a := newApp(t, at)
+		a.commit(mail.Job(1), mail.Job(2, jobboard.Key("own")), mail.Job(3, jobboard.Tags("t")),
+			mail.Job(4, jobboard.Key("strict"), jobboard.OnConflict(jobboard.ConflictRefuse)))
+		a.flushAndCrash(a.flushAt)
+		equal(t, a.posted(), []string{"1", "2", "3", "4"})
+		a.cancelAll()
+		equal(t, []int{must(a.flush()), a.rows(), len(a.posted()), a.log.count("dropped")}, []int{4, 0, 4, 0})
+	})
 }
 
-func TestSeveralRelaysPostEachJobOnce(t *testing.T) {
-	db, client := setUp(t)
-	var jobs []jobboard.NewJob
-	for i := range 250 {
-		if jobs = append(jobs, mail.Job(i)); i%25 == 0 {
-			jobs[i] = jobs[i].With(jobboard.Key(strconv.Itoa(i)), jobboard.OnConflict(jobboard.ConflictRefuse))
-		}
-	}
-	commit(db, jobs[:200]...)
-	relaying, stop := context.WithCancel(ctx)
-	ended := make(chan error)
-	for range 3 {
-		go func() { ended <- box.Relay(relaying, db, client) }()
-	}
-	commit(db, jobs[200:]...)
-	eventually("an empty outbox", func() bool { return rows(db) == 0 })
-	stop()
-	check(errors.Join(<-ended, <-ended, <-ended))
-	details := posted(client)
-	slices.Sort(details)
-	equal(t, []int{len(details), len(slices.Compact(details))}, []int{250, 250})
-}
-
-func TestBadRowsStayAndHoldUpNoOther(t *testing.T) {
-	db, client := setUp(t)
-	// More than a page of them come first.
-	must(db.Exec("INSERT INTO outbox SELECT '0 ' || i, 'mail', '{' FROM generate_series(1, 150) i"))
-	commit(db, mail.Job(1), mail.Job(2, jobboard.Tags("not a tag")), mail.Job(3),
-		mail.Job(4, jobboard.Board("not a board")), mail.Job(5))
-	count, err := box.Flush(ctx, db, client)
-	equal(t, []any{count, rows(db), posted(client)}, []any{3, 154, []string{"1", "3", "5"}})
-	equal(t, strings.Contains(err.Error(), `the row "0 1": its arguments are not JSON`), true)
-
-	must(db.Exec("UPDATE outbox SET arguments = '0' WHERE id = '0 1'"))
-	count, _ = box.Flush(ctx, db, client)
-	equal(t, count, 1)
+func TestATransactionThatCommitsAmidTheBacklogKeepsItsOrder(t *testing.T) {
+	onEachServer(t, func(t *testing.T, at address) {
+		a := newApp(t, at)
+		late := a.begin(mail.Job("part", jobboard.Group("g")), mail.Job("first", jobboard.UUID(uuid(1))))
+		backlog, details := numbered(0, 1100)
+		a.commit(backlog...)
+		check(a.box.Post(ctx, late, mail.Job("sum", jobboard.AfterGroup("g")), mail.Job("second", jobboard.After(uuid(1)))))
+		check(a.flushAt(ctx, a.db, a.proxy(func() { check(late.Commit()) })))
+		details = append(details[:1000:1000], append([]string{`"part"`, `"first"`}, details[1000:]...)...)
+		equal(t, a.posted(), append(details, `"sum"`, `"second"`))
+	})
 }
 
 func TestARelayOutlastsAFailingDatabaseAndEndsWithItsClient(t *testing.T) {
-	db, client := newDatabase(t), jobboardtest.NewClient(t)
-	ended := make(chan error)
-	go func() { ended <- box.Relay(ctx, db, client) }()
-	check(box.CreateTables(ctx, db))
-	commit(db, mail.Job(1))
-	eventually("the post", func() bool { return rows(db) == 0 })
-	client.Close()
-	commit(db, mail.Job(2))
-	equal(t, []any{errors.Is(<-ended, jobboard.ErrClosed), rows(db)}, []any{true, 1})
+	onEachDatabase(t, func(t *testing.T, at address) {
+		a := newAppWithoutTables(t, at)
+		ended := make(chan error)
+		go func() { ended <- a.box.Relay(ctx, a.db, a.client) }()
+		eventually("the warning", func() bool { return a.log.count("can't relay") > 0 })
+		check(a.box.CreateTables(ctx, a.db))
+		a.commit(mail.Job(1))
+		eventually("the post", func() bool { return a.rows() == 0 })
+		a.client.Close()
+		a.commit(mail.Job(2))
+		equal(t, []any{errors.Is(<-ended, jobboard.ErrClosed), a.rows()}, []any{true, 1})
+	})
+}
+
+func TestTwoProcessesCanCreateTheTablesAtOnce(t *testing.T) {
+	a := newAppWithoutTables(t, newPostgreSQL(t))
+	first, second := must(a.db.Begin()), make(chan error)
+	check(a.box.CreateTables(ctx, first))
+	go func() { second <- a.box.CreateTables(ctx, a.db) }()
+	eventually("the wait", func() bool { return a.count("SELECT count(*) FROM pg_locks WHERE NOT granted") > 0 })
+	check(first.Commit())
+	equal(t, <-second, nil)
 }
 
 func TestTheTablesOfBothManualsWork(t *testing.T) {
-	db, client := newDatabase(t), jobboardtest.NewClient(t)
+	a := newAppWithoutTables(t, newPostgreSQL(t))
 	for _, page := range []string{"PythonFrameworks.md", "Go.md"} {
-		text := string(must(os.ReadFile("../../../Docs/" + page)))
-		statements := regexp.MustCompile(`CREATE TABLE IF NOT EXISTS outbox.*\)`).FindAllString(text, -1)
+		statements := regexp.MustCompile(`CREATE TABLE IF NOT EXISTS outbox.*\)`).FindAllString(manual(page), -1)
 		equal(t, len(statements) > 0, true)
-		must(db.Exec(strings.Join(statements, ";")))
+		must(a.db.Exec(strings.Join(statements, ";")))
 	}
-	must(db.Exec(`INSERT INTO outbox VALUES ('f1', 'mail', '{"to": "Ann"}')`))
-	commit(db, mail.Job(1, jobboard.Tags("t")))
+	must(a.db.Exec(`INSERT INTO outbox VALUES ('f1', 'mail', '{"to": "Ann"}')`))
+	a.commit(mail.Job(1, jobboard.Tags("t")))
 	// Python's relay has crashed after this post.
-	must(mail.Post(ctx, client, "from Python", jobboard.Key("outbox:f1"), jobboard.KeyFor(24*time.Hour)))
-	equal(t, []any{must(box.Flush(ctx, db, client)), posted(client)}, []any{2, []string{`"from Python"`, "1"}})
+	must(mail.Post(ctx, a.client, "from Python", jobboard.Key("outbox:f1"), jobboard.KeyFor(24*time.Hour)))
+	equal(t, []any{must(a.flush()), a.posted()}, []any{2, []string{`"from Python"`, "1"}})
+}
+
+func TestAnApplicationNeedsNoOtherDriverThanPgx(t *testing.T) {
+	a := newAppWithoutTables(t, newPostgreSQL(t))
+	pool := must(pgxpool.Connect(ctx, a.Source))
+	defer pool.Close()
+	equal(t, strings.Contains(a.box.Post(ctx, outbox.Pgx(pool), mail.Job(0)).Error(), "42P01"), true) // undefined table
+	check(a.box.CreateTables(ctx, outbox.Pgx(pool)))
+	rolledBack, committed := must(pool.Begin(ctx)), must(pool.Begin(ctx))
+	check(a.box.Post(ctx, outbox.Pgx(rolledBack), mail.Job(1)))
+	check(a.box.Post(ctx, outbox.Pgx(committed), mail.Job(2), mail.Job(3, jobboard.Key("k"))))
+	equal(t, a.rows(), 0)
+	check(errors.Join(rolledBack.Rollback(ctx), committed.Commit(ctx)))
+
+	db := stdlib.OpenDB(*pool.Config().ConnConfig)
+	defer db.Close()
+	relaying, stop := context.WithCancel(ctx)
+	ended := make(chan error)
+	go func() { ended <- a.box.Relay(relaying, db, a.client) }()
+	eventually("the posts", func() bool { return a.rows() == 0 })
+	stop()
+	equal(t, []any{<-ended, a.posted()}, []any{nil, []string{"2", "3"}})
 }
