@@ -1,8 +1,10 @@
 package outbox
 
 import (
+	"context"
 	"database/sql"
 	"slices"
+	"sync/atomic"
 	"testing"
 
 	"jobboard.example/jobboard.git/Clients/go/jobboard"
@@ -72,4 +74,25 @@ func TestTheRelayFailsNoSerializableTransaction(t *testing.T) {
 	equal(t, must(a.flush()), 1)
 	equal(t, a.box.Post(ctx, tx, mail.Job(2)), nil)
 	equal(t, tx.Commit(), nil)
+}
+
+// A relay that keeps up finds a short table, which MariaDB likes to scan. The trial's backlog hides that case.
+func TestARelayThatKeepsUpDeadlocksNoWriter(t *testing.T) {
+	a := newApp(t, newMariaDB(t))
+	relaying, stop := context.WithCancel(ctx)
+	ended := make(chan error)
+	go func() { ended <- a.box.Relay(relaying, a.db, a.client) }()
+	var failures atomic.Int64
+	inParallel(4, func(int) {
+		for range 100 {
+			tx := must(a.db.Begin())
+			if a.box.Post(ctx, tx, mail.Job(1, jobboard.Tags("t"))) != nil || tx.Commit() != nil {
+				failures.Add(1)
+			}
+			_ = tx.Rollback()
+		}
+	})
+	eventually("an empty outbox", func() bool { return a.rows() == 0 })
+	stop()
+	equal(t, []any{<-ended, int(failures.Load()), a.log.count("can't relay"), len(a.posted())}, []any{nil, 0, 0, 400})
 }

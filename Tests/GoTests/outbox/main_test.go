@@ -69,6 +69,18 @@ func eventually(what string, condition func() bool) {
 	}
 }
 
+func inParallel(count int, body func(index int)) {
+	var group sync.WaitGroup
+	for i := range count {
+		group.Add(1)
+		go func() {
+			defer group.Done()
+			body(i)
+		}()
+	}
+	group.Wait()
+}
+
 func manual(page string) string { return string(must(os.ReadFile("../../../Docs/" + page))) }
 
 func uuid(number int) string { return fmt.Sprintf("abcdef00-0000-4000-8000-%012d", number) }

@@ -152,17 +152,11 @@ func (r *trial) write(order int, pause func()) {
 
 // writeAll has each writer place its orders of these rounds.
 func (r *trial) writeAll(from, to int) {
-	var group sync.WaitGroup
-	for writer := range writers {
-		group.Add(1)
-		go func() {
-			defer group.Done()
-			for round := from; round < to; round++ {
-				r.write(round*writers+writer, func() {})
-			}
-		}()
-	}
-	group.Wait()
+	inParallel(writers, func(writer int) {
+		for round := from; round < to; round++ {
+			r.write(round*writers+writer, func() {})
+		}
+	})
 }
 
 func (r *trial) handle(_ context.Context, job *jobboard.Job[piece]) (any, error) {
