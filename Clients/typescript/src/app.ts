@@ -2,6 +2,7 @@ import { JobHandle } from "./handle.js";
 import { Link } from "./link.js";
 import { type BoardEvent, type Job, modelOf, type Schedule, type Stored } from "./models.js";
 import { WAIT_SLICE } from "./net/cluster.js";
+import type { Answers, WireSchedule } from "./net/wire.js";
 import { checkedJob, NewJob, Settings } from "./new-job.js";
 import type {
   AppOptions,
@@ -20,7 +21,7 @@ import type { Handler, Middleware } from "./run.js";
 import { type Rules, Task } from "./task.js";
 import { toMilliseconds } from "./values/durations.js";
 import { invalid, withFinalErrors } from "./values/error.js";
-import { members, type Wire } from "./values/json.js";
+import { members } from "./values/json.js";
 import { checkedName, checkKeys, shown, uuidText } from "./values/text.js";
 import { abortable } from "./values/waiting.js";
 import { Worker } from "./worker/worker.js";
@@ -77,7 +78,7 @@ export class App {
     name: string,
     options?: TaskOptions & { schema?: StandardSchema<Details, unknown> },
   ): Task<Details, Result>;
-  task(name: string, second: Wire = {}, third?: Wire): Task<never> {
+  task(name: string, second: TaskOptions | Rules["handler"] = {}, third?: Rules["handler"]): Task<never> {
     if (typeof second === "function" && third !== undefined) throw invalid("a task's options come before its handler");
     const [options, handler]: [TaskOptions, Rules["handler"]] = typeof second === "function" ? [{}, second] : [second, third];
     const task = new Task(this, name, options, handler);
@@ -142,7 +143,13 @@ export class App {
     for (;;) {
       // Get a cursor before waiting, so that a retry misses nothing.
       const wait = query.from === undefined ? 0 : WAIT_SLICE;
-      const page = await this.link.send({ method: "GET", path, query: { ...query, limit: 1000 }, wait, signal });
+      const page: Answers["watchEvents"] = await this.link.send({
+        method: "GET",
+        path,
+        query: { ...query, limit: 1000 },
+        wait,
+        signal,
+      });
       for (const { job: _sameAsUuid, ...event } of page.events) {
         signal?.throwIfAborted();
         yield modelOf<BoardEvent>(event);
@@ -171,7 +178,7 @@ export class App {
   /** Reads a schedule. Throws `not_found` if there is none. */
   async getSchedule(name: string, options: BoardOptions = {}): Promise<Schedule> {
     const { board, signal } = checkKeys(options, ["board", "signal"]);
-    return modelOf(await this.link.send({ method: "GET", path: this.#schedulePath(name, board), signal }));
+    return modelOf(await this.link.send<WireSchedule>({ method: "GET", path: this.#schedulePath(name, board), signal }));
   }
 
   /** Lists a board's schedules. */

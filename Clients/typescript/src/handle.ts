@@ -1,9 +1,9 @@
 import type { Link } from "./link.js";
 import { type Job, modelOf, type Step } from "./models.js";
+import type { WireJob } from "./net/wire.js";
 import type { CallOptions, RepeatOptions } from "./options.js";
 import { type Duration, toMilliseconds } from "./values/durations.js";
 import { JobboardError, jobFailed } from "./values/error.js";
-import type { Wire } from "./values/json.js";
 import { checkKeys } from "./values/text.js";
 import { now } from "./values/time.js";
 
@@ -32,7 +32,7 @@ export class JobHandle<Result = unknown> {
   /** Reads the job. Throws `not_found` if it never existed or is no longer kept. */
   async get(options: CallOptions = {}): Promise<Job<Result>> {
     const { signal } = checkKeys(options, ["signal"]);
-    return modelOf(await this.#link.send({ method: "GET", path: this.#path, signal }));
+    return modelOf(await this.#link.send<WireJob>({ method: "GET", path: this.#path, signal }));
   }
 
   /** Waits for the job's result. Throws `job_failed` if the job is trashed or cancelled, and `timeout` after `timeout`. */
@@ -45,7 +45,7 @@ export class JobHandle<Result = unknown> {
       if (job.may_be_outdated) {
         this.#link.log.warn(`the result of ${job.name} ${job.uuid} may be outdated, since a later part of the archive is lost`);
       }
-      if (job.state === "COMPLETE") return job.result;
+      if (job.state === "COMPLETE") return job.result as Result;
       if (job.state === "TRASHED") throw jobFailed(`${job.name} ${job.uuid}`, job.last_failure, { uuid: job.uuid });
       if (now() >= end) throw new JobboardError("timeout", `${job.name} ${job.uuid} ${whyUnfinished(job)}`);
     }
@@ -76,10 +76,10 @@ export class JobHandle<Result = unknown> {
   }
 }
 
-function whyUnfinished(job: Wire): string {
+function whyUnfinished(job: WireJob): string {
   if (job.suspended) return `is still waiting for its step ${JSON.stringify(job.suspended.step.name)}`;
   if (job.failures) return `is not finished (failures: ${job.failures})`;
-  if (Date.parse(job.not_before) > Date.now()) return `is delayed until ${job.not_before}`;
+  if (job.not_before && Date.parse(job.not_before) > Date.now()) return `is delayed until ${job.not_before}`;
   if (job.after?.length || job.after_group) return "is still waiting for the jobs that it was posted after";
   if (job.state === "CLAIMED") return "is still running";
   return `is still unclaimed; does a worker with this task serve the board ${job.board}, and does no pause or limit stop it?`;

@@ -5,6 +5,7 @@ import { Cluster, type Request, WAIT_SLICE } from "./net/cluster.js";
 import { defaultBoard } from "./net/credentials.js";
 import { Exchange } from "./net/exchange.js";
 import { Repeat } from "./net/operation.js";
+import type { Answers, WireJob, WireOutcome, WirePostedJob } from "./net/wire.js";
 import type { NewJob } from "./new-job.js";
 import type { AppOptions, Logger, RepeatOptions } from "./options.js";
 import { Results } from "./results.js";
@@ -19,6 +20,14 @@ const SIGNAL_BYTES = 64 << 10;
 const [MOST_CALLS, MOST_WAITS] = [64, 128];
 /** When many calls wait, they take turns of this length. */
 const CROWDED_SLICE = 250;
+
+type Lists = Pick<Answers["listJobs"], "jobs"> &
+  Pick<Answers["listSteps"], "steps"> &
+  Pick<Answers["listSchedules"], "schedules">;
+/** It has only the list that was asked for. */
+type Page = Lists & Pick<Answers["listJobs"], "cursor" | "lost_ranges">;
+/** The outcome of a post that has succeeded. */
+type Posted = { posted: [WirePostedJob, ...WirePostedJob[]] };
 
 function safeLogger(given: Logger | undefined): Logger {
   if (given && (typeof given.warn !== "function" || typeof given.error !== "function")) {
@@ -83,7 +92,7 @@ export class Link {
     }
   }
 
-  send(request: Request): Promise<Wire> {
+  send<Answer = Wire>(request: Request): Promise<Answer> {
     const [since, { signal, wait = 0 }] = [now(), request];
     return (wait ? this.#waits : this.#calls).pass(signal, async () => {
       const waited = now() - since;
@@ -91,7 +100,7 @@ export class Link {
       if (this.#isDown && waited > this.cluster.timeout) throw new JobboardError("unavailable", "no node answered in time");
       const slice = Math.min(Math.max(wait - waited, 0), this.#waits.isCrowded ? CROWDED_SLICE : WAIT_SLICE);
       try {
-        const answer = await this.cluster.send({ ...request, wait: slice });
+        const answer = await this.cluster.send<Answer>({ ...request, wait: slice });
         this.#isDown = false;
         return answer;
       } catch (error) {
@@ -104,14 +113,14 @@ export class Link {
   /** The items under `name` in all pages of a list. */
   async *list<Model>(
     path: string,
-    name: string,
+    name: keyof Lists,
     query: object,
     signal: AbortSignal | undefined,
     onLost = (ranges: LostRange[]) => this.#warnOfLoss(ranges),
   ): AsyncGenerator<Model, void> {
     let cursor: string | null = null;
     do {
-      const page: Wire = await this.send({ method: "GET", path, query: { ...query, limit: 1000, cursor }, signal });
+      const page: Page = await this.send({ method: "GET", path, query: { ...query, limit: 1000, cursor }, signal });
       if (page.lost_ranges) onLost(page.lost_ranges);
       for (const item of page[name]) yield modelOf<Model>(item);
       cursor = page.cursor;
@@ -129,7 +138,7 @@ export class Link {
     const [board, uuid] = [this.boardOf(job), randomUUID()];
     const text = `{"action":"post",${this.#boardMember(board)}"job":${job.encode(uuid, this.trace())}}`;
     return new Promise((done, reject) => {
-      const resolve = (outcome: Wire) => done(this.#handle(board, outcome.posted[0], uuid));
+      const resolve = (outcome: WireOutcome) => done(this.#handle(board, (outcome as Posted).posted[0], uuid));
       this.exchange.submit(text, repeatOf(job), { resolve, reject }, signal);
     });
   }
@@ -143,11 +152,12 @@ export class Link {
     // The caller's key must meet the same content in another call.
     const uuids = jobs.map(() => (idempotencyKey === undefined ? randomUUID() : undefined));
     const body = `[${jobs.map((job, index) => job.encode(uuids[index], trace)).join(",")}]`;
-    let posted: Wire[];
+    let posted: WirePostedJob[];
     if (idempotencyKey === undefined) {
       const repeat = jobs.reduce((worst, job) => Math.max(worst, repeatOf(job)), Repeat.Recognised);
-      ({ posted } = await this.exchange.perform(`{"action":"post",${this.#boardMember(board)}"jobs":${body}}`, repeat, signal));
-    } else posted = (await this.once(`/v1/boards/${board}/jobs`, body, { signal, idempotencyKey })).jobs;
+      const text = `{"action":"post",${this.#boardMember(board)}"jobs":${body}}`;
+      ({ posted } = (await this.exchange.perform(text, repeat, signal)) as Posted);
+    } else posted = (await this.once<{ jobs: WireJob[] }>(`/v1/boards/${board}/jobs`, body, { signal, idempotencyKey })).jobs;
     return posted.map((answer, index) => this.#handle(board, answer, uuids[index]));
   }
 
@@ -165,11 +175,11 @@ export class Link {
   }
 
   /** A write under an idempotency key. The cluster has room for few of those. */
-  async once(path: string, body: string, { signal, idempotencyKey: key = randomUUID() }: RepeatOptions): Promise<Wire> {
+  async once<Answer>(path: string, body: string, { signal, idempotencyKey: key = randomUUID() }: RepeatOptions): Promise<Answer> {
     if (typeof key !== "string" || !/^[!-~]{1,128}$/.test(key)) {
       throw invalid("an idempotency key must have 1 to 128 visible ASCII characters");
     }
-    return await this.send({ method: "POST", path, body, key, signal });
+    return await this.send<Answer>({ method: "POST", path, body, key, signal });
   }
 
   async close(): Promise<void> {
@@ -181,7 +191,7 @@ export class Link {
     return board === this.#board ? "" : `"board":"${board}",`;
   }
 
-  #handle<Result>(board: string, answer: Wire, uuid: string | undefined): JobHandle<Result> {
+  #handle<Result>(board: string, answer: WirePostedJob, uuid: string | undefined): JobHandle<Result> {
     // A job that our own earlier attempt has posted is no duplicate to the caller.
     const isDuplicate = answer.duplicate === true && answer.uuid !== uuid;
     if (answer.after_unknown_group && !isDuplicate) {

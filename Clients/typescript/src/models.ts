@@ -1,7 +1,5 @@
 // What the cluster returns. The fields are those of HTTP in camel case, with dates for times. Unset ones are missing.
 
-import type { Wire } from "./values/json.js";
-
 /** Which jobs are claimed first. */
 export type Priority = "VERY_HIGH" | "HIGH" | "NORMAL" | "LOW" | "VERY_LOW";
 
@@ -303,14 +301,15 @@ const OPAQUE = new Set(["details", "result", "progress", "last_progress", "check
 const TIME = /_(on|until)$|^(at|last_(modified|run|success)|next|not_before|scheduled_for|since|time|until)$/;
 
 /** @internal */
-export function modelOf<Model>(wire: Wire): Model {
-  if (typeof wire !== "object" || wire === null) return wire;
+export function modelOf<Model>(wire: unknown): Model {
+  if (typeof wire !== "object" || wire === null) return wire as Model;
   if (Array.isArray(wire)) return wire.map(modelOf) as Model;
-  const model: Wire = {};
-  for (const [key, value] of Object.entries<Wire>(wire)) {
+  const model: Record<string, unknown> = {};
+  for (const [key, value] of Object.entries(wire)) {
     const name = key.replace(/_(.)/g, (_, letter: string) => letter.toUpperCase());
     if (OPAQUE.has(key)) model[name] = value;
-    else if (value !== null) model[name] = TIME.test(key) && /^\d/.test(value) ? new Date(value) : modelOf(value);
+    else if (TIME.test(key) && typeof value === "string" && /^\d/.test(value)) model[name] = new Date(value);
+    else if (value !== null) model[name] = modelOf(value);
   }
-  return model;
+  return model as Model;
 }

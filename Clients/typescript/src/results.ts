@@ -1,5 +1,5 @@
 import { type Request, WAIT_SLICE } from "./net/cluster.js";
-import type { Wire } from "./values/json.js";
+import type { Answers, WireJob } from "./net/wire.js";
 import { after, now } from "./values/time.js";
 import { abortable, ignore, pause } from "./values/waiting.js";
 
@@ -8,7 +8,7 @@ const [MOST_WAITS, MOST_WATCHES] = [32, 16];
 /** A shared wait reads its job this often, in case the events are late; and that often if there are none. */
 const [RECHECK_TIME, POLL_TIME] = [10_000, 1000];
 
-type Send = (request: Request) => Promise<Wire>;
+type Send = <Answer>(request: Request) => Promise<Answer>;
 
 /** Follows the jobs that end on one board, for as long as any is awaited. */
 class Watch {
@@ -19,16 +19,17 @@ class Watch {
   readonly over = new AbortController();
 
   constructor(send: Send, board: string) {
+    const path = `/v1/boards/${board}/events`;
     const read = (from: string | undefined) => {
       const query = { from, kinds: "CONSUMED,TRASHED,PURGED,REPLACED", limit: 1000 };
       const wait = from === undefined ? 0 : WAIT_SLICE;
-      return send({ method: "GET", path: `/v1/boards/${board}/events`, query, wait, signal: this.over.signal });
+      return send<Answers["watchEvents"]>({ method: "GET", path, query, wait, signal: this.over.signal });
     };
     const first = read(undefined);
     this.begun = first.then(ignore, ignore);
     const follow = async () => {
       for (let page = await first; ; page = await read(page.cursor)) {
-        for (const { uuid } of page.events) this.#wake(uuid);
+        for (const { uuid } of page.events) if (uuid) this.#wake(uuid);
       }
     };
     follow().catch(() => {
@@ -53,8 +54,8 @@ export class Results {
   }
 
   /** Reads a job, and returns it once it has ended, at `end` by the clock of `now`, or sooner. */
-  async read(board: string, uuid: string, end: number, signal: AbortSignal | undefined): Promise<Wire> {
-    const read = (wait: number) => this.#send({ method: "GET", path: `/v1/boards/${board}/jobs/${uuid}`, wait, signal });
+  async read(board: string, uuid: string, end: number, signal: AbortSignal | undefined): Promise<WireJob> {
+    const read = (wait: number) => this.#send<WireJob>({ method: "GET", path: `/v1/boards/${board}/jobs/${uuid}`, wait, signal });
     if (end <= now()) return await read(0);
     if (this.#direct >= MOST_WAITS) return await this.#share(board, uuid.toLowerCase(), end, signal, () => read(0));
     this.#direct++;
@@ -66,7 +67,7 @@ export class Results {
   }
 
   /** Reads the job whenever it may have ended. */
-  async #share(board: string, uuid: string, end: number, signal: AbortSignal | undefined, read: () => Promise<Wire>) {
+  async #share(board: string, uuid: string, end: number, signal: AbortSignal | undefined, read: () => Promise<WireJob>) {
     const watch = this.#watch(board);
     let [isWoken, onWoken] = [false, ignore];
     const wake = () => {

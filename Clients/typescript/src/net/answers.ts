@@ -1,8 +1,9 @@
 // What a reply means, and what a call that has failed tells its caller.
 
 import { errorOf, hasCode, isDenied, isTransient, JobboardError, withOutcome } from "../values/error.js";
-import { parseJson, type Wire } from "../values/json.js";
+import { parseJson } from "../values/json.js";
 import { isReply, type NoReply, type Reply } from "./http.js";
+import type { WireError } from "./wire.js";
 
 /** What errors need to know of a request. */
 interface Sent {
@@ -12,20 +13,21 @@ interface Sent {
 }
 
 /** The answer's JSON, or an error. */
-export function answerOf(url: string, reply: Reply | NoReply): Wire {
+export function answerOf(url: string, reply: Reply | NoReply): object {
   if (!isReply(reply)) {
     const details = reply.isBadCertificate ? { reason: "certificate" } : {};
     return new JobboardError("unavailable", reply.reason, { outcome: reply.wasSent ? "unknown" : "not_applied", details });
   }
   if (reply.status === 204) return {};
-  let data: Wire;
+  let data: unknown;
   try {
     data = parseJson(reply.body);
   } catch {
     // It is not from a node.
   }
   if (reply.status < 300 && typeof data === "object" && data !== null) return data;
-  if (typeof data?.error?.code === "string") return errorOf(data.error);
+  const error = (data as { error?: WireError | null } | null | undefined)?.error;
+  if (typeof error?.code === "string") return errorOf(error);
   if (reply.status === 413) return new JobboardError("too_large", `a proxy at ${url} has refused the request as too large`);
   return new JobboardError("unavailable", describeForeign(reply), { outcome: "unknown" });
 }
@@ -50,7 +52,7 @@ export function isFinal(url: string, reply: Reply): boolean {
   return !isTransient(error) && !isDenied(error) && !hasCode(error, "too_large");
 }
 
-export function mayHaveActed(answer: Wire): boolean {
+export function mayHaveActed(answer: object): boolean {
   return !(answer instanceof JobboardError) || answer.outcome !== "not_applied" || answer.code === "internal";
 }
 

@@ -72,8 +72,8 @@ export class Cluster {
     this.connections.close();
   }
 
-  /** Returns the answer's JSON. Tries all nodes in turn until the timeout. */
-  async send(request: Request): Promise<Wire> {
+  /** Returns the answer's JSON, which is trusted to be an `Answer` of `wire.ts`. Tries all nodes in turn until the timeout. */
+  async send<Answer = Wire>(request: Request): Promise<Answer> {
     const { nodes, credentials } = this;
     const { signal, timeout = this.timeout } = request;
     const count = nodes.urls.length;
@@ -107,7 +107,7 @@ export class Cluster {
       const other = isReply(reply) ? this.pin.meet(url, reply.history) : undefined;
       if (isReply(reply)) this.#answered(url, reply);
       const answer = this.#read(url, reply, other !== undefined);
-      if (!(answer instanceof JobboardError)) return answer;
+      if (!(answer instanceof JobboardError)) return answer as Answer;
 
       const spent = now() - began;
       if (!isTransient(answer)) {
@@ -179,7 +179,7 @@ export class Cluster {
   }
 
   /** The answer's JSON, or an error. */
-  #read(url: string, reply: Reply | NoReply, isOfStranger: boolean): Wire {
+  #read(url: string, reply: Reply | NoReply, isOfStranger: boolean): object {
     const answer = answerOf(url, reply);
     if (isOfStranger) {
       const outcome = answer instanceof JobboardError ? answer.outcome : "unknown";

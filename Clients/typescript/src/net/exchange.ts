@@ -3,12 +3,12 @@
 import { randomUUID } from "node:crypto";
 import { clearImmediate, setImmediate } from "node:timers";
 import { errorOf, hasCode, isTransient, JobboardError } from "../values/error.js";
-import type { Wire } from "../values/json.js";
 import { after, backoff, now } from "../values/time.js";
 import { ignore } from "../values/waiting.js";
 import type { Cluster, Request } from "./cluster.js";
 import { Numbering, type Sequence } from "./numbering.js";
 import { Operation, type Receiver, Repeat } from "./operation.js";
+import type { Answers, WireOutcome } from "./wire.js";
 
 const PATH = "/v1/exchange";
 /** An operation waits this long for the exchange before it, so that a slow one holds up no other. */
@@ -49,7 +49,7 @@ export class Exchange {
     this.#schedule();
   }
 
-  perform(text: string, repeat: Repeat, signal?: AbortSignal): Promise<Wire> {
+  perform(text: string, repeat: Repeat, signal?: AbortSignal): Promise<WireOutcome> {
     return new Promise((resolve, reject) => this.submit(text, repeat, { resolve, reject }, signal));
   }
 
@@ -145,9 +145,9 @@ export class Exchange {
       const members = `${this.#defaults},"operations":[${batch.map((operation) => operation.text).join(",")}]}`;
       request.body = (_, isCopy) => `{${sequence ? numbered(sequence, isCopy || request.wasRepeated === true) : ""}${members}`;
       request.timeout = Math.max(Math.min(end - now(), this.#cluster.timeout), Math.min(this.#cluster.timeout, 1000));
-      let { outcomes } = await this.#cluster.send(request);
+      let { outcomes } = await this.#cluster.send<Answers["exchange"]>(request);
       if (request.hasLooseCopy && (sequence || request.key) && !outcomes?.some(hadEffect)) {
-        ({ outcomes } = await this.#cluster.send(request));
+        ({ outcomes } = await this.#cluster.send<Answers["exchange"]>(request));
       }
       if (outcomes?.length !== batch.length) {
         throw new JobboardError("internal", `${request.url} has answered without outcomes`, { outcome: "unknown" });
@@ -190,7 +190,8 @@ export class Exchange {
   async #open({ signal }: Request): Promise<Sequence | undefined> {
     const sent = performance.now();
     try {
-      const answer = await this.#cluster.send({ method: "POST", path: `${PATH}/sessions`, isOptional: true, signal });
+      const request: Request = { method: "POST", path: `${PATH}/sessions`, isOptional: true, signal };
+      const answer = await this.#cluster.send<Answers["openExchangeSession"]>(request);
       return this.#numbering.opened(answer.session, answer.ttl_ms, sent);
     } catch (error) {
       this.#numbering.notOpened(sent, error instanceof JobboardError && error.code !== "unavailable");
@@ -198,10 +199,10 @@ export class Exchange {
     }
   }
 
-  #deliver(batch: Operation[], outcomes: Wire[], mayBeSecond: boolean): void {
+  #deliver(batch: Operation[], outcomes: WireOutcome[], mayBeSecond: boolean): void {
     const [leftOver, refused]: [Operation[], Operation[]] = [[], []];
     for (const [index, operation] of batch.entries()) {
-      const outcome = outcomes[index];
+      const outcome = outcomes[index] as WireOutcome;
       if (!outcome.error) {
         operation.receiver?.resolve(outcome);
         continue;
@@ -243,7 +244,7 @@ export class Exchange {
   }
 }
 
-function hadEffect(outcome: Wire): boolean {
+function hadEffect(outcome: WireOutcome): boolean {
   return !outcome.error && outcome.jobs?.length !== 0;
 }
 

@@ -1,6 +1,6 @@
 import { JobboardError, withOutcome } from "../values/error.js";
-import type { Wire } from "../values/json.js";
 import { onAbort } from "../values/waiting.js";
+import type { WireOutcome } from "./wire.js";
 
 /** What a second application of an operation would do, from the least harm to the most. */
 export enum Repeat {
@@ -17,7 +17,7 @@ export enum Repeat {
 
 /** One of the two is called, once. They must not throw. */
 export interface Receiver {
-  resolve(outcome: Wire): void;
+  resolve(outcome: WireOutcome): void;
   reject(error: unknown): void;
 }
 
@@ -56,12 +56,12 @@ export class Operation {
       this.onLeave?.();
     };
     const stopListening = onAbort(signal, leave);
-    const settling = (how: keyof Receiver) => (value: unknown) => {
+    const settled = () => {
       stopListening();
       this.receiver = undefined;
-      receiver?.[how](value);
+      return receiver;
     };
-    this.receiver = { resolve: settling("resolve"), reject: settling("reject") };
+    this.receiver = { resolve: (outcome) => settled()?.resolve(outcome), reject: (error) => settled()?.reject(error) };
     if (signal.aborted) leave();
   }
 }

@@ -4,8 +4,8 @@ import { randomUUID } from "node:crypto";
 import { invalid, JobboardError } from "./error.js";
 import { byteLength, messageOf } from "./text.js";
 
-/** JSON from the cluster, which is trusted to follow its description. */
-// biome-ignore lint/suspicious/noExplicitAny: `models.ts` gives it types where it leaves the library.
+/** @deprecated Use the types of `net/wire.ts`. Once nothing imports this, make `unknown` the default of `send` and delete it. */
+// biome-ignore lint/suspicious/noExplicitAny: The worker still needs it.
 export type Wire = any;
 
 /** The most for details, results and steps. */
