@@ -325,5 +325,5 @@ test("a proxy's answer is named, and no redirect is followed", async () => {
 
 test("a redirect is named without a session's token", () => {
   const reply = { status: 308, body: "", location: "https://x/v1/sessions/secret?next=secret" } as Reply;
-  assert.match(answerOf("a", reply).message, /"https:..x.v1.sessions.<token>"/);
+  assert.match((answerOf("a", reply) as Error).message, /"https:..x.v1.sessions.<token>"/);
 });
