@@ -13,11 +13,11 @@ import { invalid, JobboardError } from "./values/error.js";
 import { encode, members, type Wire } from "./values/json.js";
 import { boardName, checkedName, describe } from "./values/text.js";
 import { now } from "./values/time.js";
-import { abortable, Gate } from "./values/waiting.js";
+import { abortable, Semaphore } from "./values/waiting.js";
 
 const SIGNAL_BYTES = 64 << 10;
 /** Ordinary requests, and those that wait. Bun queues all beyond 256 in a process, and heartbeats must not be among them. */
-const [MOST_CALLS, MOST_WAITS] = [64, 128];
+const [MAX_CALLS, MAX_WAITS] = [64, 128];
 /** When many calls wait, they take turns of this length. */
 const CROWDED_SLICE = 250;
 
@@ -58,8 +58,8 @@ export class Link {
   readonly #board: string;
   readonly #rename: ((board: string) => string) | undefined;
   readonly #traceparent: AppOptions["traceparent"];
-  readonly #calls = new Gate(MOST_CALLS);
-  readonly #waits = new Gate(MOST_WAITS);
+  readonly #calls = new Semaphore(MAX_CALLS);
+  readonly #waits = new Semaphore(MAX_WAITS);
   /** The last call that has ended found no node. */
   #isDown = false;
 

@@ -4,7 +4,7 @@ import { after, now } from "./values/time.js";
 import { abortable, ignore, pause } from "./values/waiting.js";
 
 /** This many waits have a connection each. Further ones share one that watches their board's events. */
-const [MOST_WAITS, MOST_WATCHES] = [32, 16];
+const [MAX_WAITS, MAX_WATCHES] = [32, 16];
 /** A shared wait reads its job this often, in case the events are late; and that often if there are none. */
 const [RECHECK_TIME, POLL_TIME] = [10_000, 1000];
 
@@ -57,7 +57,7 @@ export class Results {
   async read(board: string, uuid: string, end: number, signal: AbortSignal | undefined): Promise<WireJob> {
     const read = (wait: number) => this.#send<WireJob>({ method: "GET", path: `/v1/boards/${board}/jobs/${uuid}`, wait, signal });
     if (end <= now()) return await read(0);
-    if (this.#direct >= MOST_WAITS) return await this.#share(board, uuid.toLowerCase(), end, signal, () => read(0));
+    if (this.#direct >= MAX_WAITS) return await this.#share(board, uuid.toLowerCase(), end, signal, () => read(0));
     this.#direct++;
     try {
       return await read(Math.max(end - now(), 0));
@@ -100,7 +100,7 @@ export class Results {
 
   #watch(board: string): Watch | undefined {
     for (const [name, watch] of this.#watches) if (watch.over.signal.aborted) this.#watches.delete(name);
-    if (!this.#watches.has(board) && this.#watches.size < MOST_WATCHES) this.#watches.set(board, new Watch(this.#send, board));
+    if (!this.#watches.has(board) && this.#watches.size < MAX_WATCHES) this.#watches.set(board, new Watch(this.#send, board));
     return this.#watches.get(board);
   }
 }

@@ -6,7 +6,7 @@ import { runInNewContext } from "node:vm";
 import { App, parseJson, stringifyJson, toMilliseconds } from "jobboard";
 import type { Wire } from "#internal/values/json.js";
 import { describe, failureText } from "#internal/values/text.js";
-import { Gate } from "#internal/values/waiting.js";
+import { Semaphore } from "#internal/values/waiting.js";
 import { all, hasCode, latch } from "./support.js";
 
 test("integers beyond 2^53 are read exactly, and only those", () => {
@@ -118,11 +118,11 @@ test("any thrown value becomes a failure that the cluster accepts", () => {
   assert.match(text, /^start\ufffd.*end$/s);
 });
 
-test("a gate passes on the place of a caller that gave up, and leaves no listener", async () => {
-  const [gate, first, controller] = [new Gate(1), latch(), new AbortController()];
-  const holder = gate.pass(undefined, () => first);
-  const leavers = Array.from({ length: 20 }, () => gate.pass(controller.signal, () => assert.fail()));
-  const last = gate.pass(undefined, async () => "passed");
+test("a semaphore passes on the place of a caller that gave up, and leaves no listener", async () => {
+  const [semaphore, first, controller] = [new Semaphore(1), latch(), new AbortController()];
+  const holder = semaphore.pass(undefined, () => first);
+  const leavers = Array.from({ length: 20 }, () => semaphore.pass(controller.signal, () => assert.fail()));
+  const last = semaphore.pass(undefined, async () => "passed");
   assert.equal(getEventListeners(controller.signal, "abort").length, 1);
   controller.abort("why");
   await Promise.all(leavers.map((leaver) => assert.rejects(leaver, /why/)));

@@ -6,7 +6,7 @@ import type { AppOptions, Logger } from "../options.js";
 import { invalid } from "../values/error.js";
 import { messageOf, withoutTokens } from "../values/text.js";
 
-const MOST_BYTES = 4 << 20;
+const MAX_BYTES = 4 << 20;
 
 /** Deno may not be allowed to read the environment. */
 export function variable(name: string): string | undefined {
@@ -32,7 +32,7 @@ function stampOf(path: string): string | undefined {
 function read(path: string, what: string): string {
   try {
     const status = statSync(path);
-    if (status.size > MOST_BYTES || status.isCharacterDevice()) throw new Error("it is too large");
+    if (status.size > MAX_BYTES || status.isCharacterDevice()) throw new Error("it is too large");
     const data = readFileSync(path);
     return data.toString(data[0] === 0xff && data[1] === 0xfe ? "utf16le" : "utf8");
   } catch (error) {

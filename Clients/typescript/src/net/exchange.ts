@@ -14,11 +14,11 @@ const PATH = "/v1/exchange";
 /** An operation waits this long for the exchange before it, so that a slow one holds up no other. */
 const GATHERING = 10;
 /** In UTF-16 units. That keeps a shared request within the 1 MiB that proxies accept. A larger operation is sent alone. */
-const MOST_LENGTH = 256 << 10;
-const MOST_OPERATIONS = 512;
+const MAX_LENGTH = 256 << 10;
+const MAX_OPERATIONS = 512;
 /** This many operations are worth a request of their own, even while another is unanswered. */
 const ENOUGH = 64;
-const MOST_IN_FLIGHT = 8;
+const MAX_IN_FLIGHT = 8;
 
 /** Lets concurrent operations share requests. One that has no company is sent at once. */
 export class Exchange {
@@ -70,7 +70,7 @@ export class Exchange {
     for (let index = this.#queue.length - 1; this.#queue[index]?.since === Infinity; index--) {
       (this.#queue[index] as Operation).since = time;
     }
-    while (this.#queue.length > 0 && this.#inFlight.size < MOST_IN_FLIGHT) {
+    while (this.#queue.length > 0 && this.#inFlight.size < MAX_IN_FLIGHT) {
       if (this.#inFlight.size > 0 && this.#queue.length < ENOUGH && !isOverdue) {
         this.#gathering ??= setTimeout(() => {
           this.#gathering = undefined;
@@ -116,7 +116,7 @@ export class Exchange {
     for (const operation of this.#queue) {
       const deadline = this.#deadline(operation);
       length += operation.text.length;
-      const isFull = batch.length === MOST_OPERATIONS || length > MOST_LENGTH || deadline > latest;
+      const isFull = batch.length === MAX_OPERATIONS || length > MAX_LENGTH || deadline > latest;
       if (batch[0] && (isFull || operation.isAlone || batch[0].isAlone)) break;
       taken++;
       if (this.#abortion) operation.fail(this.#abortion);

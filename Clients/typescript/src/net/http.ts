@@ -7,7 +7,7 @@ import { ignore, onAbort } from "../values/waiting.js";
 import { Names } from "./names.js";
 import type { Progress } from "./progress.js";
 
-const MOST_ANSWER_BYTES = 256 << 20;
+const MAX_ANSWER_BYTES = 256 << 20;
 const NOT_CONNECTED = ["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN", "EADDRNOTAVAIL", "EMFILE"];
 const BAD_CERTIFICATE = /CERT|SELF_SIGNED|^UNABLE_TO_|^INVALID_(CA|PURPOSE)$/;
 const NOT_TLS = ["EPROTO", "ERR_SSL_WRONG_VERSION_NUMBER"];
@@ -117,7 +117,7 @@ export class Connections {
         response.on("data", (chunk: Uint8Array) => {
           size += chunk.length;
           progress.receive(chunk.length, now());
-          if (size > MOST_ANSWER_BYTES) giveUp("the answer is too large");
+          if (size > MAX_ANSWER_BYTES) giveUp("the answer is too large");
           else chunks.push(chunk);
         });
         response.on("error", fail);

@@ -6,7 +6,7 @@ const [BUSY, WINDOW] = [16, 60_000];
 const REST = 60_000;
 /** How long a new session is used unless it has an effect: half of what the cluster gives it. */
 const TRIAL = 30_000;
-const MOST_SESSIONS = 4;
+const MAX_SESSIONS = 4;
 
 /** It carries one exchange at a time, so each number acknowledges all before it. */
 export interface Sequence {
@@ -54,7 +54,7 @@ export class Numbering {
   /** True for only one of several callers, which must then call `opened` or `notOpened`. */
   shouldOpen(now: number, isNeeded: boolean): boolean {
     const isBusy = this.#count >= BUSY && now < this.#countedSince + WINDOW;
-    if (!(isBusy || isNeeded) || this.isRefused(now) || this.#open >= MOST_SESSIONS) return false;
+    if (!(isBusy || isNeeded) || this.isRefused(now) || this.#open >= MAX_SESSIONS) return false;
     this.#count = 0;
     this.#open++;
     return true;

@@ -10,7 +10,7 @@ export type Wire = any;
 
 /** The most for details, results and steps. */
 export const VALUE_BYTES = 1 << 20;
-const MOST_DEPTH = 128;
+const MAX_DEPTH = 128;
 /** It may also match inside a string, which only costs time. */
 const LONG_INTEGER = /(?:^|[\s:,[-])\d{16}/;
 const HALF_PAIR = /\p{Cs}/u;
@@ -84,7 +84,7 @@ function isPlain(value: unknown, depth: number): boolean {
   if (typeof value === "number") return Math.abs(value) <= Number.MAX_SAFE_INTEGER;
   if (typeof value !== "object") return typeof value === "string" || typeof value === "boolean" || value === undefined;
   if (value === null) return true;
-  if (depth >= MOST_DEPTH) return false;
+  if (depth >= MAX_DEPTH) return false;
   if (Array.isArray(value)) {
     for (const item of value) if (!isPlain(item, depth + 1)) return false;
     return true;
@@ -107,7 +107,7 @@ function write(value: unknown, path: (string | number)[], isExact: boolean): str
     if (Number.isInteger(value)) return value.toExponential();
   }
   if (typeof value !== "object" || value === null) return JSON.stringify(value) ?? "null";
-  if (path.length >= MOST_DEPTH) throw new Error(`it is circular, or nested over ${MOST_DEPTH} deep`);
+  if (path.length >= MAX_DEPTH) throw new Error(`it is circular, or nested over ${MAX_DEPTH} deep`);
   const inner = (key: string | number, item: unknown) => {
     path.push(key);
     const text = write(item, path, isExact);

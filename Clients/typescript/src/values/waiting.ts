@@ -54,7 +54,7 @@ export function pause(milliseconds: number, signal?: AbortSignal): Promise<void>
 }
 
 /** Lets a limited number of calls run at once, and the others in their turn. */
-export class Gate {
+export class Semaphore {
   readonly #places: number;
   #free: number;
   readonly #waiting = new Set<() => void>();

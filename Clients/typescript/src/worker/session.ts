@@ -6,8 +6,8 @@ import { messageOf } from "../values/text.js";
 import { after, now } from "../values/time.js";
 import { ignore } from "../values/waiting.js";
 import { abandon, operationOf } from "./endings.js";
+import type { HeartbeatThread } from "./heartbeat-thread.js";
 import { Ledger } from "./ledger.js";
-import type { Pulse } from "./pulse.js";
 
 /** While a job runs for longer than this, heartbeats come as often, so that a cancel is noticed soon. */
 const CHECK_INTERVAL = 1000;
@@ -16,7 +16,7 @@ const CLOSING_TIME = 3000;
 export interface SessionOwner {
   readonly cluster: Cluster;
   readonly exchange: Exchange;
-  readonly pulse: Pulse;
+  readonly pulse: HeartbeatThread;
   readonly ttl: number;
   /** The session has ended, and its claims are lost. */
   onEnd(session: Session, reason: string, error: unknown): void;

@@ -15,7 +15,7 @@ import { abortable, ignore, onAbort, pause } from "../values/waiting.js";
 import { Assignment, type Office } from "./assignment.js";
 import { abandon, type Ending, UNKNOWN_DELAY } from "./endings.js";
 import { defaultName, openSession } from "./enrolment.js";
-import { Pulse } from "./pulse.js";
+import { HeartbeatThread } from "./heartbeat-thread.js";
 import type { Session } from "./session.js";
 import { MOST_CLAIMS, settingsOf, type WorkerSettings } from "./settings.js";
 import { WaitingClaims } from "./waiting-claims.js";
@@ -75,7 +75,7 @@ export class Worker implements Office {
   async run(): Promise<void> {
     if (this.#settings.signal?.aborted) return;
     const stopListening = onAbort(this.#settings.signal, () => this.#stop());
-    const pulse = Pulse.take(this.link.log);
+    const pulse = HeartbeatThread.take(this.link.log);
     await this.#serve(pulse);
     await this.#drain();
     stopListening();
@@ -128,7 +128,7 @@ export class Worker implements Office {
   }
 
   /** Keeps a session and claims in it, until the worker is to stop. */
-  async #serve(pulse: Pulse): Promise<void> {
+  async #serve(pulse: HeartbeatThread): Promise<void> {
     const { signal } = this.#stopping;
     const { cluster, log } = this.link;
     const onEnd = (session: Session, reason: string, error: unknown) => {

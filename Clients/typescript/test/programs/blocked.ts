@@ -3,19 +3,19 @@
 import { existsSync } from "node:fs";
 import process from "node:process";
 import { Cluster } from "#internal/net/cluster.js";
-import { Pulse } from "#internal/worker/pulse.js";
+import { HeartbeatThread } from "#internal/worker/heartbeat-thread.js";
 import { block } from "../support.js";
 
 // The thread must work for a second worker too.
-Pulse.take(console).giveBack();
-const pulse = Pulse.take(console);
+HeartbeatThread.take(console).giveBack();
+const thread = HeartbeatThread.take(console);
 const keptAlive = setInterval(() => {}, 1000);
-void pulse.ready.then(() => {
-  pulse.keep(new Cluster({}, console), "session", 1000);
+void thread.ready.then(() => {
+  thread.keep(new Cluster({}, console), "session", 1000);
   while (!existsSync(process.argv[2] as string)) block(10);
-  pulse.onAnswer = (session) => {
+  thread.onAnswer = (session) => {
     console.log(`answered for ${session}`);
-    pulse.giveBack();
+    thread.giveBack();
     clearInterval(keptAlive);
   };
 });

@@ -3,16 +3,20 @@
 import { closeSync, open, openSync } from "node:fs";
 import process from "node:process";
 import { Cluster } from "#internal/net/cluster.js";
-import { Pulse } from "#internal/worker/pulse.js";
+import { HeartbeatThread } from "#internal/worker/heartbeat-thread.js";
 
-const [pipe, cluster, pulse] = [process.argv[2] as string, new Cluster({ timeout: "2m" }, console), Pulse.take(console)];
-await pulse.ready;
+const [pipe, cluster, thread] = [
+  process.argv[2] as string,
+  new Cluster({ timeout: "2m" }, console),
+  HeartbeatThread.take(console),
+];
+await thread.ready;
 await cluster.send({ method: "GET", path: "/before" });
 open(pipe, "r", () => {});
 await cluster.send({ method: "GET", path: "/during" });
-pulse.keep(cluster, "session", 4000);
-pulse.onAnswer = (session) => {
+thread.keep(cluster, "session", 4000);
+thread.onAnswer = (session) => {
   console.log(`answered for ${session}`);
-  pulse.giveBack();
+  thread.giveBack();
   closeSync(openSync(pipe, "w"));
 };

@@ -100,10 +100,10 @@ Promise.all(modules).then(([threads, http, https, fs, dns]) => {
 `;
 
 /** The next worker uses one of these. Threads are never ended, since some builds of Bun crash at that. */
-const idle = new Set<Pulse>();
+const idle = new Set<HeartbeatThread>();
 
 /** Keeps one session alive at a time. It only extends the session; the main thread compares the claims. */
-export class Pulse {
+export class HeartbeatThread {
   /** Settles when the thread runs, or has failed to. */
   readonly ready: Promise<void>;
   /** Called with a session, and how long ago a heartbeat for it was sent that has been answered. */
@@ -112,11 +112,11 @@ export class Pulse {
   #thread: Thread | undefined;
 
   /** For the caller alone, until it calls `giveBack`. It doesn't keep the process alive. */
-  static take(log: Logger): Pulse {
-    const [pulse = new Pulse(log)] = idle;
-    idle.delete(pulse);
-    pulse.#log = log;
-    return pulse;
+  static take(log: Logger): HeartbeatThread {
+    const [thread = new HeartbeatThread(log)] = idle;
+    idle.delete(thread);
+    thread.#log = log;
+    return thread;
   }
 
   private constructor(log: Logger) {
