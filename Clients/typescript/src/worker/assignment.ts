@@ -1,194 +1,94 @@
 import { type Receiver, Repeat } from "../net/operation.js";
 import type { Rules } from "../task.js";
-import { hasCode, isLoss, isTransient, JobboardError } from "../values/error.js";
-import type { Wire } from "../values/json.js";
-import { messageOf, shown } from "../values/text.js";
-import { afterRealTime, backoff } from "../values/time.js";
-import { ignore } from "../values/waiting.js";
-import { keptOutcome, withOutcome } from "./checkpoint.js";
-import {
-  abandon,
-  type Consume,
-  type Ending,
-  instead,
-  isPostponedBy,
-  isRefusedBy,
-  mayPass,
-  operation,
-  operationOf,
-  trash,
-  UNKNOWN_DELAY,
-} from "./endings.js";
-import { claimLost, Execution, type Observer, type Surroundings } from "./execution.js";
-import type { Claim } from "./ledger.js";
+import { JobboardError } from "../values/error.js";
+import { messageOf } from "../values/text.js";
+import { withOutcome } from "./checkpoint.js";
+import type { ClaimedJob } from "./claimed-job.js";
+import { type Action, Work } from "./core/actions.js";
+import type { WorkerCore } from "./core/core.js";
+import { type Consume, type Ending, operation, operationOf } from "./endings.js";
+import { Execution, type Observer, type Surroundings } from "./execution.js";
+import type { Claim, Ledger } from "./ledger.js";
 import type { Session } from "./session.js";
 
-/** A handler that has been told to end gets this long. Then its job is reported without it. */
-const END_TIMEOUT = 5000;
-
-/** What an assignment tells its worker. */
-export interface Office extends Surroundings {
-  /** Its handler doesn't return. */
-  stuck(assignment: Assignment): void;
-  /** Its handler has returned. */
-  returned(assignment: Assignment): void;
-  /** The cluster has its ending, or the claim is lost. */
-  settled(): void;
-  delayed(error: JobboardError): void;
-  denied(error: JobboardError): void;
+/** What an assignment needs of its worker. */
+export interface WorkerCallbacks extends Surroundings {
+  /** Gives the core an event, and performs its actions. */
+  tell(event: (core: WorkerCore<Assignment>, now: number) => Action<Assignment>[]): void;
 }
 
-/** One claim, from its arrival until the cluster has its ending. */
-export class Assignment implements Claim, Observer, Receiver {
-  readonly job: Wire;
-  /** The same for all claims of the job. */
-  readonly key: string;
-  isStuck = false;
-  readonly #office: Office;
-  readonly #session: Session;
+/** The shell's side of one claim: its run, its reports and its entry in the ledger. */
+export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Receiver {
+  readonly #worker: WorkerCallbacks;
+  readonly #ledger: Ledger;
   #execution: Execution | undefined;
-  /** Set once the run has been told to end: what to report, whatever the handler does. */
-  #verdict: { ending: Ending | undefined } | undefined;
-  #ending: Ending | undefined;
-  #isSettled = false;
-  #cancelTimer = ignore;
 
-  constructor(office: Office, session: Session, job: Wire) {
-    this.job = job;
-    this.key = job.uuid + job.board;
-    this.#office = office;
-    this.#session = session;
-    session.ledger.claims.set(job.fence, this);
+  constructor(worker: WorkerCallbacks, { ledger, isLive }: Session, job: ClaimedJob) {
+    super(job, job.gone === true || !isLive || !ledger.admits(job.fence));
+    this.#worker = worker;
+    this.#ledger = ledger;
+    if (!this.isVoid) ledger.claims.set(job.fence, this);
   }
 
   get fence(): number {
     return this.job.fence;
   }
 
-  get isEnding(): boolean {
-    return this.#ending !== undefined;
-  }
-
-  get #title(): string {
-    return `${this.job.name} ${this.job.uuid}`;
-  }
-
-  /** The ending of a job that needs no run, if this is one. */
-  endingWithoutRun(rules: Rules | undefined): Ending | undefined {
-    try {
-      const kept = keptOutcome(this.job);
-      if (kept || rules) return kept;
-    } catch (error) {
-      return trash(`the outcome in the job's checkpoint is invalid: ${messageOf(error)}`);
-    }
-    this.#office.link.log.warn(
-      `no task is named ${shown(this.job.name)}; job ${this.job.uuid} is delayed by ${UNKNOWN_DELAY / 1000} s`,
-    );
-    return abandon({ delay_ms: UNKNOWN_DELAY });
-  }
+  // The core's actions
 
   start(rules: Rules): void {
-    this.#execution = new Execution(this.#office, this.job, rules, this);
+    this.#execution = new Execution(this.#worker, this.job, rules, this);
     this.#execution.start();
   }
 
-  lose(reason: string): void {
-    if (!this.isEnding) this.#execution?.abort(claimLost(reason), undefined);
+  end(reason: JobboardError): void {
+    this.#execution?.abort(reason);
   }
 
-  /** The grace period is over. Closing the session returns the job; if it went earlier, a waiting claim might take it again. */
-  stop(): void {
-    this.#execution?.abort(new JobboardError("worker_stopped", "the worker is stopping"), undefined);
+  report(ending: Ending): void {
+    this.#worker.exchange.submit(operationOf(this.job, ending), Repeat.Fenced, this);
   }
 
-  /** The worker has ended, and no timer of this one may keep the process alive. */
-  dismiss(): void {
-    this.#isSettled = true;
-    this.#cancelTimer();
+  keep(ending: Consume): void {
+    this.#worker.exchange.submit(operation(this.job, "extend", `,"checkpoint":${withOutcome(ending)}`), Repeat.Fenced, {
+      resolve: () => this.#worker.tell((core, now) => core.kept(this, undefined, now)),
+      reject: (error) => this.#worker.tell((core, now) => core.kept(this, asOwn(error), now)),
+    });
+  }
+
+  forget(isDoubted: boolean): void {
+    this.#ledger.remove(this.fence, isDoubted);
+  }
+
+  /** The worker has ended, and no timer of this run may keep the process alive. */
+  cancelTimers(): void {
     this.#execution?.cancelTimers();
   }
 
-  aborted(verdict: Ending | undefined, reason: JobboardError): void {
-    if (this.#verdict || !this.#execution || this.#isSettled) return;
-    this.#verdict = { ending: verdict };
-    if (reason.code === "claim_lost") this.#office.link.log.warn(`${this.#title} is told to stop, since ${reason.message}`);
-    this.#cancelTimer = afterRealTime(END_TIMEOUT, () => {
-      this.#office.link.log.warn(`${this.#title} ignores run.signal; this worker won't start the job again until it returns`);
-      this.isStuck = true;
-      this.#report(verdict);
-      this.#office.stuck(this);
-    });
+  // The core's events
+
+  lose(reason: string): void {
+    this.#worker.tell((core, now) => core.lost(this, reason, now));
+  }
+
+  timedOut(verdict: Ending, reason: JobboardError): void {
+    this.#worker.tell((core, now) => core.timedOut(this, verdict, reason, now));
   }
 
   finished(ending: Ending): void {
     this.#execution = undefined;
-    this.#office.returned(this);
-    if (this.isStuck) return;
-    this.#cancelTimer();
-    this.#report(this.#verdict ? this.#verdict.ending : ending);
-  }
-
-  /** Sends the ending until it is answered, or the claim is lost. */
-  send(ending: Ending | undefined): void {
-    this.#ending = ending;
-    if (!ending || !this.#session.isLive || this.#isSettled) this.#settle(true);
-    else this.#office.exchange.submit(operationOf(this.job, ending), Repeat.Fenced, this);
+    this.#worker.tell((core, now) => core.finished(this, ending, now));
   }
 
   resolve(): void {
-    this.#settle(false);
+    this.#worker.tell((core, now) => core.reported(this, undefined, now));
   }
 
-  reject(thrown: unknown): void {
-    const [ending, { log }] = [this.#ending as Ending, this.#office.link];
-    const error = thrown instanceof JobboardError ? thrown : new JobboardError("internal", messageOf(thrown));
-    if (isTransient(error) && !isPostponedBy(ending, error)) this.#sendLater(ending, error);
-    else if (isRefusedBy(ending, error)) {
-      log.warn(`the cluster has refused the outcome of ${this.#title}: ${error.message}`);
-      if (ending.action === "consume" && mayPass(ending, error)) void this.#keep(ending, error);
-      else this.send(instead(ending, error));
-    } else {
-      const isGone = isLoss(error) || hasCode(error, "not_found");
-      if (isGone && ending.action === "consume") log.warn(`${this.#title} finished after its claim had ended, and may run again`);
-      else if (error.code === "unauthorized") this.#office.denied(error);
-      else if (!isGone && error.code !== "worker_stopped") log.error(`can't report ${this.#title}: ${error.message}`);
-      this.#settle(!isGone);
-    }
+  reject(error: unknown): void {
+    this.#worker.tell((core, now) => core.reported(this, asOwn(error), now));
   }
+}
 
-  #report(ending: Ending | undefined): void {
-    const { failures, max_failures: most } = this.job;
-    if (ending?.action === "trash")
-      this.#office.link.log.error(`${this.#title} goes to the trash: ${ending.reason ?? "rejected"}`);
-    if (ending?.action === "abandon" && ending.failure) {
-      const fate = most && failures + 1 >= most ? "goes to the trash" : "will run again";
-      const count = `failure ${failures + 1}${most ? ` of ${most}` : ""}`;
-      this.#office.link.log.error(`${this.#title} failed and ${fate} (${count}): ${ending.failure}`);
-    }
-    this.send(ending);
-  }
-
-  #sendLater(ending: Ending, error: JobboardError): void {
-    this.#office.delayed(error);
-    this.#cancelTimer = afterRealTime(backoff(5), () => this.send(ending));
-  }
-
-  /** Fails the job, but stores its outcome, so that the next attempt only reports that again. */
-  async #keep(ending: Consume, refusal: JobboardError): Promise<void> {
-    try {
-      await this.#office.exchange.perform(operation(this.job, "extend", `,"checkpoint":${withOutcome(ending)}`), Repeat.Fenced);
-      this.send(abandon({ failure: `the cluster refused the outcome, which is kept for the next attempt: ${refusal.message}` }));
-    } catch (error) {
-      // If it is too large, the task runs again, but skips its steps.
-      if (isTransient(error)) this.#sendLater(ending, refusal);
-      else this.send(instead(ending, refusal));
-    }
-  }
-
-  #settle(isDoubted: boolean): void {
-    if (this.#isSettled) return;
-    this.#isSettled = true;
-    this.#session.ledger.remove(this.fence, isDoubted);
-    this.#office.settled();
-  }
+function asOwn(error: unknown): JobboardError {
+  return error instanceof JobboardError ? error : new JobboardError("internal", messageOf(error));
 }

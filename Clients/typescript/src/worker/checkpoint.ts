@@ -2,6 +2,7 @@
 // 0.3.0 have stored, and an outcome that the cluster has refused for now. All libraries share this format.
 
 import { encode, stringifyJson, type Wire } from "../values/json.js";
+import { byteLength } from "../values/text.js";
 import { type Consume, consume } from "./endings.js";
 
 const CHECKPOINT_BYTES = 64 << 10;
@@ -35,6 +36,10 @@ export function withValue(job: Wire, value: Wire): string {
 /** The checkpoint as JSON, after which the next attempt only reports this outcome again. */
 export function withOutcome(ending: Consume): string {
   return `{"$steps":{},"$outcome":{${ending.members.slice(1)}}}`;
+}
+
+export function canKeep(ending: Consume): boolean {
+  return byteLength(withOutcome(ending)) <= CHECKPOINT_BYTES;
 }
 
 export function keptOutcome({ checkpoint }: Wire): Consume | undefined {

@@ -111,17 +111,18 @@ export function mayPass(ending: Consume, refusal: JobboardError): boolean {
   );
 }
 
-/** What to send after a refusal. Undefined leaves it to the heartbeats to give the job back. */
-export function instead(ending: Ending, refusal: JobboardError): Ending | undefined {
+/**
+ * What to send after a refusal, unless it `mayPass`.
+ * Undefined leaves it to the heartbeats to abandon the job. `jitter` is from 0 to 1.
+ */
+export function instead(ending: Ending, refusal: JobboardError, jitter = 0): Ending | undefined {
   const failure = `the cluster refused the outcome: ${refusal.message}`;
-  if (ending.action === "consume")
-    return mayPass(ending, refusal) ? abandon({ failure }) : trash(`the task has run, but ${failure}`);
+  if (ending.action === "consume") return trash(`the task has run, but ${failure}`);
   if (ending.action !== "record")
     return ending.action === "trash" || ending.delay_ms !== undefined ? abandon({ failure }) : undefined;
   // The quota may never have room for all at once.
   if (refusal.code === "quota_exceeded" && childrenOf(ending).length > 1) return halved(ending);
-  if (isPostponedBy(ending, refusal))
-    return abandon({ delay_ms: Math.round(POSTPONEMENT * (1 - Math.random() / 2)), unstarted: true });
+  if (isPostponedBy(ending, refusal)) return abandon({ delay_ms: Math.round(POSTPONEMENT * (1 - jitter / 2)), unstarted: true });
   const text = `the cluster refused what the job waits for: ${refusal.message}`;
   return hasCode(refusal, "invalid_argument", "too_large") ? trash(text) : abandon({ failure: text });
 }

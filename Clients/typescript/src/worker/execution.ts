@@ -28,8 +28,10 @@ export interface Surroundings {
 }
 
 export interface Observer {
-  /** The run has been told to end, and this is its ending whatever it does. Undefined if the claim is gone. */
-  aborted(verdict: Ending | undefined, reason: JobboardError): void;
+  /** A request has found that the claim is gone. Answered by `abort`, like the next. */
+  lose(reason: string): void;
+  /** This is the run's ending, whatever its handler does. */
+  timedOut(verdict: Ending, reason: JobboardError): void;
   /** The handler and its steps are over. */
   finished(ending: Ending): void;
 }
@@ -74,9 +76,9 @@ export class Execution implements Host {
   }
 
   /** Tells the handler to end. */
-  abort(reason: JobboardError, verdict: Ending | undefined): void {
-    this.#observer.aborted(verdict, reason);
-    this.#signal(reason);
+  abort(reason: Error): void {
+    this.abortion ??= reason;
+    this.#controller?.abort(this.abortion);
   }
 
   cancelTimers(): void {
@@ -154,7 +156,7 @@ export class Execution implements Host {
 
   suspend(): void {
     const reason = new Suspended();
-    this.#signal(reason);
+    this.abort(reason);
     this.#leaveHandler(false, reason);
   }
 
@@ -169,7 +171,7 @@ export class Execution implements Host {
       try {
         return await call();
       } catch (error) {
-        if (isLoss(error)) this.abort(claimLost(messageOf(error)), undefined);
+        if (isLoss(error)) this.#observer.lose(messageOf(error));
         if (!isTransient(error) && !hasCode(error, "read_only")) throw error;
         if (this.abortion) throw this.abortion;
         await pause(backoff(5));
@@ -177,19 +179,14 @@ export class Execution implements Host {
     }
   }
 
-  #signal(reason: Error): void {
-    this.abortion ??= reason;
-    this.#controller?.abort(this.abortion);
-  }
-
   #timeOut(timeout: number): void {
     const reason = new JobboardError("timeout", `the task exceeded its timeout of ${timeout / 1000} s`);
-    this.abort(reason, abandon({ failure: reason.message, delay_ms: this.#rules.delay(this.claimed.failures) }));
+    this.#observer.timedOut(abandon({ failure: reason.message, delay_ms: this.#rules.delay(this.claimed.failures) }), reason);
   }
 
   /** An asynchronous schema has refused a follow-up. */
   #refuse(error: unknown): void {
-    this.abort(invalid(messageOf(error)), trash(`a follow-up is invalid: ${messageOf(error)}`));
+    this.#observer.timedOut(trash(`a follow-up is invalid: ${messageOf(error)}`), invalid(messageOf(error)));
   }
 
   #invoke(): void {
@@ -268,7 +265,7 @@ export class Execution implements Host {
       // The next run would do the open steps a second time.
       const giveUp = () => {
         const reason = new JobboardError("timeout", "the handler has failed, and its open steps have not ended");
-        this.abort(reason, this.#endingOf(false, value));
+        this.#observer.timedOut(this.#endingOf(false, value), reason);
       };
       if (!hasSucceeded) this.#cancelGrace = afterRealTime(STEP_GRACE, giveUp);
       this.#onCalm = () => {
@@ -299,8 +296,4 @@ export class Execution implements Host {
       return trash(`the task has run, but its outcome can't be stored: ${messageOf(error)}`);
     }
   }
-}
-
-export function claimLost(reason: string): JobboardError {
-  return new JobboardError("claim_lost", `the job's claim has ended: ${reason}`);
 }

@@ -1,6 +1,7 @@
 import type { Cluster } from "../net/cluster.js";
 import type { Exchange } from "../net/exchange.js";
 import { Repeat } from "../net/operation.js";
+import type { Answers } from "../net/wire.js";
 import { hasCode, isDenied } from "../values/error.js";
 import { messageOf } from "../values/text.js";
 import { after, now } from "../values/time.js";
@@ -16,7 +17,7 @@ const CLOSING_TIME = 3000;
 export interface SessionOwner {
   readonly cluster: Cluster;
   readonly exchange: Exchange;
-  readonly pulse: HeartbeatThread;
+  readonly heartbeats: HeartbeatThread;
   readonly ttl: number;
   /** The session has ended, and its claims are lost. */
   onEnd(session: Session, reason: string, error: unknown): void;
@@ -43,8 +44,8 @@ export class Session {
     this.#confirmed = sent;
     this.#ticker = setInterval(() => this.#tick(), Math.min(owner.ttl / 4, CHECK_INTERVAL));
     this.#watchExpiry();
-    owner.pulse.keep(owner.cluster, token, owner.ttl);
-    owner.pulse.onAnswer = (session, age) => {
+    owner.heartbeats.keep(owner.cluster, token, owner.ttl);
+    owner.heartbeats.onAnswer = (session, age) => {
       if (session === token) this.#confirmed = Math.max(this.#confirmed, now() - age);
     };
   }
@@ -66,7 +67,7 @@ export class Session {
     this.#over.abort();
     clearInterval(this.#ticker);
     this.#cancelExpiry();
-    this.#owner.pulse.rest();
+    this.#owner.heartbeats.rest();
     await this.#owner.cluster.send({ method: "DELETE", path: `/v1/sessions/${this.token}`, timeout: CLOSING_TIME }).catch(ignore);
   }
 
@@ -100,14 +101,17 @@ export class Session {
 
   /** Returns the abandons that it has begun, of the claims that have been unknown for `strayTime`. */
   async #beat(strayTime: number): Promise<Promise<unknown>[]> {
-    const { cluster, exchange, pulse, ttl } = this.#owner;
-    const [known, sent, path] = [[...this.ledger.claims.values()], now(), `/v1/sessions/${this.token}`];
+    const { cluster, exchange, heartbeats, ttl } = this.#owner;
+    const known = [...this.ledger.claims.values()];
+    const sent = now();
+    const path = `/v1/sessions/${this.token}`;
+    const timeout = Math.min(ttl * 0.75, 9000);
     this.#lastBeat = performance.now();
     try {
-      const answer = await cluster.send({ method: "PUT", path, timeout: Math.min(ttl * 0.75, 9000), signal: this.#over.signal });
+      const answer = await cluster.send<Answers["keepSession"]>({ method: "PUT", path, timeout, signal: this.#over.signal });
       if (!this.isLive) return [];
       this.#confirmed = Math.max(this.#confirmed, sent);
-      pulse.keep(cluster, this.token, ttl);
+      heartbeats.keep(cluster, this.token, ttl);
       for (const claim of this.ledger.takeLost(known, answer.fences)) claim.lose("it was cancelled, released or ran too long");
       // If one fails, the next heartbeat names its claim again.
       return this.ledger

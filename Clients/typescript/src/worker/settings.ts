@@ -4,9 +4,7 @@ import type { WorkOptions } from "../options.js";
 import { toMilliseconds } from "../values/durations.js";
 import { invalid } from "../values/error.js";
 import { checkedName, checkKeys, shown } from "../values/text.js";
-
-/** Of one session. */
-export const MOST_CLAIMS = 1000;
+import { MAX_CLAIMS } from "./core/core.js";
 
 /** A worker's options, checked and with their defaults. */
 export interface WorkerSettings {
@@ -19,9 +17,9 @@ export interface WorkerSettings {
   readonly signal: AbortSignal | undefined;
 }
 
-function wholeNumber(value: number, what: string, most: number): number {
-  if (Number.isInteger(value) && value >= 1 && value <= most) return value;
-  throw invalid(`${what} must be a whole number from 1 to ${most}; got ${shown(value)}`);
+function wholeNumber(value: number, what: string, max: number): number {
+  if (Number.isInteger(value) && value >= 1 && value <= max) return value;
+  throw invalid(`${what} must be a whole number from 1 to ${max}; got ${shown(value)}`);
 }
 
 function defaultGrace(): number {
@@ -45,7 +43,7 @@ export function settingsOf(app: App, options: WorkOptions): WorkerSettings {
   const ttl = toMilliseconds(options.ttl ?? 30_000, "ttl");
   if (ttl < 1000 || ttl > 86_400_000) throw invalid(`ttl must be between 1 s and 24 h; got ${ttl} ms`);
   return {
-    concurrency: wholeNumber(concurrency, "concurrency", MOST_CLAIMS),
+    concurrency: wholeNumber(concurrency, "concurrency", MAX_CLAIMS),
     boards: [...weights].map(([board, weight]) => ({ board, weight })),
     who: who === undefined ? undefined : checkedName(who, "who"),
     ttl,
