@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -11,6 +11,7 @@ import { after, before, describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { TestNode } from "jobboard/testing";
+import { makeCertificates } from "./certificates.js";
 import { type Answerer, posted, silence, withMock } from "./mock.js";
 import { latch, listen, shut } from "./support.js";
 
@@ -94,13 +95,8 @@ describe("programs", () => {
 
   test("while the event loop is blocked, heartbeats pass a silent and a failing node, and use a new token", async () => {
     const file = (name: string) => join(folder, name);
-    const ports = { peer_port: 1, client_port: 2, http_port: 3 };
-    writeFileSync(file("cluster.json"), JSON.stringify({ cluster: "test", nodes: [{ id: 1, host: "127.0.0.1", ...ports }] }));
     writeFileSync(file("token"), "old\n");
-    for (const words of [["ca"], ["node", "--config", "cluster.json"]]) {
-      await execute(process.env.JOBBOARD as string, ["certs", ...words, "--dir", "."], {}, folder);
-    }
-    const tls = { cert: readFileSync(file("node-1.pem")), key: readFileSync(file("node-1.key")) };
+    const tls = await makeCertificates(folder);
     const healthy = createServer(tls, ({ method, url, headers }, response) => {
       const isNew = `${method} ${url} ${headers.authorization}` === "PUT /v1/sessions/session Bearer new";
       writeFileSync(file(isNew ? "done" : "next"), "new\n");

@@ -5,11 +5,8 @@ import process from "node:process";
 import { Cluster } from "#internal/net/cluster.js";
 import { HeartbeatThread } from "#internal/worker/heartbeat-thread.js";
 
-const [pipe, cluster, thread] = [
-  process.argv[2] as string,
-  new Cluster({ timeout: "2m" }, console),
-  HeartbeatThread.take(console),
-];
+const pipe = process.argv[2] as string;
+const [cluster, thread] = [new Cluster({ timeout: "2m" }, console), HeartbeatThread.take(console)];
 await thread.ready;
 await cluster.send({ method: "GET", path: "/before" });
 open(pipe, "r", () => {});
