@@ -1,9 +1,10 @@
 import { JobHandle } from "./handle.js";
+import { Settings } from "./job-settings.js";
 import { Link } from "./link.js";
 import { type BoardEvent, type Job, modelOf, type Schedule, type Stored } from "./models.js";
 import { WAIT_SLICE } from "./net/cluster.js";
 import type { Answers, WireSchedule } from "./net/wire.js";
-import { checkedJob, NewJob, Settings } from "./new-job.js";
+import { checkedJob, NewJob } from "./new-job.js";
 import type {
   AppOptions,
   BoardOptions,
@@ -12,13 +13,15 @@ import type {
   JobQuery,
   RepeatOptions,
   ScheduleOptions,
-  StandardSchema,
   TaskOptions,
   WatchOptions,
   WorkOptions,
 } from "./options.js";
+import { post, postAll } from "./posting.js";
+import { type Rules, rulesOf } from "./rules.js";
 import type { Handler, Middleware } from "./run.js";
-import { type Rules, Task } from "./task.js";
+import type { StandardSchema } from "./schema.js";
+import { Task } from "./task.js";
 import { toMilliseconds } from "./values/durations.js";
 import { invalid, withFinalErrors } from "./values/error.js";
 import { members } from "./values/json.js";
@@ -36,7 +39,7 @@ export class App {
   /** @internal */
   readonly options: AppOptions;
   /** @internal The tasks that have a handler. */
-  readonly tasks = new Map<string, Task<never>>();
+  readonly tasks = new Map<string, Rules>();
   /** @internal */
   readonly middleware: Middleware[] = [];
   #link: Link | undefined;
@@ -81,9 +84,10 @@ export class App {
   task(name: string, second: TaskOptions | Rules["handler"] = {}, third?: Rules["handler"]): Task<never> {
     if (typeof second === "function" && third !== undefined) throw invalid("a task's options come before its handler");
     const [options, handler]: [TaskOptions, Rules["handler"]] = typeof second === "function" ? [{}, second] : [second, third];
-    const task = new Task(this, name, options, handler);
+    const rules = rulesOf(options, handler);
+    const task = new Task(this, name, options, rules);
     if (handler && this.tasks.has(name)) throw invalid(`the task ${shown(name)} is defined twice`);
-    if (handler) this.tasks.set(name, task);
+    if (handler) this.tasks.set(name, rules);
     return task;
   }
 
@@ -106,14 +110,14 @@ export class App {
 
   /** Posts a job of any name, with only these options. A task's defaults and schema apply only to `Task.post`. */
   async post(name: string, details?: unknown, options: JobOptions & CallOptions = {}): Promise<JobHandle> {
-    return await this.link.post(this.#job(name, details, options, ["signal"]), options.signal);
+    return await post(this.link, this.#job(name, details, options, ["signal"]), options.signal);
   }
 
   /** Posts up to 4,096 jobs of one board: all or none. To make one wait for another, give that one a `uuid`. */
   async postAll<Jobs extends readonly NewJob[] | []>(jobs: Jobs, options: RepeatOptions = {}): Promise<HandlesOf<Jobs>> {
     checkKeys(options, ["idempotencyKey", "signal"]);
     if (!Array.isArray(jobs)) throw invalid(`postAll takes an array of jobs; got ${shown(jobs)}`);
-    return (await this.link.postAll(Array.from(jobs, checkedJob), options)) as HandlesOf<Jobs>;
+    return (await postAll(this.link, Array.from(jobs, checkedJob), options)) as HandlesOf<Jobs>;
   }
 
   /** A handle for the job with this id. It makes no request. */

@@ -1,19 +1,18 @@
 import { randomUUID } from "node:crypto";
-import { JobHandle } from "./handle.js";
 import { type LostRange, modelOf } from "./models.js";
 import { Cluster, type Request, WAIT_SLICE } from "./net/cluster.js";
-import { defaultBoard } from "./net/credentials.js";
 import { Exchange } from "./net/exchange.js";
 import { Repeat } from "./net/operation.js";
-import type { Answers, WireJob, WireOutcome, WirePostedJob } from "./net/wire.js";
+import type { Answers } from "./net/wire.js";
 import type { NewJob } from "./new-job.js";
 import type { AppOptions, Logger, RepeatOptions } from "./options.js";
 import { Results } from "./results.js";
+import { defaultBoard } from "./values/environment.js";
 import { invalid, JobboardError } from "./values/error.js";
-import { encode, members, type Wire } from "./values/json.js";
+import { encode, members } from "./values/json.js";
 import { boardName, checkedName, describe } from "./values/text.js";
 import { now } from "./values/time.js";
-import { abortable, Semaphore } from "./values/waiting.js";
+import { Semaphore } from "./values/waiting.js";
 
 const SIGNAL_BYTES = 64 << 10;
 /** Ordinary requests, and those that wait. Bun queues all beyond 256 in a process, and heartbeats must not be among them. */
@@ -26,8 +25,6 @@ type Lists = Pick<Answers["listJobs"], "jobs"> &
   Pick<Answers["listSchedules"], "schedules">;
 /** It has only the list that was asked for. */
 type Page = Lists & Pick<Answers["listJobs"], "cursor" | "lost_ranges">;
-/** The outcome of a post that has succeeded. */
-type Posted = { posted: [WirePostedJob, ...WirePostedJob[]] };
 
 function safeLogger(given: Logger | undefined): Logger {
   if (given && (typeof given.warn !== "function" || typeof given.error !== "function")) {
@@ -42,11 +39,6 @@ function safeLogger(given: Logger | undefined): Logger {
     }
   };
   return { warn: at("warn"), error: at("error") };
-}
-
-function repeatOf({ fields }: NewJob): Repeat {
-  if (!fields.key || fields.on_conflict === "refuse") return Repeat.Recognised;
-  return (fields.on_conflict ?? "same") === "same" ? Repeat.Keyed : Repeat.KeyedHarmful;
 }
 
 /** An app's connection to its cluster, and the calls that several of the public classes make. */
@@ -92,7 +84,7 @@ export class Link {
     }
   }
 
-  send<Answer = Wire>(request: Request): Promise<Answer> {
+  send<Answer = unknown>(request: Request): Promise<Answer> {
     const [since, { signal, wait = 0 }] = [now(), request];
     return (wait ? this.#waits : this.#calls).pass(signal, async () => {
       const waited = now() - since;
@@ -132,35 +124,6 @@ export class Link {
     this.log.warn(`some finished jobs are lost, and can't be searched: positions ${positions}`);
   }
 
-  /** Like `postAll` for one job, at less cost. */
-  post<Result>(job: NewJob<Result>, signal: AbortSignal | undefined): Promise<JobHandle<Result>> {
-    if (job.check) return this.postAll([job], { signal }).then(([handle]) => handle as JobHandle<Result>);
-    const [board, uuid] = [this.boardOf(job), randomUUID()];
-    const text = `{"action":"post",${this.#boardMember(board)}"job":${job.encode(uuid, this.trace())}}`;
-    return new Promise((done, reject) => {
-      const resolve = (outcome: WireOutcome) => done(this.#handle(board, (outcome as Posted).posted[0], uuid));
-      this.exchange.submit(text, repeatOf(job), { resolve, reject }, signal);
-    });
-  }
-
-  async postAll(jobs: readonly NewJob[], { signal, idempotencyKey }: RepeatOptions): Promise<JobHandle[]> {
-    const [board, other] = new Set(jobs.map((job) => this.boardOf(job)));
-    if (board === undefined) return [];
-    if (other) throw invalid(`the jobs of one post must be on one board, not on ${board} and ${other}`);
-    const trace = this.trace();
-    if (jobs.some((job) => job.check)) await abortable(Promise.all(jobs.map((job) => job.check)), signal);
-    // The caller's key must meet the same content in another call.
-    const uuids = jobs.map(() => (idempotencyKey === undefined ? randomUUID() : undefined));
-    const body = `[${jobs.map((job, index) => job.encode(uuids[index], trace)).join(",")}]`;
-    let posted: WirePostedJob[];
-    if (idempotencyKey === undefined) {
-      const repeat = jobs.reduce((worst, job) => Math.max(worst, repeatOf(job)), Repeat.Recognised);
-      const text = `{"action":"post",${this.#boardMember(board)}"jobs":${body}}`;
-      ({ posted } = (await this.exchange.perform(text, repeat, signal)) as Posted);
-    } else posted = (await this.once<{ jobs: WireJob[] }>(`/v1/boards/${board}/jobs`, body, { signal, idempotencyKey })).jobs;
-    return posted.map((answer, index) => this.#handle(board, answer, uuids[index]));
-  }
-
   async signal(board: string, job: { uuid: string } | { key: string }, name: string, value: unknown, options: RepeatOptions) {
     checkedName(name, "a signal's name");
     const fields = `"name":${JSON.stringify(name)},"value":${encode(value, "the value", SIGNAL_BYTES)}`;
@@ -187,19 +150,8 @@ export class Link {
     this.cluster.close();
   }
 
-  #boardMember(board: string): string {
+  /** For an operation of `exchange`. */
+  boardMember(board: string): string {
     return board === this.#board ? "" : `"board":"${board}",`;
-  }
-
-  #handle<Result>(board: string, answer: WirePostedJob, uuid: string | undefined): JobHandle<Result> {
-    // A job that our own earlier attempt has posted is no duplicate to the caller.
-    const isDuplicate = answer.duplicate === true && answer.uuid !== uuid;
-    if (answer.after_unknown_group && !isDuplicate) {
-      this.log.warn(`no job is known in the group ${answer.parent_group}, so job ${answer.uuid} doesn't wait for it`);
-    }
-    if (answer.state === "TRASHED" && isDuplicate) {
-      this.log.warn(`nothing was posted: job ${answer.uuid} has this uuid or key, and was cancelled or has failed`);
-    }
-    return new JobHandle(this, board, answer.uuid, isDuplicate);
   }
 }

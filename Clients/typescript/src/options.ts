@@ -98,26 +98,6 @@ export interface JobOptions {
   onTrash?: NewJob | { job(details: never): NewJob } | undefined;
 }
 
-/** A validator of Zod, Valibot, ArkType or any other library that implements https://standardschema.dev. */
-export interface StandardSchema<Input = unknown, Output = Input> {
-  readonly "~standard": {
-    readonly version: 1;
-    readonly vendor: string;
-    readonly validate: (value: unknown) => Validation<Output> | Promise<Validation<Output>>;
-    readonly types?: { readonly input: Input; readonly output: Output } | undefined;
-  };
-}
-
-/** What a `StandardSchema` says of a value. */
-export type Validation<Output> =
-  | { readonly value: Output; readonly issues?: undefined }
-  | {
-      readonly issues: readonly {
-        readonly message: string;
-        readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
-      }[];
-    };
-
 /** The options of a task. Its job options are defaults for its posts; the worker applies the others to every job of its name. */
 export interface TaskOptions extends JobOptions {
   /** How long a run may take. Then `run.signal` is aborted, and the run counts as a failure. Default: no limit. */

@@ -9,10 +9,10 @@ import { join, resolve } from "node:path";
 import process from "node:process";
 import type { App } from "./app.js";
 import { Link } from "./link.js";
-import { variable } from "./net/credentials.js";
 import { Connections } from "./net/http.js";
 import { Progress } from "./net/progress.js";
 import type { WorkOptions } from "./options.js";
+import { variable } from "./values/environment.js";
 import { invalid, JobboardError } from "./values/error.js";
 import { checkKeys } from "./values/text.js";
 import { now } from "./values/time.js";
@@ -119,7 +119,7 @@ export class TestNode {
     const runUntilIdle = async (given: IdleOptions = {}) => {
       checkKeys(given, ["idle", "concurrency", "signal", "skipSleeps", "skipTimeouts"]);
       const { idle = 0, concurrency = 1, signal, skipSleeps, skipTimeouts } = given;
-      for (const task of app.tasks.values()) link.board(task.settings.fields.board);
+      for (const { board } of app.tasks.values()) link.board(board);
       // A task may post to a board that was not known before.
       for (let served = 0; served < boards.size; ) {
         served = boards.size;

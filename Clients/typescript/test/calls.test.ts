@@ -4,9 +4,9 @@ import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { test } from "node:test";
 import type { App } from "jobboard";
-import type { Wire } from "#internal/values/json.js";
 import { after, now } from "#internal/values/time.js";
 import { pause } from "#internal/values/waiting.js";
+import type { Wire } from "./mock.js";
 import { type Answer, posted, refused, withMock } from "./mock.js";
 import { block, hasCode, latch } from "./support.js";
 

@@ -2,14 +2,14 @@ import assert from "node:assert/strict";
 import process from "node:process";
 import { test } from "node:test";
 import { App } from "#internal/app.js";
-import { settingsOf } from "#internal/worker/settings.js";
+import { type ServedApp, settingsOf } from "#internal/worker/settings.js";
 
 test("the environment gives the grace period that a program leaves out", () => {
   const app = new App();
   app.task("resize", () => {});
   const grace = (variable: string, given?: number) => {
     process.env.JOBBOARD_WORK_DRAIN = variable;
-    return settingsOf(app, { grace: given }).grace;
+    return settingsOf(app as unknown as ServedApp, { grace: given }).grace;
   };
   assert.deepEqual([grace("600s"), grace("0s"), grace("600s", 30_000)], [600_000, 0, 30_000]);
   assert.deepEqual([grace(""), grace("soon")], [30_000, 30_000]);

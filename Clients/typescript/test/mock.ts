@@ -3,8 +3,10 @@
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { text } from "node:stream/consumers";
 import { App } from "jobboard";
-import type { Wire } from "#internal/values/json.js";
 import { listen, quiet, shut } from "./support.js";
+
+// biome-ignore lint/suspicious/noExplicitAny: Tests read the bodies of requests freely.
+export type Wire = any;
 
 /** An answer's status, body and headers; undefined drops the connection. */
 export type Answer = [number, object, Record<string, string>?] | undefined;

@@ -13,9 +13,9 @@ import { Nodes } from "#internal/net/nodes.js";
 import { Pace } from "#internal/net/pace.js";
 import { Progress } from "#internal/net/progress.js";
 import { pauseAfter } from "#internal/net/race.js";
-import type { Wire } from "#internal/values/json.js";
 import { pause } from "#internal/values/waiting.js";
 import { Ledger } from "#internal/worker/ledger.js";
+import type { Wire } from "./mock.js";
 import { type Answer, type Answerer, posted, refused, silence, withMock } from "./mock.js";
 import { latch, listen, quiet, shut } from "./support.js";
 

@@ -4,9 +4,9 @@ import { test } from "node:test";
 import { inspect } from "node:util";
 import { runInNewContext } from "node:vm";
 import { App, parseJson, stringifyJson, toMilliseconds } from "jobboard";
-import type { Wire } from "#internal/values/json.js";
 import { describe, failureText } from "#internal/values/text.js";
 import { Semaphore } from "#internal/values/waiting.js";
+import type { Wire } from "./mock.js";
 import { all, hasCode, latch } from "./support.js";
 
 test("integers beyond 2^53 are read exactly, and only those", () => {

@@ -1,11 +1,11 @@
 import type { AppOptions, Logger } from "../options.js";
 import { toMilliseconds } from "../values/durations.js";
+import { variable } from "../values/environment.js";
 import { invalid, isDenied, isTransient, JobboardError } from "../values/error.js";
-import type { Wire } from "../values/json.js";
 import { after, backoff, now } from "../values/time.js";
 import { abortable, ignore, pause } from "../values/waiting.js";
 import { answerOf, areAllUntrusted, givenUp, isFinal, mayHaveActed, refusal } from "./answers.js";
-import { Credentials, variable } from "./credentials.js";
+import { Credentials } from "./credentials.js";
 import { type History, isSettled, Pin, parseHistory, type Sighting } from "./history.js";
 import { type Attempt, Connections, isReply, type NoReply, type Reply } from "./http.js";
 import { Nodes, parseUrls } from "./nodes.js";
@@ -73,7 +73,7 @@ export class Cluster {
   }
 
   /** Returns the answer's JSON, which is trusted to be an `Answer` of `wire.ts`. Tries all nodes in turn until the timeout. */
-  async send<Answer = Wire>(request: Request): Promise<Answer> {
+  async send<Answer = unknown>(request: Request): Promise<Answer> {
     const { nodes, credentials } = this;
     const { signal, timeout = this.timeout } = request;
     const count = nodes.urls.length;

@@ -1,23 +1,12 @@
 import { X509Certificate } from "node:crypto";
 import { readFileSync, statSync } from "node:fs";
 import { resolve } from "node:path";
-import process from "node:process";
 import type { AppOptions, Logger } from "../options.js";
+import { variable } from "../values/environment.js";
 import { invalid } from "../values/error.js";
 import { messageOf, withoutTokens } from "../values/text.js";
 
 const MAX_BYTES = 4 << 20;
-
-/** Deno may not be allowed to read the environment. */
-export function variable(name: string): string | undefined {
-  try {
-    return process.env[name]?.trim() || undefined;
-  } catch {
-    return undefined;
-  }
-}
-
-export const defaultBoard = (): string => variable("JOBBOARD_BOARD") ?? "default";
 
 /** Changes when the file does. Undefined if it is gone, or can be read only once, like a pipe. */
 function stampOf(path: string): string | undefined {

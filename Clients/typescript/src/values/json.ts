@@ -4,10 +4,6 @@ import { randomUUID } from "node:crypto";
 import { invalid, JobboardError } from "./error.js";
 import { byteLength, messageOf } from "./text.js";
 
-/** @deprecated Use the types of `net/wire.ts`. Once nothing imports this, make `unknown` the default of `send` and delete it. */
-// biome-ignore lint/suspicious/noExplicitAny: The worker still needs it.
-export type Wire = any;
-
 /** The most for details, results and steps. */
 export const VALUE_BYTES = 1 << 20;
 const MAX_DEPTH = 128;
@@ -74,7 +70,7 @@ export function encode(value: unknown, what: string, limit = VALUE_BYTES, isExac
 }
 
 /** Also true for the objects of another realm, as under Jest. */
-function isRecord(value: object): value is Record<string, unknown> {
+export function isRecord(value: object): value is Record<string, unknown> {
   const prototype = Object.getPrototypeOf(value);
   return prototype === Object.prototype || prototype === null || Object.getPrototypeOf(prototype) === null;
 }

@@ -1,5 +1,5 @@
 import { type Receiver, Repeat } from "../net/operation.js";
-import type { Rules } from "../task.js";
+import type { Rules } from "../rules.js";
 import { JobboardError } from "../values/error.js";
 import { messageOf } from "../values/text.js";
 import { withOutcome } from "./checkpoint.js";

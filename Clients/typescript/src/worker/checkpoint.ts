@@ -1,36 +1,101 @@
 // A job's checkpoint is the task's own value, or an envelope with the key `$steps`. That also holds the steps that workers of
-// 0.3.0 have stored, and an outcome that the cluster has refused for now. All libraries share this format.
+// 0.3.0 have stored, an outcome that the cluster has refused for now, and how often the details have not fitted. All libraries
+// share this format.
 
-import { encode, stringifyJson, type Wire } from "../values/json.js";
+import type { WireStep } from "../net/wire.js";
+import { encode, stringifyJson } from "../values/json.js";
 import { byteLength } from "../values/text.js";
 import { type Consume, consume } from "./endings.js";
 
 const CHECKPOINT_BYTES = 64 << 10;
+/** The names of the steps that hold a schema's output begin with this. Being steps, they outlast `restore --from-step`. */
+export const SCHEMA_STEP = "$schema:";
 
-const isObject = (value: unknown): boolean => typeof value === "object" && value !== null && !Array.isArray(value);
-const isEnvelope = (stored: Wire): boolean => isObject(stored) && isObject(stored.$steps);
+type Members = Record<string, unknown>;
+type Envelope = Members & { $steps: Members };
 
-export function ownValue(job: Wire): unknown {
-  return (isEnvelope(job.checkpoint) ? job.checkpoint.$checkpoint : job.checkpoint) ?? undefined;
+/** What these functions need of a job. */
+export interface Checkpointed {
+  readonly checkpoint?: unknown;
+  readonly steps?: readonly { readonly name: string; readonly state: string }[] | null;
+}
+
+export type RecordedStep = Pick<WireStep, "name" | "kind" | "state" | "value" | "signal" | "child" | "referenced">;
+
+const isObject = (value: unknown): value is Members => typeof value === "object" && value !== null && !Array.isArray(value);
+const isEnvelope = (stored: unknown): stored is Envelope => isObject(stored) && isObject(stored.$steps);
+
+function without(members: Members, isDropped: (name: string) => boolean): Members {
+  return Object.fromEntries(Object.entries(members).filter(([name]) => !isDropped(name)));
+}
+
+/** The envelope from which a save starts. */
+function opened({ checkpoint, steps }: Checkpointed): Envelope {
+  if (!isEnvelope(checkpoint)) return { $steps: {}, $checkpoint: checkpoint ?? undefined };
+  const { $misfit: _dropped, ...others } = checkpoint;
+  // The cluster shows recorded steps in the envelope too.
+  const recorded = new Set((steps ?? []).flatMap((step) => (step.state === "done" ? [step.name] : [])));
+  return { ...others, $steps: without(checkpoint.$steps, (name) => recorded.has(name)) };
+}
+
+/** The task's value alone, if that says the same. */
+function closed(envelope: Envelope): unknown {
+  const { $steps, $checkpoint: value, ...others } = envelope;
+  const isBare = Object.keys($steps).length + Object.keys(others).length === 0 && !(isObject(value) && "$steps" in value);
+  return isBare ? value : envelope;
+}
+
+const textOf = (envelope: Envelope): string => encode(closed(envelope), "the checkpoint", CHECKPOINT_BYTES);
+const isOfSchema = (name: string): boolean => name.startsWith(SCHEMA_STEP);
+
+export function ownValue({ checkpoint }: Checkpointed): unknown {
+  return (isEnvelope(checkpoint) ? checkpoint.$checkpoint : checkpoint) ?? undefined;
+}
+
+/** The checkpoint as a handler sees it in its job: without what the worker keeps about the details. */
+export function shownCheckpoint({ checkpoint }: Checkpointed): unknown {
+  if (!isEnvelope(checkpoint) || !("$misfit" in checkpoint || Object.keys(checkpoint.$steps).some(isOfSchema))) return checkpoint;
+  return closed({ ...opened({ checkpoint }), $steps: without(checkpoint.$steps, isOfSchema) });
 }
 
 /** A step from the envelope, in the form of a recorded one. */
-export function storedStep({ checkpoint }: Wire, name: string): Wire {
+export function storedStep({ checkpoint }: Checkpointed, name: string): RecordedStep | undefined {
   if (!isEnvelope(checkpoint)) return undefined;
-  const sections = { done: checkpoint.$steps, failed: checkpoint.$errors, unstored: checkpoint.$unstored };
-  const found = Object.entries(sections).find(([, section]) => isObject(section) && Object.hasOwn(section, name));
-  return found && { name, kind: "value", state: found[0], value: found[1][name] };
+  const sections = [
+    ["done", checkpoint.$steps],
+    ["failed", checkpoint.$errors],
+    ["unstored", checkpoint.$unstored],
+  ] as const;
+  for (const [state, section] of sections) {
+    if (isObject(section) && Object.hasOwn(section, name)) return { name, kind: "value", state, value: section[name] };
+  }
+  return undefined;
 }
 
 /** The checkpoint as JSON, with a new value of the task's. */
-export function withValue(job: Wire, value: Wire): string {
-  const { $steps = {}, $checkpoint: _earlier, ...others } = isEnvelope(job.checkpoint) ? job.checkpoint : ({} as Wire);
-  // The cluster shows recorded steps in the envelope too.
-  const recorded = new Set((job.steps ?? []).flatMap((step: Wire) => (step.state === "done" ? [step.name] : [])));
-  const steps = Object.entries($steps).filter(([name]) => !recorded.has(name));
-  const isBare = steps.length + Object.keys(others).length === 0 && !(isObject(value) && "$steps" in value);
-  const stored = isBare ? value : { ...others, $steps: Object.fromEntries(steps), $checkpoint: value };
-  return encode(stored, "the checkpoint", CHECKPOINT_BYTES);
+export function withValue(job: Checkpointed, value: unknown): string {
+  return textOf({ ...opened(job), $checkpoint: value });
+}
+
+/** The name and value of the schema's step in the envelope, if that has one. */
+export function schemaStep(job: Checkpointed): [string, unknown] | undefined {
+  return Object.entries(opened(job).$steps).find(([name]) => isOfSchema(name));
+}
+
+/** The checkpoint as JSON, with this as the schema's only step. */
+export function withSchemaStep(job: Checkpointed, name: string, value: unknown): string {
+  const envelope = opened(job);
+  return textOf({ ...envelope, $steps: { [name]: value, ...without(envelope.$steps, isOfSchema) } });
+}
+
+/** How many claims in a row, up to the one with this number, have found that the details don't fit. */
+export function misfitCount({ checkpoint }: Checkpointed, claims: number): number {
+  const earlier = isEnvelope(checkpoint) && isObject(checkpoint.$misfit) ? checkpoint.$misfit : {};
+  return earlier.claims === claims - 1 && Number.isInteger(earlier.count) ? Math.max(earlier.count as number, 0) + 1 : 1;
+}
+
+export function withMisfit(job: Checkpointed, count: number, claims: number): string {
+  return textOf({ ...opened(job), $misfit: { count, claims } });
 }
 
 /** The checkpoint as JSON, after which the next attempt only reports this outcome again. */
@@ -42,7 +107,7 @@ export function canKeep(ending: Consume): boolean {
   return byteLength(withOutcome(ending)) <= CHECKPOINT_BYTES;
 }
 
-export function keptOutcome({ checkpoint }: Wire): Consume | undefined {
+export function keptOutcome({ checkpoint }: Checkpointed): Consume | undefined {
   if (!isEnvelope(checkpoint) || !isObject(checkpoint.$outcome)) return undefined;
   const { result, post } = checkpoint.$outcome;
   return consume(stringifyJson(result), Array.isArray(post) ? post.filter(isObject) : [], stringifyJson(post));

@@ -1,32 +1,42 @@
 import { type Job, modelOf } from "../models.js";
+import type { Answers } from "../net/wire.js";
 import { checkedJob, type NewJob } from "../new-job.js";
+import type { JobOptions } from "../options.js";
 import type { ChildOptions, Run, StepOptions, WaitOptions } from "../run.js";
 import { Task } from "../task.js";
 import type { Duration } from "../values/durations.js";
 import { invalid, withFinalErrors } from "../values/error.js";
-import { encode, parseJson, type Wire } from "../values/json.js";
+import { encode, parseJson } from "../values/json.js";
 import { checkedName, checkKeys, shown } from "../values/text.js";
 import { handled } from "../values/waiting.js";
-import { ownValue, withValue } from "./checkpoint.js";
-import type { Execution } from "./execution.js";
+import { shownCheckpoint } from "./checkpoint.js";
+import type { CheckpointWriter } from "./checkpoint-writer.js";
+import type { Host } from "./host.js";
+import type { Workflow } from "./workflow.js";
 
 const PROGRESS_BYTES = 1 << 10;
 
+interface ContextHost extends Host {
+  readonly signal: AbortSignal;
+  readonly workflow: Workflow;
+  readonly checkpoints: CheckpointWriter;
+  followUp(job: NewJob): void;
+}
+
 /** What a handler sees of its execution. None of its promises can become an unhandled rejection. */
 export class Context implements Run {
-  readonly #execution: Execution;
+  readonly #execution: ContextHost;
   #job: Job | undefined;
-  #saved: { value: unknown } | undefined;
-  #saving: Promise<unknown> | undefined;
   #unreported: string | undefined;
   #reporting: Promise<unknown> | undefined;
 
-  constructor(execution: Execution) {
+  constructor(execution: ContextHost) {
     this.#execution = execution;
   }
 
   get job(): Job {
-    this.#job ??= modelOf<Job>(this.#execution.claimed);
+    const { claimed } = this.#execution;
+    this.#job ??= modelOf<Job>("checkpoint" in claimed ? { ...claimed, checkpoint: shownCheckpoint(claimed) } : claimed);
     return this.#job;
   }
 
@@ -43,18 +53,14 @@ export class Context implements Run {
   }
 
   get checkpoint(): unknown {
-    return this.#saved ? this.#saved.value : ownValue(this.#execution.claimed);
+    return this.#execution.checkpoints.value;
   }
 
   saveCheckpoint(given: unknown): Promise<void> {
     return this.#execution.busy(async () => {
       if (given === undefined || given === null) throw invalid("a checkpoint needs a value; to start over, save one such as {}");
       const value = parseJson(encode(given, "the checkpoint"));
-      const save = () => this.#execution.write("extend", `,"checkpoint":${withValue(this.#execution.claimed, value)}`);
-      // One after the other, so that the last one stays.
-      this.#saving = this.#saving ? this.#saving.then(save, save) : save();
-      await this.#saving;
-      this.#saved = { value };
+      await this.#execution.checkpoints.saveValue(value);
     });
   }
 
@@ -82,7 +88,7 @@ export class Context implements Run {
       const jobs: Job[] = [];
       let cursor: string | null = null;
       do {
-        const page: Wire = await this.#execution.read("parents", { cursor, limit: 1000 });
+        const page: Answers["listParents"] = await this.#execution.read("parents", { cursor, limit: 1000 });
         jobs.push(...modelOf<Job[]>(page.jobs));
         cursor = page.cursor;
       } while (cursor !== null);
@@ -90,34 +96,34 @@ export class Context implements Run {
     });
   }
 
-  step(name: string, work: () => unknown, options: StepOptions = {}): Promise<Wire> {
-    return handled(this.#execution.workflow.step(name, work, options));
+  step<Result>(name: string, work: () => unknown, options: StepOptions = {}): Promise<Result> {
+    return this.#execution.workflow.step(name, work, options) as Promise<Result>;
   }
 
   sleep(name: string, time: Duration | Date): Promise<void> {
     return handled(this.#execution.workflow.sleep(name, time));
   }
 
-  waitFor(name: string, options: WaitOptions = {}): Promise<Wire> {
-    return handled(this.#execution.workflow.waitFor(name, options));
+  waitFor<Value>(name: string, options: WaitOptions = {}): Promise<Value> {
+    return handled(this.#execution.workflow.waitFor(name, options)) as Promise<Value>;
   }
 
-  call(name: string, what: Wire, third?: Wire, fourth?: Wire): Promise<Wire> {
+  call<Result>(name: string, what: unknown, third?: unknown, fourth?: unknown): Promise<Result> {
     const plan = () => {
-      const { detach, ...options } = (what instanceof Task ? fourth : third) ?? {};
-      if (!(what instanceof Task)) checkKeys(third ?? {}, ["detach"]);
+      const { detach, ...options } = ((what instanceof Task ? fourth : third) ?? {}) as JobOptions & ChildOptions;
+      if (!(what instanceof Task)) checkKeys((third ?? {}) as object, ["detach"]);
       return { names: [name], jobs: [what instanceof Task ? what.job(third, options) : checkedJob(what)], detach };
     };
-    return handled(this.#execution.workflow.call(plan).then(([result]) => result));
+    return handled(this.#execution.workflow.call(plan).then(([result]) => result as Result));
   }
 
-  callAll(name: string, jobs: readonly NewJob[], options: ChildOptions = {}): Promise<Wire> {
+  callAll<Results>(name: string, jobs: readonly NewJob[], options: ChildOptions = {}): Promise<Results> {
     const plan = () => {
       checkKeys(options, ["detach"]);
       checkedName(name, "a step's name");
       if (!Array.isArray(jobs)) throw invalid(`callAll takes an array of jobs; got ${shown(jobs)}`);
       return { names: jobs.map((_, index) => `${name}[${index}]`), jobs: Array.from(jobs, checkedJob), detach: options.detach };
     };
-    return handled(this.#execution.workflow.call(plan));
+    return handled(this.#execution.workflow.call(plan)) as Promise<Results>;
   }
 }

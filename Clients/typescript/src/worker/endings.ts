@@ -1,12 +1,12 @@
 // How a claim ends, and what to do if the cluster refuses that.
 
 import { Reject, Retry } from "../errors.js";
-import type { Rules } from "../task.js";
+import type { Rules } from "../rules.js";
 import { hasCode, isFinal, type JobboardError } from "../values/error.js";
-import { members, type Wire } from "../values/json.js";
+import { members } from "../values/json.js";
 import { describe, failureText } from "../values/text.js";
 import type { ClaimName } from "./ledger.js";
-import { MOST_AT_ONCE, type NewStep, recordMembers } from "./steps.js";
+import { MAX_AT_ONCE, type NewStep, recordMembers } from "./steps.js";
 
 /** A job that this worker's code doesn't know is offered again after this long. */
 export const UNKNOWN_DELAY = 10_000;
@@ -47,10 +47,15 @@ export function trash(reason: string): Ending {
 }
 
 /** `followUps`: their fields with the keys of HTTP, and the JSON of all. */
-export function consume(result: string, followUps: readonly Wire[], post: string): Consume {
+export function consume(
+  result: string,
+  followUps: readonly { readonly key?: unknown; readonly after?: unknown }[],
+  post: string,
+): Consume {
   const own = result === "null" ? "" : `,"result":${result}`;
   if (followUps.length === 0) return { action: "consume", members: own };
-  const [hasKeys, hasDependencies] = [followUps.some((job) => job.key), followUps.some((job) => job.after?.length)];
+  const hasKeys = followUps.some((job) => job.key);
+  const hasDependencies = followUps.some(({ after }) => Array.isArray(after) && after.length > 0);
   return { action: "consume", members: `${own},"post":${post}`, hasKeys, hasDependencies };
 }
 
@@ -132,6 +137,6 @@ function halved(ending: Suspend): Suspend {
   const children = childrenOf(ending).map((step) => step.name);
   const dropped = new Set(children.splice(children.length >> 1));
   const others = ending.needsAll ? [] : ending.names.filter((name) => !dropped.has(name));
-  const names = [...new Set([...children.slice(-1), ...others])].slice(0, MOST_AT_ONCE);
+  const names = [...new Set([...children.slice(-1), ...others])].slice(0, MAX_AT_ONCE);
   return { action: "record", steps: ending.steps.filter((step) => !dropped.has(step.name)), names, needsAll: false };
 }

@@ -3,6 +3,7 @@
 import { hostname } from "node:os";
 import process from "node:process";
 import type { Cluster } from "../net/cluster.js";
+import type { Answers } from "../net/wire.js";
 import { now } from "../values/time.js";
 import { ignore } from "../values/waiting.js";
 import { Session, type SessionOwner } from "./session.js";
@@ -19,8 +20,9 @@ function host(): string {
 
 /** The host name and process id, after the prefix that the token requires. */
 export async function defaultName(cluster: Cluster, signal: AbortSignal): Promise<string> {
-  const caller = cluster.credentials.token ? await cluster.send({ method: "GET", path: "/v1/whoami", signal }) : {};
-  const [prefix, name] = [caller.who_prefix ?? "", `${host()}:${process.pid}`];
+  const ask = () => cluster.send<Answers["getCaller"]>({ method: "GET", path: "/v1/whoami", signal });
+  const prefix = (cluster.credentials.token && (await ask()).who_prefix) || "";
+  const name = `${host()}:${process.pid}`;
   return name.startsWith(prefix) ? name : prefix + name;
 }
 
@@ -37,7 +39,7 @@ export async function openSession(
     if (!isCopy) sent = now();
     return JSON.stringify({ who, ttl_ms: ttl });
   };
-  const { token } = await cluster.send({ method: "POST", path: "/v1/sessions", body, signal });
+  const { token } = await cluster.send<Answers["openSession"]>({ method: "POST", path: "/v1/sessions", body, signal });
   const session = new Session(owner, token, sent);
   // The console lists it for as long as the session is open. The worker can do without that.
   const boards = settings.boards.map(({ board }) => board);

@@ -1,22 +1,25 @@
-import { Reject, Retry, Suspended } from "../errors.js";
+import { Suspended } from "../errors.js";
 import type { Link } from "../link.js";
 import type { Exchange } from "../net/exchange.js";
 import { Repeat } from "../net/operation.js";
-import { type NewJob, validated } from "../new-job.js";
+import type { NewJob } from "../new-job.js";
+import type { Rules } from "../rules.js";
 import type { Middleware, Run } from "../run.js";
-import type { Rules } from "../task.js";
 import { final, hasCode, invalid, isLoss, isTransient, JobboardError } from "../values/error.js";
-import { encode, type Wire } from "../values/json.js";
+import { encode } from "../values/json.js";
 import { messageOf, shown } from "../values/text.js";
 import { afterRealTime, backoff } from "../values/time.js";
 import { handled, ignore, pause } from "../values/waiting.js";
+import { CheckpointWriter } from "./checkpoint-writer.js";
+import type { ClaimedJob } from "./claimed-job.js";
 import { Context } from "./context.js";
-import { abandon, consume, type Ending, endingFor, operation, trash, UNKNOWN_DELAY } from "./endings.js";
-import { type Host, type Skipped, Workflow } from "./workflow.js";
+import { checkedDetails } from "./details.js";
+import { abandon, consume, type Ending, endingFor, operation, trash } from "./endings.js";
+import type { Host, Skipped } from "./host.js";
+import { Workflow } from "./workflow.js";
 
-/** A job whose details don't fit is left to other workers for about an hour. */
-const MOST_DELAYS = 360;
-/** Open steps get this long after the handler has failed. They may be waiting for the part that has failed. */
+const MAX_FOLLOW_UPS = 4096;
+/** Open steps get this long after the handler has failed or raced them. They may be waiting for the part that has failed. */
 const STEP_GRACE = 60_000;
 
 /** What the runs of one worker share. */
@@ -38,7 +41,7 @@ export interface Observer {
 
 /** One run of a job's handler, up to the choice of its ending. Most jobs use little of it, so its parts are made on demand. */
 export class Execution implements Host {
-  readonly claimed: Wire;
+  readonly claimed: ClaimedJob;
   abortion: Error | undefined;
   isPastHandler = false;
   readonly #around: Surroundings;
@@ -47,6 +50,8 @@ export class Execution implements Host {
   readonly #run: Run = new Context(this);
   #controller: AbortController | undefined;
   #steps: Workflow | undefined;
+  #checkpoints: CheckpointWriter | undefined;
+  #whyGivenUp: Error | undefined;
   #followUps: { job: NewJob; text: string }[] | undefined;
   #isInMiddleware = false;
   #hasReturned = false;
@@ -56,7 +61,7 @@ export class Execution implements Host {
   #cancelTimeout = ignore;
   #cancelGrace = ignore;
 
-  constructor(around: Surroundings, claimed: Wire, rules: Rules, observer: Observer) {
+  constructor(around: Surroundings, claimed: ClaimedJob, rules: Rules, observer: Observer) {
     this.#around = around;
     this.claimed = claimed;
     this.#rules = rules;
@@ -93,7 +98,8 @@ export class Execution implements Host {
   }
 
   followUp(job: NewJob): void {
-    const [step, { board }] = [this.#steps?.enclosingStep, this.claimed];
+    const step = this.#steps?.enclosingStep;
+    const { board } = this.claimed;
     if (step !== undefined)
       throw invalid(`a follow-up in the step ${shown(step)} would be lost when a run skips it; add it after`);
     if (job.fields.board && this.link.boardOf(job) !== board) {
@@ -101,6 +107,8 @@ export class Execution implements Host {
     }
     this.#followUps ??= [];
     this.#followUps.push({ job, text: job.encode(undefined, this.trace()) });
+    if (this.#followUps.length === MAX_FOLLOW_UPS + 1)
+      this.warn(`has over ${MAX_FOLLOW_UPS} follow-ups, which the cluster will refuse after the run; post a batch instead`);
     if (job.check) void this.busy(() => job.check as Promise<unknown>).catch((error) => this.#refuse(error));
   }
 
@@ -126,14 +134,15 @@ export class Execution implements Host {
     return handled(work().finally(done));
   }
 
-  write(action: string, members: string): Promise<unknown> {
-    return this.#insist(() => this.#around.exchange.perform(operation(this.claimed, action, members), Repeat.Fenced));
+  write(action: string, members: string, waitsForRoom = true): Promise<unknown> {
+    const text = operation(this.claimed, action, members);
+    return this.#insist(() => this.#around.exchange.perform(text, Repeat.Fenced), waitsForRoom);
   }
 
-  async read(route: string, query: Record<string, unknown>): Promise<Wire> {
+  async read<Answer>(route: string, query: Record<string, unknown>): Promise<Answer> {
     const path = `/v1/boards/${this.claimed.board}/jobs/${this.claimed.uuid}/${route}`;
     try {
-      return await this.#insist(() => this.link.send({ method: "GET", path, query, signal: this.signal }));
+      return await this.#insist(() => this.link.send<Answer>({ method: "GET", path, query, signal: this.signal }));
     } catch (error) {
       throw error instanceof JobboardError && error.details.reason === "forgotten" ? final(error) : error;
     }
@@ -143,8 +152,12 @@ export class Execution implements Host {
     return this.link.trace() ?? this.#run.traceparent;
   }
 
+  warn(message: string): void {
+    this.link.log.warn(`${this.claimed.name} ${this.claimed.uuid} ${message}`);
+  }
+
   unawaited(what: string): void {
-    if (this.#hasReturned) this.link.log.warn(`${this.claimed.name} ${this.claimed.uuid} has returned without awaiting ${what}`);
+    if (this.#hasReturned) this.warn(`has returned without awaiting ${what}`);
   }
 
   tooLate(): Promise<never> {
@@ -152,6 +165,15 @@ export class Execution implements Host {
     // A branch that the handler has left behind just stops. Middleware that did so would hold the job forever.
     if (!this.#isInMiddleware) return new Promise(ignore);
     return Promise.reject(final(invalid("no step or wait can begin after the handler has ended")));
+  }
+
+  heldUp(): void {
+    this.#cancelGrace();
+    this.#cancelGrace = afterRealTime(STEP_GRACE, () => {
+      // The race may be that of another branch, which still needs the step.
+      for (const { name, isRaced } of this.workflow.open)
+        if (isRaced) this.warn(`can't be suspended while the step ${shown(name)} is open; a race doesn't end a step`);
+    });
   }
 
   suspend(): void {
@@ -165,14 +187,19 @@ export class Execution implements Host {
     return this.#steps;
   }
 
+  get checkpoints(): CheckpointWriter {
+    this.#checkpoints ??= new CheckpointWriter(this);
+    return this.#checkpoints;
+  }
+
   /** Outlasts an outage for as long as the run does. */
-  async #insist<T>(call: () => Promise<T>): Promise<T> {
+  async #insist<T>(call: () => Promise<T>, waitsForRoom = true): Promise<T> {
     for (;;) {
       try {
         return await call();
       } catch (error) {
         if (isLoss(error)) this.#observer.lose(messageOf(error));
-        if (!isTransient(error) && !hasCode(error, "read_only")) throw error;
+        if (!isTransient(error) && !(waitsForRoom && hasCode(error, "read_only"))) throw error;
         if (this.abortion) throw this.abortion;
         await pause(backoff(5));
       }
@@ -192,10 +219,10 @@ export class Execution implements Host {
   #invoke(): void {
     const { handler, schema } = this.#rules;
     try {
-      const result: Wire = schema
-        ? this.#details().then((details) => handler?.(details, this.#run))
+      const result = schema
+        ? checkedDetails(this, schema).then((details) => handler?.(details, this.#run))
         : handler?.(this.claimed.details, this.#run);
-      if (typeof result?.then !== "function") this.#leaveHandler(true, result);
+      if (typeof (result as PromiseLike<unknown> | undefined)?.then !== "function") this.#leaveHandler(true, result);
       else {
         Promise.resolve(result).then(
           (value) => this.#leaveHandler(true, value),
@@ -214,21 +241,6 @@ export class Execution implements Host {
     this.#hasReturned = hasSucceeded;
     if (this.#toMiddleware) this.#toMiddleware(hasSucceeded, value);
     else this.#conclude(hasSucceeded, value);
-  }
-
-  async #details(): Promise<unknown> {
-    const { name, uuid, details, claims, max_failures: maxFailures } = this.claimed;
-    try {
-      return await validated(this.#rules.schema as Wire, details, name);
-    } catch (error) {
-      if (!hasCode(error, "invalid_argument")) throw error;
-      // A task's post has checked them by its own version of the schema, and by default sets this limit.
-      if (!maxFailures || claims >= MOST_DELAYS) throw new Reject(messageOf(error));
-      this.link.log.warn(
-        `${messageOf(error)}; job ${uuid} is delayed by ${UNKNOWN_DELAY / 1000} s, for a worker with other code`,
-      );
-      throw new Retry(UNKNOWN_DELAY);
-    }
   }
 
   async #throughMiddleware(): Promise<unknown> {
@@ -263,11 +275,8 @@ export class Execution implements Host {
     this.isPastHandler = true;
     if (this.isBusy) {
       // The next run would do the open steps a second time.
-      const giveUp = () => {
-        const reason = new JobboardError("timeout", "the handler has failed, and its open steps have not ended");
-        this.#observer.timedOut(this.#endingOf(false, value), reason);
-      };
-      if (!hasSucceeded) this.#cancelGrace = afterRealTime(STEP_GRACE, giveUp);
+      this.#cancelGrace();
+      this.#cancelGrace = afterRealTime(STEP_GRACE, () => this.#giveUp(hasSucceeded, value));
       this.#onCalm = () => {
         this.#onCalm = undefined;
         this.#cancelGrace();
@@ -276,16 +285,33 @@ export class Execution implements Host {
       };
       return;
     }
-    this.#cancelTimeout();
+    this.cancelTimers();
+    if (this.#whyGivenUp) this.abort(this.#whyGivenUp);
     if (this.abortion instanceof Suspended) void this.workflow.ending().then((ending) => this.#observer.finished(ending));
     else this.#observer.finished(this.#endingOf(hasSucceeded, value));
+  }
+
+  /** Stops waiting for the steps that the handler has raced. After a failure, the others are told to end. */
+  #giveUp(hasSucceeded: boolean, value: unknown): void {
+    const how = hasSucceeded ? "returned" : "failed";
+    const reason = new JobboardError("timeout", `the handler has ${how}, and its open steps have not ended`);
+    for (const step of this.#steps?.open ?? []) {
+      const what = `the step ${shown(step.name)}, ${STEP_GRACE / 1000} s after its handler has ${how}`;
+      if (step.isRaced) {
+        this.#whyGivenUp = reason;
+        step.giveUp(reason);
+      }
+      this.warn(step.isGivenUp ? `gives up ${what}` : `is still waiting for ${what}`);
+    }
+    if (!hasSucceeded) this.#observer.timedOut(this.#endingOf(false, value), reason);
   }
 
   #endingOf(hasSucceeded: boolean, value: unknown): Ending {
     if (!hasSucceeded) return endingFor(value, this.#rules, this.claimed.failures);
     if (this.#steps?.hasWaits) this.unawaited("a sleep, wait or call");
     try {
-      const [result, jobs] = [encode(value, "the result"), this.#followUps];
+      const result = encode(value, "the result");
+      const jobs = this.#followUps;
       if (!jobs) return consume(result, [], "");
       return consume(
         result,

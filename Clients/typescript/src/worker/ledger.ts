@@ -1,4 +1,4 @@
-const MOST_DISOWNED = 10_000;
+const MAX_DISOWNED = 10_000;
 
 /** A claim as a heartbeat names it. */
 export interface ClaimName {
@@ -67,7 +67,7 @@ export class Ledger {
     });
     for (const { fence } of strays) this.#disowned.add(fence);
     for (const oldest of this.#disowned) {
-      if (this.#disowned.size <= MOST_DISOWNED) break;
+      if (this.#disowned.size <= MAX_DISOWNED) break;
       this.#disowned.delete(oldest);
     }
     return strays.map((stray) => ({ ...stray, isUnstarted: stray.fence > this.#lastDoubted }));

@@ -1,10 +1,19 @@
-import type { App } from "../app.js";
-import { variable } from "../net/credentials.js";
+import type { Link } from "../link.js";
 import type { WorkOptions } from "../options.js";
+import type { Rules } from "../rules.js";
+import type { Middleware } from "../run.js";
 import { toMilliseconds } from "../values/durations.js";
+import { variable } from "../values/environment.js";
 import { invalid } from "../values/error.js";
 import { checkedName, checkKeys, shown } from "../values/text.js";
 import { MAX_CLAIMS } from "./core/core.js";
+
+/** What a worker needs of its app. */
+export interface ServedApp {
+  readonly link: Link;
+  readonly tasks: ReadonlyMap<string, Rules>;
+  readonly middleware: readonly Middleware[];
+}
 
 /** A worker's options, checked and with their defaults. */
 export interface WorkerSettings {
@@ -30,13 +39,13 @@ function defaultGrace(): number {
   }
 }
 
-export function settingsOf(app: App, options: WorkOptions): WorkerSettings {
+export function settingsOf(app: ServedApp, options: WorkOptions): WorkerSettings {
   checkKeys(options, ["signal", "concurrency", "boards", "who", "ttl", "grace", "untilIdle"]);
   const { signal, concurrency = 8, boards, who, untilIdle } = options;
   if (app.tasks.size === 0) throw invalid("the app has no task with a handler; define or import the tasks before work()");
   if (boards !== undefined && typeof boards !== "object")
     throw invalid(`boards must be an array or an object; got ${shown(boards)}`);
-  const given = boards ?? [...app.tasks.values()].map((task) => task.settings.fields.board);
+  const given = boards ?? [...app.tasks.values()].map((task) => task.board);
   const pairs: [string | undefined, number][] = Array.isArray(given) ? given.map((name) => [name, 1]) : Object.entries(given);
   const weights = new Map(pairs.map(([name, weight]) => [app.link.board(name), wholeNumber(weight, "a board's weight", 1e6)]));
   if (weights.size === 0) throw invalid("a worker needs at least one board");

@@ -3,9 +3,9 @@
 import { byteLength } from "../values/text.js";
 
 /** The steps of one request, and the names that a job can wait for. */
-export const MOST_AT_ONCE = 1000;
+export const MAX_AT_ONCE = 1000;
 /** A request takes no further step beyond this, which is what proxies accept. */
-const MOST_BYTES = 1 << 20;
+const MAX_BYTES = 1 << 20;
 
 export interface NewStep {
   readonly name: string;
@@ -23,13 +23,15 @@ export function newStep(name: string, kind: string, members = ""): NewStep {
 /** Splits steps into requests, of which there is at least one. The children come first, board by board. */
 export function batches(steps: readonly NewStep[]): NewStep[][] {
   const boards = [...new Set(steps.flatMap((step) => step.board ?? [])), undefined];
-  let [batch, size]: [NewStep[], number] = [[], 0];
+  let batch: NewStep[] = [];
+  let size = 0;
   const all = [batch];
   for (const step of boards.flatMap((board) => steps.filter((each) => each.board === board))) {
     const bytes = byteLength(step.text);
     const isOfOtherBoard = step.board !== undefined && step.board !== batch[0]?.board;
-    if (batch.length > 0 && (isOfOtherBoard || batch.length === MOST_AT_ONCE || size + bytes > MOST_BYTES)) {
-      [batch, size] = [[], 0];
+    if (batch.length > 0 && (isOfOtherBoard || batch.length === MAX_AT_ONCE || size + bytes > MAX_BYTES)) {
+      batch = [];
+      size = 0;
       all.push(batch);
     }
     batch.push(step);

@@ -1,13 +1,12 @@
 import { AsyncResource } from "node:async_hooks";
 import { setImmediate } from "node:timers";
-import type { App } from "../app.js";
 import type { Link } from "../link.js";
 import { Exchange } from "../net/exchange.js";
 import { Repeat } from "../net/operation.js";
 import type { WireJob } from "../net/wire.js";
 import type { WorkOptions } from "../options.js";
+import type { Rules } from "../rules.js";
 import type { Middleware } from "../run.js";
-import type { Rules } from "../task.js";
 import { hasCode, isDenied, JobboardError } from "../values/error.js";
 import { members } from "../values/json.js";
 import { messageOf } from "../values/text.js";
@@ -20,10 +19,10 @@ import { WorkerCore } from "./core/core.js";
 import { abandon } from "./endings.js";
 import { defaultName, openSession } from "./enrolment.js";
 import { HeartbeatThread } from "./heartbeat-thread.js";
+import type { Skipped } from "./host.js";
 import type { Session } from "./session.js";
-import { settingsOf, type WorkerSettings } from "./settings.js";
+import { type ServedApp, settingsOf, type WorkerSettings } from "./settings.js";
 import { WaitingClaims } from "./waiting-claims.js";
-import type { Skipped } from "./workflow.js";
 
 /** The shell of a `WorkerCore`: it performs the core's actions, and tells it what happens. */
 export class Worker implements WorkerCallbacks {
@@ -32,7 +31,7 @@ export class Worker implements WorkerCallbacks {
   readonly skipped: Skipped;
   /** Its own, so that large jobs don't hold up the app's posts. It is replaced once the worker's name is known. */
   exchange: Exchange;
-  readonly #app: App;
+  readonly #app: ServedApp;
   readonly #settings: WorkerSettings;
   readonly #core: WorkerCore<Assignment>;
   readonly #stopping = new AbortController();
@@ -47,7 +46,7 @@ export class Worker implements WorkerCallbacks {
   #isTickSoon = false;
   #cancelTimer = ignore;
 
-  constructor(app: App, options: WorkOptions, skipped: Skipped = {}) {
+  constructor(app: ServedApp, options: WorkOptions, skipped: Skipped = {}) {
     this.#app = app;
     this.#settings = settingsOf(app, options);
     this.#core = new WorkerCore({ ...this.#settings, tasks: app.tasks, seed: Math.random() }, performance.now());
@@ -177,6 +176,6 @@ export class Worker implements WorkerCallbacks {
   #start(assignment: Assignment): void {
     // The handler of another job of the same answer may have just stopped the worker.
     if (this.#stopping.signal.aborted) assignment.finished(abandon({ unstarted: true }));
-    else assignment.start(this.#app.tasks.get(assignment.job.name)?.rules as Rules);
+    else assignment.start(this.#app.tasks.get(assignment.job.name) as Rules);
   }
 }

@@ -4,54 +4,28 @@
 // is not being awaited yet would end the process with an unhandled rejection.
 
 import { AsyncLocalStorage } from "node:async_hooks";
-import { randomUUID } from "node:crypto";
 import { setImmediate } from "node:timers";
-import type { Link } from "../link.js";
+import type { Answers } from "../net/wire.js";
 import type { NewJob } from "../new-job.js";
 import type { StepOptions, WaitOptions } from "../run.js";
 import { type Duration, timestamp, toMilliseconds } from "../values/durations.js";
 import { final, hasCode, invalid, JobboardError, jobFailed, withFinalErrors } from "../values/error.js";
-import { encode, members, parseJson, type Wire } from "../values/json.js";
+import { newJobId } from "../values/ids.js";
+import { encode, members, parseJson } from "../values/json.js";
 import { checkedName, checkKeys, failureText, messageOf, shown } from "../values/text.js";
 import { handled, ignore } from "../values/waiting.js";
 import type { Suspend } from "./endings.js";
+import type { Host } from "./host.js";
 import { Journal } from "./journal.js";
-import { batches, MOST_AT_ONCE, type NewStep, newStep, recordMembers } from "./steps.js";
+import { OpenStep } from "./open-step.js";
+import { resultOf, stepFailed, unstored } from "./step-errors.js";
+import { batches, MAX_AT_ONCE, type NewStep, newStep, recordMembers } from "./steps.js";
 
 /** Waits are recorded after this long if other steps keep the claim, so that their clocks and children run. */
 const EARLY = 50;
 
 /** The step whose function is running. It slows down promises, but only in a process that uses steps. */
-const runningStep = new AsyncLocalStorage<{ workflow: Workflow; name: string; isOpen: boolean }>();
-
-/** The kinds of waits that a test lets end at once. */
-export interface Skipped {
-  sleeps?: boolean | undefined;
-  timeouts?: boolean | undefined;
-}
-
-/** What a workflow needs of its run. */
-export interface Host {
-  readonly claimed: Wire;
-  readonly link: Link;
-  readonly skipped: Skipped;
-  /** Why the run has been told to end, if it has. */
-  readonly abortion: Error | undefined;
-  /** The handler has returned, thrown or been left at a wait. */
-  readonly isPastHandler: boolean;
-  /** Whether steps or requests are open, which the run doesn't end without. */
-  readonly isBusy: boolean;
-  busy<T>(work: () => Promise<T>): Promise<T>;
-  /** Sends an operation on the claim. It outlasts an outage for as long as the claim does. */
-  write(action: string, members: string): Promise<unknown>;
-  read(route: string, query: Record<string, unknown>): Promise<Wire>;
-  trace(): string | undefined;
-  /** Warns of a missing `await`, if the handler has returned. */
-  unawaited(what: string): void;
-  /** The outcome of a step or wait that begins after the handler is over. */
-  tooLate(): Promise<never>;
-  suspend(): void;
-}
+const runningStep = new AsyncLocalStorage<OpenStep>();
 
 /** One call of `sleep`, `waitFor`, `call` or `callAll` that isn't over. */
 interface Wait {
@@ -65,6 +39,7 @@ export class Workflow {
   readonly #host: Host;
   readonly #journal: Journal;
   readonly #parked: Wait[] = [];
+  readonly open = new Set<OpenStep>();
   #isRecordingEarly = false;
   /** Changes whenever a branch shows that it is going on. */
   #activity = 0;
@@ -78,14 +53,21 @@ export class Workflow {
   /** The name of the step whose function has made the current call. */
   get enclosingStep(): string | undefined {
     const step = runningStep.getStore();
-    return step?.workflow === this && step.isOpen ? step.name : undefined;
+    return step && this.open.has(step) ? step.name : undefined;
   }
 
   get hasWaits(): boolean {
     return this.#parked.length > 0;
   }
 
-  async step(name: string, work: () => unknown, options: StepOptions): Promise<unknown> {
+  step(name: string, work: () => unknown, options: StepOptions): Promise<unknown> {
+    const step = new OpenStep(name);
+    if (this.enclosingStep !== undefined) step.outer = runningStep.getStore();
+    return step.watch(handled(this.#step(step, work, options)));
+  }
+
+  async #step(step: OpenStep, work: () => unknown, options: StepOptions): Promise<unknown> {
+    const { name } = step;
     if (this.#host.isPastHandler && this.enclosingStep === undefined) return this.#host.tooLate();
     const recorded = this.#begin(() => {
       checkKeys(options, ["keepIf"]);
@@ -93,24 +75,24 @@ export class Workflow {
         throw invalid('a step takes a name and a function, as in step("charge", () => charge(order))');
       return this.#journal.take(checkedName(name, "a step's name"), "value");
     });
-    if (recorded) return resultOf(recorded);
+    if (recorded) return resultOf(recorded, this.#host.claimed);
     this.#journal.reserve(name);
     return await this.#host.busy(async () => {
-      const running = { workflow: this, name, isOpen: true };
+      this.open.add(step);
       let result: unknown;
       try {
-        result = await runningStep.run(running, work);
+        result = await step.outcome(runningStep.run(step, work));
       } catch (error) {
-        this.#host.unawaited(`the step ${shown(name)}, which has failed: ${messageOf(error)}`);
+        if (!step.isGivenUp) this.#host.unawaited(`the step ${shown(name)}, which has failed: ${messageOf(error)}`);
         // An error that comes from the end of the run says nothing about the step.
-        if (this.#host.abortion || !options.keepIf?.(error)) {
+        if (this.#host.abortion || step.isGivenUp || !options.keepIf?.(error)) {
           this.#journal.release(name);
           throw error;
         }
         const kept = { type: error instanceof Error ? error.constructor.name : "Error", message: failureText(messageOf(error)) };
         throw stepFailed(name, await this.#store(name, "error", kept), { cause: error });
       } finally {
-        running.isOpen = false;
+        this.open.delete(step);
       }
       return await this.#store(name, "value", result);
     });
@@ -131,12 +113,14 @@ export class Workflow {
 
   async waitFor(given: string, options: WaitOptions): Promise<unknown> {
     if (this.#host.isPastHandler) return this.#host.tooLate();
-    let [name, signal] = [given, given];
+    let name = given;
+    let signal = given;
     const wait = this.#beginWait(() => {
       checkKeys(options, ["timeout", "until", "signalName"]);
       const { timeout, until, signalName = given } = options;
       if (timeout !== undefined && until !== undefined) throw invalid("pass either timeout or until");
-      [name, signal] = [this.#numbered(given), checkedName(signalName, "a signal's name")];
+      name = this.#numbered(given);
+      signal = checkedName(signalName, "a signal's name");
       return this.#waitOf("signal", [name], () => {
         let end = {};
         if (timeout !== undefined) end = { timeout_ms: toMilliseconds(timeout, "timeout") };
@@ -154,7 +138,7 @@ export class Workflow {
       return arrived.value;
     }
     if (wait.pending.length > 0) await this.#park(wait);
-    const step = this.#journal.steps.get(name);
+    const step = this.#journal.recorded(name);
     if (step.state === "done") return step.value;
     throw final(new JobboardError("timeout", `the signal ${shown(signal)} has not come in time`, { details: { step: name } }));
   }
@@ -172,19 +156,23 @@ export class Workflow {
         const board = link.boardOf(job);
         if (job.check) checks.push(job.check);
         this.#journal.reserve(name, board);
-        return { ...newStep(name, "child", `,"job":${job.encode(randomUUID(), trace)}${detach ? ',"detach":true' : ""}`), board };
+        return {
+          ...newStep(name, "child", `,"job":${job.encode(newJobId(job.isPlain), trace)}${detach ? ',"detach":true' : ""}`),
+          board,
+        };
       }),
     );
     if (checks.length > 0) await this.#host.busy(() => Promise.all(checks)).catch((error) => Promise.reject(final(error)));
     if (wait.pending.length > 0) await this.#park(wait);
-    const { steps } = this.#journal;
-    const failed = names.map((name) => steps.get(name)).find((step) => step.state === "failed");
+    const steps = () => names.map((name) => this.#journal.recorded(name));
+    const failed = steps().find((step) => step.state === "failed");
     if (failed) {
-      const [uuid, step] = [failed.child?.uuid, failed.name];
+      const { name: step, child } = failed;
+      const uuid = child?.uuid;
       throw final(jobFailed(`the child ${uuid} of the step ${shown(step)}`, failed.value, { step, uuid }));
     }
-    if (names.some((name) => steps.get(name).referenced)) await this.#host.busy(() => this.#resolve(names));
-    return names.map((name) => steps.get(name).value);
+    if (steps().some((step) => step.referenced)) await this.#host.busy(() => this.#resolve(names));
+    return steps().map((step) => step.value);
   }
 
   /** Suspends the job once all branches wait. The host calls it whenever it is no longer busy. */
@@ -197,6 +185,7 @@ export class Workflow {
       else if (!this.#isRecordingEarly) {
         this.#isRecordingEarly = true;
         setTimeout(() => this.#recordEarly(), EARLY);
+        this.#host.heldUp();
       }
     });
   }
@@ -214,9 +203,9 @@ export class Workflow {
       }
     }
     const [only, second] = this.#parked;
-    if (only && !second) return { action: "record", steps, names: only.pending.slice(-MOST_AT_ONCE), needsAll: true };
+    if (only && !second) return { action: "record", steps, names: only.pending.slice(-MAX_AT_ONCE), needsAll: true };
     // Each can go on alone, but not before its last step is settled. If they are too many, some children are left out.
-    const waits = [...this.#parked].sort((a, b) => Number(a.isOfChildren) - Number(b.isOfChildren)).slice(0, MOST_AT_ONCE);
+    const waits = [...this.#parked].sort((a, b) => Number(a.isOfChildren) - Number(b.isOfChildren)).slice(0, MAX_AT_ONCE);
     return { action: "record", steps, names: waits.flatMap((wait) => wait.pending.slice(-1)), needsAll: false };
   }
 
@@ -279,7 +268,7 @@ export class Workflow {
   /** Returns the value as a later run will get it. */
   async #store(name: string, kind: "value" | "error", value: unknown): Promise<unknown> {
     try {
-      const text = encode(value, "it");
+      const text = encode(value, "the result");
       await this.#record([newStep(name, kind, `,"value":${text}`)]);
       this.#journal.grow(text);
       return parseJson(text);
@@ -289,9 +278,7 @@ export class Workflow {
         throw error;
       }
       await this.#record([newStep(name, "unstored")]).catch(ignore);
-      throw final(
-        new JobboardError(error.code, `the step ${shown(name)} has run, but its result can't be stored: ${error.message}`),
-      );
+      throw unstored(name, error, this.#host.claimed);
     }
   }
 
@@ -299,26 +286,13 @@ export class Workflow {
   async #resolve(names: string[]): Promise<void> {
     const { steps } = this.#journal;
     for (const name of names) {
-      if (!steps.get(name).referenced) continue;
-      const cursor = this.#host.claimed.steps.findIndex((step: Wire) => step.name === name);
-      for (const step of (await this.#host.read("steps", { cursor, limit: 1000 })).steps) {
+      if (!steps.get(name)?.referenced) continue;
+      const cursor = this.#host.claimed.steps?.findIndex((step) => step.name === name);
+      for (const step of (await this.#host.read<Answers["listSteps"]>("steps", { cursor, limit: 1000 })).steps) {
         if (steps.get(step.name)?.referenced) steps.set(step.name, step);
       }
-      if (steps.get(name).referenced) throw new JobboardError("not_found", `the result of the step ${shown(name)} can't be read`);
+      if (steps.get(name)?.referenced)
+        throw new JobboardError("not_found", `the result of the step ${shown(name)} can't be read`);
     }
   }
-}
-
-function stepFailed(step: string, kept: Wire, options: { cause?: unknown } = {}): JobboardError {
-  // Another program may have kept any value.
-  const { type = "an error", message = "" } = typeof kept === "object" && kept !== null ? kept : { message: kept };
-  const text = `the step ${shown(step)} has thrown ${messageOf(type)}: ${messageOf(message)}`;
-  return final(new JobboardError("step_failed", text, { ...options, details: { step, type, message } }));
-}
-
-function resultOf(step: Wire): unknown {
-  if (step.state === "done") return step.value;
-  if (step.state === "failed") throw stepFailed(step.name, step.value);
-  const problem = "an earlier run has done it, but couldn't store its result; to repeat it, rename it or restore the job from it";
-  throw final(new JobboardError("too_large", `the step ${shown(step.name)} was not started: ${problem}`));
 }

@@ -1,0 +1,35 @@
+import type { Link } from "../link.js";
+import type { ClaimedJob } from "./claimed-job.js";
+
+/** The kinds of waits that a test lets end at once. */
+export interface Skipped {
+  sleeps?: boolean | undefined;
+  timeouts?: boolean | undefined;
+}
+
+/** What the parts of a run need of it. */
+export interface Host {
+  readonly claimed: ClaimedJob;
+  readonly link: Link;
+  readonly skipped: Skipped;
+  /** Why the run has been told to end, if it has. */
+  readonly abortion: Error | undefined;
+  /** The handler has returned, thrown or been left at a wait. */
+  readonly isPastHandler: boolean;
+  /** Whether steps or requests are open, which the run doesn't end without. */
+  readonly isBusy: boolean;
+  busy<T>(work: () => Promise<T>): Promise<T>;
+  /** Sends an operation on the claim. It outlasts an outage for as long as the claim does, and by default a lack of room. */
+  write(action: string, members: string, waitsForRoom?: boolean): Promise<unknown>;
+  read<Answer>(route: string, query: Record<string, unknown>): Promise<Answer>;
+  trace(): string | undefined;
+  /** Logs a warning, after the job's name and id. */
+  warn(message: string): void;
+  /** Warns of a missing `await`, if the handler has returned. */
+  unawaited(what: string): void;
+  /** The outcome of a step or wait that begins after the handler is over. */
+  tooLate(): Promise<never>;
+  /** The job would be suspended, but for its open steps. */
+  heldUp(): void;
+  suspend(): void;
+}

@@ -1,0 +1,241 @@
+// What a schema has made of a job's details, as JSON, and how a later run gets that back.
+//
+// A Standard Schema doesn't say what it adds, and two equal outputs don't show that the next will be equal, since it may read
+// the clock. So whatever doesn't plainly follow from the details is noted. A later run validates the same details again, and
+// takes from that output only what JSON can't hold, such as classes, and what newer code has added.
+
+import { Buffer } from "node:buffer";
+import { createHash } from "node:crypto";
+import { inspect, isDeepStrictEqual, types } from "node:util";
+import { isRecord } from "../values/json.js";
+
+type Members = Record<string, unknown>;
+type Notes = { [key: string]: Note };
+
+/** A plain value is its own note. The empty one stands for whatever the details have in that place. */
+export type Note =
+  | string
+  | number
+  | boolean
+  | null
+  | readonly []
+  | readonly [kind: "undefined" | "shared"]
+  | readonly [kind: "number" | "bigint" | "Date" | "URL" | "Buffer" | "Uint8Array" | "opaque", text: string]
+  | readonly [kind: "Array" | "Set" | "Map", items: Note[]]
+  | readonly [kind: "Object", members: Notes]
+  | readonly [kind: "instance", members: Notes, name: string];
+
+/** A place in an output: what the details have there, and what a second validation has. */
+interface Place {
+  readonly input: unknown;
+  readonly twin: unknown;
+}
+
+const MAX_DEPTH = 60;
+const MAX_VALUES = 500_000;
+
+const isObject = (value: unknown): value is object => typeof value === "object" && value !== null;
+const itemsOf = (value: unknown): unknown[] =>
+  Array.isArray(value) || types.isMap(value) || types.isSet(value) ? [...value] : [];
+const memberOf = (value: unknown, key: string) =>
+  isObject(value) && Object.hasOwn(value, key) ? (value as Members)[key] : undefined;
+const within = ({ input, twin }: Place, key: string): Place => ({ input: memberOf(input, key), twin: memberOf(twin, key) });
+const listed = ({ input, twin }: Place): Place => ({ input, twin: itemsOf(twin) });
+
+export const digest = (text: string): string => createHash("sha256").update(text).digest("hex").slice(0, 16);
+
+/** By name, since Jest has classes of its own. */
+function kindOf(value: unknown): string {
+  if (!isObject(value)) return value === null ? "null" : typeof value;
+  if (isRecord(value)) return "Object";
+  const name = value.constructor?.name;
+  const isBuiltIn =
+    Array.isArray(value) || types.isDate(value) || types.isMap(value) || types.isSet(value) || types.isUint8Array(value);
+  return (isBuiltIn && /^(Array|Date|Map|Set|Buffer|Uint8Array)$/.test(name)) || value instanceof URL ? name : "instance";
+}
+
+/** A function, or an object that the schema only refers to, such as a connection. It belongs to the process, not the job. */
+function isShared(value: unknown, twin: unknown): boolean {
+  return typeof value === "function" || typeof value === "symbol" || (value === twin && kindOf(value) === "instance");
+}
+
+/** Whether an instance is no more than its class and its properties. */
+function canCopy(value: object): boolean {
+  if (Object.entries(value).some(([key, member]) => typeof member === "function" && key !== "constructor")) return false;
+  for (let each = Object.getPrototypeOf(value); Object.getPrototypeOf(each); each = Object.getPrototypeOf(each)) {
+    // Private fields, also as compilers rewrite them.
+    if (Object.hasOwn(each, "constructor") && /#[\w$]|_(class)?private|\[native code\]/i.test(String(each.constructor)))
+      return false;
+  }
+  return true;
+}
+
+function fingerprint(value: object): string {
+  const shown = inspect(value, { showHidden: true, getters: true, depth: 4 });
+  try {
+    return digest(`${shown} ${JSON.stringify(value)} ${value}`);
+  } catch {
+    return digest(shown);
+  }
+}
+
+/** Whether the value only repeats or converts its input, so that it can't vary. */
+export function isDerived(value: unknown, input: unknown, twin?: unknown): boolean {
+  if (value === input || isShared(value, twin)) return true;
+  if (value === undefined || value === null) return input === undefined || input === null;
+  if (input === undefined || input === null) return false;
+  const kind = kindOf(value);
+  if (kind === "Array" || kind === "Set" || kind === "Map") {
+    const items = itemsOf(value);
+    const twins = itemsOf(twin);
+    const inputs = kind === "Map" && kindOf(input) === "Object" ? Object.entries(input) : input;
+    return (
+      Array.isArray(inputs) && inputs.length === items.length && items.every((item, at) => isDerived(item, inputs[at], twins[at]))
+    );
+  }
+  if (kind === "Object") {
+    const isMemberDerived = (key: string) => isDerived((value as Members)[key], memberOf(input, key), memberOf(twin, key));
+    return kindOf(input) === "Object" && Object.keys(value).every(isMemberDerived);
+  }
+  if (isObject(input)) return false;
+  const text = String(input);
+  if (kind === "Date") return (value as Date).getTime() === new Date(input as string).getTime();
+  if (kind === "string")
+    return [text, text.trim()].some((each) => [each, each.toLowerCase(), each.toUpperCase()].includes(value as string));
+  return kind === "number" ? value === Number(input) : kind !== "instance" && String(value) === text;
+}
+
+/** If so, a note needs a second validation, to tell the instances that the schema makes from those that it refers to. */
+export function hasInstance(value: unknown, seen = new Set<object>()): boolean {
+  if (!isObject(value) || seen.has(value)) return false;
+  seen.add(value);
+  const kind = kindOf(value);
+  return (
+    kind === "instance" || (kind === "Object" ? Object.values(value) : itemsOf(value)).some((each) => hasInstance(each, seen))
+  );
+}
+
+/** Throws if the value is too large. */
+export function noteOf(output: unknown, details: unknown, twin: unknown): Note {
+  const ancestors = new Set<object>();
+  let count = 0;
+  const note = (value: unknown, place: Place): Note => {
+    if (++count > MAX_VALUES || ancestors.size > MAX_DEPTH) throw new Error("it is too large");
+    if (value === undefined) return ["undefined"];
+    if (isDeepStrictEqual(value, place.input)) return [];
+    if (isShared(value, place.twin) || ancestors.has(value as object)) return ["shared"];
+    if (typeof value === "bigint") return ["bigint", String(value)];
+    if (typeof value === "number" && !Number.isFinite(value)) return ["number", String(value)];
+    if (!isObject(value)) return value as Note;
+    ancestors.add(value);
+    const result = ofObject(value, place);
+    ancestors.delete(value);
+    return result;
+  };
+  const ofObject = (value: object, place: Place): Note => {
+    const kind = kindOf(value);
+    if (kind === "Date") return [kind, String((value as Date).getTime())];
+    if (kind === "URL") return [kind, String(value)];
+    if (kind === "Buffer" || kind === "Uint8Array") return [kind, Buffer.from(value as Uint8Array).toString("base64")];
+    if (kind === "Array" || kind === "Set" || kind === "Map") {
+      const list = listed(place);
+      return [kind, itemsOf(value).map((item, index) => note(item, within(list, String(index))))];
+    }
+    if (kind !== "Object" && !canCopy(value)) return ["opaque", fingerprint(value)];
+    const members = Object.fromEntries(Object.entries(value).map(([key, member]) => [key, note(member, within(place, key))]));
+    return kind === "Object" ? [kind, members] : ["instance", members, String(value.constructor?.name)];
+  };
+  return note(output, { input: details, twin });
+}
+
+/** The note for a value of the details, one level deep. */
+function opened(input: unknown): Note {
+  if (Array.isArray(input)) return ["Array", input.map(() => [])];
+  if (isObject(input)) return ["Object", Object.fromEntries(Object.keys(input).map((key) => [key, []]))];
+  return typeof input === "bigint" ? ["bigint", String(input)] : (input as Note);
+}
+
+/** Rebuilds an earlier output. It changes no object, since the schema may share them among jobs. */
+export class Restoration {
+  /** The paths at which that was not possible, and the fresh output stays. */
+  readonly misses: string[] = [];
+  readonly value: unknown;
+
+  constructor(note: Note, fresh: unknown, details: unknown, twin: unknown) {
+    this.value = this.#restore(note, fresh, { input: details, twin }, [], false);
+  }
+
+  #restore(given: Note, fresh: unknown, place: Place, path: string[], isInList: boolean): unknown {
+    if (isObject(fresh) && isDeepStrictEqual(noteOf(fresh, place.input, place.twin), given)) return fresh;
+    const note = isObject(given) && given.length === 0 ? opened(place.input) : given;
+    const kind = isObject(note) ? note[0] : kindOf(note);
+    if (kind === "shared") return fresh;
+    // Newer code expects the type that its own schema gives.
+    const isOptional = [kind, kindOf(fresh)].some((each) => each === "null" || each === "undefined");
+    if (kind !== kindOf(fresh) && !isOptional) return this.#miss(path, fresh);
+    if (!isObject(note)) return note;
+    switch (note[0]) {
+      case "number":
+        return Number(note[1]);
+      case "bigint":
+        return BigInt(note[1]);
+      case "Date":
+        return new Date(Number(note[1]));
+      case "URL":
+        return new URL(note[1]);
+      case "Buffer":
+        return Buffer.from(note[1], "base64");
+      case "Uint8Array":
+        return new Uint8Array(Buffer.from(note[1], "base64"));
+      case "Array":
+      case "Set":
+      case "Map": {
+        const before = this.misses.length;
+        const freshItems = itemsOf(fresh);
+        const list = listed(place);
+        const items = note[1].map((item, at) =>
+          this.#restore(item, freshItems[at], within(list, `${at}`), [...path, `${at}`], true),
+        );
+        if (this.misses.length > before && items.length !== freshItems.length) return fresh;
+        if (note[0] === "Array") return frozenLike(fresh, items);
+        return note[0] === "Set" ? new Set(items) : new Map(items as [unknown, unknown][]);
+      }
+      case "Object":
+        return frozenLike(fresh, this.#members(note[1], fresh, place, path, isInList));
+      case "instance": {
+        if (!isObject(fresh) || fresh === place.twin || fresh.constructor?.name !== note[2] || !canCopy(fresh))
+          return this.#miss(path, fresh);
+        const members = Object.getOwnPropertyDescriptors(this.#members(note[1], fresh, place, path, isInList));
+        const copy = Object.create(Object.getPrototypeOf(fresh), { ...Object.getOwnPropertyDescriptors(fresh), ...members });
+        return frozenLike(fresh, copy);
+      }
+      default:
+        return kind === "undefined" ? undefined : this.#miss(path, fresh);
+    }
+  }
+
+  #members(notes: Notes, fresh: unknown, place: Place, path: string[], isInList: boolean): Members {
+    const entries = Object.entries(notes).map(([key, note]): [string, unknown] => [
+      key,
+      this.#restore(note, memberOf(fresh, key), within(place, key), [...path, key], isInList),
+    ]);
+    if (!isObject(fresh)) return Object.fromEntries(entries);
+    // Further members come from newer code, unless this is another object, as in a list that was shuffled.
+    const agrees = ([key, value]: [string, unknown]) =>
+      Object.hasOwn(fresh, key) &&
+      (isObject(value) || memberOf(place.input, key) === undefined || value === memberOf(fresh, key));
+    const isSame = (isObject(place.input) && !isInList) || entries.every(agrees);
+    return Object.fromEntries(
+      isSame ? [...entries, ...Object.entries(fresh).filter(([key]) => !Object.hasOwn(notes, key))] : entries,
+    );
+  }
+
+  #miss(path: string[], fresh: unknown): unknown {
+    this.misses.push(path.join(".") || "the details");
+    return fresh;
+  }
+}
+
+function frozenLike<T extends object>(fresh: unknown, value: T): T {
+  return isObject(fresh) && Object.isFrozen(fresh) ? Object.freeze(value) : value;
+}

@@ -1,0 +1,53 @@
+// Apps on one real node, which a file's tests share.
+
+import assert from "node:assert/strict";
+import { after } from "node:test";
+import { App, type JobHandle, type StandardSchema } from "jobboard";
+import { TestNode } from "jobboard/testing";
+import { Connections, isReply } from "#internal/net/http.js";
+import { Progress } from "#internal/net/progress.js";
+import { now } from "#internal/values/time.js";
+import { latch } from "./support.js";
+
+export const node = await TestNode.start();
+const connections = new Connections();
+after(() => node.stop());
+
+/** `said` settles once a warning matches. */
+export function setUp() {
+  const warnings: string[] = [];
+  let changed = latch();
+  const warn = (text: string) => {
+    warnings.push(text);
+    changed.open();
+    changed = latch();
+  };
+  const said = async (pattern: RegExp) => {
+    while (!warnings.some((text) => pattern.test(text))) await changed;
+  };
+  const app = new App({ logger: { warn, error() {} } });
+  return { app, board: node.use(app), warnings, said };
+}
+
+/** For what the library doesn't offer. The path follows `/v1/boards/`. */
+export async function ask(path: string, fields: object) {
+  const request = { url: node.url, method: "POST", target: `/v1/boards/${path}`, body: JSON.stringify(fields) };
+  const progress = new Progress(now(), 0, 120_000);
+  const reply = await connections.send({ ...request, headers: {}, ca: undefined, isCopy: false, progress }).reply;
+  assert.ok(isReply(reply) && reply.status < 300, JSON.stringify(reply));
+  return JSON.parse(reply.body);
+}
+
+export const pathOf = (job: JobHandle) => `${job.board}/jobs/${job.uuid}`;
+
+/** A Standard Schema. If `convert` throws, the details don't fit. */
+export function schemaOf<Input, Output>(convert: (input: Input) => Output): StandardSchema<Input, Output> {
+  const validate = (input: unknown) => {
+    try {
+      return { value: convert(input as Input) };
+    } catch (error) {
+      return { issues: [{ message: String(error) }] };
+    }
+  };
+  return { "~standard": { version: 1, vendor: "test", validate } };
+}

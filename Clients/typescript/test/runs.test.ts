@@ -1,0 +1,152 @@
+// Runs that meet limits, foreign jobs and a test's clock, on a real node.
+
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { test } from "node:test";
+import { setImmediate } from "node:timers/promises";
+import type { Run } from "jobboard";
+import { ask, pathOf, setUp } from "./on-node.js";
+import { hasCode, latch } from "./support.js";
+
+test("a task whose large outcome meets a quota runs once, and holds up no other job", async () => {
+  const { app, board, said, warnings } = setUp();
+  let runs = 0;
+  const task = app.task("fan", (_, run) => {
+    for (const size of [1, 2, 3]) run.followUp(app.job("leaf", "x".repeat(size * 30_000)));
+    return ++runs;
+  });
+  app.task("leaf", () => {});
+  const job = await task.post();
+  await ask(`${board.name}/set`, { max_jobs: 2 });
+  const stop = new AbortController();
+  const working = app.work({ concurrency: 2, signal: stop.signal });
+  try {
+    await said(/refused the outcome/);
+    await (await app.post("leaf")).result();
+    await ask(`${board.name}/set`, { max_jobs: 100 });
+    assert.deepEqual([await job.result(), (await job.get()).failures, warnings.length], [1, 0, 1]);
+  } finally {
+    stop.abort();
+    await working;
+  }
+});
+
+test("a job of another service is left to it at once, and not claimed again", async () => {
+  const { app, board, warnings } = setUp();
+  const foreign = await app.post("foreign");
+  const own = await app.task("own", () => 7).post();
+  await board.runUntilIdle();
+  const { claims, notBefore } = await foreign.get();
+  assert.deepEqual([await own.result({ timeout: 0 }), claims, notBefore, warnings.length], [7, 0, undefined, 1]);
+});
+
+test("a step that returns a Response says what to return, and how to repeat it", async () => {
+  const { app, board } = setUp();
+  const { Response } = globalThis as unknown as { Response: new () => { status: number } };
+  let call = (): unknown => new Response();
+  const job = await app.task("hook", (_, run) => run.step("hook", () => call())).post();
+  const command = `jobboard restore ${job.uuid} --board ${job.board} --from-step hook$`;
+  await board.runUntilIdle();
+  await assert.rejects(job.result({ timeout: 0 }), hasCode("job_failed", RegExp(`Response.* Return only .*status.*${command}`)));
+  call = () => new Response().status;
+  await ask(`${pathOf(job)}/restore`, {});
+  await board.runUntilIdle();
+  await assert.rejects(job.result({ timeout: 0 }), hasCode("job_failed", RegExp(command)));
+  await ask(`${pathOf(job)}/restore-steps`, { from_step: "hook" });
+  await board.runUntilIdle();
+  assert.equal(await job.result({ timeout: 0 }), 200);
+});
+
+test("the follow-up beyond the limit warns when it is added", async () => {
+  const { app, board, warnings } = setUp();
+  const counts: number[] = [];
+  const task = app.task("fan", { maxFailures: 1 }, (_, run) => {
+    while (counts.length < 4098) counts.push(run.followUp(app.job("leaf")) ?? warnings.length);
+    throw new Error("enough");
+  });
+  await task.post();
+  await board.runUntilIdle();
+  assert.deepEqual(counts.slice(-3), [0, 1, 1]);
+});
+
+test("a handler that stops its worker keeps the other jobs of its claim from starting", async () => {
+  const { app } = setUp();
+  const stop = new AbortController();
+  const task = app.task("last", () => stop.abort());
+  const jobs = await app.postAll([task.job(), task.job()]);
+  await app.work({ signal: stop.signal });
+  assert.deepEqual(await Promise.all(jobs.map(async (job) => (await job.get()).claims)), [1, 0]);
+});
+
+test("runUntilIdle works while a test has frozen the clock and the timers", async () => {
+  const { app, board } = setUp();
+  const leaf = app.task("leaf", () => 7);
+  const job = await app.task("root", (_, run) => run.call("leaf", leaf)).post();
+  const { setTimeout, setInterval, setImmediate } = globalThis;
+  const time = performance.now();
+  Object.assign(globalThis, { setTimeout: () => 1, setInterval: () => 1, setImmediate: () => 1 });
+  performance.now = () => time;
+  try {
+    await board.runUntilIdle({ concurrency: 4 });
+  } finally {
+    Object.assign(globalThis, { setTimeout, setInterval, setImmediate });
+    Reflect.deleteProperty(performance, "now");
+  }
+  assert.equal(await job.result({ timeout: 0 }), 7);
+});
+
+/** Runs a job with a step that hangs at first, and lets a minute pass once it has been given the chance to end. */
+async function withHungStep(handler: (step: () => Promise<string>, run: Run) => Promise<unknown>) {
+  const { app, board, warnings } = setUp();
+  const [hung, minute] = [latch<string>(), latch<() => void>()];
+  let signal: AbortSignal | undefined;
+  const task = app.task("task", { backoff: 0 }, (_, run) => {
+    signal ??= run.signal;
+    return handler(() => run.step("quote", () => (run.job.failures ? "second" : hung)), run);
+  });
+  const job = await task.post();
+  const { setTimeout } = globalThis;
+  const fake = (action: () => void, time: number) => (time === 60_000 ? minute.open(action) : setTimeout(action, time));
+  Object.assign(globalThis, { setTimeout: fake });
+  const working = board.runUntilIdle();
+  const fire = await minute;
+  Object.assign(globalThis, { setTimeout });
+  // The timer checks the clock, and nothing else may see the jump.
+  const real = performance.now.bind(performance);
+  performance.now = () => (Reflect.deleteProperty(performance, "now") ? real() + 60_000 : 0);
+  fire();
+  await setImmediate();
+  const result = () => working.then(() => job.result({ timeout: 0 }));
+  return { result, hung, warnings, signal: signal as AbortSignal };
+}
+
+test("a step that has lost a race is given up, and its failed job runs again in the same worker", async () => {
+  const timer = (run: Run) => (run.job.failures ? latch() : Promise.reject(new Error("too slow")));
+  const { result, warnings } = await withHungStep((step, run) => Promise.race([step(), timer(run)]));
+  assert.equal(await result(), "second");
+  assert.match(warnings.join("\n"), /^task \S+ gives up the step "quote", 60 s after its handler has failed$/);
+});
+
+test("a handler that has returned without a raced step completes its job, also if the step has an inner one", async () => {
+  const { result, signal } = await withHungStep((step, run) => Promise.race([run.step("outer", step), "fallback"]));
+  assert.deepEqual([await result(), signal.aborted], ["fallback", true]);
+});
+
+test("other open steps are still awaited, with a warning", async () => {
+  const { result, hung, warnings, signal } = await withHungStep(async (step) => void Promise.all([step()]));
+  assert.match(warnings.join(), /is still waiting for the step "quote"/);
+  assert.equal(signal.aborted, false);
+  hung.open("late");
+  assert.equal(await result(), null);
+});
+
+test("a raced step that keeps its job from being suspended is named", async () => {
+  const { result, hung, warnings, signal } = await withHungStep(async (step, run) => {
+    await Promise.race([step(), "fallback"]);
+    await run.sleep("nap", 0);
+  });
+  assert.match(warnings.join(), /can't be suspended while the step "quote" is open/);
+  hung.open("late");
+  await once(signal, "abort");
+  assert.equal(await result(), null);
+});
