@@ -1,3 +1,4 @@
+import { shareClass } from "./values/copies.js";
 import { type Duration, toMilliseconds } from "./values/durations.js";
 
 export { type ErrorCode, JobboardError, type Outcome } from "./values/error.js";
@@ -31,3 +32,7 @@ export class Suspended extends Error {
     super("the job is suspended");
   }
 }
+
+shareClass(Retry, "Retry");
+shareClass(Reject, "Reject");
+shareClass(Suspended, "Suspended");

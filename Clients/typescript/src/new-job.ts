@@ -1,5 +1,7 @@
-import { type StandardSchema, validated } from "./schema.js";
-import { defaultBoard } from "./values/environment.js";
+import { defaultBoard } from "./net/credentials.js";
+import type { JobOptions, StandardSchema, Validation } from "./options.js";
+import { shareClass } from "./values/copies.js";
+import { timestamp, toMilliseconds } from "./values/durations.js";
 import { invalid } from "./values/error.js";
 import { encode, parseJson, VALUE_BYTES } from "./values/json.js";
 import { shown } from "./values/text.js";
@@ -37,7 +39,8 @@ export class NewJob<Result = unknown> {
   readonly home: string | undefined;
   /** @internal An asynchronous schema's verdict, which must be awaited before the job is sent. */
   readonly check: Promise<unknown> | undefined;
-  readonly #text: string;
+  /** @internal Its name, options and details as JSON members. Other copies of the package read it too. */
+  readonly text: string;
   readonly #hook: string;
 
   /** @internal */
@@ -59,8 +62,8 @@ export class NewJob<Result = unknown> {
     this.isPlain = !task && Number(settings.fields.max_failures) > 0;
     this.home = home;
     this.check = verdict instanceof Promise || hook?.check ? handled(Promise.all([verdict, hook?.check])) : undefined;
-    this.#text = json === "null" ? settings.text : `${settings.text},"details":${json}`;
-    this.#hook = hook ? `,"on_trash":{${hook.#text}}` : "";
+    this.text = json === "null" ? settings.text : `${settings.text},"details":${json}`;
+    this.#hook = hook ? `,"on_trash":{${hook.text}}` : "";
   }
 
   /** @internal `uuid` and `trace` apply unless the job has its own. */
@@ -68,9 +71,11 @@ export class NewJob<Result = unknown> {
     const id = this.fields.uuid ?? uuid;
     const parent = this.fields.traceparent === undefined ? trace : this.fields.traceparent;
     const traced = parent ? `,"traceparent":${JSON.stringify(parent)}` : "";
-    return `{${id ? `"uuid":"${id}",` : ""}${this.#text}${traced}${this.#hook}}`;
+    return `{${id ? `"uuid":"${id}",` : ""}${this.text}${traced}${this.#hook}}`;
   }
 }
+
+shareClass(NewJob, "NewJob");
 
 /** @internal */
 export function checkedJob(job: unknown): NewJob {

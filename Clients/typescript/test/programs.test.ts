@@ -55,7 +55,7 @@ describe("programs", () => {
     assert.match((await worker).stdout, /^charged \S+\n$/);
   });
 
-  test("CommonJS can require the package", { skip: !("require_module" in process.features) }, async () => {
+  test("CommonJS can require the package", async () => {
     const program = 'console.log(typeof require("jobboard").App, typeof require("jobboard/testing").TestNode)';
     assert.equal((await execute(process.execPath, ["--input-type=commonjs", "-e", program])).stdout, "function function\n");
   });

@@ -1,3 +1,4 @@
+import { types } from "node:util";
 import { invalid } from "./error.js";
 import { shown } from "./text.js";
 
@@ -44,6 +45,6 @@ export function toMilliseconds(duration: Duration, what = "the duration"): numbe
 /** A time as the cluster takes it. Text is left for the cluster to read. */
 export function timestamp(time: Date | string, what: string): string {
   if (typeof time === "string") return time;
-  if (time instanceof Date && !Number.isNaN(time.getTime())) return time.toISOString();
+  if (types.isDate(time) && !Number.isNaN(time.getTime())) return time.toISOString();
   throw invalid(`${what} must be a valid Date, or text like "2027-01-05T09:00:00Z"; got ${shown(time)}`);
 }

@@ -1,3 +1,6 @@
+import { types } from "node:util";
+import { shareClass, sharedSet } from "./copies.js";
+
 /** Whether a failed request had an effect. After `unknown`, repeating it may apply it twice. */
 export type Outcome = "not_applied" | "applied" | "unknown";
 
@@ -53,6 +56,13 @@ export class JobboardError extends Error {
   }
 }
 
+shareClass(JobboardError, "JobboardError");
+
+/** Also true for the errors of another realm, as Node's own are under Jest. */
+export function isError(value: unknown): value is Error {
+  return value instanceof Error || types.isNativeError(value);
+}
+
 /** Reads the member `error` of an answer. */
 export function errorOf(error: { code: ErrorCode; message?: string; outcome?: Outcome }): JobboardError {
   const { code, message = code, outcome = "unknown", ...details } = error;
@@ -84,11 +94,11 @@ export function jobFailed(what: string, failure: unknown, details: object = {}):
   return new JobboardError("job_failed", `${what} ${fate}`, { details: { ...details, failure } });
 }
 
-const finals = new WeakSet<object>();
+const finals = sharedSet("finalErrors");
 
 /** Marks an error that every run would meet. If the handler lets it pass, the job is trashed. */
 export function final<E>(error: E): E {
-  if (error instanceof Error) finals.add(error);
+  if (isError(error)) finals.add(error);
   return error;
 }
 
@@ -102,5 +112,5 @@ export function withFinalErrors<T>(action: () => T): T {
 }
 
 export function isFinal(error: unknown): boolean {
-  return error instanceof Error && finals.has(error);
+  return isError(error) && finals.has(error);
 }

@@ -1,6 +1,7 @@
 // JSON that changes no value silently. Both directions leave the common case to the engine.
 
 import { randomUUID } from "node:crypto";
+import { types } from "node:util";
 import { invalid, JobboardError } from "./error.js";
 import { byteLength, messageOf } from "./text.js";
 
@@ -115,7 +116,7 @@ function write(value: unknown, path: (string | number)[], isExact: boolean): str
   const { toJSON } = value as { toJSON?: unknown };
   if (typeof toJSON === "function" && !ArrayBuffer.isView(value)) {
     if (isExact) throw refusal(kind, "; convert it, or give the task a schema that reads it back");
-    if (value instanceof Date && Number.isNaN(value.getTime())) throw refusal("an invalid Date");
+    if (types.isDate(value) && Number.isNaN(value.getTime())) throw refusal("an invalid Date");
     return inner("toJSON()", toJSON.call(value));
   }
   if (!isRecord(value)) throw refusal(kind, "; convert it to plain objects, arrays or text");

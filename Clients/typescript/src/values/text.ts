@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import { inspect } from "node:util";
-import { invalid } from "./error.js";
+import { invalid, isError } from "./error.js";
 
 const FAILURE_BYTES = 16 << 10;
 const BOARD = /^(?!\.\.?$)[A-Za-z0-9._-]{1,128}$/;
@@ -20,13 +20,13 @@ export function withoutTokens(text: string): string {
 }
 
 export function messageOf(error: unknown): string {
-  return error instanceof Error ? String(error.message) : typeof error === "string" ? error : shown(error);
+  return isError(error) ? String(error.message) : typeof error === "string" ? error : shown(error);
 }
 
 /** Anything that was thrown, with its stack and causes. Its other properties are left out, since they may hold secrets. */
 export function describe(error: unknown, depth = 0): string {
   try {
-    if (!(error instanceof Error)) return messageOf(error);
+    if (!isError(error)) return messageOf(error);
     const [head, stack] = [`${error.name}: ${error.message}`, String(error.stack ?? "")];
     const causes = [...(error instanceof AggregateError ? error.errors.slice(0, 3) : []), error.cause];
     const known = depth < 4 ? causes.filter((cause) => cause !== undefined) : [];

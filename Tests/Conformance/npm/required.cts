@@ -1,0 +1,3 @@
+import jobboard = require("jobboard");
+
+export const library = jobboard;
