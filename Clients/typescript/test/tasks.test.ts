@@ -37,7 +37,7 @@ describe("on a test node", () => {
       await assert.rejects(year.post({ day: "never" }), hasCode("invalid_argument", /day: not a day/));
       const good = await year.post({ day: new Date("2027-01-05") });
       const trashed = await app.postAll([app.job("year", {}), follow.job(), call.job()]);
-      const ofOtherCode = await app.post("year", {}, { maxFailures: 20 });
+      const ofOtherCode = await app.task("year").post({});
       await board.runUntilIdle();
       assert.equal(await good.result({ timeout: 0 }), 2027);
       for (const job of trashed) await assert.rejects(job.result({ timeout: 0 }), hasCode("job_failed", /not a day/));

@@ -5,11 +5,12 @@
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import { setImmediate } from "node:timers";
+import { types } from "node:util";
 import type { Answers } from "../net/wire.js";
 import type { NewJob } from "../new-job.js";
 import type { StepOptions, WaitOptions } from "../run.js";
 import { type Duration, timestamp, toMilliseconds } from "../values/durations.js";
-import { final, hasCode, invalid, JobboardError, jobFailed, withFinalErrors } from "../values/error.js";
+import { final, hasCode, invalid, isError, JobboardError, jobFailed, withFinalErrors } from "../values/error.js";
 import { newJobId } from "../values/ids.js";
 import { encode, members, parseJson } from "../values/json.js";
 import { checkedName, checkKeys, failureText, messageOf, shown } from "../values/text.js";
@@ -89,7 +90,7 @@ export class Workflow {
           this.#journal.release(name);
           throw error;
         }
-        const kept = { type: error instanceof Error ? error.constructor.name : "Error", message: failureText(messageOf(error)) };
+        const kept = { type: isError(error) ? error.constructor.name : "Error", message: failureText(messageOf(error)) };
         throw stepFailed(name, await this.#store(name, "error", kept), { cause: error });
       } finally {
         this.open.delete(step);
@@ -103,7 +104,7 @@ export class Workflow {
     const wait = this.#beginWait(() => {
       const name = this.#numbered(given);
       return this.#waitOf("sleep", [name], () => {
-        const end = time instanceof Date ? { until: timestamp(time, "the time") } : { delay_ms: toMilliseconds(time) };
+        const end = types.isDate(time) ? { until: timestamp(time, "the time") } : { delay_ms: toMilliseconds(time) };
         this.#journal.reserve(name);
         return newStep(name, "sleep", members(this.#host.skipped.sleeps ? { delay_ms: 0 } : end));
       });
