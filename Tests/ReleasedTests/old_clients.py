@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from releases import ROOT, unpack
-from toolchains import attempt, share_tools
+from toolchains import TOOLS, attempt, output, share_tools
 
 #: For each test's id, its outcome and the text of its failure or skip.
 Outcomes = dict[str, tuple[str, str]]
@@ -109,6 +109,8 @@ def run_typescript(tree: Path, commit: str, logs: Path) -> Outcomes:
     built = attempt(tree / "Scripts/check-typescript", "build")
     outcome = "failed" if built.returncode else "passed"
     outcomes = {f"{prefix}/manual and example::compiles": (outcome, built.stdout + built.stderr)}
+    # The release's script knows only the ES modules, but its tests are to see the whole package.
+    output("env", f"NODE_PATH={TOOLS}", "node", tree / TYPESCRIPT / "build.mjs", "--no-check")
     unpack(commit, tree, f"{TYPESCRIPT}/test")
     outcomes |= compiler_outcomes(tree / TYPESCRIPT / "test", prefix)
     for source in sorted(tree.glob(f"{TYPESCRIPT}/test/*.test.ts")):
