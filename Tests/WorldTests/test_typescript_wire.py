@@ -14,7 +14,7 @@ HEAD = """// The cluster's answers, generated from a node's /openapi.json by Tes
 #: The operations whose answers the library reads, besides those that give a job or a schedule.
 OPERATIONS = (
     "claimFromBoards countJobs exchange getCaller keepSession listGroups listJobs listParents listSchedules listSteps "
-    "openExchangeSession openSession postJobs setGroupPolicy watchEvents"
+    "openExchangeSession openSession watchEvents"
 ).split()
 PRIMITIVES = {"string": "string", "integer": "number", "number": "number", "boolean": "boolean", "null": "null"}
 #: Stands for a space at which no line is broken.

@@ -1,6 +1,8 @@
 import { JobHandle } from "./handle.js";
 import { Settings } from "./job-settings.js";
 import { Link } from "./link.js";
+import type { CountQuery, GroupOptions, GroupPolicy, PauseOptions, ResumeOptions } from "./management.js";
+import { groupBody, pauseBody, resumeBody } from "./management.js";
 import { type BoardEvent, type Job, modelOf, type Schedule, type Stored } from "./models.js";
 import { WAIT_SLICE } from "./net/cluster.js";
 import type { Answers, WireSchedule } from "./net/wire.js";
@@ -139,6 +141,50 @@ export class App {
     yield* this.link.list<Job>(`${this.#path(board)}/jobs`, "jobs", conditions, signal, onLost);
   }
 
+  /** Counts a board's jobs. `COMPLETE` covers all that were ever consumed. With a `filter`, it reads those that are kept. */
+  async count(query: CountQuery = {}): Promise<number> {
+    const { state, filter, board, signal } = checkKeys(query, ["state", "filter", "board", "signal"]);
+    let total = 0;
+    if (filter) {
+      for await (const _job of this.jobs(query)) total++;
+      return total;
+    }
+    const path = `${this.#path(board)}/count`;
+    // The route takes only one state.
+    for (const each of new Set([state].flat())) {
+      total += (await this.link.send<Answers["countJobs"]>({ method: "GET", path, query: { state: each }, signal })).count;
+    }
+    return total;
+  }
+
+  /** Pauses claims or posts, on a board or for the jobs of one name. Running jobs go on. */
+  async pause(options: PauseOptions = {}): Promise<void> {
+    await this.#manage("pause", pauseBody(options), options);
+  }
+
+  /** Ends a pause. */
+  async resume(options: ResumeOptions = {}): Promise<void> {
+    await this.#manage("resume", resumeBody(options), options);
+  }
+
+  /** Limits each group that matches. `pattern` is a group's name, or a prefix followed by `*`. */
+  async setGroup(pattern: string, options: GroupOptions): Promise<void> {
+    await this.#manage("groups/set", groupBody(pattern, options), options);
+  }
+
+  /** Reads all limits that are set for a board's groups. */
+  async groupPolicies(options: BoardOptions = {}): Promise<GroupPolicy[]> {
+    const { board, signal } = checkKeys(options, ["board", "signal"]);
+    // Each page of groups has all policies.
+    const [path, query] = [`${this.#path(board)}/groups`, { limit: 1 }];
+    return modelOf((await this.link.send<Answers["listGroups"]>({ method: "GET", path, query, signal })).policies);
+  }
+
+  /** Deletes the limits that were set with this pattern. The jobs stay. Throws `not_found` if there are none. */
+  async deleteGroup(pattern: string, options: BoardOptions = {}): Promise<void> {
+    await this.#manage("groups/delete", JSON.stringify({ pattern }), checkKeys(options, ["board", "signal"]));
+  }
+
   /** Gives a board's events in order, each once, whichever node answers. Throws `compacted` if it falls too far behind. */
   async *watch(options: WatchOptions = {}): AsyncIterable<BoardEvent> {
     checkKeys(options, ["from", "kinds", "filter", "job", "board", "signal"]);
@@ -204,6 +250,10 @@ export class App {
 
   #job(name: string, details: unknown, options: JobOptions, others: string[] = []): NewJob {
     return new NewJob(new Settings(checkedName(name, "a job's name"), options, others), details, this.options.board);
+  }
+
+  #manage(route: string, body: string, { board, signal }: BoardOptions): Promise<unknown> {
+    return this.link.once(`${this.#path(board)}/${route}`, body, { signal });
   }
 
   #path(board: string | undefined): string {

@@ -1,4 +1,5 @@
 import type { Link } from "./link.js";
+import { type RestoreOptions, restoration } from "./management.js";
 import { type Job, modelOf, type Step } from "./models.js";
 import type { WireJob } from "./net/wire.js";
 import type { CallOptions, RepeatOptions } from "./options.js";
@@ -55,6 +56,18 @@ export class JobHandle<Result = unknown> {
   async cancel(options: CallOptions = {}): Promise<void> {
     const { signal } = checkKeys(options, ["signal"]);
     await this.#link.once(`${this.#path}/cancel`, "{}", { signal });
+  }
+
+  /** Returns the job from the trash to its board. Throws `not_trashed` if it isn't there. */
+  async restore(options: RestoreOptions = {}): Promise<void> {
+    const { route, body } = restoration(options);
+    await this.#link.once(`${this.#path}/${route}`, body, { signal: options.signal });
+  }
+
+  /** Deletes a trashed or complete job permanently. Throws `not_trashed` if it has not ended. */
+  async purge(options: CallOptions = {}): Promise<void> {
+    const { signal } = checkKeys(options, ["signal"]);
+    await this.#link.once(`${this.#path}/purge`, "{}", { signal });
   }
 
   /** Sends up to 64 KiB of JSON to the job's `waitFor`, now or later. Throws `unclaimable` if the job has ended. */

@@ -1,6 +1,7 @@
 export { App, type HandlesOf } from "./app.js";
 export { type ErrorCode, JobboardError, type Outcome, Reject, Retry, Suspended } from "./errors.js";
 export type { JobHandle } from "./handle.js";
+export type { CountQuery, GroupOptions, GroupPolicy, PauseOptions, Rate, RestoreOptions, ResumeOptions } from "./management.js";
 export type {
   BoardEvent,
   Book,

@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { type LostRange, modelOf } from "./models.js";
-import { Cluster, type Request, WAIT_SLICE } from "./net/cluster.js";
+import { automaticKey, Cluster, type Request, WAIT_SLICE } from "./net/cluster.js";
+import { defaultBoard } from "./net/credentials.js";
 import { Exchange } from "./net/exchange.js";
 import { Repeat } from "./net/operation.js";
 import type { Answers } from "./net/wire.js";
@@ -138,7 +139,11 @@ export class Link {
   }
 
   /** A write under an idempotency key. The cluster has room for few of those. */
-  async once<Answer>(path: string, body: string, { signal, idempotencyKey: key = randomUUID() }: RepeatOptions): Promise<Answer> {
+  async once<Answer>(
+    path: string,
+    body: string,
+    { signal, idempotencyKey: key = automaticKey() }: RepeatOptions,
+  ): Promise<Answer> {
     if (typeof key !== "string" || !/^[!-~]{1,128}$/.test(key)) {
       throw invalid("an idempotency key must have 1 to 128 visible ASCII characters");
     }

@@ -1,3 +1,4 @@
+import { randomUUID } from "node:crypto";
 import type { AppOptions, Logger } from "../options.js";
 import { toMilliseconds } from "../values/durations.js";
 import { variable } from "../values/environment.js";
@@ -17,6 +18,11 @@ export const WAIT_SLICE = 2000;
 /** How long the addresses get to say which cluster they belong to, and the least for the rest once that is settled. */
 const [SURVEY_TIME, SURVEY_GRACE] = [1000, 50];
 const SURVEY_INTERVAL = 15_000;
+
+/** The cluster keeps keys with this prefix apart, so that they don't displace those that users give. */
+export function automaticKey(): string {
+  return `auto-${randomUUID()}`;
+}
 
 /** It is repeated until there is an answer, so it must be safe to repeat or have a `key`. */
 export interface Request {

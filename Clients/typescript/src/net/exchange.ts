@@ -1,11 +1,10 @@
 // Posts, signals, claims and endings are the operations of exchanges, which the cluster applies once however often they are sent.
 
-import { randomUUID } from "node:crypto";
 import { clearImmediate, setImmediate } from "node:timers";
 import { errorOf, hasCode, isTransient, JobboardError } from "../values/error.js";
 import { after, backoff, now } from "../values/time.js";
 import { ignore } from "../values/waiting.js";
-import type { Cluster, Request } from "./cluster.js";
+import { automaticKey, type Cluster, type Request } from "./cluster.js";
 import { Numbering, type Sequence } from "./numbering.js";
 import { Operation, type Receiver, Repeat } from "./operation.js";
 import type { Answers, WireOutcome } from "./wire.js";
@@ -183,7 +182,7 @@ export class Exchange {
     request.isKeyOptional = !has(Repeat.Harmful, Repeat.KeyedHarmful);
     // Many busy workers could use up the cluster's keys.
     const isFrugal = numbering.isRefused(time) && batch.every((operation) => operation.repeat === Repeat.Fenced);
-    if (!request.isKeyOptional || !(isFrugal || shunsKey)) request.key = randomUUID();
+    if (!request.isKeyOptional || !(isFrugal || shunsKey)) request.key = automaticKey();
     return undefined;
   }
 

@@ -17,8 +17,6 @@ export interface Answers {
   listSteps: { steps: WireStep[]; cursor: string | null; total: number };
   openExchangeSession: { session: string; ttl_ms: number };
   openSession: { token: string; session: number; who: string; ttl_ms: number; expires_in_ms: number };
-  postJobs: { jobs: WireJob[] } | WireJob;
-  setGroupPolicy: { policies: WireGroupPolicy[] };
   watchEvents: { events: WireEvent[]; next: number; cursor: string };
 }
 

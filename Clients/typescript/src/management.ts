@@ -1,0 +1,132 @@
+// The options of the calls that manage jobs, boards and groups, and the bodies of their requests.
+
+import type { BoardOptions, CallOptions, JobQuery } from "./options.js";
+import { type Duration, timestamp, toMilliseconds } from "./values/durations.js";
+import { invalid } from "./values/error.js";
+import { encode } from "./values/json.js";
+import { checkKeys, shown } from "./values/text.js";
+
+/** Which jobs `App.count` counts. */
+export type CountQuery = Pick<JobQuery, "state" | "filter" | "board" | "signal">;
+
+/** The options of `JobHandle.restore`. Once the job's `onTrash` has fired, it needs one of the last three. */
+export interface RestoreOptions extends CallOptions {
+  /** Also restore the jobs that were trashed because of this one. */
+  withDependants?: boolean | undefined;
+  /** Drop this step and all later ones. */
+  fromStep?: string | undefined;
+  /** Drop all steps and the checkpoint. */
+  afresh?: boolean | undefined;
+  /** Keep all steps. */
+  keepSteps?: boolean | undefined;
+}
+
+/** What `App.resume` resumes. */
+export interface ResumeOptions extends BoardOptions {
+  /** End the pause of this job name, instead of the board's. */
+  name?: string | undefined;
+  /** Default: true. */
+  posts?: boolean | undefined;
+  /** Default: true. */
+  claims?: boolean | undefined;
+}
+
+/** What `App.pause` pauses, and for how long. */
+export interface PauseOptions extends BoardOptions {
+  /** Only jobs of this name. */
+  name?: string | undefined;
+  /** Refuse posts with `paused`. Default: false. */
+  posts?: boolean | undefined;
+  /** Let no job be claimed. Default: true. */
+  claims?: boolean | undefined;
+  /** For the people who find the pause. */
+  reason?: string | undefined;
+  /** When the pause ends. Default: at `resume`. */
+  until?: Date | string | undefined;
+  /** How long the pause lasts; instead of `until`. */
+  duration?: Duration | undefined;
+}
+
+/** At most `count` claims in each period. */
+export interface Rate {
+  /** The claims in each period. */
+  count: number;
+  /** The period. */
+  per: Duration;
+  /** The claims at once after a quiet time. Default: 1, or 50 ms worth if that is more. */
+  burst?: number | undefined;
+}
+
+/** The limits that `App.setGroup` gives each group. Omitted ones stay as they are. */
+export interface GroupOptions extends BoardOptions {
+  /** How many of its jobs can be claimed at once. */
+  running?: number | undefined;
+  /** Up to 3 limits on how often its jobs are claimed. To remove them all, use `reset`. */
+  rates?: readonly Rate[] | undefined;
+  /** Its share of claims, compared with other busy groups. Default: 1. */
+  weight?: number | undefined;
+  /** With `fifo`, only its oldest job can be claimed. Default: `ready`. */
+  order?: "ready" | "fifo" | undefined;
+  /** How many unclaimed and claimed jobs it can have. */
+  maxJobs?: number | undefined;
+  /** Remove the omitted limits. */
+  reset?: boolean | undefined;
+}
+
+/** The limits of the groups that match a pattern. `GroupOptions` describes them. */
+export interface GroupPolicy {
+  /** A group's name, or a prefix followed by `*`. */
+  pattern: string;
+  running?: number;
+  rates?: { count: number; perMs: number; burst?: number }[];
+  weight?: number;
+  order?: "ready" | "fifo";
+  maxJobs?: number;
+}
+
+/** Unlike `JSON.stringify`, it doesn't turn `NaN` into null, which would count as omitted. */
+const bodyOf = (fields: object) => encode(fields, "the options");
+
+/** @internal */
+export function restoration(options: RestoreOptions): { route: string; body: string } {
+  checkKeys(options, ["withDependants", "fromStep", "afresh", "keepSteps", "signal"]);
+  const { withDependants, fromStep, afresh, keepSteps } = options;
+  const steps = { from_step: fromStep ?? undefined, afresh: afresh || undefined, keep_steps: keepSteps || undefined };
+  const choices = Object.values(steps).filter((choice) => choice !== undefined).length;
+  if (choices > 1) throw invalid("pass only one of fromStep, afresh and keepSteps");
+  if (choices === 0) return { route: withDependants ? "restore-with-dependants" : "restore", body: "{}" };
+  return { route: "restore-steps", body: bodyOf({ ...steps, with_dependants: withDependants || undefined }) };
+}
+
+/** @internal */
+export function pauseBody(options: PauseOptions): string {
+  checkKeys(options, ["name", "posts", "claims", "reason", "until", "duration", "board", "signal"]);
+  const { name, posts = false, claims = true, reason, until, duration } = options;
+  return bodyOf({
+    in: posts,
+    out: claims,
+    name,
+    reason,
+    until: until === undefined ? undefined : timestamp(until, "until"),
+    for_ms: duration === undefined ? undefined : toMilliseconds(duration, "duration"),
+  });
+}
+
+/** @internal */
+export function resumeBody(options: ResumeOptions): string {
+  const { name, posts = true, claims = true } = checkKeys(options, ["name", "posts", "claims", "board", "signal"]);
+  return bodyOf({ in: posts, out: claims, name });
+}
+
+/** @internal */
+export function groupBody(pattern: string, options: GroupOptions): string {
+  checkKeys(options, ["running", "rates", "weight", "order", "maxJobs", "reset", "board", "signal"]);
+  const { running, rates, weight, order, maxJobs, reset } = options;
+  if (rates !== undefined && !Array.isArray(rates)) throw invalid(`rates must be an array; got ${shown(rates)}`);
+  return bodyOf({ pattern, running, rates: rates?.map(rateFields), weight, order, max_jobs: maxJobs, reset });
+}
+
+function rateFields(rate: Rate): object {
+  const { count, per, burst } = checkKeys(rate, ["count", "per", "burst"]);
+  return { count, per_ms: toMilliseconds(per, "per"), burst };
+}
