@@ -18,7 +18,8 @@ function write(path, text) {
 }
 
 function asCommonJS(text, target) {
-  return ts.transpileModule(text, { compilerOptions: { target, module: ts.ModuleKind.CommonJS, esModuleInterop: true } }).outputText;
+  const compilerOptions = { target, module: ts.ModuleKind.CommonJS, esModuleInterop: true };
+  return ts.transpileModule(text, { compilerOptions }).outputText;
 }
 
 /** `#private` ties a type to one file, so that no other copy's task or job would fit. A marker keeps only look-alikes out. */

@@ -12,10 +12,10 @@ FILE = Path(__file__).resolve().parents[2] / "Clients/typescript/src/net/wire.ts
 HEAD = """// The cluster's answers, generated from a node's /openapi.json by Tests/WorldTests/test_typescript_wire.py. Don't edit.
 // biome-ignore-all format: The members are packed, to keep the file short."""
 #: The operations whose answers the library reads, besides those that give a job or a schedule.
-OPERATIONS = (
-    "claimFromBoards countJobs exchange getCaller keepSession listGroups listJobs listParents listSchedules listSteps "
-    "openExchangeSession openSession watchEvents"
-).split()
+OPERATIONS = [
+    "claimFromBoards", "countJobs", "exchange", "getCaller", "keepSession", "listGroups", "listJobs", "listParents",
+    "listSchedules", "listSteps", "openExchangeSession", "openSession", "watchEvents",
+]
 PRIMITIVES = {"string": "string", "integer": "number", "number": "number", "boolean": "boolean", "null": "null"}
 #: Stands for a space at which no line is broken.
 GLUE = "\0"

@@ -120,7 +120,7 @@ async function main(): Promise<void> {
       end("silent");
       request.destroy();
     };
-    const limit = setTimeout(giveUp, Math.min(ttl, 10_000));
+    const limit = setTimeout(giveUp, Math.min(ttl, 10000));
     request.on("error", () => end("failed")).end();
   }
 

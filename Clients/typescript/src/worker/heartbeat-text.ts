@@ -31,7 +31,7 @@ clearTimeout(limit); if (session !== orders?.session) return; if (status === 200
 else if (status !== "silent" && isOwed && triesLeft > 0) beat(triesLeft - 1); };
 const request = (isSecure ? https : http).request(\`\${url}/v1/sessions/\${session}\`, options, (response) => {
 response.on("error", () => { }).resume(); end(response.statusCode, "jobboard-sick" in response.headers); });
-const giveUp = () => { end("silent"); request.destroy(); }; const limit = setTimeout(giveUp, Math.min(ttl, 10_000));
+const giveUp = () => { end("silent"); request.destroy(); }; const limit = setTimeout(giveUp, Math.min(ttl, 10000));
 request.on("error", () => end("failed")).end(); } function beatIfDue() {
 if (orders && performance.now() - confirmed >= orders.ttl / 4) beat(orders.urls.length - 1); }
 parentPort?.on("message", (given) => { const isNew = given?.session !== orders?.session; orders = given; if (!isNew) return;
