@@ -9,8 +9,7 @@ from typing import Any
 from SecurityTests.secure import Cluster
 
 FILE = Path(__file__).resolve().parents[2] / "Clients/typescript/src/net/wire.ts"
-HEAD = """// The cluster's answers, generated from a node's /openapi.json by Tests/WorldTests/test_typescript_wire.py. Don't edit.
-// biome-ignore-all format: The members are packed, to keep the file short."""
+HEAD = "// The cluster's answers, generated from /openapi.json by Tests/WorldTests/test_typescript_wire.py. Don't edit."
 #: The operations whose answers the library reads, besides those that give a job or a schedule.
 OPERATIONS = [
     "claimFromBoards", "countJobs", "exchange", "getCaller", "keepSession", "listGroups", "listJobs", "listParents",

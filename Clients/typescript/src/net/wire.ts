@@ -1,5 +1,4 @@
-// The cluster's answers, generated from a node's /openapi.json by Tests/WorldTests/test_typescript_wire.py. Don't edit.
-// biome-ignore-all format: The members are packed, to keep the file short.
+// The cluster's answers, generated from /openapi.json by Tests/WorldTests/test_typescript_wire.py. Don't edit.
 
 /** By the id of the operation. */
 export interface Answers {
