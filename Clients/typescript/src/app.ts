@@ -22,7 +22,8 @@ import type {
 import { post, postAll } from "./posting.js";
 import { type Rules, rulesOf } from "./rules.js";
 import type { Handler, Middleware } from "./run.js";
-import { type Rules, Task } from "./task.js";
+import type { StandardSchema } from "./schema.js";
+import { Task } from "./task.js";
 import { shareClass } from "./values/copies.js";
 import { toMilliseconds } from "./values/durations.js";
 import { invalid, withFinalErrors } from "./values/error.js";

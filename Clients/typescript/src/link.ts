@@ -1,7 +1,5 @@
-import { randomUUID } from "node:crypto";
 import { type LostRange, modelOf } from "./models.js";
 import { automaticKey, Cluster, type Request, WAIT_SLICE } from "./net/cluster.js";
-import { defaultBoard } from "./net/credentials.js";
 import { Exchange } from "./net/exchange.js";
 import { Repeat } from "./net/operation.js";
 import type { Answers } from "./net/wire.js";

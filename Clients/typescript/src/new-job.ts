@@ -1,7 +1,6 @@
-import { defaultBoard } from "./net/credentials.js";
-import type { JobOptions, StandardSchema, Validation } from "./options.js";
+import { type StandardSchema, validated } from "./schema.js";
 import { shareClass } from "./values/copies.js";
-import { timestamp, toMilliseconds } from "./values/durations.js";
+import { defaultBoard } from "./values/environment.js";
 import { invalid } from "./values/error.js";
 import { encode, parseJson, VALUE_BYTES } from "./values/json.js";
 import { shown } from "./values/text.js";

@@ -1,11 +1,13 @@
 import type { JobHandle } from "./handle.js";
-import { NewJob, Settings } from "./new-job.js";
-import type { CallOptions, JobOptions, StandardSchema, TaskOptions } from "./options.js";
-import type { Handler } from "./run.js";
+import { Settings } from "./job-settings.js";
+import type { Link } from "./link.js";
+import { NewJob } from "./new-job.js";
+import type { AppOptions, CallOptions, JobOptions, TaskOptions } from "./options.js";
+import { post } from "./posting.js";
+import type { StandardSchema } from "./schema.js";
 import { shareClass } from "./values/copies.js";
-import { toMilliseconds } from "./values/durations.js";
-import { invalid, withFinalErrors } from "./values/error.js";
-import { checkedName, checkKeys, shown } from "./values/text.js";
+import { withFinalErrors } from "./values/error.js";
+import { checkedName } from "./values/text.js";
 
 /** The cluster refuses a `maxRun` of over 100 years. */
 const LONGEST_RUN = 3e12;
