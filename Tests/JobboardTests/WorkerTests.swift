@@ -261,8 +261,8 @@ import WireFormat
         try await clock.waitForSleep(of: Self.retries)
         clock.advance(by: .seconds(301))
         try await running.next().answer(full)
-        // With the steps, and without them.
-        for _ in 0..<2 { try await running.next().answer(.outcome(.refused(JobboardError(.tooLarge, "large")))) }
+        // The checkpoint with its steps and without them, and then a step.
+        for _ in 0..<3 { try await running.next().answer(.outcome(.refused(JobboardError(.tooLarge, "large")))) }
         let consume = Command.consume(credential, result: [49], followUps: [])
         let both = [try #require(await running.requests.next()), try #require(await running.requests.next())]
         #expect(both.contains { if case .claimNext = $0.command?.command { true } else { false } })

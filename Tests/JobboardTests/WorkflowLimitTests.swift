@@ -60,6 +60,27 @@ import Testing
         #expect(bench.notes.all == ["render"])
     }
 
+    @Test func `a handler whose large follow-up lacks a dependency runs once`() async throws {
+        let parent = NewJob(name: "parent")
+        bench.worker.register("large") { [notes = bench.notes] (_: Context) -> JobboardWorker.Verdict in
+            notes.add("run")
+            var next = NewJob(name: "next")
+            next.details = Array("\"\(String(repeating: "x", count: 70_000))\"".utf8)
+            next.after = [parent.id]
+            return .consume(followUps: [next])
+        }
+        var job = NewJob(name: "large")
+        job.maxFailures = 1
+        let id = try await bench.board.post(job).job.id
+        try await bench.working { () -> Void in
+            #expect(try await bench.ended(id).state == .trashed)
+            _ = try await bench.board.post(parent)
+            try await bench.board.restore(id)
+            #expect(try await bench.ended(id).state == .complete)
+        }
+        #expect(bench.notes.all == ["run"])
+    }
+
     @Test func `a recorded step wins over the checkpoint's, and a save leaves it out`() async throws {
         let id = try await bench.post { (context: Context) -> Int in
             let (old, both) = (try await context.step("old") { 0 }, try await context.step("both") { 0 })

@@ -45,6 +45,9 @@ final class StepStore: Sendable {
 
     func offset(of name: String) -> Int? { offsets[Array(name.utf8)] }
 
+    /// A `SavedOutcome` that didn't fit into the checkpoint.
+    var refusedOutcome: [UInt8]? { offset(of: SavedOutcome.step).map { steps[$0].value } }
+
     /// Takes the name for this run, and returns the step that an earlier run has recorded under it.
     func begin(_ name: String, _ kind: JobStep.Kind) throws -> JobStep? {
         let isNew: Bool = state.withLockedValue { $0.names.insert(Array(name.utf8)).inserted }

@@ -85,11 +85,13 @@ extension JobLoop {
 
     /// Sends the outcome until its quota has space, or the claim ends.
     func hold(_ outcome: SavedOutcome, of job: Job, _ session: HeldSession) async {
-        await withTaskGroup(of: Void.self) { group in
-            group.addTask { _ = await carryOut(.hold(outcome), job) }
-            group.addTask { _ = await session.end(of: job.fence ?? 0) }
-            await group.next()
-            group.cancelAll()
+        await withTaskGroup(of: Bool.self) { group in
+            group.addTask {
+                _ = await carryOut(.hold(outcome), job)
+                return true
+            }
+            group.addTask { await session.end(of: job.fence ?? 0)?.isCertain ?? true }
+            for await isOver in group where isOver { group.cancelAll() }
         }
     }
 
@@ -102,7 +104,7 @@ extension JobLoop {
 
     /// Runs the handler, cancels it at its timeout, and waits until it has returned.
     private func runHandler(_ claim: JobboardWorker.Context) async -> Part {
-        if let saved = claim.checkpoints.outcome { return Self.replay(saved) }
+        if let saved = claim.checkpoints.outcome ?? claim.steps.refusedOutcome { return Self.replay(saved) }
         guard let timeout = options.timeout else { return await callHandler(claim) }
         return await withTaskGroup(of: Part.self, returning: Part.self) { group in
             group.addTask { await callHandler(claim) }

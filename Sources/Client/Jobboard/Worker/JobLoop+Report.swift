@@ -176,7 +176,7 @@ extension JobLoop {
                     suspendingFor: number == plan.requests.count - 1 ? plan.wait : nil, board: job.board, timeout: nil)
             }
         case .postpone(let outcome, let checkpoints, let refusal):
-            try await checkpoints.save(outcome: outcome.json)
+            try await save(outcome.json, of: job, in: checkpoints)
             try await perform(.verdict(.abandon(failure: "\(refusal); the outcome is saved for the next attempt")), job)
         case .hold(let outcome):
             try await perform(.verdict(.consume(resultJSON: outcome.result, followUps: outcome.followUps)), job)
@@ -187,6 +187,17 @@ extension JobLoop {
             _ = try await trashing.trash(
                 job.id, worker: worker, fence: fence, reason: Self.shortened(reason), board: job.board, timeout: nil)
             logger.warning("job trashed", metadata: ["jobboard.job": "\(job.id)", "jobboard.reason": "\(reason)"])
+        }
+    }
+
+    /// In the checkpoint, or else in a step, which has more room. Throws `too_large` if neither takes it.
+    private func save(_ outcome: [UInt8], of job: Job, in checkpoints: CheckpointStore) async throws(JobboardError) {
+        do throws(JobboardError) {
+            try await checkpoints.save(outcome: outcome)
+        } catch {
+            guard error.code == .tooLarge else { throw error }
+            guard let refusal = await record([NewStep(SavedOutcome.step, .value(outcome))], of: job) else { return }
+            throw refusal.isRetriable ? refusal : error
         }
     }
 

@@ -4,6 +4,9 @@ import WireFormat
 /// The outcome of a handler that the cluster has refused for now. It waits in the job's checkpoint, so that the next attempt only
 /// has to report it. The Python worker stores the same form: `{"result": RESULT, "post": [JOB]}`.
 package struct SavedOutcome: Sendable, Equatable {
+    /// The step that holds one that is too large for the checkpoint.
+    static let step = "$refused outcome"
+
     package var result: [UInt8]?
     package var followUps: [NewJob]
 
