@@ -83,13 +83,20 @@ def test_the_data_of_named_rows_becomes_details(shell, client, text, details):
     [
         ("", '{"name":"delete-account","details":{}}', '{"name":"welcome","details":{}}'),
         ("", '{"max_failures":3}', '{"name":"welcome","max_failures":3}'),
-        ("Name,details\n", "delete-account,{}", "welcome,{}"),
+        ("", '{"Name":"Ada","name":"delete-account","details":{}}', '{"Name":"welcome","maxFailures":3,"delay":"5m"}'),
+        ("Name,details\n", "delete-account,{}", "welcome,"),
     ],
 )
 def test_a_row_that_is_plainly_another_job_is_refused(shell, client, header, own, other):
     text = f"{header}{other}\n{own}\n".encode()
     assert 'a job called "welcome"' in shell("post", "delete-account", "--from", "-", "--skip-bad", "bad", stdin=text, status=4)
     assert (shell.folder / "bad").read_text() == f"{header}{other}\n" and client.count() == 1
+
+
+def test_a_row_with_everyday_words_or_other_keys_is_data(shell, client):
+    for text in ("name,delay\nAda,5m", '{"name": "Ada", "sku": 1, "details": {"colour": "red"}}'):
+        shell("post", "welcome", "--from", "-", stdin=text.encode())
+    assert [job.details["name"] for job in client.jobs()] == ["Ada", "Ada"]
 
 
 def test_the_ids_of_posts_tell_workers_that_no_task_has_checked_them(shell, client):

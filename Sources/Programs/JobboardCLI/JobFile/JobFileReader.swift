@@ -159,6 +159,6 @@ struct JobFileReader: ~Copyable {
         } catch {
             throw JobboardError(.invalidArgument, "invalid JSON: \(error.message)")
         }
-        return try rules.job(value, of: text, hasOwnData: table?.detailColumns.isEmpty == false)
+        return try rules.job(value, of: text, titles: table?.titles)
     }
 }

@@ -84,6 +84,8 @@ struct JobTable {
         Spelling.word(String(decoding: cell.trimmingPrefix([0xef, 0xbb, 0xbf]), as: UTF8.self))
     }
 
+    var titles: [String] { header.cells.map { String(decoding: $0, as: UTF8.self) } }
+
     /// The titles of the columns that go into the details.
     var detailColumns: [String] { columns.compactMap { if case .detail(let title) = $0 { title } else { nil } } }
 

@@ -11,7 +11,9 @@ struct RowRules: Sendable {
 
     private static let optionKeys = Set(JobField.inputs.map(\.key) + ["board"])
     private static let knownKeys = Set(JobField.all.map(\.key))
-    private static let jobOnlyKeys = optionKeys.filter { $0 == "details" || $0.contains("_") && $0 != "not_before" }
+    private static let jobWords = Set(knownKeys.union(optionKeys).map(letters))
+    private static let jobOnlyWords = Set(
+        optionKeys.filter { $0 == "details" || $0.contains("_") && $0 != "not_before" }.map(letters))
     private static let mostNotedKeys = 30
 
     /// The name of all jobs; nil if each has its own.
@@ -24,13 +26,13 @@ struct RowRules: Sendable {
         (self.name, self.isAllDetails, self.defaults) = (name, isAllDetails, defaults)
     }
 
-    /// `hasOwnData`: its details come from a table's further columns.
-    mutating func job(_ row: JSONValue, of text: [UInt8], hasOwnData: Bool = false) throws(JobboardError) -> FiledJob {
+    /// `titles`: the header of the row's table.
+    mutating func job(_ row: JSONValue, of text: [UInt8], titles: [String]? = nil) throws(JobboardError) -> FiledJob {
         var (row, text, data) = (row, text, [UInt8]())
         if isAllDetails {
             (data, text) = (Array(text[row.range]), Array("{}".utf8))
         } else if name != nil, let members = row.members, !Self.isListed(members) {
-            if !hasOwnData, let other = otherJob(in: members) {
+            if let other = otherName(in: members), Self.arePlainlyOfJob(titles ?? members.map(\.name)) {
                 throw JobboardError(
                     .invalidArgument,
                     "this is a job called \"\(other)\", not \"\(name ?? "")\"; if the rows are all data, pass --as-details")
@@ -68,13 +70,19 @@ struct RowRules: Sendable {
         ["uuid", "state", "claims"].allSatisfy { key in members.contains { $0.name == key } }
     }
 
-    /// The row's own name, if that differs and the row is plainly a job: all its keys are a job's, and one is no everyday word.
-    private func otherJob(in members: [JSONValue.Member]) -> String? {
-        guard let own = members.first(where: { Spelling.word($0.name) == "name" }), let other = own.value.string, other != name
-        else { return nil }
-        let keys = members.map(\.name).filter { $0 != own.name }
-        return keys.allSatisfy(Self.knownKeys.contains) && keys.contains(where: Self.jobOnlyKeys.contains) ? other : nil
+    private func otherName(in members: [JSONValue.Member]) -> String? {
+        let own = members.first { $0.name == "name" } ?? members.first { Self.letters($0.name) == "name" }
+        return own?.value.string.flatMap { $0 == name ? nil : $0 }
     }
+
+    /// All keys are a job's, in any spelling, and one is no everyday word.
+    private static func arePlainlyOfJob(_ keys: [String]) -> Bool {
+        let words = keys.map(letters).filter { !$0.isEmpty }
+        return words.allSatisfy { jobWords.contains($0) || jobWords.contains($0 + "ms") }
+            && words.contains(where: jobOnlyWords.contains)
+    }
+
+    private static func letters(_ key: String) -> String { Spelling.word(key).filter { $0 != "_" } }
 
     /// Keys that only the board sets, such as `owner`, are ignored in a job, but are data beside other data.
     private mutating func dataKeys(of members: [JSONValue.Member]) -> Set<String> {
