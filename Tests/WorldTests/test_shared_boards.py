@@ -66,3 +66,10 @@ def test_automatic_keys_are_counted_apart_and_survive_a_restore(tmp_path):
         cluster.succeed("restore-backup", tmp_path / "backup", *cluster.serve_arguments(1)[1:])
         cluster.start()
         assert [post(cluster, key) for key in keys] == uuids and used(cluster) == 3
+
+
+def test_an_exchange_has_room_for_the_largest_claim_but_not_for_two(client):
+    boards = [{"board": f"{client.board}-{n}"} for n in range(16)]
+    claim = {"action": "claim_next", "boards": boards, "names": [f"仕事の名前{n}" for n in range(1024)]}
+    assert answer(client.urls[0], "/v1/exchange", {"who": "w", "operations": [claim]}) == {"jobs": []}
+    assert ask(client.urls[0], "/v1/exchange", {"who": "w", "operations": [claim, claim]}).status == 413

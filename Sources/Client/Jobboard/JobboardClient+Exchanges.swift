@@ -11,13 +11,14 @@ extension JobboardClient {
     package func exchange(
         _ operations: [Command], as number: CallerNumber? = nil, timeout: Duration? = nil
     ) async throws(JobboardError) -> [Outcome] {
-        func send(_ operations: [Command]) async -> Reply {
-            await ask(number.map { .numbered(.exchange(operations), $0) } ?? .write(.exchange(operations)), timeout: timeout)
+        func work(_ operations: [Command]) -> Work {
+            number.map { .numbered(.exchange(operations), $0) } ?? .write(.exchange(operations))
         }
-        var reply = await send(operations)
+        var reply = await ask(work(operations), timeout: timeout)
         // A leader of an earlier version refuses the whole exchange for such a claim.
         if case .failed(let error) = reply, error.code == .unsupported, operations.contains(where: \.claimsNames) {
-            reply = await send(operations.map { $0.claimsNames ? .refusing(.namesNeedFormatFive) : $0 })
+            let decodable = operations.map { $0.claimsNames ? .refusing(.namesNeedFormatFive) : $0 }
+            reply = await ask(work(decodable), replacing: work(operations), timeout: timeout)
         }
         guard case .exchanged(var outcomes) = try reply.outcome(), outcomes.count == operations.count else {
             throw Self.unexpectedResponse

@@ -30,7 +30,8 @@ extension BoardMachine {
             let operation = operations[offset]
             let applied = operate(operation, &claims, events: &events)
             let isBrief = applied.isPlainPost(operation)
-            room.answer -= isBrief ? Self.briefBytes : answerBytes(of: applied) + operation.searchCost
+            room.answer -=
+                isBrief ? Self.briefBytes : answerBytes(of: applied) + operation.searchCost * (1 + applied.claimedCount)
             // The exchange is answered once, so a claim that found nothing stays without a job.
             let retained = retained(of: applied) ?? .done
             room.kept -= retained.cost
@@ -145,14 +146,17 @@ extension BoardMachine {
 
 extension Command {
     /// Each name is a search among steps or jobs. Counting those as bytes of the answer bounds the work of an exchange.
+    /// A claim searches once more for each job that it gets.
     fileprivate var searchCost: Int {
-        if case .claimNext(let want) = self { return 32 * want.namesEffort }
+        if case .claimNext(let want) = self { return 6 * want.namesEffort }
         guard case .workflow(.record(let want)) = self else { return 0 }
         return 64 * (want.steps.count + (want.wait?.names.count ?? 0))
     }
 }
 
 extension Applied {
+    fileprivate var claimedCount: Int { if case .claimed(_, let others) = self { 1 + others.count } else { 0 } }
+
     /// Whether the poster can build the jobs from what it sent.
     fileprivate func isPlainPost(_ command: Command) -> Bool {
         guard case .posted = self, case .post(_, let jobs) = command else { return false }

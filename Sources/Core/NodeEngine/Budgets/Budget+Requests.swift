@@ -30,7 +30,7 @@ extension Budget {
 
     package static let parkedBytes = Budget(
         "parked_bytes", per: .node, 64 << 20, .bytes, meaning: "Memory used by parked claims, waits and watches.",
-        whenExceeded: "The request is refused as `overloaded`.")
+        whenExceeded: "The request is refused as `overloaded`; a claim with `names` already at half of it.")
 
     package static let pendingReads = Budget(
         "pending_reads", per: .node, 100_000, .count,

@@ -28,7 +28,10 @@ extension Engine {
         guard connections.contains(write.client.connection) else { return }
         // A second claim with the same request number is a duplicate or a client's mistake: the request is answered once.
         guard !leader.claims.parked.contains(write.client) else { return }
-        guard !tooManyParked(write.client, bytes: ParkedClaims.bytes(of: want, hasKey: write.call.key != nil)) else { return }
+        // Claims with many names are large, so they leave half of the budget to other requests.
+        let bytes =
+            ParkedClaims.bytes(of: want, hasKey: write.call.key != nil) + (want.names.isEmpty ? 0 : settings.parkedBytes / 2)
+        guard !tooManyParked(write.client, bytes: bytes) else { return }
         leader.claims.parked.park(write, want, overtaken: overtaken)
     }
 

@@ -173,7 +173,9 @@ struct ParkedClaims: Sendable {
         }
         while left > 0, let ticket = boards[board]?.nextOvertaken() {
             left -= 1
-            guard case .claimNext(let want)? = claims[ticket]?.call.command, machine.mayClaim(want) else { continue }
+            guard case .claimNext(let want)? = claims[ticket]?.call.command else { continue }
+            left = max(0, left - want.namesEffort / 16)
+            guard machine.mayClaim(want) else { continue }
             boards[board]!.isServingOpening = false
             return remove(ticket)
         }

@@ -32,7 +32,7 @@ struct ExchangeRequest {
         }
         number = try sequence.map(Self.number)
         var random = SplitMix64(seed: Self.seed(sequence, key))
-        var (newJobs, steps) = (0, 0)
+        var (newJobs, steps, names) = (0, 0, 0)
         commands.reserveCapacity(items.count)
         operations.reserveCapacity(items.count)
         for item in items {
@@ -43,12 +43,14 @@ struct ExchangeRequest {
                 try add(fields, using: &random)
                 newJobs += fields.createdJobs.count
                 steps += fields.recording.steps.count + (fields.recording.wait?.names.count ?? 0)
+                names += fields.want.names.count * max(1, fields.boards.count)
             } catch {
                 try Self.checkSyntax(of: item, in: text, reader.limits)
                 operations.append(.malformed(Problem(error)))
             }
             try Self.check(newJobs, "new jobs", limit: Schemas.exchangeJobs)
             try Self.check(steps, "steps to record or wait for", limit: Schemas.exchangeSteps)
+            try Self.check(names, "names to claim, counting each board", limit: Schemas.exchangeNames)
             try Self.check(commands.count, "operations, counting each board of a claim", limit: Schemas.limits.exchangeOperations)
         }
     }

@@ -52,6 +52,8 @@ extension Schemas {
 
     static let claimCount = Schema.number(1...UInt64(limits.claimCount))
     static let claimedNames = 1...limits.claimNames
+    /// As many as the largest claim has.
+    static let exchangeNames = limits.claimNames * claimedBoards.upperBound
     static let wanted: [Schema.Field] =
         [
             .optional("count", claimCount),
