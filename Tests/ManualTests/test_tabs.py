@@ -118,9 +118,8 @@ def test_the_tabs_do_what_the_pages_say(language: str) -> None:
         assert (delayed["state"], delayed["last_failure"]) == ("TRASHED", "cancelled")
         assert (retried["max_failures"], retried["max_run_ms"]) == (5, 600_000)
         assert (keyed["key"], grouped["group"]) == ("cat", "customer:7")
-        if "policy" in tabs(language):
-            policy = node.ask("group", "show", "customer:7")[0]["policy"]
-            assert (policy["running"], policy["rates"]) == (2, [{"count": 30, "per_ms": 60_000, "burst": None}])
+        policy = node.ask("group", "show", "customer:7")[0]["policy"]
+        assert (policy["running"], policy["rates"]) == (2, [{"count": 30, "per_ms": 60_000, "burst": None}])
         (schedule,) = node.ask("schedule", "list")
         assert (schedule["cron"], schedule["tz"]) == ("0 2 * * *", "Europe/Berlin")
         assert node.ask("schedule", "run", "nightly")[0]["name"] == "resize"

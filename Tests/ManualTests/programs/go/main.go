@@ -90,6 +90,10 @@ func postWithOptions(ctx context.Context, client *jobboard.Client, image Image) 
 	// tab group
 	_, err = resize.Post(ctx, client, image, jobboard.Group("customer:7"))
 	check(err)
+	// tab policy
+	rates := []jobboard.Rate{{Count: 30, Per: time.Minute}}
+	err = client.SetGroup(ctx, jobboard.GroupPolicy{Pattern: "customer:*", Running: 2, Rates: rates})
+	check(err)
 	// tab schedule
 	nightly := jobboard.Schedule{Cron: "0 2 * * *", TimeZone: "Europe/Berlin", Job: resize.Job(image)}
 	_, err = client.SetSchedule(ctx, "nightly", nightly)

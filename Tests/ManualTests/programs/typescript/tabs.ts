@@ -41,6 +41,8 @@ async function postWithOptions(image: { file: string }) {
   }
   // tab group
   await resize.post(image, { group: "customer:7" });
+  // tab policy
+  await app.setGroup("customer:*", { running: 2, rates: [{ count: 30, per: "1m" }] });
   // tab schedule
   await app.setSchedule("nightly", resize.job(image), { cron: "0 2 * * *", tz: "Europe/Berlin" });
   // tab signal
