@@ -32,8 +32,6 @@ export class NewJob<Result = unknown> {
   readonly name: string;
   /** @internal */
   readonly fields: JobFields;
-  /** @internal No task has made it, and it has a limit of failures. Its id then says so. */
-  readonly isPlain: boolean;
   /** @internal The board of its app, unless `fields` names one. */
   readonly home: string | undefined;
   /** @internal An asynchronous schema's verdict, which must be awaited before the job is sent. */
@@ -43,8 +41,7 @@ export class NewJob<Result = unknown> {
   readonly #hook: string;
 
   /** @internal */
-  constructor(settings: JobSettings, details: unknown, home: string | undefined, task?: { schema: StandardSchema | undefined }) {
-    const schema = task?.schema;
+  constructor(settings: JobSettings, details: unknown, home: string | undefined, schema?: StandardSchema) {
     const json = encode(details, "the details", VALUE_BYTES, !schema);
     const given = settings.fields.on_trash;
     const hook: NewJob | undefined = given instanceof NewJob ? given : given?.job(details);
@@ -58,7 +55,6 @@ export class NewJob<Result = unknown> {
     const verdict = schema && validated(schema, parseJson(json), settings.name);
     this.name = settings.name;
     this.fields = settings.fields;
-    this.isPlain = !task && Number(settings.fields.max_failures) > 0;
     this.home = home;
     this.check = verdict instanceof Promise || hook?.check ? handled(Promise.all([verdict, hook?.check])) : undefined;
     this.text = json === "null" ? settings.text : `${settings.text},"details":${json}`;

@@ -1,3 +1,4 @@
+import { randomUUID } from "node:crypto";
 import { JobHandle } from "./handle.js";
 import type { Link } from "./link.js";
 import { Repeat } from "./net/operation.js";
@@ -5,7 +6,6 @@ import type { WireJob, WireOutcome, WirePostedJob } from "./net/wire.js";
 import type { NewJob } from "./new-job.js";
 import type { RepeatOptions } from "./options.js";
 import { invalid } from "./values/error.js";
-import { newJobId } from "./values/ids.js";
 import { abortable } from "./values/waiting.js";
 
 /** The outcome of a post that has succeeded. */
@@ -20,7 +20,7 @@ function repeatOf({ fields }: NewJob): Repeat {
 export function post<Result>(link: Link, job: NewJob<Result>, signal: AbortSignal | undefined): Promise<JobHandle<Result>> {
   if (job.check) return postAll(link, [job], { signal }).then(([handle]) => handle as JobHandle<Result>);
   const board = link.boardOf(job);
-  const uuid = newJobId(job.isPlain);
+  const uuid = randomUUID();
   const text = `{"action":"post",${link.boardMember(board)}"job":${job.encode(uuid, link.trace())}}`;
   return new Promise((done, reject) => {
     const resolve = (outcome: WireOutcome) => done(handleOf(link, board, (outcome as Posted).posted[0], uuid));
@@ -39,7 +39,7 @@ export async function postAll(
   const trace = link.trace();
   if (jobs.some((job) => job.check)) await abortable(Promise.all(jobs.map((job) => job.check)), signal);
   // The caller's key must meet the same content in another call.
-  const uuids = jobs.map((job) => (idempotencyKey === undefined ? newJobId(job.isPlain) : undefined));
+  const uuids = jobs.map(() => (idempotencyKey === undefined ? randomUUID() : undefined));
   const body = `[${jobs.map((job, index) => job.encode(uuids[index], trace)).join(",")}]`;
   let posted: WirePostedJob[];
   if (idempotencyKey === undefined) {

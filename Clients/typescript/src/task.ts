@@ -59,7 +59,7 @@ export class Task<Details = unknown, Result = unknown> {
 
   #job(details: Details, options: JobOptions | undefined, others: string[]): NewJob<Result> {
     const settings = options === undefined ? this.#settings : new Settings(this.name, options, others, this.#settings.fields);
-    return new NewJob(settings, details, this.#app.options.board, this.#rules);
+    return new NewJob(settings, details, this.#app.options.board, this.#rules.schema);
   }
 }
 

@@ -188,7 +188,7 @@ test("the 360th delay in a row trashes the job", async () => {
   ]) {
     const { app, board } = setUp();
     app.task("task", { schema: schemaOf(() => assert.fail()) }, () => {});
-    const job = await app.post("task", 1, { maxFailures: 20, uuid: randomUUID() });
+    const job = await app.post("task", 1, { maxFailures: 20 });
     const { fence } = await ask(`${pathOf(job)}/claim`, { who: "other" });
     await ask(`${pathOf(job)}/extend`, { who: "other", fence, checkpoint: { $steps: {}, $misfit: { count: 359, claims } } });
     await ask(`${pathOf(job)}/abandon`, { who: "other", fence });
@@ -197,16 +197,25 @@ test("the 360th delay in a row trashes the job", async () => {
   }
 });
 
-test("a plain post or child that doesn't fit is trashed at its limit, and frees its group", async () => {
+test("another library's plain post that doesn't fit is trashed at its limit, and frees its group", async () => {
   const { app, board } = setUp();
   await ask(`${board.name}/groups/set`, { pattern: "*", order: "fifo" });
   const task = app.task("task", { schema: schemaOf((input: number) => input.toFixed()) }, () => {});
-  const plain = () => app.job("task", "text", { maxFailures: 1, group: "g" });
-  const caller = await app.task("caller", (_, run) => run.call("child", plain())).post();
-  const single = await app.post("task", "text", { maxFailures: 1, group: "g" });
-  const [listed, next] = await app.postAll([plain(), task.job(7, { group: "g" })]);
+  const plain = await app.post("task", "text", { maxFailures: 1, group: "g", uuid: "3fa85f64-5717-4562-b3fc-2c963f3fa85f" });
+  const next = await task.post(7, { group: "g" });
   await board.runUntilIdle();
-  for (const job of [single, listed, caller])
-    await assert.rejects(job.result({ timeout: 0 }), hasCode("job_failed", /don't fit/));
+  await assert.rejects(plain.result({ timeout: 0 }), hasCode("job_failed", /don't fit/));
   assert.equal(await next.result({ timeout: 0 }), null);
+});
+
+test("a post or child without a task keeps its hour if it doesn't fit", async () => {
+  const { app, board } = setUp();
+  app.task("task", { schema: schemaOf(() => assert.fail()) }, () => {});
+  const job = app.job("task", 1, { maxFailures: 1 });
+  await app.task("caller", (_, run) => run.call("child", job)).post();
+  await app.post("task", 1, { maxFailures: 1 });
+  await app.postAll([job]);
+  await board.runUntilIdle();
+  const delayed = (await all(app.jobs({ name: "task" }))).filter(({ claims, failures }) => claims > 0 && failures === 0);
+  assert.equal(delayed.length, 3);
 });

@@ -4,6 +4,7 @@
 // is not being awaited yet would end the process with an unhandled rejection.
 
 import { AsyncLocalStorage } from "node:async_hooks";
+import { randomUUID } from "node:crypto";
 import { setImmediate } from "node:timers";
 import { types } from "node:util";
 import type { Answers } from "../net/wire.js";
@@ -11,7 +12,6 @@ import type { NewJob } from "../new-job.js";
 import type { StepOptions, WaitOptions } from "../run.js";
 import { type Duration, timestamp, toMilliseconds } from "../values/durations.js";
 import { final, hasCode, invalid, isError, JobboardError, jobFailed, withFinalErrors } from "../values/error.js";
-import { newJobId } from "../values/ids.js";
 import { encode, members, parseJson } from "../values/json.js";
 import { checkedName, checkKeys, failureText, messageOf, shown } from "../values/text.js";
 import { handled, ignore } from "../values/waiting.js";
@@ -158,7 +158,7 @@ export class Workflow {
         if (job.check) checks.push(job.check);
         this.#journal.reserve(name, board);
         return {
-          ...newStep(name, "child", `,"job":${job.encode(newJobId(job.isPlain), trace)}${detach ? ',"detach":true' : ""}`),
+          ...newStep(name, "child", `,"job":${job.encode(randomUUID(), trace)}${detach ? ',"detach":true' : ""}`),
           board,
         };
       }),
