@@ -33,6 +33,9 @@ def pytest_runtest_protocol(item):
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_call(item):
     """From 0.3.0 on, the limit is also a default of `wait_for`. Fixtures keep that one, to start their nodes."""
+    if is_chosen(item) and item.module.wait_for.__module__ == "Conformance.board":
+        with mock.patch("Conformance.board.TIMEOUT", SECONDS):
+            return (yield)
     if not is_chosen(item) or not (defaults := item.module.wait_for.__defaults__):
         return (yield)
     with mock.patch.object(item.module.wait_for, "__defaults__", (*defaults[:-1], SECONDS)):
