@@ -1,7 +1,7 @@
 """Runs a release's own Go and TypeScript tests on today's libraries, for old_suites.py.
 
 The release's files get copies of today's libraries, in which the release's tests replace today's. A test that uses private
-names may no longer compile. That must not hide the tests of the public API, so each is a failure of its own.
+names gets today's, from SUBSTITUTIONS. If it still doesn't compile, or if it panics, that hides no test of the public API.
 """
 
 import json
@@ -20,6 +20,26 @@ Outcomes = dict[str, tuple[str, str]]
 GO, TYPESCRIPT = "Clients/go", "Clients/typescript"
 BUILT = ".build-clients/typescript"
 REPORTER = Path(__file__).resolve().parent / "Injected/report_outcomes.mjs"
+UNFINISHED = "unfinished"
+BAD = {"failed", UNFINISHED}
+GO_ACTIONS = {"run": UNFINISHED, "pass": "passed", "fail": "failed", "skip": "skipped"}
+#: For files of the releases' tests, patterns and what replaces them. No assertion is changed.
+SUBSTITUTIONS = {
+    f"{GO}/jobboard/decisions_test.go": {"giveBack": "release", "mostStepsAtOnce": "maxStepsAtOnce"},
+    f"{TYPESCRIPT}/test/*.ts": {r"import type \{ Wire \} from .*": "type Wire = any;"},
+    f"{TYPESCRIPT}/test/values.test.ts": {r"\bGate\b": "Semaphore"},
+    f"{TYPESCRIPT}/test/programs/blocked.ts": {r"\bPulse\b": "HeartbeatThread", r"/pulse\.js": "/heartbeat-thread.js"},
+    # The test of fields reads them from the server, but has no samples of newer ones.
+    "Tests/Conformance/differences.py": {r"UNSEEN = \{\n": 'UNSEEN = {"Job.may_be_outdated": "it is newer",\n'},
+}
+
+
+def unpack_adapted(tree: Path, commit: str, *paths: str) -> None:
+    unpack(commit, tree, *paths)
+    for files, replacements in SUBSTITUTIONS.items():
+        for file in tree.glob(files):
+            for old, new in replacements.items():
+                file.write_text(re.sub(old, new, file.read_text()))
 
 
 def provide_libraries(tree: Path, commit: str) -> None:
@@ -28,12 +48,12 @@ def provide_libraries(tree: Path, commit: str) -> None:
     shutil.rmtree(tree / "Clients", ignore_errors=True)
     shutil.copytree(ROOT / GO, tree / GO, ignore=shutil.ignore_patterns("*_test.go"))
     shutil.copytree(ROOT / TYPESCRIPT, tree / TYPESCRIPT, ignore=shutil.ignore_patterns("test", "dist", "node_modules"))
-    unpack(commit, tree, *(f"{TYPESCRIPT}/{name}" for name in ("README.md", "test/tsconfig.json", "test/manual.d.ts")))
+    unpack_adapted(tree, commit, *(f"{TYPESCRIPT}/{name}" for name in ("README.md", "test/tsconfig.json", "test/manual.d.ts")))
 
 
-def go_outcomes(module: Path, prefix: str, logs: Path) -> Outcomes:
+def go_test(module: Path, prefix: str, logs: Path, *arguments: str) -> Outcomes:
     """A package that fails although none of its tests does, as when they don't compile, has a failure under its own id."""
-    done = attempt("go", "test", "-json", "-count=1", "-vet=off", "-timeout=30m", "./...", folder=module)
+    done = attempt("go", "test", "-json", "-count=1", "-vet=off", "-timeout=30m", *arguments, folder=module)
     with (logs / "log").open("a") as log:
         log.write(done.stdout + done.stderr)
     path = re.search(r"^module (\S+)", (module / "go.mod").read_text(), re.MULTILINE)[1]
@@ -45,15 +65,26 @@ def go_outcomes(module: Path, prefix: str, logs: Path) -> Outcomes:
         package = prefix + event["Package"].removeprefix(path)
         test, action = f"{package}::{event['Test']}" if "Test" in event else package, event["Action"]
         texts[test] += event.get("Output", "")
-        if test != package and action in ("run", "pass", "fail", "skip"):
-            # A panic ends the tests that are running without a word.
-            outcomes[test] = {"pass": "passed", "skip": "skipped"}.get(action, "failed")
-        elif action == "fail" and not any(key.startswith(f"{package}::") and each == "failed" for key, each in outcomes.items()):
+        if test != package and action in GO_ACTIONS:
+            outcomes[test] = GO_ACTIONS[action]
+        elif action == "fail" and not any(key.startswith(f"{package}::") and each in BAD for key, each in outcomes.items()):
             outcomes[package] = "failed"
             texts[package] += building
-    if done.returncode and "failed" not in outcomes.values():
+    if done.returncode and not BAD & {*outcomes.values()}:
         outcomes[prefix], texts[prefix] = "failed", building
     return {test: (outcome, texts[test]) for test, outcome in outcomes.items()}
+
+
+def go_outcomes(module: Path, prefix: str, logs: Path) -> Outcomes:
+    """A panic ends all tests of its package, so each test without a verdict gets a process of its own."""
+    outcomes = go_test(module, prefix, logs, "./...")
+    for package in sorted({test.partition("::")[0] for test, (outcome, _) in outcomes.items() if outcome in BAD}):
+        folder = "." + package.removeprefix(prefix)
+        listed = attempt("go", "test", "-vet=off", "-list=.", folder, folder=module).stdout
+        for name in re.findall(r"^(?:Test|Example|Fuzz)\w*$", listed, re.MULTILINE):
+            if outcomes.get(test := f"{package}::{name}", (UNFINISHED,))[0] == UNFINISHED:
+                outcomes |= {test: (UNFINISHED, "it has not run")} | go_test(module, prefix, logs, f"-run=^{name}$", folder)
+    return {test: ("failed" if outcome in BAD else outcome, text) for test, (outcome, text) in outcomes.items()}
 
 
 def go_module_outcomes(module: Path, prefix: str, logs: Path) -> Outcomes:
@@ -72,7 +103,7 @@ def go_module_outcomes(module: Path, prefix: str, logs: Path) -> Outcomes:
 
 def run_go(tree: Path, commit: str, logs: Path) -> Outcomes:
     provide_libraries(tree, commit)
-    unpack(commit, tree, f"{GO}/*_test.go")
+    unpack_adapted(tree, commit, f"{GO}/*_test.go")
     outcomes = go_module_outcomes(tree / GO, "Tests/GoTests/library", logs)
     for module in [tree / "Examples/Go", *sorted(file.parent for file in tree.glob("Tests/GoTests/*/go.mod"))]:
         outcomes |= go_outcomes(module, f"Tests/GoTests/{'example' if module.name == 'Go' else module.name}", logs)
@@ -111,7 +142,7 @@ def run_typescript(tree: Path, commit: str, logs: Path) -> Outcomes:
     outcomes = {f"{prefix}/manual and example::compiles": (outcome, built.stdout + built.stderr)}
     # The release's script knows only the ES modules, but its tests are to see the whole package.
     output("env", f"NODE_PATH={TOOLS}", "node", tree / TYPESCRIPT / "build.mjs", "--no-check")
-    unpack(commit, tree, f"{TYPESCRIPT}/test")
+    unpack_adapted(tree, commit, f"{TYPESCRIPT}/test")
     outcomes |= compiler_outcomes(tree / TYPESCRIPT / "test", prefix)
     for source in sorted(tree.glob(f"{TYPESCRIPT}/test/*.test.ts")):
         file = tree / BUILT / "out" / source.relative_to(tree).with_suffix(".js")

@@ -3,6 +3,7 @@
 import re
 from typing import NamedTuple
 
+from old_client_differences import ALLOWED_IN_CLIENTS
 from releases import SINCE_0_3
 
 BREAK = "KNOWN BREAK"  # A program of that release no longer works. Fix it, and remove the row.
@@ -35,6 +36,7 @@ class Difference(NamedTuple):
 
 
 DIFFERENCES = [
+    *(Difference(release, tests, symptom, ALLOWED, reason) for release, tests, symptom, reason in ALLOWED_IN_CLIENTS),
     Difference(
         "0.2.0", "PythonTests/test_client.py::test_a_bad_post_is_a_value_error[*-arguments5-", "DID NOT RAISE", ALLOWED,
         "a duration may now be a text, such as '5'",

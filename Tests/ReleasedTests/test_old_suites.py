@@ -111,6 +111,24 @@ def test_go_tests_that_do_not_compile_hide_no_others(tmp_path):
 
 
 @pytest.mark.long
+def test_a_go_test_that_panics_hides_no_others(tmp_path):
+    bodies = {
+        "Before": "",
+        "Beside": "t.Parallel()",
+        "Panic": 'panic("boom")',
+        "Goroutine": 'go panic("bang"); select {}',
+        "After": "",
+    }
+    tests = "".join(f"func Test{name}(t *testing.T) {{ {body} }}\n" for name, body in bodies.items())
+    (tmp_path / "go.mod").write_text("module shop\ngo 1.23\n")
+    (tmp_path / "cart").mkdir()
+    (tmp_path / "cart/cart_test.go").write_text('package cart\nimport "testing"\n' + tests)
+    outcomes = old_clients.go_outcomes(tmp_path, "go", tmp_path)
+    assert kinds(outcomes) == {f"go/cart::Test{name}": "failed" if "panic" in body else "passed" for name, body in bodies.items()}
+    assert "boom" in outcomes["go/cart::TestPanic"][1] and "bang" in outcomes["go/cart::TestGoroutine"][1]
+
+
+@pytest.mark.long
 def test_typescript_tests_fail_one_by_one_or_with_their_file(tmp_path):
     tests = 'test("fine", () => {}); test("skip", { skip: true }, () => {}); test("bad", () => { throw Error("boom"); });'
     suite = f'import {{ describe, test }} from "node:test"; describe("all", () => {{ {tests} }});'
