@@ -146,3 +146,13 @@ def test_an_app_with_its_own_handler_keeps_getting_all_names(direct):
     other, own = direct.post("bill"), direct.post("mail.welcome")
     jobboard.Worker(app, concurrency=1, until_idle=0).run()
     assert direct.get(own).state == "COMPLETE" and was_delayed(direct.get(other))
+
+
+def test_a_worker_whose_names_do_not_fit_a_claim_delays_unknown_jobs(direct):
+    app = service("mail")
+    for index in range(200):
+        app.task(name=f"{index:0100}")(lambda: None)
+    other = direct.post("bill")
+    with working(app):
+        wait_for(lambda: was_delayed(direct.get(other)))
+        assert direct.wait(direct.post("mail"), TIMEOUT).result == "mail"

@@ -37,6 +37,8 @@ if TYPE_CHECKING:
     from jobboard._worker.child import Supervision
 
 MAX_BOARDS = 16
+#: Of all names as JSON. The body of a claim that waits has at most 16 KiB.
+_MAX_NAME_BYTES = 12 << 10
 DEFAULT_GRACE = Unset(30)
 
 
@@ -257,7 +259,8 @@ class WorkerLoop:
         """None if a claim can't list the jobs that the app takes. One with its own `handler`, like Django's, may take any."""
         app = self._worker._app
         is_listed = getattr(app.handler, "__func__", None) is App.handler and not self._worker._delays_unknown
-        return list(app.tasks) if is_listed and 0 < len(app.tasks) <= MAX_NAMES else None
+        names = list(app.tasks) if is_listed else []
+        return names if 0 < len(names) <= MAX_NAMES and len(values.encode(names)) <= _MAX_NAME_BYTES else None
 
     def _claim(self, count: int, wait: float) -> None:
         try:
