@@ -81,6 +81,15 @@ def test_a_leftover_stands_for_only_one_of_several_boards(tasks):
         assert scheduled([here, *variants]) == [[0], [], [0]]
 
 
+def test_a_schedule_that_may_have_moved_with_new_arguments_is_warned_of_when_it_is_added(tasks, caplog):
+    here, _ = tasks
+    moved = here.using(board="b")
+    here.client.set_schedule("nightly", jobboard.NewJob("here", {"n": 0}), cron="0 0 1 1 *")
+    for _ in "first deployment", "second":
+        here.client.set_schedule("nightly", moved.job(1), cron="0 0 1 1 *")
+    assert scheduled([here, moved]) == [[0], [1]] and caplog.text.count("delete it there if it has moved") == 1
+
+
 def test_a_follow_up_that_misses_the_app_s_board_is_warned_of(tasks, job_board, caplog):
     here, there = tasks
     parent = here.app.task(name="parent")(lambda: jobboard.current().post(here))

@@ -131,7 +131,12 @@ def _is_left_over(cluster: Cluster, name: str, job: NewJob) -> Call[bool]:
     if (found := (yield from _scheduled_job(cluster, name, job))) is None:
         return False
     # With `using`, a program may set one name on many boards, each with its own arguments.
-    return not job._is_diverted or found.get("details") == values.decode(job._details or b"null")
+    if not job._is_diverted or found.get("details") == values.decode(job._details or b"null"):
+        return True
+    if (yield from _scheduled_job(cluster.using(job._board), name, job)) is None:
+        text = "the schedule %r is added to %s, and also stays on %s with other arguments; delete it there if it has moved"
+        calls.log.warning(text, name, job._board, cluster.board)
+    return False
 
 
 #: By cluster, client's board and name: for which board this process has set that schedule, and if for another, with what.
