@@ -92,3 +92,9 @@ def test_a_mistake_in_the_tasks_is_reported_once(project, direct):
     project.write("shop/tasks.py", "1 / 0")
     assert start(project, direct.board, "pass").wait(TIMEOUT) == 1
     assert project.output.count("ZeroDivisionError") == 1
+
+
+@long
+def test_a_stop_is_not_lost_while_the_supervisor_gives_up_django(project, direct):
+    startup = "open('pid', 'x').close(); atexit.register(os.kill, os.getpid(), 15); atexit.register(os.remove, 'pid')"
+    assert start(project, direct.board, startup, "--until-idle", "0").wait(TIMEOUT) == -signal.SIGTERM

@@ -149,7 +149,11 @@ def supervise(command: Command, settings: WorkerSettings, on_early_failure: Call
                     break
                 os.waitpid(found.si_pid, 0)
     if pool.has_failed_early and on_early_failure is not None:
-        on_early_failure()
+        # It starts over, so a stop must not be left in the pipe.
+        for number in (signal.SIGTERM, signal.SIGINT):
+            signal.signal(number, signal.SIG_DFL)
+        if not select.select([received], [], [], 0)[0]:
+            on_early_failure()
     return pool.exit_code
 
 
