@@ -3,6 +3,7 @@
 import asyncio
 import sys
 import threading
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 
 import jobboard
@@ -71,6 +72,44 @@ def test_a_step_that_the_task_has_given_up_does_not_keep_its_job(app, direct, hu
     assert caplog.text.count("has given up the step 'hung'") == 1
 
 
+def test_a_step_whose_future_has_timed_out_does_not_keep_its_job(app, hung, caplog):
+    @app.task
+    def impatient():
+        if not hung.started.is_set():
+            future = ThreadPoolExecutor(1).submit(current().step, "hung", hung)
+            hung.started.wait(TIMEOUT)
+            future.result(0.001)
+
+    with working(app):
+        impatient.post().result(TIMEOUT)
+    assert caplog.text.count("has given up the step 'hung'") == 1
+
+
+@pytest.mark.parametrize("cause", ["a future beside another step", "a socket in a thread"])
+def test_other_timeouts_give_up_no_thread(app, hung, caplog, cause):
+    def time_out():
+        raise TimeoutError
+
+    @app.task
+    def both():
+        if (run := current()).job.failures:
+            return hung.may_end.is_set()
+        (pool := ThreadPoolExecutor(2)).submit(run.step, "slow", hung)
+        hung.started.wait(TIMEOUT)
+        if "socket" in cause:
+            pool.submit(time_out).result()
+        (other := Work()).may_end = hung.may_end
+        future = pool.submit(run.step, "other", other)
+        other.started.wait(TIMEOUT)
+        future.result(0.001)
+
+    with working(app):
+        handle = both.post()
+        wait_for(lambda: "stays claimed" in caplog.text or "given up" in caplog.text)
+        hung.may_end.set()
+        assert handle.result(TIMEOUT) and "given up" not in caplog.text
+
+
 @pytest.mark.parametrize("other", ["astep", "step", "in a TaskGroup"])
 def test_other_open_steps_are_still_awaited_and_named(app, direct, hung, caplog, other):
     if other == "in a TaskGroup" and sys.version_info < (3, 11):
@@ -91,7 +130,8 @@ def test_other_open_steps_are_still_awaited_and_named(app, direct, hung, caplog,
             async with asyncio.TaskGroup() as group:
                 group.create_task(step)
                 await asyncio.to_thread(slow.started.wait, TIMEOUT)
-                raise OSError
+                # As from a socket.
+                raise TimeoutError
         await slow.start(step)
         await FORMS["around astep"](run, hung)
 

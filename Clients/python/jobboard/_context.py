@@ -140,8 +140,9 @@ class Context(RunState):
 
         Steps can run concurrently, in threads or under `gather`. If the task raises an exception, no further step starts, and the
         job stays claimed until the open ones have ended. Coroutines among them are cancelled after 60 s, or when the claim ends;
-        only the task's `timeout` limits the wait for threads. But a thread that the task has given up, as with `wait_for` of
-        asyncio, gets 60 s, and may then overlap with the next run. A task that returns normally must wait for its steps itself.
+        only the task's `timeout` limits the wait for threads. But a thread that the task has given up gets 60 s, and may then
+        overlap with the next run. That is one under `wait_for` or `timeout` of asyncio, or the only open step when the task fails
+        with the timeout of `Future.result`. A task that returns normally must wait for its steps itself.
         """
         with StepCall(self, name, function, returns, keep_on) as step:
             if not step.is_replayed:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import functools
 import time
+import traceback
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any, ParamSpec, TypeVar
@@ -37,8 +38,16 @@ async def in_thread(function: Callable[_P, _T], *args: _P.args, **kwargs: _P.kwa
 
 
 def _is_from_timeout(error: BaseException) -> bool:
+    """Whether a time limit of asyncio has caused it. That of a socket or a library cancels nothing."""
     # Before Python 3.11, asyncio has a class of its own.
-    return "TimeoutError" in (type(error).__name__, type(error.__context__).__name__)
+    timeouts = [each for each in (error, error.__context__) if each is not None and type(each).__name__ == "TimeoutError"]
+    return any(type(each.__context__).__name__ == "CancelledError" for each in timeouts)
+
+
+def _is_from_future(error: BaseException) -> bool:
+    """Whether a wait for a thread has timed out, as in `future.result(5)`, and not something in that thread."""
+    frames = [frame for frame, _ in traceback.walk_tb(error.__traceback__)]
+    return type(error).__name__ == "TimeoutError" and frames[-1].f_globals.get("__name__") == "concurrent.futures._base"
 
 
 class RunState:
@@ -152,6 +161,9 @@ class RunState:
         self._has_failed, began = True, time.monotonic()
         # A TaskGroup cancels its other tasks when one fails, which says nothing about their steps.
         self._awaits_all = is_group(error) and not any(map(_is_from_timeout, with_members(error)))
+        # Of several, there is no telling which the task has waited for.
+        if _is_from_future(error) and len(steps := [step for step in list(self._steps.values()) if step.is_open]) == 1:
+            steps[0].give_up()
         while steps := [step for step in list(self._steps.values()) if self._is_awaited(step)]:
             waited = time.monotonic() - began
             if waited > _QUIET_WAIT and not self._has_named_steps:

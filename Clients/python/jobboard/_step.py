@@ -111,6 +111,10 @@ class StepCall:
         # A task that runs its own event loop may have stopped it.
         return self.task is None or bool(self.task.get_loop().is_running())
 
+    def give_up(self) -> None:
+        self._caller = Caller()
+        self._caller.left = time.monotonic()
+
     @property
     def given_up(self) -> float:
         """Since when it runs although the task has stopped waiting for it, by the monotonic clock."""
