@@ -1,15 +1,19 @@
 """Which of a model's unset fields `convert` sends."""
 
+import ast
 import enum
+import importlib
 import os
+import sys
 from dataclasses import dataclass
 from datetime import timedelta
 from decimal import Decimal
 from typing import Annotated, Generic, TypeVar
+from unittest import mock
 
 import jobboard
 import pytest
-from jobboard import _rules, current, errors
+from jobboard import _defaults, _rules, current, errors
 from pydantic import BaseModel, Field, create_model
 
 LIMIT = 5 * 60
@@ -88,6 +92,10 @@ class Omitted(Money):
     __jobboard_defaults__ = "omit"
 
 
+class MoneyUpdate(Money):
+    pass
+
+
 class Change(Money):
     def changes(self):
         return self.model_dump(exclude_unset=True)
@@ -120,8 +128,10 @@ EUROS = {"amount": 1, "currency": "EUR"}
         (Money(amount=1), EUROS, "unset fields of Money arrive as set: currency"),
         (Inherited[int](amount=1), EUROS, "arrive as set: currency"),
         (Basket([Money(amount=1)]), {"prices": [EUROS], "currency": "EUR"}, "arrive as set: currency"),
-        (Point(), {}, "Point.x is unset and not sent, so a worker without this class lacks its default; set __jobboard_"),
-        (create_model("Made", id=(int, ...), currency=(str, CURRENCY))(id=1), {"id": 1}, "Made.currency is unset and not sent"),
+        (Point(), {}, "of Point are not sent, so a worker without this class lacks the defaults of x; set __jobboard_"),
+        (create_model("Made", id=(int, ...), currency=(str, CURRENCY))(id=1), {"id": 1}, "lacks the defaults of currency"),
+        (create_model("Two", x=(int, 0), y=(int, 0))(), {}, "lacks the defaults of x, y;"),
+        (MoneyUpdate(amount=1), {"amount": 1}, "may compute another default"),
         (Patch(), {}, "Patch.currency is unset and not sent, although a worker may compute another default"),
         (Sent(), {"note": None, "currency": "EUR"}, ""),
         (Omitted(amount=1), {"amount": 1}, ""),
@@ -141,6 +151,92 @@ def helper(value):
 )
 def test_a_task_that_asks_what_is_set_gets_a_partial_update(caplog, task):
     assert details(Change(amount=1), task) == {"amount": 1} and "may compute another default" in caplog.text
+
+
+CRUD = """
+    import functools
+
+    def apply(value):
+        return value.model_dump(exclude_unset=True)
+
+    class Base:
+        def update(self, value):
+            return self.changes(value)
+
+        @staticmethod
+        def changes(value):
+            return apply(value)
+
+    class Users(Base):
+        pass
+
+    class Service:
+        def __init__(self):
+            self.users = Users()
+
+        def __call__(self, value):
+            return apply(value)
+
+    service, cached = Service(), functools.cache(apply)
+"""
+TASKS = """
+    import os, pydantic, flat_crud
+    from flat_crud import apply, cached, service
+
+    class User(pydantic.BaseModel):
+        id: int
+        role: str = os.environ.get("NO_SUCH_ROLE", "user")
+
+        @property
+        def given(self):
+            return self.model_fields_set
+
+    def enclosing(inner):
+        return lambda value: inner(value)
+
+    def importing(value):
+        from flat_crud import Base
+        return Base.changes(value)
+
+    updates = [
+        lambda value: apply(value), lambda value: flat_crud.apply(value), lambda value: service.users.update(value),
+        lambda value: service(value), lambda value: cached(value), lambda value: value.given, enclosing(apply), importing,
+    ]
+
+    def create(value):
+        return value.model_dump(), flat_crud.Users, pydantic.BaseModel.model_dump_json(value)
+"""
+
+
+@pytest.fixture
+def flat(project, monkeypatch):
+    """A program whose modules are in no package."""
+    project.write("flat_crud.py", CRUD)
+    project.write("flat_tasks.py", TASKS)
+    monkeypatch.syspath_prepend(project.folder)
+    yield importlib.import_module("flat_tasks")
+    del sys.modules["flat_crud"], sys.modules["flat_tasks"]
+
+
+def test_a_partial_update_is_recognised_through_the_program_s_other_code(flat):
+    assert [details(flat.User(id=1), task) for task in flat.updates] == [{"id": 1}] * 8
+    assert details(flat.User(id=1), flat.create) == {"id": 1, "role": "user"}
+
+
+def test_a_module_is_parsed_once_for_all_its_models(monkeypatch):
+    for cached in (_defaults._is_computed, _defaults._source, _defaults._parsed):
+        cached.cache_clear()
+    sources, parse = [], ast.parse
+    with monkeypatch.context() as patch:
+        patch.setattr(ast, "parse", lambda source: sources.append(source) or parse(source))
+        assert [details(Money(amount=1)), details(Point()), details(Literals(id=1))] == [EUROS, {}, {"id": 1}]
+    assert sum("class Money" in source for source in sources) == 1
+
+
+def test_a_source_that_can_t_be_parsed_does_not_fail_a_post(flat, monkeypatch):
+    with monkeypatch.context() as patch:
+        patch.setattr(ast, "parse", mock.Mock(side_effect=RecursionError))
+        assert details(flat.User(id=1)) == {"id": 1}
 
 
 def test_a_step_s_result_has_the_defaults_of_its_first_run(job_board, direct):

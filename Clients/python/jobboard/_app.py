@@ -237,6 +237,9 @@ class App:
             warn_once(f"as on_trash of {name}, {undo.fields['name']} runs on the board {own}, not on {undo._board}")
         return job
 
+    def _function_of(self, name: str) -> object:
+        return None if (task := self.tasks.get(name)) is None else task.function
+
     def _board_of(self, child: NewJob) -> str | None:
         """A task's job goes where `post` would send it. None stands for the parent's board."""
         if child._board is not None or child._home is None:

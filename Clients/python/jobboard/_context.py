@@ -6,7 +6,6 @@ import inspect
 from collections.abc import Awaitable, Callable, Iterable
 from typing import Any, ParamSpec, Protocol, TypeVar, overload
 
-from jobboard import _defaults
 from jobboard._checkpoint import VALUE, copied, warn_of_transaction
 from jobboard._client import Client
 from jobboard._core import calls, values
@@ -39,8 +38,7 @@ class Postable(Protocol[_P]):
 
 
 class _App(Protocol):
-    tasks: dict[str, Any]
-
+    def _function_of(self, name: str) -> object: ...
     def _board_of(self, child: NewJob) -> str | None: ...
     def _result_of(self, child: NewJob, plain: Any) -> Any: ...
 
@@ -297,9 +295,8 @@ class Context(RunState):
             raise self._finals.mark(error) from None
 
     @property
-    def _reads_unset(self) -> bool:
-        task = self._app.tasks.get(self.job.name)
-        return task is not None and _defaults.reads_unset(task.function)
+    def _function(self) -> object:
+        return self._app._function_of(self.job.name)
 
     def _leave_to_another(self, problem: str) -> None:
         """During a deployment, another worker may have the code that the values were written for."""

@@ -46,8 +46,8 @@ def _cached_adapter(kind: Any, _spelling: str) -> TypeAdapter[Any]:
 class Type:
     """An annotation. `what` names the value in errors."""
 
-    #: The task asks which fields of a model are set.
-    reads_unset = False
+    #: The task's function, which may ask which fields of a model are set.
+    reader: object = None
 
     def __init__(self, kind: Any, what: str) -> None:
         require_pydantic()
@@ -106,7 +106,7 @@ class Type:
         return plain
 
     def _omits(self, model: Any, name: str) -> bool:
-        if name in model.model_fields_set or not _defaults.is_omitted(type(model), name, reads_unset=self.reads_unset):
+        if name in model.model_fields_set or not _defaults.is_omitted(type(model), name, self.reader):
             return False
         return bool(_are_equal(getattr(model, name, None), _fields(model)[name].get_default(call_default_factory=True)))
 
@@ -241,7 +241,7 @@ class Converter:
             # In the order of the kinds, which is that of a signature.
             keys = ((index,), (index, name), (int,), (name,), (str,))[each.kind]
             found |= dict.fromkeys(keys, kind := annotated(self._function, each.annotation, name))
-            kind.reads_unset = _defaults.reads_unset(self._function)
+            kind.reader = self._function
         return found
 
     def _apply(self, change: Callable[[Type, Any], Any], args: Sequence[Any], kwargs: Mapping[str, Any]) -> Arguments:

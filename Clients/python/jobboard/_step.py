@@ -45,7 +45,7 @@ class _Run(Protocol):
     @property
     def _journal(self) -> Journal: ...
     @property
-    def _reads_unset(self) -> bool: ...
+    def _function(self) -> object: ...
     def _leave_to_another(self, problem: str) -> None: ...
 
 
@@ -79,7 +79,7 @@ class StepCall:
             if returns is None and context._rules.convert:
                 self._type = _convert.result_of(function, what)
             if self._type is not None:
-                self._type.reads_unset = context._reads_unset
+                self._type.reader = context._function
 
     def __enter__(self) -> StepCall:
         context, self._is_nested = self._context, running_step.get() is not None

@@ -59,6 +59,9 @@ class DjangoApp(App):
             return None
         return functools.partial(_attempt.acall if inspect.iscoroutinefunction(task.func) else _attempt.call, task)
 
+    def _function_of(self, name: str) -> object:
+        return None if (task := records.find_task(name)) is None else task.func
+
     def _rules_for(self, job: Job) -> Rules:
         return DEFAULT if (task := records.find_task(job.name)) is None else rules_of(task, self._backend)
 
