@@ -1,5 +1,7 @@
 // What the cluster returns. The fields are those of HTTP in camel case, with dates for times. Unset ones are missing.
 
+import { shownCheckpoint } from "./values/envelope.js";
+
 /** Which jobs are claimed first. */
 export type Priority = "VERY_HIGH" | "HIGH" | "NORMAL" | "LOW" | "VERY_LOW";
 
@@ -151,7 +153,7 @@ export interface Job<Result = unknown> {
   progress: unknown;
   /** What an earlier owner reported last. */
   lastProgress: unknown;
-  /** As it is stored. A handler reads its own value from `run.checkpoint`. */
+  /** It may also hold steps. A handler reads its own value from `run.checkpoint`. */
   checkpoint?: unknown;
 
   /** The jobs that it still waits for. */
@@ -307,7 +309,7 @@ export function modelOf<Model>(wire: unknown): Model {
   const model: Record<string, unknown> = {};
   for (const [key, value] of Object.entries(wire)) {
     const name = key.replace(/_(.)/g, (_, letter: string) => letter.toUpperCase());
-    if (OPAQUE.has(key)) model[name] = value;
+    if (OPAQUE.has(key)) model[name] = key === "checkpoint" ? shownCheckpoint(value) : value;
     else if (TIME.test(key) && typeof value === "string" && /^\d/.test(value)) model[name] = new Date(value);
     else if (value !== null) model[name] = modelOf(value);
   }

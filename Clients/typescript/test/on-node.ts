@@ -29,9 +29,9 @@ export function setUp() {
   return { app, board: node.use(app), warnings, said };
 }
 
-/** For what the library doesn't offer. The path follows `/v1/boards/`. */
-export async function ask(path: string, fields: object) {
-  const request = { url: node.url, method: "POST", target: `/v1/boards/${path}`, body: JSON.stringify(fields) };
+/** For what the library doesn't offer. The path follows `/v1/boards/`. Without fields, it reads. */
+export async function ask(path: string, fields?: object) {
+  const request = { url: node.url, method: fields ? "POST" : "GET", target: `/v1/boards/${path}`, body: JSON.stringify(fields) };
   const progress = new Progress(now(), 0, 120_000);
   const reply = await connections.send({ ...request, headers: {}, ca: undefined, isCopy: false, progress }).reply;
   assert.ok(isReply(reply) && reply.status < 300, JSON.stringify(reply));

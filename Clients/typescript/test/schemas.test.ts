@@ -175,7 +175,8 @@ test("the hour for details that don't fit counts delays in a row, not claims", a
   const again = () => ask(`${pathOf(job)}/set`, { not_before: new Date(0) }).then(() => board.runUntilIdle());
   await board.runUntilIdle();
   await again();
-  assert.deepEqual((await job.get()).checkpoint, { $steps: {}, $checkpoint: { row: 7 }, $misfit: { count: 2, claims: 362 } });
+  const stored = await ask(pathOf(job));
+  assert.deepEqual(stored.checkpoint, { $steps: {}, $checkpoint: { row: 7 }, $misfit: { count: 2, claims: 362 } });
   fits = true;
   await again();
   assert.deepEqual(await job.result({ timeout: 0 }), [{ row: 7 }, { row: 7 }]);

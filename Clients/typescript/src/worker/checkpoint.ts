@@ -1,18 +1,12 @@
-// A job's checkpoint is the task's own value, or an envelope with the key `$steps`. That also holds the steps that workers of
-// 0.3.0 have stored, an outcome that the cluster has refused for now, and how often the details have not fitted. All libraries
-// share this format.
+// Reads and writes the parts of a checkpoint's envelope.
 
 import type { WireStep } from "../net/wire.js";
+import { closed, type Envelope, isEnvelope, isObject, isOfSchema, without } from "../values/envelope.js";
 import { encode, stringifyJson } from "../values/json.js";
 import { byteLength } from "../values/text.js";
 import { type Consume, consume } from "./endings.js";
 
 const CHECKPOINT_BYTES = 64 << 10;
-/** The names of the steps that hold a schema's output begin with this. Being steps, they outlast `restore --from-step`. */
-export const SCHEMA_STEP = "$schema:";
-
-type Members = Record<string, unknown>;
-type Envelope = Members & { $steps: Members };
 
 /** What these functions need of a job. */
 export interface Checkpointed {
@@ -21,13 +15,6 @@ export interface Checkpointed {
 }
 
 export type RecordedStep = Pick<WireStep, "name" | "kind" | "state" | "value" | "signal" | "child" | "referenced">;
-
-const isObject = (value: unknown): value is Members => typeof value === "object" && value !== null && !Array.isArray(value);
-const isEnvelope = (stored: unknown): stored is Envelope => isObject(stored) && isObject(stored.$steps);
-
-function without(members: Members, isDropped: (name: string) => boolean): Members {
-  return Object.fromEntries(Object.entries(members).filter(([name]) => !isDropped(name)));
-}
 
 /** The envelope from which a save starts. */
 function opened({ checkpoint, steps }: Checkpointed): Envelope {
@@ -38,24 +25,10 @@ function opened({ checkpoint, steps }: Checkpointed): Envelope {
   return { ...others, $steps: without(checkpoint.$steps, (name) => recorded.has(name)) };
 }
 
-/** The task's value alone, if that says the same. */
-function closed(envelope: Envelope): unknown {
-  const { $steps, $checkpoint: value, ...others } = envelope;
-  const isBare = Object.keys($steps).length + Object.keys(others).length === 0 && !(isObject(value) && "$steps" in value);
-  return isBare ? value : envelope;
-}
-
 const textOf = (envelope: Envelope): string => encode(closed(envelope), "the checkpoint", CHECKPOINT_BYTES);
-const isOfSchema = (name: string): boolean => name.startsWith(SCHEMA_STEP);
 
 export function ownValue({ checkpoint }: Checkpointed): unknown {
   return (isEnvelope(checkpoint) ? checkpoint.$checkpoint : checkpoint) ?? undefined;
-}
-
-/** The checkpoint as a handler sees it in its job: without what the worker keeps about the details. */
-export function shownCheckpoint({ checkpoint }: Checkpointed): unknown {
-  if (!isEnvelope(checkpoint) || !("$misfit" in checkpoint || Object.keys(checkpoint.$steps).some(isOfSchema))) return checkpoint;
-  return closed({ ...opened({ checkpoint }), $steps: without(checkpoint.$steps, isOfSchema) });
 }
 
 /** A step from the envelope, in the form of a recorded one. */

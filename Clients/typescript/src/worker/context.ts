@@ -9,7 +9,6 @@ import { invalid, withFinalErrors } from "../values/error.js";
 import { encode, parseJson } from "../values/json.js";
 import { checkedName, checkKeys, shown } from "../values/text.js";
 import { handled } from "../values/waiting.js";
-import { shownCheckpoint } from "./checkpoint.js";
 import type { CheckpointWriter } from "./checkpoint-writer.js";
 import type { Host } from "./host.js";
 import type { Workflow } from "./workflow.js";
@@ -35,8 +34,7 @@ export class Context implements Run {
   }
 
   get job(): Job {
-    const { claimed } = this.#execution;
-    this.#job ??= modelOf<Job>("checkpoint" in claimed ? { ...claimed, checkpoint: shownCheckpoint(claimed) } : claimed);
+    this.#job ??= modelOf<Job>(this.#execution.claimed);
     return this.#job;
   }
 

@@ -3,9 +3,10 @@
 import { isDeepStrictEqual } from "node:util";
 import { Reject, Retry } from "../errors.js";
 import { type StandardSchema, validated } from "../schema.js";
+import { SCHEMA_STEP } from "../values/envelope.js";
 import { hasCode, isLoss, isTransient } from "../values/error.js";
 import { messageOf } from "../values/text.js";
-import { misfitCount, SCHEMA_STEP, storedStep } from "./checkpoint.js";
+import { misfitCount, storedStep } from "./checkpoint.js";
 import type { CheckpointWriter } from "./checkpoint-writer.js";
 import { UNKNOWN_DELAY } from "./endings.js";
 import type { Host } from "./host.js";
