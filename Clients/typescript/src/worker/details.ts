@@ -6,11 +6,14 @@ import { type StandardSchema, validated } from "../schema.js";
 import { SCHEMA_STEP } from "../values/envelope.js";
 import { hasCode, isLoss, isTransient } from "../values/error.js";
 import { messageOf } from "../values/text.js";
+import { ignore } from "../values/waiting.js";
 import { misfitCount, storedStep } from "./checkpoint.js";
 import type { CheckpointWriter } from "./checkpoint-writer.js";
+import type { ClaimedJob } from "./claimed-job.js";
 import { UNKNOWN_DELAY } from "./endings.js";
 import type { Host } from "./host.js";
-import { digest, hasInstance, isDerived, type Note, noteOf, Restoration } from "./schema-output.js";
+import { addedMembers, watched, withAdded } from "./schema-defaults.js";
+import { digest, hasInstance, isDerived, type Note, noteOf, type Place, Restoration } from "./schema-output.js";
 
 /** A job whose details don't fit is left to other workers for about an hour. */
 const MAX_DELAYS = 360;
@@ -26,37 +29,49 @@ function copied(value: unknown): unknown {
   return copy;
 }
 
-/** The schema's output. If an earlier run has got another, it is that one. */
+/** The schema's output. If an earlier run has got another, it is that one, or has its defaults if the schema is asynchronous. */
 export async function checkedDetails(host: DetailsHost, schema: StandardSchema<unknown, unknown>): Promise<unknown> {
   const { name, details, checkpoint, steps } = host.claimed;
-  const validate = async () => await validated(schema, copied(details), name);
+  let isAsync: boolean;
   let output: unknown;
   try {
-    output = await validate();
+    const result = validated(schema, copied(details), name);
+    isAsync = result instanceof Promise;
+    output = await result;
   } catch (error) {
     throw hasCode(error, "invalid_argument") ? await misfit(host, messageOf(error)) : error;
   }
   if (!checkpoint && !steps && isDerived(output, details)) return output;
-  const twin = hasInstance(output) ? await validate().catch(() => undefined) : undefined;
-  return await pinned(host, output, twin);
+  // A post with `replace` may change the details, and the job then starts from those.
+  const step = SCHEMA_STEP + digest(JSON.stringify(details, (_, each) => (typeof each === "bigint" ? `${each}` : each)));
+  const again = (input: unknown) => (async () => await validated(schema, input, name))().catch(ignore);
+  if (!isAsync) {
+    const needsTwin = hasInstance(output) || findStep(host.claimed, step) !== undefined;
+    return await pinned(host, step, output, { input: details, twin: needsTwin ? await again(copied(details)) : undefined });
+  }
+  if (Object.keys(addedMembers(output, details)).length === 0) return output;
+  const sought = new Set<string>();
+  const twin = addedMembers(await again(watched(details, sought)), details);
+  const defaults = await pinned(host, `${step}:defaults`, addedMembers(output, details, sought), { input: {}, twin });
+  return withAdded(output, details, defaults);
 }
 
+const findStep = (job: ClaimedJob, name: string) => job.steps?.find((step) => step.name === name) ?? storedStep(job, name);
+
 /** Returns what the first run has got. It stores that before the handler can act on it. */
-async function pinned(host: DetailsHost, fresh: unknown, twin: unknown): Promise<unknown> {
+async function pinned<Output>(host: DetailsHost, name: string, fresh: Output, { input, twin }: Place): Promise<Output> {
   const { claimed } = host;
-  // A post with `replace` may change the details, and the job then starts from those.
-  const name = SCHEMA_STEP + digest(JSON.stringify(claimed.details, (_, each) => (typeof each === "bigint" ? `${each}` : each)));
-  const recorded = claimed.steps?.find((step) => step.name === name);
-  const stored = recorded ?? storedStep(claimed, name);
+  const stored = findStep(claimed, name);
+  const isRecorded = claimed.steps?.some((step) => step.name === name);
   let output = fresh;
   try {
     if (stored) {
-      const { value, misses } = new Restoration(stored.value as Note, fresh, claimed.details, twin);
+      const { value, misses } = new Restoration(stored.value as Note, fresh, input, twin);
       if (misses.length > 0) host.warn(`gets other values from its schema than an earlier run: ${misses.slice(0, 5).join(", ")}`);
-      output = value;
+      output = value as Output;
     }
-    if (recorded || (!stored && isDerived(output, claimed.details, twin))) return output;
-    const note = noteOf(output, claimed.details, twin);
+    if (isRecorded || (!stored && isDerived(output, input, twin))) return output;
+    const note = noteOf(output, input, twin);
     if (!isDeepStrictEqual(note, stored?.value)) await host.checkpoints.saveSchemaStep(name, note);
   } catch (error) {
     if (host.abortion) throw host.abortion;

@@ -26,7 +26,7 @@ export type Note =
   | readonly [kind: "instance", members: Notes, name: string];
 
 /** A place in an output: what the details have there, and what a second validation has. */
-interface Place {
+export interface Place {
   readonly input: unknown;
   readonly twin: unknown;
 }
@@ -160,8 +160,11 @@ export class Restoration {
   /** The paths at which that was not possible, and the fresh output stays. */
   readonly misses: string[] = [];
   readonly value: unknown;
+  /** The names of all members of the details, at any depth. */
+  readonly #posted: Set<string>;
 
   constructor(note: Note, fresh: unknown, details: unknown, twin: unknown) {
+    this.#posted = keysIn(details);
     this.value = this.#restore(note, fresh, { input: details, twin }, [], false);
   }
 
@@ -169,7 +172,8 @@ export class Restoration {
     if (isObject(fresh) && isDeepStrictEqual(noteOf(fresh, place.input, place.twin), given)) return fresh;
     const note = isObject(given) && given.length === 0 ? opened(place.input) : given;
     const kind = isObject(note) ? note[0] : kindOf(note);
-    if (kind === "shared") return fresh;
+    // Where the earlier run had nothing, newer code may have a default.
+    if (kind === "shared" || kind === "undefined" || (note === null && given !== null && fresh !== undefined)) return fresh;
     // Newer code expects the type that its own schema gives.
     const isOptional = [kind, kindOf(fresh)].some((each) => each === "null" || each === "undefined");
     if (kind !== kindOf(fresh) && !isOptional) return this.#miss(path, fresh);
@@ -210,7 +214,7 @@ export class Restoration {
         return frozenLike(fresh, copy);
       }
       default:
-        return kind === "undefined" ? undefined : this.#miss(path, fresh);
+        return this.#miss(path, fresh);
     }
   }
 
@@ -225,15 +229,20 @@ export class Restoration {
       Object.hasOwn(fresh, key) &&
       (isObject(value) || memberOf(place.input, key) === undefined || value === memberOf(fresh, key));
     const isSame = (isObject(place.input) && !isInList) || entries.every(agrees);
-    return Object.fromEntries(
-      isSame ? [...entries, ...Object.entries(fresh).filter(([key]) => !Object.hasOwn(notes, key))] : entries,
-    );
+    // Even then, a member is a new default if it is neither posted nor random.
+    const isNew = (key: string) => isSame || (!this.#posted.has(key) && memberOf(place.twin, key) !== undefined);
+    return Object.fromEntries([...entries, ...Object.entries(fresh).filter(([key]) => !Object.hasOwn(notes, key) && isNew(key))]);
   }
 
   #miss(path: string[], fresh: unknown): unknown {
     this.misses.push(path.join(".") || "the details");
     return fresh;
   }
+}
+
+function keysIn(value: unknown, keys = new Set<string>()): Set<string> {
+  for (const [key, member] of isObject(value) ? Object.entries(value) : []) keysIn(member, keys.add(key));
+  return keys;
 }
 
 function frozenLike<T extends object>(fresh: unknown, value: T): T {
