@@ -6,13 +6,20 @@ So it still learns of names that no worker knows, and a worker with a board to i
 from __future__ import annotations
 
 import math
+from collections.abc import Collection
 
+from jobboard._core import values
 from jobboard.errors import InvalidArgument, JobboardError, Unsupported
 
-#: In one claim.
-MAX_NAMES = 1024
+#: Of one claim, the second as JSON. A claim that waits has at most 16 KiB in all.
+_MAX_NAMES, _MAX_BYTES = 1024, 12 << 10
 #: Seconds for which claims have the names, or go without them because they are of no use.
 _PERIOD = 60
+
+
+def listed(names: Collection[str]) -> list[str] | None:
+    """None if they don't fit into a claim."""
+    return list(names) if 0 < len(names) <= _MAX_NAMES and len(values.encode(list(names))) <= _MAX_BYTES else None
 
 
 class NameFilter:

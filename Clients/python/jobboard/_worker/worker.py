@@ -25,7 +25,7 @@ from jobboard._worker.actions import Action, Work, WorkerSettings
 from jobboard._worker.blame import State
 from jobboard._worker.core import MAX_CLAIMS, WorkerCore
 from jobboard._worker.limits import Limits
-from jobboard._worker.names import MAX_NAMES
+from jobboard._worker.names import listed
 from jobboard._worker.prefetch import UNSET, Unset
 from jobboard._worker.run import Run
 from jobboard._worker.runners import Runners
@@ -37,8 +37,6 @@ if TYPE_CHECKING:
     from jobboard._worker.child import Supervision
 
 MAX_BOARDS = 16
-#: Of all names as JSON. The body of a claim that waits has at most 16 KiB.
-_MAX_NAME_BYTES = 12 << 10
 DEFAULT_GRACE = Unset(30)
 
 
@@ -259,8 +257,7 @@ class WorkerLoop:
         """None if a claim can't list the jobs that the app takes. One with its own `handler`, like Django's, may take any."""
         app = self._worker._app
         is_listed = getattr(app.handler, "__func__", None) is App.handler and not self._worker._delays_unknown
-        names = list(app.tasks) if is_listed else []
-        return names if 0 < len(names) <= MAX_NAMES and len(values.encode(names)) <= _MAX_NAME_BYTES else None
+        return listed(app.tasks) if is_listed else None
 
     def _claim(self, count: int, wait: float) -> None:
         try:
