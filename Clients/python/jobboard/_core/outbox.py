@@ -24,6 +24,8 @@ class Outbox:
         self.sent: list[Ending] = []
         #: Endings that were refused for now, and when each is sent again. They hold up no others, and don't count in `len`.
         self.refused: dict[Ending, float] = {}
+        #: Those that have left `refused` for another try.
+        self._retried: set[Ending] = set()
         #: Seconds to wait before the next batch. Some errors come at once, not after the timeout.
         self.pause = 0
 
@@ -46,11 +48,12 @@ class Outbox:
         for ending in [ending for ending, due in self.refused.items() if is_stopping or now >= due]:
             del self.refused[ending]
             ending._is_last_try = is_stopping
+            self._retried.add(ending)
             self.waiting.append(ending)
 
     def slots(self, concurrency: int) -> int:
         """How many its endings take. Refused ones leave one free, since they may wait for jobs that this worker must run."""
-        refused = len(self.refused)
+        refused = len(self.refused) + len(self._retried)
         return len(self.waiting) + (refused if refused >= _MOST_REFUSED else min(refused, concurrency - 1))
 
     def sends_again(self, ending: Ending, error: JobboardError) -> bool:
@@ -61,5 +64,7 @@ class Outbox:
         again = [ending for ending, error in errors.items() if self.sends_again(ending, error)]
         if again:
             log.warning("can't %s yet (%d): %s", self._purpose, len(again), errors[again[0]])
+        if self._retried:
+            self._retried -= set(self.sent).difference(again)
         self.sent, self.waiting, self.pause = [], again + self.waiting, 1 if again else 0
         return set(again)

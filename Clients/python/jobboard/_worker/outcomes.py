@@ -29,6 +29,10 @@ _MARGIN = timedelta(seconds=30)
 _STEP = "$refused outcome"
 
 
+class _Stored(Consume):
+    """An outcome that an earlier attempt has stored."""
+
+
 def timeout_text(seconds: float | None) -> str:
     return "TimeoutError: the task exceeded its timeout" + ("" if seconds is None else f" of {seconds:g} s")
 
@@ -74,6 +78,9 @@ def _trashed(ending: Ending, error: JobboardError) -> Ending:
 
 def _postponed(client: Client, ending: Consume, error: JobboardError) -> Ending:
     """The task must not run again. If the checkpoint can't take its outcome, this worker keeps the claim for a while."""
+    postponed = Abandon(ending.claim, failure=f"the cluster refused the outcome, which is kept for the next attempt: {error}")
+    if isinstance(ending, _Stored):
+        return postponed
     job, outcome = ending.claim, {key: values.decode(value) for key, value in ending._encoded.items() if value is not None}
     try:
         if ending._refusals or not _succeeds(lambda: client.extend(job, checkpoint={STEPS: {}, OUTCOME: outcome})):
@@ -88,7 +95,7 @@ def _postponed(client: Client, ending: Consume, error: JobboardError) -> Ending:
                 return _trashed(ending, error)
     except calls.TRANSIENT:
         return ending
-    return Abandon(job, failure=f"the cluster refused the outcome, which is kept for the next attempt: {error}")
+    return postponed
 
 
 def _succeeds(store: Callable[[], object]) -> bool:
@@ -111,16 +118,13 @@ def _can_wait(ending: Ending) -> bool:
 
 def kept(context: Context) -> Ending | None:
     """The outcome that `_postponed` has stored in an earlier attempt."""
-    in_step = next((step.value for step in context.job.steps if step.name == _STEP), None)
+    in_step = next((step.value for step in context.job.steps if step.name == _STEP and step.state == "done"), None)
     if not isinstance(outcome := context._checkpoint.members.get(OUTCOME, in_step), dict):
         return None
     try:
-        ending = Consume(context.job, outcome.get("result"), post=map(_follow_up, outcome.get("post", ())))
+        return _Stored(context.job, outcome.get("result"), post=map(_follow_up, outcome.get("post", ())))
     except (JobboardError, TypeError, KeyError, AttributeError) as error:
         return Trash(context.job, f"the outcome in the job's checkpoint is invalid: {error}")
-    # It is stored, so no worker has to wait with it.
-    ending._is_last_try = True
-    return ending
 
 
 def _follow_up(fields: dict[str, object]) -> NewJob:
