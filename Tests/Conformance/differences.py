@@ -35,6 +35,38 @@ RELEASED = {
     },
 }
 
+#: Where the workers' cores decide differently. The transcripts show each under its name. Swift doesn't run them.
+DECISIONS = {
+    "python": {
+        "claims ahead": "a round trip for each slot would limit its short tasks",
+        "has a quarantine": "one task can kill its process, and all claims with it",
+        "delays unknown names in Django's worker and in run_until_idle": "Django's tasks can't be listed, and tests expect it",
+        "tries any invalid claim again without names": "the next claim shows any other cause",
+        "reports a run whose claim is lost": "the cluster refuses that, and the worker then warns that the job may run again",
+        "keeps the claim of a stuck handler that keeps its slot": "only the worker's command can end it, as released",
+        "stops if a consume is forbidden": "as released",
+        "trashes a job whose refused outcome can't be stored": "as released; the others have always run the task again",
+        "ends at any outage in which it could be idle": "as released",
+        "interrupts no handler at the end of the grace period": "it can't interrupt a thread; closing the loop cancels the rest",
+        "gives its last reports 2 s instead of 5 s": "as released",
+    },
+    "typescript": {
+        "frees the slot of a handler that is stuck after losing its claim": "a promise that never settles costs nothing",
+        "reports a stuck handler that keeps its slot": "it frees as many slots as it has, and another worker may run the job",
+        "fails a job whose earlier run is stuck": "its freed slot would take the job again and again",
+        "repeats its reports sooner, and claims meanwhile": "its reports are separate calls, which take no slot",
+        "backs off up to 2 s, and starts over only after 20 s without an error": "as released",
+        "keeps the outcome of a forbidden consume": "the role for its follow-ups may yet be granted",
+    },
+    "go": {
+        "keeps the slot of a stuck handler": "its goroutine may still use a processor; Python and TypeScript free the slot",
+        "abandons a job whose earlier run is stuck": "another worker can run it; Python starts it again",
+        "abandons each job at the end of the grace period": "the others leave that to closing the session",
+        "repeats a claim that meets a quota or a read-only cluster": "as released",
+        "outlasts an outage when it runs until it is idle": "only tests run it so, and their context ends it",
+    },
+}
+
 
 def differs(language, behaviour):
     assert any(behaviour in each for each in RELEASED.values()), f"no library differs in: {behaviour}"

@@ -34,48 +34,13 @@ def after_unknown(**settings):
     return core
 
 
-def test_claims_have_the_names_for_a_minute():
-    core = after_unknown()
-    assert kinds(core.claimed([], 59)) == ["claim"] and core.names.in_claim
-    assert kinds(core.claimed([], 61)) == ["claim"] and not core.names.in_claim
-    assert kinds(core.claimed([work("other")], 62)) == ["report"] and core.names.in_report
-
-
 def test_an_unknown_job_does_not_use_up_a_process():
     assert kinds(after_unknown(quota=1, is_supervised=True).claimed([work("own")], 1)) == ["start", "retire"]
 
 
-@pytest.mark.parametrize("until_idle", [None, 0])
-@pytest.mark.parametrize("refusal", [errors.Unsupported("format 4"), errors.InvalidArgument("unknown key")])
-def test_refused_names_are_dropped_for_a_minute(refusal, until_idle):
-    core = after_unknown(until_idle=until_idle)
-    ((kind, _, _, failures),) = core.claim_failed(refusal, True, 1)
-    assert (kind, failures, core.names.in_claim, core.error) == ("claim", 0, False, None)
-    delayed = work("other")
-    assert kinds(core.claimed([delayed], 60)) == ["start"]
-    core.finished(delayed, jobboard.Abandon(delayed.job, delay=10), 60, 60)
-    assert not core.names.in_report
-    assert kinds(core.reported({}, [], [work("other", 2)], 62)) == ["report"] and core.names.in_report
-
-
-def test_a_claim_that_is_also_refused_without_names_ends_the_worker():
-    core, refusal = after_unknown(), errors.InvalidArgument("no such board")
-    for _ in range(2):
-        core.claim_failed(refusal, True, 1)
-    assert core.error is refusal
-
-
-def test_an_unknown_job_in_spite_of_the_names_is_delayed():
-    assert kinds(after_unknown().claimed([work("other")], 1)) == ["start"]
-
-
-def test_a_claim_from_before_the_filter_does_not_count_against_it():
-    core = WorkerCore(WorkerSettings(2, 30, 30, None), 0)
-    core.tick({}, 0, Turn.SHARED, 0)
-    core.claimed([own := work("own")], 0)
-    core.finished(own, jobboard.Consume(own.job), 0, 0)
-    core.reported({}, [], [work("other")], 0)
-    assert not core.names.in_claim and "start" not in kinds(core.claimed([work("other", 2)], 0))
+def test_refused_names_do_not_end_a_worker_that_runs_until_it_is_idle():
+    core = after_unknown(until_idle=0)
+    assert kinds(core.claim_failed(errors.Unsupported("format 4"), True, 1)) == ["claim"] and not core.names.in_claim
 
 
 def service(name):

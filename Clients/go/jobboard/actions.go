@@ -19,6 +19,8 @@ type work struct {
 	run     *run
 	hasTask bool
 
+	claimedAt time.Time
+
 	// cause is set once the handler has been told to return. If it doesn't, verdict is reported: nil for a lost claim.
 	cause   error
 	toldAt  time.Time
@@ -92,9 +94,6 @@ type reportRequest struct {
 	endings []*ending
 	count   int
 	names   []string
-
-	// slots belongs to the core.
-	slots int
 }
 
 // reportAnswer is what has become of a reportRequest.

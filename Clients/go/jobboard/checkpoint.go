@@ -19,6 +19,9 @@ const (
 	misfitKey   = "$misfit"
 )
 
+// outcomeStep takes a refused outcome that the checkpoint can't hold.
+const outcomeStep = "$refused outcome"
+
 // members are those of a JSON object.
 type members map[string]json.RawMessage
 
@@ -80,6 +83,11 @@ func withValue(checkpoint, value []byte, recorded []StepInfo) []byte {
 // keptOutcome returns the ending that an earlier attempt has stored because it was refused for now, or nil.
 func keptOutcome(job *JobInfo) *ending {
 	data := envelope(job.Checkpoint)[outcomeKey]
+	for _, step := range job.Steps {
+		if jsontext.IsNull(data) && step.Name == outcomeStep && step.State == "done" {
+			data = step.Value
+		}
+	}
 	if jsontext.IsNull(data) {
 		return nil
 	}
@@ -90,7 +98,9 @@ func keptOutcome(job *JobInfo) *ending {
 	if err := json.Unmarshal(data, &kept); err != nil {
 		return trash(job, "the outcome in the job's checkpoint is invalid: "+err.Error())
 	}
-	return consume(job, kept.Result, kept.Post)
+	e := consume(job, kept.Result, kept.Post)
+	e.isStored = true
+	return e
 }
 
 // SaveCheckpoint stores up to 64 KiB of JSON with the handler's job until it is complete, for [LoadCheckpoint].

@@ -33,6 +33,8 @@ type workerCore struct {
 	claims       claimState
 	filter       nameFilter
 	outbox       outbox
+	// held has the refused outcomes that only this worker has.
+	held map[*work]heldOutcome
 
 	// Running handlers are told to return at the deadline. From drainedAt, none is awaited any more.
 	isStopping, isDrained bool
@@ -45,7 +47,7 @@ type workerCore struct {
 }
 
 func newWorkerCore(settings workerSettings, log *slog.Logger) *workerCore {
-	return &workerCore{settings: settings, log: log, running: map[JobLink]*work{}}
+	return &workerCore{settings: settings, log: log, running: map[JobLink]*work{}, held: map[*work]heldOutcome{}}
 }
 
 // tick is due at the start, and then at each tickInterval.
@@ -148,19 +150,22 @@ func (c *workerCore) room() int {
 	if c.isStopping {
 		return 0
 	}
-	return max(c.settings.concurrency-len(c.running)-len(c.outbox.waiting)-len(c.outbox.held)-c.reserved, 0)
+	return max(c.settings.concurrency-len(c.running)-len(c.outbox.waiting)-c.heldSlots()-c.reserved, 0)
 }
 
 // take starts the jobs of an answer. wasFiltered says whether the claim had names.
 func (c *workerCore) take(works []*work, wasFiltered bool, now time.Time) {
 	for _, w := range works {
-		switch {
+		w.claimedAt = now
+		switch kept := keptOutcome(w.job); {
 		case c.isStopping || len(c.running) >= c.settings.concurrency:
 			// An overdue claim has given its slots to the next one.
 			c.retract(w, abandon(w.job, boardsDelay, true), now)
 		case c.running[w.link()] != nil:
 			// The run that has lost the earlier claim is still cleaning up.
 			c.retract(w, abandon(w.job, time.Second, true), now)
+		case kept != nil:
+			c.retract(w, kept, now)
 		case !w.hasTask:
 			c.retract(w, c.leaveUnknown(w.job, wasFiltered, now), now)
 		default:
@@ -174,6 +179,9 @@ func (c *workerCore) take(works []*work, wasFiltered bool, now time.Time) {
 // advance does whatever has become possible.
 func (c *workerCore) advance(now time.Time) []action {
 	if !c.isOver {
+		if c.isStopping {
+			c.retryHeld(now)
+		}
 		c.reportMore(now)
 		if c.isStopping {
 			c.drain(now)
@@ -194,7 +202,7 @@ func (c *workerCore) drain(now time.Time) {
 		c.isDrained = true
 		c.drainedAt = now
 	}
-	isDone := c.outbox.isEmpty() && len(c.outbox.held) == 0 && !c.claims.isClaiming
+	isDone := c.outbox.isEmpty() && !c.claims.isClaiming
 	isLate := now.After(c.deadline) && now.Sub(c.drainedAt) > lastReports
 	c.isOver = isDone || isLate || c.isClosed
 }

@@ -29,7 +29,7 @@ type claimState struct {
 
 func (c *workerCore) claimMore(now time.Time) {
 	s := &c.claims
-	if c.settings.untilIdle && len(c.outbox.held) >= c.settings.concurrency-c.stuck && len(c.outbox.held) > 0 {
+	if c.settings.untilIdle && len(c.held) > 0 && c.heldSlots() >= c.settings.concurrency-c.stuck {
 		// No claim could show that it is idle.
 		c.beginStop(now, nil)
 	}

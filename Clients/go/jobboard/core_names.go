@@ -3,12 +3,15 @@ package jobboard
 import (
 	"strings"
 	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 )
 
 const (
 	// filterTime is how long a worker remembers that its boards have jobs of other tasks, or that it can't avoid them.
 	filterTime = time.Minute
-	maxNames   = 1024
+	// These limit the names of one claim, the second as JSON. A claim that waits has at most 16 KiB in all.
+	maxNames, maxNamesBytes = 1024, 12 << 10
 )
 
 // nameFilter says when claims name the worker's tasks. That costs the cluster more, so they do only where it is needed.
@@ -23,10 +26,11 @@ func (c *workerCore) claimNames(now time.Time) []string {
 }
 
 func (c *workerCore) usableNames(now time.Time) []string {
-	if names := c.settings.taskNames(); len(names) <= maxNames && !now.Before(c.filter.uselessUntil) {
-		return names
+	names := c.settings.taskNames()
+	if now.Before(c.filter.uselessUntil) || len(names) > maxNames || len(jsontext.Must(names)) > maxNamesBytes {
+		return nil
 	}
-	return nil
+	return names
 }
 
 // leaveUnknown returns the ending for a job without a task. wasFiltered says whether its claim had names.

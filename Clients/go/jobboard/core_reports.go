@@ -11,15 +11,11 @@ const (
 	// reportPause follows an error, since some come at once and not after the timeout.
 	reportPause = time.Second
 	maxReports  = 2
-	// A held outcome is sent again after a delay that doubles between these.
-	firstHold, longestHold = time.Second, 10 * time.Second
 )
 
 // outbox has the endings on their way to the cluster.
 type outbox struct {
 	waiting []*ending
-	// held has the outcomes that the cluster refuses for now, and that only this worker has. Each keeps its slot.
-	held []heldOutcome
 	// reports counts the requests in flight.
 	reports int
 	// It has had endings since gatheredSince, and rests until pausedUntil after an error.
@@ -27,11 +23,6 @@ type outbox struct {
 	// While isGathering is set, the event `gathered` will come at gatheredAt.
 	isGathering bool
 	gatheredAt  time.Time
-}
-
-type heldOutcome struct {
-	ending *ending
-	due    time.Time
 }
 
 // isEmpty ignores the held outcomes, for which nothing waits.
@@ -49,25 +40,6 @@ func (c *workerCore) retract(w *work, e *ending, now time.Time) {
 	e.work = w
 	c.outbox.waiting = append(c.outbox.waiting, e)
 	c.claims.isIdle = false
-}
-
-func (c *workerCore) hold(e *ending, now time.Time) {
-	if e.holds == 1 {
-		const text = "the cluster refuses the outcome of a job for now, and it can't be stored; the worker keeps it and retries"
-		c.log.Warn(text, "task", e.job.Name, "job", e.job.UUID)
-	}
-	delay := min(firstHold<<min(e.holds-1, 8), longestHold)
-	c.outbox.held = append(c.outbox.held, heldOutcome{e, now.Add(delay)})
-}
-
-func (c *workerCore) retryHeld(now time.Time) {
-	c.outbox.held = slices.DeleteFunc(c.outbox.held, func(each heldOutcome) bool {
-		isDue := !now.Before(each.due)
-		if isDue {
-			c.retract(each.ending.work, each.ending, now)
-		}
-		return isDue
-	})
 }
 
 func (c *workerCore) gathered(now time.Time) []action {
@@ -113,28 +85,26 @@ func (c *workerCore) report(now time.Time) {
 	r := &reportRequest{endings: slices.Clone(o.waiting[:taken])}
 	o.waiting = slices.Delete(o.waiting, 0, taken)
 	o.reports++
-	for _, e := range r.endings {
-		if e.keepsSlot {
-			r.slots++
-		}
-	}
-	if !c.lacksSession {
-		r.count = max(c.room()-r.slots, 0)
+	// An ending that has a sequel frees no slot yet.
+	if !c.lacksSession && slices.ContainsFunc(r.endings, func(e *ending) bool { return e.then == nil }) {
+		r.count = c.room()
 		r.names = c.claimNames(now)
 	}
-	r.slots += r.count
-	c.reserved += r.slots
+	c.reserved += r.count
 	c.ask(action{kind: doReport, report: r})
 }
 
 func (c *workerCore) reported(r *reportRequest, answer reportAnswer, now time.Time) []action {
 	o := &c.outbox
 	o.reports--
-	c.reserved -= r.slots
+	c.reserved -= r.count
 	var problem *Error
 	for i, e := range r.endings {
 		err := answer.errs[i]
 		next := e.next(err, c.log)
+		if next == nil || next.action == "abandon" || next.action == "trash" {
+			delete(c.held, e.work)
+		}
 		switch {
 		case next == nil:
 			c.ask(action{kind: doSettle, work: e.work, wasRefused: err != nil})

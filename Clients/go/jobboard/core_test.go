@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// rig drives a core in virtual time.
+// rig drives a core in virtual time, for what the shared transcripts don't show.
 type rig struct {
 	*workerCore
 	t     *testing.T
@@ -24,9 +24,6 @@ type rig struct {
 
 // newRig returns a core whose first claim is in flight.
 func newRig(t *testing.T, settings workerSettings) *rig {
-	if settings.taskNames == nil {
-		settings.taskNames = func() []string { return []string{"known"} }
-	}
 	r := &rig{workerCore: newWorkerCore(settings, quiet), t: t, now: time.Unix(0, 0)}
 	r.want(r.tick(r.now), fmt.Sprint("claim ", settings.concurrency))
 	return r
@@ -75,7 +72,7 @@ func (r *rig) describe(a action) (text string) {
 	switch a.kind {
 	case doClaim:
 		r.lastClaim = a.claim
-		return fmt.Sprint(" ", a.claim.count, only(a.claim.names))
+		return fmt.Sprint(" ", a.claim.count)
 	case doReport:
 		r.lastReport = a.report
 		for _, e := range a.report.endings {
@@ -85,7 +82,7 @@ func (r *rig) describe(a action) (text string) {
 			}
 			text += ","
 		}
-		return fmt.Sprint(text, " claim ", a.report.count, only(a.report.names))
+		return fmt.Sprint(text, " claim ", a.report.count)
 	case doGather:
 		return " " + a.delay.String()
 	case doStopClaims:
@@ -94,17 +91,10 @@ func (r *rig) describe(a action) (text string) {
 	return " " + a.work.job.UUID
 }
 
-func only(names []string) string {
-	if names == nil {
-		return ""
-	}
-	return " of " + strings.Join(names, ",")
-}
-
 func TestTheCoreHasNoClockGoroutineLockOrRandomness(t *testing.T) {
 	impure := regexp.MustCompile(`time\.(Now|Since|Until|After|Sleep|New\w+|Tick)\b|\bchan\b|\tgo |\.run\.`)
 	allowed := regexp.MustCompile(`^"(time|slices|strings|log/slog|encoding/json|.*/jsontext)"$`)
-	for _, name := range strings.Fields("actions core core_claims core_names core_reports ending pace") {
+	for _, name := range strings.Fields("actions core core_claims core_names core_outcomes core_reports ending pace") {
 		text, _ := os.ReadFile(name + ".go")
 		file, err := parser.ParseFile(token.NewFileSet(), name, text, parser.ImportsOnly)
 		if err != nil || impure.Match(text) {
@@ -127,21 +117,6 @@ func TestAReportWaitsBrieflyForOtherHandlersAndClaimsReplacements(t *testing.T) 
 	r.want(r.gathered(r.after(gathering)), "report consume a, claim 1")
 	r.want(r.complete(b), "gather 10ms")
 	r.want(r.answer(nil, r.work("e")), "settle a", "start e", "gather 1ms")
-}
-
-func TestAStuckHandlerKeepsItsSlotAndItsJobDoesNotStartAgain(t *testing.T) {
-	r := newRig(t, workerSettings{concurrency: 2})
-	a := r.work("a")
-	r.want(r.bring(a), "start a", "claim 1")
-	r.want(r.timedOut(a, fail(a.job, "timeout", boardsDelay), r.now), "end a")
-	r.want(r.lost(a, r.after(time.Second)))
-	r.want(r.tick(r.after(cleanUp - time.Second - 1)))
-	r.want(r.tick(r.after(1)), "forget a", "report abandon a failure, claim 0")
-	r.want(r.answer(nil), "settle a")
-	r.want(r.bring(r.work("a")), "report abandon a unstarted 1000, claim 1")
-	r.want(r.answer(nil), "settle a", "claim 1")
-	r.want(r.complete(a))
-	r.want(r.bring(r.work("a")), "start a", "claim 1")
 }
 
 func TestALostClaimIsNotReported(t *testing.T) {
@@ -196,20 +171,6 @@ func TestWithoutASessionAClaimGoesBesideTheReport(t *testing.T) {
 	r.want(r.complete(a), "report consume a, claim 0", "claim 1")
 }
 
-func TestFinishedWorkIsReportedForAWhileAfterTheGracePeriod(t *testing.T) {
-	r := newRig(t, workerSettings{concurrency: 1})
-	a := r.work("a")
-	r.want(r.bring(a), "start a")
-	r.want(r.stop(r.now.Add(time.Second), r.now), "stop_claims")
-	r.want(r.tick(r.after(time.Second)), "end a")
-	r.want(r.complete(a), "report consume a, claim 0")
-	r.want(r.answer(&Error{Code: ErrUnavailable}), "gather 1s")
-	r.want(r.gathered(r.after(lastReports)), "report consume a, claim 0")
-	expect(t, r.isOver, false)
-	r.want(r.tick(r.after(1)))
-	expect(t, []any{r.isOver, r.err}, []any{true, nil})
-}
-
 func TestAClosedClientEndsTheGracePeriodAndAwaitsNoReport(t *testing.T) {
 	r := newRig(t, workerSettings{concurrency: 1})
 	a := r.work("a")
@@ -221,83 +182,13 @@ func TestAClosedClientEndsTheGracePeriodAndAwaitsNoReport(t *testing.T) {
 	expect(t, []any{r.isOver, r.err}, []any{true, nil})
 }
 
-func TestAWorkerIsIdleOnlyAfterAClaimThatSawAllFollowUps(t *testing.T) {
-	r := newRig(t, workerSettings{concurrency: 2, untilIdle: true})
-	a := r.work("a")
-	r.want(r.bring(a), "start a", "claim 1")
-	r.want(r.complete(a), "report consume a, claim 1")
-	r.want(r.answer(nil), "settle a")
-	r.want(r.bring(), "claim 2")
-	r.want(r.bring(), "stop_claims")
-	expect(t, r.isOver, true)
-}
-
-func (r *rig) unknown(uuid string) *work {
-	w := r.work(uuid)
-	w.hasTask = false
-	return w
-}
-
-func TestClaimsNameTheTasksForAMinuteAfterAnUnknownJob(t *testing.T) {
-	r := newRig(t, workerSettings{concurrency: 1})
-	r.want(r.bring(r.unknown("x")), "report abandon x unstarted, claim 1 of known")
-	r.want(r.answer(nil), "settle x", "claim 1 of known")
-	r.after(filterTime - 1)
-	r.want(r.bring(), "claim 1 of known")
-	r.after(1)
-	r.want(r.bring(), "claim 1")
-}
-
-func TestUnknownJobsAreDelayedIfTheClusterRefusesOrIgnoresNames(t *testing.T) {
-	for _, refuse := range []func(*rig){
-		func(r *rig) {
-			answer := reportAnswer{errs: []*Error{nil}, claimErr: &Error{Code: ErrInvalidArgument, Key: "operations[0].names"}}
-			r.want(r.reported(r.lastReport, answer, r.now), "settle x", "claim 1")
-		},
-		func(r *rig) {
-			r.want(r.answer(nil), "settle x", "claim 1 of known")
-			r.want(r.claimFailed(r.lastClaim, &Error{Code: ErrUnsupported}, false, true, r.now), "claim 1")
-		},
-		func(r *rig) {
-			r.want(r.answer(nil, r.unknown("x")), "settle x", "report abandon x 10000, claim 1")
-			r.want(r.answer(nil), "settle x", "claim 1")
-		},
-	} {
-		r := newRig(t, workerSettings{concurrency: 1})
-		r.want(r.bring(r.unknown("x")), "report abandon x unstarted, claim 1 of known")
-		refuse(r)
-		expect(t, r.lastClaim.failures, 0)
-		r.after(filterTime - 1)
-		r.want(r.bring(r.unknown("x")), "report abandon x 10000, claim 1")
-		r.after(1)
-		r.want(r.answer(nil, r.unknown("x")), "settle x", "report abandon x unstarted, claim 1 of known")
-	}
-}
-
-func TestAWorkerWithTooManyTasksDelaysUnknownJobs(t *testing.T) {
-	r := newRig(t, workerSettings{concurrency: 1, taskNames: func() []string { return make([]string, maxNames+1) }})
-	r.want(r.bring(r.unknown("x")), "report abandon x 10000, claim 1")
-}
-
 // holdOutcome runs a job whose outcome meets a quota, and doesn't fit into its checkpoint.
 func (r *rig) holdOutcome(uuid string) {
 	w := r.work(uuid)
 	r.want(r.bring(w)[:1], "start "+uuid)
 	r.want(r.complete(w), "report consume "+uuid+", claim 1")
 	r.want(r.answer(&Error{Code: ErrQuotaExceeded}), "report extend "+uuid+", claim 0")
-	r.want(r.answer(&Error{Code: ErrTooLarge}))
-}
-
-func TestAHeldOutcomeKeepsItsSlotAndIsRepeatedWithABackoff(t *testing.T) {
-	r := newRig(t, workerSettings{concurrency: 1})
-	r.holdOutcome("a")
-	for _, seconds := range []time.Duration{1, 2, 4, 8, 10, 10} {
-		r.want(r.tick(r.after(seconds*time.Second - 1)))
-		r.want(r.tick(r.after(1)), "report consume a, claim 0")
-		r.want(r.answer(&Error{Code: ErrQuotaExceeded}))
-	}
-	r.want(r.tick(r.after(longestHold)), "report consume a, claim 0")
-	r.want(r.answer(nil), "settle a", "claim 1")
+	r.want(r.answer(&Error{Code: ErrTooLarge}), "claim 1")
 }
 
 func TestAHeldOutcomeIsDroppedWithItsJob(t *testing.T) {
@@ -306,16 +197,6 @@ func TestAHeldOutcomeIsDroppedWithItsJob(t *testing.T) {
 	r.lastReport.endings[0].otherwise.followUps = []NewJob{NewJob{}.With(After(newUUID()))}
 	r.want(r.tick(r.after(time.Second)), "report consume a, claim 0")
 	r.want(r.answer(&Error{Code: ErrNotFound}), "report extend a, claim 0")
-	r.want(r.answer(&Error{Code: ErrNotFound}), "settle a", "claim 1")
-}
-
-func TestAHeldOutcomeGetsTheGracePeriod(t *testing.T) {
-	r := newRig(t, workerSettings{concurrency: 1})
-	r.holdOutcome("a")
-	r.want(r.stop(r.now.Add(time.Minute), r.now), "stop_claims")
-	r.want(r.tick(r.after(time.Minute)), "report consume a, claim 0")
-	r.want(r.answer(&Error{Code: ErrQuotaExceeded}))
-	expect(t, r.isOver, false)
-	r.tick(r.after(1))
-	expect(t, r.isOver, true)
+	r.want(r.answer(&Error{Code: ErrNotFound}), "settle a")
+	expect(t, len(r.held), 0)
 }

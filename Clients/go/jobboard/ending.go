@@ -25,8 +25,6 @@ type ending struct {
 	body   []byte
 	// work is set once it is in the outbox.
 	work *work
-	// keepsSlot is set if no job may replace it yet, since its outcome may have to be held.
-	keepsSlot bool
 	// then is sent once this one has succeeded, and otherwise is sent if it was refused.
 	then, otherwise *ending
 
@@ -35,6 +33,10 @@ type ending struct {
 	followUps []NewJob
 	// holds counts how often it has had to wait in the worker, since the checkpoint can't take it.
 	holds int
+	// isStored is set if an earlier attempt has stored it, and isLastTry if it must not wait again.
+	isStored, isLastTry bool
+	// refusal is why it waits.
+	refusal *Error
 	// Of an abandon.
 	hasDelay bool
 	// Of a record.
@@ -179,10 +181,10 @@ func (e *ending) next(err *Error, log *slog.Logger) *ending {
 			log.Warn("a job has finished after its claim had ended, and may run again")
 		}
 		return nil
-	case isRefused && e.action == "record":
-		return e.unsuspended(err, log)
 	case isRefused && e.otherwise != nil:
 		return e.otherwise
+	case isRefused && e.action == "record":
+		return e.unsuspended(err, log)
 	case isRefused && e.holds > 0 && e.mayPassAfter(err):
 		return e.heldAgain(err)
 	}
@@ -228,21 +230,20 @@ func (e *ending) mayPassAfter(err *Error) bool {
 }
 
 // held returns the consume for its next try.
-func (e *ending) held() *ending {
+func (e *ending) held(err *Error) *ending {
 	again := *e
 	again.holds++
-	again.keepsSlot = true
+	again.refusal = err
 	return &again
 }
 
 func (e *ending) heldAgain(err *Error) *ending {
 	if !err.has(ErrNotFound) {
-		return e.held()
+		return e.held(err)
 	}
 	// This shows whether it is a dependency that is missing, or the job.
 	probe := saving(e.job, nil)
-	probe.keepsSlot = true
-	probe.then = e.held()
+	probe.then = e.held(err)
 	probe.otherwise = probe.then
 	return probe
 }
@@ -253,10 +254,26 @@ func (e *ending) unconsumed(err *Error) *ending {
 	if !e.mayPassAfter(err) {
 		return trash(e.job, "the task has run, but the cluster refused the outcome: "+err.Message)
 	}
+	if e.isStored {
+		return e.postponed(err)
+	}
 	kept := jsontext.Object{}.Raw(stepsKey, []byte("{}")).Raw(outcomeKey, withOutcome(nil, e.result, e.followUps))
 	save := saving(e.job, kept.End())
-	save.keepsSlot = true
-	save.then = fail(e.job, "the cluster refused the outcome, which is kept for the next attempt: "+err.Message, boardsDelay)
-	save.otherwise = e.held()
+	save.then = e.postponed(err)
+	save.otherwise = e.held(err)
 	return save
+}
+
+// intoStep stores an outcome that can't be held any longer. If no step takes it either, the task runs again.
+func (e *ending) intoStep() *ending {
+	body := stepBody(outcomeStep, "value").Raw("value", withOutcome(nil, e.result, e.followUps))
+	record := recording(e.job, []newStep{{name: outcomeStep, body: body.End()}}, nil, true)
+	record.then = e.postponed(e.refusal)
+	record.otherwise = fail(e.job, "the cluster refused the outcome: "+e.refusal.Message, boardsDelay)
+	return record
+}
+
+// postponed ends the claim of an outcome that is stored.
+func (e *ending) postponed(err *Error) *ending {
+	return fail(e.job, "the cluster refused the outcome, which is kept for the next attempt: "+err.Message, boardsDelay)
 }

@@ -20,11 +20,14 @@ func (l *workerLoop) wanted(body jsontext.Object, claims *ledger, count int, nam
 	return body.String("session", claims.token).Int("count", int64(count)).Array("boards", boards)
 }
 
+// pause comes before a claim that follows a failure.
+func (r *claimRequest) pause() time.Duration { return backoff(r.failures + 2) }
+
 // claim opens a session if there is none, and waits at a node for jobs.
 func (l *workerLoop) claim(asked *claimRequest) {
 	l.startRequest(func() event {
 		if asked.failures > 0 {
-			sleep(l.claims, backoff(asked.failures+2))
+			sleep(l.claims, asked.pause())
 		}
 		claims, err := l.session.open(l.claims)
 		if err == nil && asked.recoversStrays {

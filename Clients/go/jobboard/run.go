@@ -67,10 +67,6 @@ func (r *run) logger() *slog.Logger { return r.loop.log.With("task", r.job.Name,
 func (r *run) execute() {
 	r.checkpoint, r.misfit = takeMisfit(r.job.Checkpoint)
 	r.job.Checkpoint = r.checkpoint
-	if kept := keptOutcome(r.job); kept != nil {
-		r.finish(kept)
-		return
-	}
 	ctx := r.ctx
 	release := func() {}
 	if limit := r.handler.timeLimit; limit > 0 {

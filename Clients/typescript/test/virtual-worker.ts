@@ -7,7 +7,7 @@ import { WorkerCore } from "#internal/worker/core/core.js";
 import type { Ending } from "#internal/worker/endings.js";
 
 export const refusal = (code: ErrorCode, details = {}) => new JobboardError(code, code, { details });
-export const work = (uuid: string, name = "task") => new Work({ uuid, name, board: "board", failures: 0 });
+export const work = (uuid: string) => new Work({ uuid, name: "task", board: "board", failures: 0 });
 export const DONE: Ending = { action: "consume", members: "" };
 
 function endingText(ending: Ending): string {
@@ -61,9 +61,9 @@ export class VirtualWorker {
     for (const action of actions) {
       if (action.kind === "log") this.logged.push(action.message);
       else if (action.kind === "claim") {
-        const { count, wait, recovers, names } = action.claim;
+        const { count, wait, recovers } = action.claim;
         this.claims.push(action.claim);
-        const words = [`claim ${count}`, wait !== undefined && `wait ${wait}`, recovers && "recovering", names && `of ${names}`];
+        const words = [`claim ${count}`, wait !== undefined && `wait ${wait}`, recovers && "recovering"];
         this.#lines.push(words.filter(Boolean).join(" "));
       } else if (action.kind === "report") this.#lines.push(`${endingText(action.ending)} ${action.work.job.uuid}`);
       else this.#lines.push("work" in action ? `${action.kind} ${action.work.job.uuid}` : action.kind);

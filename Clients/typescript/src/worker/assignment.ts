@@ -2,7 +2,7 @@ import { type Receiver, Repeat } from "../net/operation.js";
 import type { Rules } from "../rules.js";
 import { JobboardError } from "../values/error.js";
 import { messageOf } from "../values/text.js";
-import { withOutcome } from "./checkpoint.js";
+import { outcomeStep, withOutcome } from "./checkpoint.js";
 import type { ClaimedJob } from "./claimed-job.js";
 import { type Action, Work } from "./core/actions.js";
 import type { WorkerCore } from "./core/core.js";
@@ -10,6 +10,7 @@ import { type Consume, type Ending, operation, operationOf } from "./endings.js"
 import { Execution, type Observer, type Surroundings } from "./execution.js";
 import type { Claim, Ledger } from "./ledger.js";
 import type { Session } from "./session.js";
+import { recordMembers } from "./steps.js";
 
 /** What an assignment needs of its worker. */
 export interface WorkerCallbacks extends Surroundings {
@@ -49,8 +50,11 @@ export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Rec
     this.#worker.exchange.submit(operationOf(this.job, ending), Repeat.Fenced, this);
   }
 
-  keep(ending: Consume): void {
-    this.#worker.exchange.submit(operation(this.job, "extend", `,"checkpoint":${withOutcome(ending)}`), Repeat.Fenced, {
+  keep(ending: Consume, isInStep: boolean): void {
+    const request = isInStep
+      ? operation(this.job, "record", recordMembers([outcomeStep(ending)], this.job.board))
+      : operation(this.job, "extend", `,"checkpoint":${withOutcome(ending)}`);
+    this.#worker.exchange.submit(request, Repeat.Fenced, {
       resolve: () => this.#worker.tell((core, now) => core.kept(this, undefined, now)),
       reject: (error) => this.#worker.tell((core, now) => core.kept(this, asOwn(error), now)),
     });

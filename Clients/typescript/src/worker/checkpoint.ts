@@ -5,13 +5,16 @@ import { closed, type Envelope, isEnvelope, isObject, isOfSchema, without } from
 import { encode, stringifyJson } from "../values/json.js";
 import { byteLength } from "../values/text.js";
 import { type Consume, consume } from "./endings.js";
+import { type NewStep, newStep } from "./steps.js";
 
 const CHECKPOINT_BYTES = 64 << 10;
+/** The step for a refused outcome that the checkpoint can't hold. */
+const OUTCOME_STEP = "$refused outcome";
 
 /** What these functions need of a job. */
 export interface Checkpointed {
   readonly checkpoint?: unknown;
-  readonly steps?: readonly { readonly name: string; readonly state: string }[] | null;
+  readonly steps?: readonly { readonly name: string; readonly state: string; readonly value?: unknown }[] | null;
 }
 
 export type RecordedStep = Pick<WireStep, "name" | "kind" | "state" | "value" | "signal" | "child" | "referenced">;
@@ -80,8 +83,14 @@ export function canKeep(ending: Consume): boolean {
   return byteLength(withOutcome(ending)) <= CHECKPOINT_BYTES;
 }
 
-export function keptOutcome({ checkpoint }: Checkpointed): Consume | undefined {
-  if (!isEnvelope(checkpoint) || !isObject(checkpoint.$outcome)) return undefined;
-  const { result, post } = checkpoint.$outcome;
+export function outcomeStep(ending: Consume): NewStep {
+  return newStep(OUTCOME_STEP, "value", `,"value":{${ending.members.slice(1)}}`);
+}
+
+export function keptOutcome({ checkpoint, steps }: Checkpointed): Consume | undefined {
+  const inCheckpoint = isEnvelope(checkpoint) ? checkpoint.$outcome : undefined;
+  const outcome = inCheckpoint ?? steps?.find((step) => step.name === OUTCOME_STEP && step.state === "done")?.value;
+  if (!isObject(outcome)) return undefined;
+  const { result, post } = outcome;
   return consume(stringifyJson(result), Array.isArray(post) ? post.filter(isObject) : [], stringifyJson(post));
 }

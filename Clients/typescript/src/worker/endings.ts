@@ -103,15 +103,15 @@ export function isRefusedBy(ending: Ending, error: JobboardError): boolean {
   if (error.code === "not_found") return namesOthers;
   if (error.code === "forbidden") return ending.action === "consume" || childrenOf(ending).length > 0;
   return (
-    hasCode(error, "invalid_argument", "too_large", "duplicate", "read_only", "quota_exceeded", "paused") ||
+    hasCode(error, "invalid_argument", "too_large", "duplicate", "read_only", "quota_exceeded", "paused", "unsupported") ||
     isPostponedBy(ending, error)
   );
 }
 
-/** A limit may free up, a dependency may be posted, a role may be granted, and a key's holder may end. */
+/** A limit may free up, a dependency may be posted, a role granted, a key's holder may end, and the cluster be finalized. */
 export function mayPass(ending: Consume, refusal: JobboardError): boolean {
   return (
-    hasCode(refusal, "read_only", "quota_exceeded", "paused", "not_found", "forbidden") ||
+    hasCode(refusal, "read_only", "quota_exceeded", "paused", "not_found", "forbidden", "unsupported") ||
     (refusal.code === "duplicate" && !!ending.hasKeys)
   );
 }

@@ -115,7 +115,7 @@ export class Worker implements WorkerCallbacks {
         action.work.report(action.ending);
         break;
       case "keep":
-        action.work.keep(action.ending);
+        action.work.keep(action.ending, action.isInStep);
         break;
       case "forget":
         action.work.forget(action.isDoubted);

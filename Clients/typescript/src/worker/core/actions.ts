@@ -17,7 +17,7 @@ export interface CoreSettings {
 }
 
 type JobFacts = Pick<ClaimedJob, "uuid" | "board" | "name" | "failures"> &
-  Partial<Pick<ClaimedJob, "max_failures" | "checkpoint" | "partial">>;
+  Partial<Pick<ClaimedJob, "max_failures" | "max_run_ms" | "checkpoint" | "steps" | "partial">>;
 
 /** A claimed job, until the cluster has its ending and its handler has returned. Only the core changes it. */
 export class Work<Job extends JobFacts = JobFacts> {
@@ -25,6 +25,9 @@ export class Work<Job extends JobFacts = JobFacts> {
   readonly key: string;
   /** The number of the session that has claimed it. */
   session = 0;
+  claimedAt = 0;
+  /** An earlier attempt has stored its outcome. */
+  isReplayed = false;
   /** Set once the run has been told to end: what to report, whatever the handler does. */
   verdict: { ending: Ending | undefined } | undefined;
   /** It was reported, though its handler has not returned. */
@@ -73,8 +76,8 @@ export type Action<W extends Work = Work> =
   | { readonly kind: "end"; readonly work: W; readonly reason: JobboardError }
   // Answered by `reported`.
   | { readonly kind: "report"; readonly work: W; readonly ending: Ending }
-  // Stores a refused outcome in the job's checkpoint. Answered by `kept`.
-  | { readonly kind: "keep"; readonly work: W; readonly ending: Consume }
+  // Stores a refused outcome in the job's checkpoint, or in a step. Answered by `kept`.
+  | { readonly kind: "keep"; readonly work: W; readonly ending: Consume; readonly isInStep: boolean }
   // The worker no longer holds the claim. `isDoubted`: the cluster may think that it does.
   | { readonly kind: "forget"; readonly work: W; readonly isDoubted: boolean }
   | { readonly kind: "log"; readonly level: "warn" | "error"; readonly message: string }

@@ -18,8 +18,8 @@ const MAX_BACKOFF = 2000;
 
 interface InFlight {
   readonly session: number;
-  /** It was sent after `untilIdle` had passed, and without any job, so it sees all follow-ups. */
-  readonly isLast: boolean;
+  /** It was sent after `untilIdle` had passed, without any job, and none has come or ended since: it sees all follow-ups. */
+  isLast: boolean;
   isOverdue: boolean;
 }
 
@@ -98,6 +98,11 @@ export class Claims<W extends Work> {
     this.#actions.add({ kind: "claim", claim });
   }
 
+  /** No claim in flight can show any more that the worker is idle. */
+  mayMissFollowUps(): void {
+    for (const state of this.#inFlight.values()) state.isLast = false;
+  }
+
   /** The next claim may begin, though this one may still bring jobs. */
   overdue(claim: ClaimRequest): void {
     const state = this.#inFlight.get(claim);
@@ -113,7 +118,10 @@ export class Claims<W extends Work> {
     const { session, isLast, isOverdue } = this.#end(claim, wasRepeated);
     this.hasStarted = true;
     this.#isDry = jobs < claim.count;
-    if (jobs > 0) this.#idleSince = undefined;
+    if (jobs > 0) {
+      this.#idleSince = undefined;
+      this.mayMissFollowUps();
+    }
     return { isLive: session === this.session, isIdle: isLast && jobs === 0 && !isOverdue && !this.#isInDoubt };
   }
 

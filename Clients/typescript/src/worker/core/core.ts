@@ -34,7 +34,6 @@ export class WorkerCore<W extends Work = Work> {
   readonly #told = new Map<W, number>();
   /** The stuck ones that no longer have a slot. */
   readonly #slotless = new Set<W>();
-  #hasEndings = false;
   /** When the first event since the last tick has happened. */
   #changedAt: number;
   #phase: Phase = "serving";
@@ -71,9 +70,11 @@ export class WorkerCore<W extends Work = Work> {
       if (stuckAt > now) break;
       this.#giveUp(work);
     }
-    this.#reports.tick(now);
+    this.#reports.tick(now, this.#phase !== "serving");
+    if (this.#reports.hasSent) this.#claims.mayMissFollowUps();
     if (this.#phase !== "serving") this.#drain(now);
     else if (this.#claims.prepare(now)) this.#claimMore(now);
+    this.#reports.hasSent = false;
     this.#changedAt = Infinity;
     return this.#actions.take();
   }
@@ -108,7 +109,7 @@ export class WorkerCore<W extends Work = Work> {
   /** `wasRepeated`: an earlier attempt of a waiting claim may have got other jobs. */
   claimed(claim: ClaimRequest, works: readonly W[], now: number, wasRepeated = false): Action<W>[] {
     const { isLive, isIdle } = this.#claims.answered(claim, works.length, wasRepeated);
-    if (isIdle && this.#reports.held === 0) this.#stop(now);
+    if (isIdle) this.#stop(now);
     for (const work of works) if (isLive && !work.isVoid) this.#take(work, claim, now);
     return this.#changed(now);
   }
@@ -127,7 +128,6 @@ export class WorkerCore<W extends Work = Work> {
 
   finished(work: W, ending: Ending, now: number): Action<W>[] {
     this.#running.delete(work.key);
-    this.#hasEndings = true;
     if (work.verdict) this.#told.delete(work);
     if (work.isStuck) this.#slotless.delete(work);
     else this.#reports.report(work, work.verdict ? work.verdict.ending : ending);
@@ -158,7 +158,9 @@ export class WorkerCore<W extends Work = Work> {
   }
 
   get #freeSlots(): number {
-    return this.#settings.concurrency - this.#running.size + this.#slotless.size - this.#reports.slots;
+    return (
+      this.#settings.concurrency - this.#running.size + this.#slotless.size - this.#reports.slots(this.#settings.concurrency)
+    );
   }
 
   #changed(now: number): Action<W>[] {
@@ -171,14 +173,14 @@ export class WorkerCore<W extends Work = Work> {
   }
 
   #claimMore(now: number): void {
-    const { held } = this.#reports;
+    const { held, hasSent, hasJobs } = this.#reports;
     const count = Math.min(this.#freeSlots, MAX_CLAIMS - held) - this.#claims.expected;
-    if (count > 0) this.#claims.send(count, this.#filter.names(now), this.#hasEndings, held > 0, now);
-    this.#hasEndings = false;
+    if (count > 0) this.#claims.send(count, this.#filter.names(now), hasSent, hasJobs, now);
   }
 
   #take(work: W, claim: ClaimRequest, now: number): void {
     work.session = this.#claims.session as number;
+    work.claimedAt = now;
     this.#reports.held++;
     const ending = this.#endingWithoutRun(work, claim, now);
     if (ending) this.#reports.send(work, ending);
@@ -197,6 +199,7 @@ export class WorkerCore<W extends Work = Work> {
     if (earlier) return abandon({ delay_ms: 1000, unstarted: true });
     try {
       const kept = keptOutcome(work.job);
+      work.isReplayed = kept !== undefined;
       if (kept) return kept;
     } catch (error) {
       return trash(`the outcome in the job's checkpoint is invalid: ${messageOf(error)}`);
@@ -247,8 +250,9 @@ export class WorkerCore<W extends Work = Work> {
     const { session, expected, hasStarted } = this.#claims;
     const isReported = session === undefined || (this.#reports.held <= active.length && (expected === 0 || !hasStarted));
     if (this.#phase === "last reports" && (isReported || now >= this.#phaseEnd)) {
-      const { slots } = this.#reports;
-      if (slots > 0) this.#actions.log("warn", `stopping; jobs that will run again, since their outcome was refused: ${slots}`);
+      const { refused } = this.#reports;
+      if (refused > 0)
+        this.#actions.log("warn", `stopping; jobs that will run again, since their outcome was refused: ${refused}`);
       this.#phase = "closed";
       this.#claims.session = undefined;
       this.#actions.add({ kind: "close", running: [...this.#running.values()], failure: this.#failure });

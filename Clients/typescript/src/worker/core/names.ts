@@ -1,10 +1,11 @@
 import { JobboardError } from "../../values/error.js";
-import { shown } from "../../values/text.js";
+import { byteLength, shown } from "../../values/text.js";
 import { abandon, type Ending, UNKNOWN_DELAY } from "../endings.js";
 import type { Actions, ClaimRequest, CoreSettings, Work } from "./actions.js";
 
-/** Of one claim. */
+/** Of one claim, the second as JSON. A claim that waits has at most 16 KiB in all. */
 const MAX_NAMES = 1024;
+const MAX_BYTES = 12 << 10;
 /** How long a worker filters its claims after an unknown job, or does without once that has failed. */
 const PERIOD = 60_000;
 
@@ -52,6 +53,7 @@ export class NameFilter<W extends Work> {
   }
 
   #isUsable(now: number): boolean {
-    return now >= this.#uselessUntil && this.#tasks.size <= MAX_NAMES;
+    if (now < this.#uselessUntil || this.#tasks.size > MAX_NAMES) return false;
+    return byteLength(JSON.stringify([...this.#tasks.keys()])) <= MAX_BYTES;
   }
 }

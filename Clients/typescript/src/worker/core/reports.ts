@@ -8,30 +8,48 @@ const RETRY = 640;
 /** The pauses of an outcome that waits in the worker. */
 const FIRST_PAUSE = 1000;
 const MAX_PAUSE = 10_000;
+/** This many refusals of one outcome take about an hour. */
+const MAX_REFUSALS = 360;
+/** The wait ends this long before the claim's `maxRun`, which would make the task run again. */
+const MARGIN = 30_000;
+/** With this many waiting outcomes, they may also take the worker's last slot. */
+const MANY_WAITING = 64;
 
 /** Sends the ending of each claim until the cluster has it, or the claim is lost. */
 export class Reports<W extends Work> {
   /** The claims that are not forgotten. */
   held = 0;
+  /** There are new reports, with which a claim can travel. The core resets this. */
+  hasSent = false;
   /** When `tick` is due. */
   nextRetry = Infinity;
   readonly #actions: Actions<W>;
   readonly #claims: { readonly session: number | undefined };
   /** When each is sent again. */
   readonly #retries = new Map<W, number>();
-  /** The refusals of the outcomes that are on their way into a checkpoint. */
-  readonly #refusals = new Map<W, JobboardError>();
-  /** The refused outcomes that no checkpoint takes, each with its last pause. */
-  readonly #waiting = new Map<W, number>();
+  /** The refusals of the outcomes that are on their way into a checkpoint or a step. */
+  readonly #keeping = new Map<W, { refusal: JobboardError; isInStep: boolean }>();
+  /** The refused outcomes that no checkpoint takes, and how often each has waited. */
+  readonly #waiting = new Map<W, { refusals: number; isLastTry: boolean }>();
 
   constructor(actions: Actions<W>, claims: { readonly session: number | undefined }) {
     this.#actions = actions;
     this.#claims = claims;
   }
 
-  /** How many slots the waiting outcomes take. That bounds them. */
-  get slots(): number {
+  /** How many outcomes wait. */
+  get refused(): number {
     return this.#waiting.size;
+  }
+
+  /** Whether it has claims besides those whose outcomes are pausing. */
+  get hasJobs(): boolean {
+    return this.held > this.refused || (this.refused > 0 && [...this.#waiting.keys()].some((work) => work.isEnding));
+  }
+
+  /** How many the waiting outcomes take. They leave one free, since they may wait for jobs that this worker must run. */
+  slots(concurrency: number): number {
+    return this.refused >= MANY_WAITING ? this.refused : Math.min(this.refused, concurrency - 1);
   }
 
   /** Sends the ending of a run, and logs it if it is a failure. */
@@ -51,10 +69,19 @@ export class Reports<W extends Work> {
     work.ending = ending;
     work.isEnding = ending !== undefined;
     if (!ending || work.session !== this.#claims.session || work.isForgotten) this.#forget(work, true);
-    else this.#actions.add({ kind: "report", work, ending });
+    else {
+      this.hasSent = true;
+      this.#actions.add({ kind: "report", work, ending });
+    }
   }
 
-  tick(now: number): void {
+  /** A worker that stops tries each waiting outcome once more. */
+  tick(now: number, isStopping: boolean): void {
+    for (const [work, wait] of isStopping ? this.#waiting : []) {
+      if (work.isEnding) continue;
+      wait.isLastTry = true;
+      this.#retryAt(work, now);
+    }
     if (now < this.nextRetry) return;
     this.nextRetry = Infinity;
     for (const [work, due] of this.#retries) {
@@ -81,16 +108,15 @@ export class Reports<W extends Work> {
     return error?.code === "unauthorized";
   }
 
-  /** If the checkpoint has the outcome, the job fails, and its next attempt only reports that again. */
+  /** If no step takes the outcome either, the task runs again. */
   kept(work: W, error: JobboardError | undefined, now: number): void {
-    const refusal = this.#refusals.get(work) as JobboardError;
-    this.#refusals.delete(work);
-    if (!error) {
-      const failure = `the cluster refused the outcome, which is kept for the next attempt: ${refusal.message}`;
-      this.send(work, abandon({ failure }));
-    } else if (isTransient(error)) this.#retryAfterOutage(work, refusal, now);
+    const { refusal, isInStep } = this.#keeping.get(work) as { refusal: JobboardError; isInStep: boolean };
+    this.#keeping.delete(work);
+    if (!error) this.#fail(work, refusal, true);
+    else if (isTransient(error)) this.#retryAfterOutage(work, refusal, now);
     else if (isLoss(error) || hasCode(error, "not_found")) this.#gone(work);
-    else this.#wait(work, now);
+    else if (isInStep) this.#fail(work, refusal, false);
+    else this.#wait(work, refusal, now);
   }
 
   lost(work: W): void {
@@ -103,22 +129,34 @@ export class Reports<W extends Work> {
     if (!(isWaiting && isPassing))
       this.#actions.log("warn", `the cluster has refused the outcome of ${work.title}: ${error.message}`);
     if (!isPassing) this.send(work, instead(ending, error, this.#actions.jitter()));
-    else if (isWaiting || !canKeep(ending)) this.#wait(work, now);
-    else this.#keep(work, ending, error);
+    else if (work.isReplayed) this.#fail(work, error, true);
+    else if (isWaiting || !canKeep(ending)) this.#wait(work, error, now);
+    else this.#keep(work, error, false);
   }
 
-  #keep(work: W, ending: Consume, refusal: JobboardError): void {
-    this.#refusals.set(work, refusal);
-    this.#actions.add({ kind: "keep", work, ending });
+  #keep(work: W, refusal: JobboardError, isInStep: boolean): void {
+    this.#keeping.set(work, { refusal, isInStep });
+    this.#actions.add({ kind: "keep", work, ending: work.ending as Consume, isInStep });
   }
 
-  /** Keeps the claim and the outcome, since the task would otherwise run again. */
-  #wait(work: W, now: number): void {
-    const last = this.#waiting.get(work);
-    const pause = last === undefined ? FIRST_PAUSE : Math.min(2 * last, MAX_PAUSE);
-    this.#waiting.set(work, pause);
-    work.isEnding = false;
-    this.#retryAt(work, now + pause);
+  /** If the outcome is stored, the next attempt only reports it again. */
+  #fail(work: W, refusal: JobboardError, isStored: boolean): void {
+    const fate = isStored ? ", which is kept for the next attempt" : "";
+    this.#waiting.delete(work);
+    this.send(work, abandon({ failure: `the cluster refused the outcome${fate}: ${refusal.message}` }));
+  }
+
+  /** Keeps the claim and the outcome for a while. A job with few failures left waits less, as it would with a checkpoint. */
+  #wait(work: W, refusal: JobboardError, now: number): void {
+    const { refusals = 0, isLastTry = false } = this.#waiting.get(work) ?? {};
+    const { failures, max_failures: limit, max_run_ms: maxRun } = work.job;
+    const most = Math.min(limit ? (limit - failures) ** 2 : Infinity, MAX_REFUSALS);
+    if (isLastTry || refusals + 1 >= most || (maxRun && work.claimedAt + maxRun - now <= MARGIN)) this.#keep(work, refusal, true);
+    else {
+      this.#waiting.set(work, { refusals: refusals + 1, isLastTry });
+      work.isEnding = false;
+      this.#retryAt(work, now + Math.min(FIRST_PAUSE * 2 ** refusals, MAX_PAUSE));
+    }
   }
 
   #retryAfterOutage(work: W, error: JobboardError, now: number): void {

@@ -1,0 +1,63 @@
+package jobboard
+
+import "time"
+
+const (
+	// A held outcome is sent again after a delay that doubles between these.
+	firstHold, longestHold = time.Second, 10 * time.Second
+	// maxRefusals of one outcome take about an hour.
+	maxRefusals = 360
+	// holdMargin is left of the claim's max_run, which would make the task run again.
+	holdMargin = 30 * time.Second
+	// With manyHeld outcomes, they may also take the worker's last slot.
+	manyHeld = 64
+)
+
+// heldOutcome is a consume that the cluster refuses for now, and that the checkpoint can't take.
+type heldOutcome struct {
+	// ending is nil while it is on its way to the cluster.
+	ending *ending
+	due    time.Time
+}
+
+// heldSlots leaves one free, since the outcomes may wait for jobs that this worker must run.
+func (c *workerCore) heldSlots() int {
+	if len(c.held) >= manyHeld {
+		return len(c.held)
+	}
+	return min(len(c.held), c.settings.concurrency-1)
+}
+
+func (c *workerCore) hold(e *ending, now time.Time) {
+	if !e.canWait(now) {
+		c.retract(e.work, e.intoStep(), now)
+		return
+	}
+	if e.holds == 1 {
+		const text = "the cluster refuses the outcome of a job for now, and it can't be stored; the worker keeps it and retries"
+		c.log.Warn(text, "task", e.job.Name, "job", e.job.UUID)
+	}
+	c.held[e.work] = heldOutcome{e, now.Add(min(firstHold<<min(e.holds-1, 8), longestHold))}
+}
+
+// canWait lets a job with few failures left wait less, as it would with an outcome in its checkpoint.
+func (e *ending) canWait(now time.Time) bool {
+	most := maxRefusals
+	if e.job.MaxFailures > 0 {
+		left := min(e.job.MaxFailures-e.job.Failures, most)
+		most = min(left*left, most)
+	}
+	hasTime := e.job.MaxRun == 0 || e.job.MaxRun.Duration()-now.Sub(e.work.claimedAt) > holdMargin
+	return !e.isLastTry && e.holds < most && hasTime
+}
+
+// retryHeld queues the outcomes that are due. A worker that stops tries each once more.
+func (c *workerCore) retryHeld(now time.Time) {
+	for w, each := range c.held {
+		if each.ending != nil && (c.isStopping || !now.Before(each.due)) {
+			each.ending.isLastTry = c.isStopping
+			c.held[w] = heldOutcome{}
+			c.retract(w, each.ending, now)
+		}
+	}
+}

@@ -1,0 +1,310 @@
+package jobboard
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+)
+
+// Tests/Conformance/README.md describes the transcripts.
+func TestTranscripts(t *testing.T) {
+	files, _ := filepath.Glob("../../../Tests/Conformance/transcripts/*.txt")
+	if len(files) == 0 {
+		t.Fatal("there are no transcripts")
+	}
+	for _, file := range files {
+		t.Run(filepath.Base(file), func(t *testing.T) {
+			text, _ := os.ReadFile(file)
+			var w *virtualWorker
+			for _, each := range readTranscript(string(text)) {
+				e := readEvent(each.event)
+				if e.verb == "worker" {
+					w = newVirtualWorker(e)
+				}
+				if got := w.play(e); !slices.Equal(got, slices.Sorted(slices.Values(each.want))) {
+					t.Fatalf("line %d: %s: got %q, want %q", each.line, each.event, got, each.want)
+				}
+			}
+		})
+	}
+}
+
+type transcriptEntry struct {
+	line  int
+	event string
+	want  []string
+}
+
+func readTranscript(text string) (entries []transcriptEntry) {
+	isOwn, wasOwn := true, false
+	var start, times int
+	for i, line := range strings.Split(text, "\n") {
+		switch word, rest, _ := strings.Cut(line, " "); {
+		case word == "if" || word == "elif" || word == "else":
+			isOwn = !wasOwn && (word == "else" || strings.HasPrefix(rest, "go:"))
+			wasOwn = wasOwn || isOwn
+		case word == "end":
+			isOwn, wasOwn = true, false
+		case !isOwn || line == "" || word == "#":
+		case word == "repeat":
+			start = len(entries)
+			times, _ = strconv.Atoi(rest)
+		case word == "done":
+			entries = append(entries[:start], slices.Repeat(entries[start:], times)...)
+		case word == "":
+			last := &entries[len(entries)-1]
+			last.want = append(last.want, strings.TrimSpace(line))
+		default:
+			entries = append(entries, transcriptEntry{line: i + 1, event: line})
+		}
+	}
+	return entries
+}
+
+type transcriptEvent struct {
+	verb    string
+	jobs    []string
+	options map[string]string
+}
+
+func readEvent(line string) transcriptEvent {
+	words := strings.Fields(line)
+	e := transcriptEvent{verb: words[0], options: map[string]string{}}
+	for _, word := range words[1:] {
+		if key, value, isOption := strings.Cut(word, "="); isOption {
+			e.options[key] = value
+		} else {
+			e.jobs = append(e.jobs, word)
+		}
+	}
+	return e
+}
+
+func (e transcriptEvent) number(key string, usual int) int {
+	n, _ := strconv.Atoi(cmp.Or(e.options[key], strconv.Itoa(usual)))
+	return n
+}
+
+func seconds(text string) time.Duration {
+	d, _ := time.ParseDuration(text + "s")
+	return d
+}
+
+func (e transcriptEvent) failure(key string) *Error {
+	if e.options[key] == "" {
+		return nil
+	}
+	return &Error{Code: Code(e.options[key]), Key: e.options["key"], Reason: e.options["reason"]}
+}
+
+// virtualWorker stands in for the loop around a core, and notes what that asks for.
+type virtualWorker struct {
+	core       *workerCore
+	now        time.Time
+	timers     []virtualTimer
+	tasks      []string
+	claims     []*claimRequest
+	reports    []*reportRequest
+	handlers   []*work
+	origins    map[*work]transcriptEvent
+	hasStarted bool
+	hasExited  bool
+	noted      []string
+}
+
+type virtualTimer struct {
+	due   time.Time
+	event event
+}
+
+func newVirtualWorker(e transcriptEvent) *virtualWorker {
+	w := &virtualWorker{now: time.Unix(0, 0), origins: map[*work]transcriptEvent{}}
+	for i := range e.number("tasks", 1) {
+		w.tasks = append(w.tasks, fmt.Sprintf("%0*d", e.number("name_bytes", 4), i))
+	}
+	w.core = newWorkerCore(workerSettings{
+		concurrency: e.number("slots", 1), grace: seconds(cmp.Or(e.options["grace"], "30")),
+		untilIdle: e.options["until"] != "", taskNames: func() []string { return w.tasks },
+	}, quiet)
+	w.after(0, w.tick)
+	return w
+}
+
+func (w *virtualWorker) tick(now time.Time) []action {
+	w.after(tickInterval, w.tick)
+	return w.core.tick(now)
+}
+
+func (w *virtualWorker) after(d time.Duration, e event) {
+	w.timers = append(w.timers, virtualTimer{w.now.Add(d), e})
+	slices.SortStableFunc(w.timers, func(a, b virtualTimer) int { return a.due.Compare(b.due) })
+}
+
+func (w *virtualWorker) note(format string, values ...any) {
+	w.noted = append(w.noted, fmt.Sprintf(format, values...))
+}
+
+func (w *virtualWorker) play(e transcriptEvent) []string {
+	end := w.now.Add(5 * time.Millisecond)
+	if e.verb == "wait" {
+		end = w.now.Add(seconds(e.jobs[0]))
+	}
+	w.noted = nil
+	w.after(0, func(now time.Time) []action { return w.tell(e, now) })
+	for !w.timers[0].due.After(end) {
+		next := w.timers[0]
+		w.timers, w.now = w.timers[1:], next.due
+		for _, a := range next.event(w.now) {
+			w.perform(a)
+		}
+	}
+	if w.now = end; w.core.isOver && !w.hasExited {
+		w.hasExited = true
+		if err := (*Error)(nil); errors.As(w.core.err, &err) {
+			w.note("exit error=%s", err.Code)
+		} else {
+			w.note("exit")
+		}
+	}
+	return slices.Sorted(slices.Values(w.noted))
+}
+
+func (w *virtualWorker) tell(e transcriptEvent, now time.Time) []action {
+	switch e.verb {
+	case "worker", "wait":
+	case "add_task":
+		w.tasks = append(w.tasks, e.jobs[0])
+	case "stop":
+		return w.core.stop(now.Add(w.core.settings.grace), now)
+	case "claimed":
+		r := w.claims[0]
+		w.claims = w.claims[1:]
+		if err := e.failure("error"); err != nil {
+			return w.core.claimFailed(r, err, false, w.hasStarted, now)
+		}
+		w.hasStarted = true
+		return w.core.claimed(r, claimAnswer{sent: now, works: w.works(e)}, now)
+	case "reported":
+		r := w.reports[0]
+		w.reports = w.reports[1:]
+		errs := slices.Repeat([]*Error{e.failure("error")}, len(r.endings))
+		return w.core.reported(r, reportAnswer{errs: errs, claimErr: e.failure("claim_error"), works: w.works(e)}, now)
+	case "lost":
+		return w.core.lost(w.handler(e.jobs[0]), now)
+	case "finished":
+		boom := errors.New("boom")
+		err := map[string]error{"error": boom, "reject": Reject(boom), "retry": Retry(3 * time.Second)}
+		var runs []finishedRun
+		for _, uuid := range e.jobs {
+			each := w.handler(uuid)
+			w.handlers = slices.DeleteFunc(w.handlers, func(other *work) bool { return other == each })
+			runs = append(runs, finishedRun{each, each.run.decide(err[e.options["with"]], each.cause)})
+		}
+		return w.core.finished(runs, now)
+	default:
+		panic("no such event: " + e.verb)
+	}
+	return nil
+}
+
+func (w *virtualWorker) handler(uuid string) *work {
+	return w.handlers[slices.IndexFunc(w.handlers, func(each *work) bool { return each.job.UUID == uuid })]
+}
+
+func (w *virtualWorker) works(e transcriptEvent) (works []*work) {
+	for _, uuid := range e.jobs {
+		job := &JobInfo{UUID: uuid, Name: cmp.Or(e.options["name"], w.tasks[0])}
+		job.Failures, job.MaxFailures = e.number("failures", 0), e.number("max_failures", 0)
+		job.MaxRun, job.LostClaims = Milliseconds(1000*e.number("max_run", 0)), e.number("lost_claims", 0)
+		if place := e.options["outcome"]; place == "checkpoint" {
+			job.Checkpoint = []byte(`{"$steps": {}, "$outcome": {"result": 7}}`)
+		} else if place != "" {
+			job.Steps = []StepInfo{{Name: "$refused outcome", State: place, Value: []byte(`{"result": 7}`)}}
+		}
+		r := &run{job: job, handler: &handler{timeLimit: seconds(e.options["timeout"])}, loop: &workerLoop{log: quiet}}
+		r.work = work{job: job, run: r, hasTask: slices.Contains(w.tasks, job.Name)}
+		w.origins[&r.work] = e
+		works = append(works, &r.work)
+	}
+	return works
+}
+
+func (w *virtualWorker) perform(a action) {
+	switch a.kind {
+	case doClaim:
+		var pause time.Duration
+		if a.claim.failures > 0 {
+			pause = a.claim.pause()
+		}
+		w.after(pause, func(time.Time) []action {
+			w.claims = append(w.claims, a.claim)
+			w.noteClaim(a.claim.count, a.claim.names)
+			return nil
+		})
+	case doReport:
+		w.report(a.report)
+	case doGather:
+		w.after(a.delay, w.core.gathered)
+	case doStart:
+		w.note("start %s", a.work.job.UUID)
+		w.handlers = append(w.handlers, a.work)
+		if limit := a.work.run.handler.timeLimit; limit > 0 {
+			w.after(limit, func(now time.Time) []action { return w.core.timedOut(a.work, a.work.run.verdict(ErrTimeLimit), now) })
+		}
+	case doEnd:
+		w.note("interrupt %s", a.work.job.UUID)
+	case doStopClaims:
+		for range w.claims {
+			w.after(0, func(now time.Time) []action { return w.tell(readEvent("claimed error=interrupted"), now) })
+		}
+	}
+}
+
+func (w *virtualWorker) noteClaim(count int, names []string) {
+	if count > 0 && names != nil {
+		w.note("claim %d names=%d", count, len(names))
+	} else if count > 0 {
+		w.note("claim %d", count)
+	}
+}
+
+// report answers at once if the request only stores outcomes.
+func (w *virtualWorker) report(r *reportRequest) {
+	w.noteClaim(r.count, r.names)
+	var errs []*Error
+	for _, e := range r.endings {
+		var sent struct {
+			Action, UUID, Failure string
+			Unstarted             bool
+			Delay                 int `json:"delay_ms"`
+		}
+		json.Unmarshal(e.body, &sent)
+		line := sent.Action + " " + sent.UUID
+		if sent.Failure != "" {
+			line = "fail " + sent.UUID
+		}
+		if sent.Unstarted {
+			line += " unstarted"
+		}
+		if sent.Delay > 0 {
+			line += fmt.Sprint(" delay=", float64(sent.Delay)/1000)
+		}
+		w.note("%s", line)
+		if sent.Action == "extend" || sent.Action == "record" {
+			errs = append(errs, w.origins[e.work].failure(sent.Action))
+		}
+	}
+	if len(errs) == 0 {
+		w.reports = append(w.reports, r)
+	} else {
+		w.after(0, func(now time.Time) []action { return w.core.reported(r, reportAnswer{errs: errs}, now) })
+	}
+}
