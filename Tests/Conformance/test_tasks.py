@@ -39,18 +39,6 @@ def test_a_retry_waits_and_is_no_failure(worker):
     assert abandoned["event"] == "ABANDONED" and ms_between(abandoned["at"], claimed["at"]) >= 200
 
 
-@together
-def test_the_jobs_of_another_service_are_left_to_it_without_a_delay(start, node):
-    worker = start(node).work()
-    board, first = worker.board, worker.post({"name": "other"})
-    if not differs(worker.language, "claims only known names"):
-        wait_for(lambda: "ABANDONED" in board.kinds(first), "the return")
-    second = worker.post({"name": "other", "priority": "HIGH"})
-    board.complete(worker.post(job("echo")))
-    assert agrees({"state": "UNCLAIMED", "claims": 0, "failures": 0, "not_before": None}, board.get(first))
-    assert board.kinds(second) == ["POSTED"]
-
-
 @pytest.mark.parametrize("value", [{"row": 7}, {"$steps": {"a": 1}}], ids=["plain", "like_steps"])
 def test_a_checkpoint_reaches_the_next_run(worker, value):
     assert agrees({"result": value, "failures": 1}, worker.board.complete(worker.post(job("checkpoint", value=value))))

@@ -32,6 +32,7 @@ type request struct {
 	TTL         ms  `json:"ttl_ms"`
 	Grace       *ms `json:"grace_ms"`
 	Quiet       bool
+	Aliases     []string
 }
 
 func (d *driver) perform(ctx context.Context, r *request) (any, error) {
@@ -130,6 +131,9 @@ func (d *driver) work(r *request) {
 	}
 	worker := jobboard.NewWorker(d.client, config)
 	handleTasks(worker)
+	for _, name := range r.Aliases {
+		jobboard.NewTask[details, any](name).Handle(worker, echo)
+	}
 	d.workers.Add(1)
 	go func() {
 		defer d.workers.Done()

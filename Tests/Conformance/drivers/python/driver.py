@@ -188,9 +188,11 @@ def announce(run):
     yield
 
 
-def work(who, concurrency, ttl_ms, grace_ms, quiet=False):
+def work(who, concurrency, ttl_ms, grace_ms, quiet=False, aliases=()):
     if not quiet:
         app.middleware(announce)
+    for name in aliases:
+        app.task(name=name)(lambda value=None: value)
     workers.append(worker := jobboard.Worker(app, who=who, concurrency=concurrency, ttl=ttl_ms / 1000, grace=grace_ms / 1000))
 
     def run():

@@ -15,7 +15,8 @@ function described({ code, name, outcome = "not_applied", message }: Given): obj
   return { code: code ?? name, outcome, message };
 }
 
-function work({ who, concurrency, ttl_ms: ttl, grace_ms: grace, quiet }: Given): void {
+function work({ who, concurrency, ttl_ms: ttl, grace_ms: grace, quiet, aliases = [] }: Given): void {
+  for (const name of aliases) app.task(name, (details: Given) => details?.value);
   if (!quiet) {
     app.use((run, next) => {
       say({ event: "started", uuid: run.job.uuid, fence: run.fence });
