@@ -150,7 +150,7 @@ def set_schedule(cluster: Cluster, name: str, job: NewJob, **options: Unpack[Sch
 
     A task's job is scheduled on the task's board. But if only the client's board has such a schedule, as from before the task got
     its board, that one is updated, with a warning. It is kept apart if this process has set it for the client's board, or if the
-    job's board is from `Task.using` and its arguments differ.
+    job's board is from `using` and its arguments differ.
     """
     if not isinstance(job, NewJob):
         raise InvalidArgument("set_schedule takes a NewJob; for a task, use task.job(...)")

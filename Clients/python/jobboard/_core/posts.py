@@ -132,7 +132,7 @@ class NewJob:
 
     #: Set for the job of a task that has its own board.
     _board: str | None = None
-    #: That board is from `Task.using`.
+    #: That board is from a task's `using`.
     _is_diverted = False
     #: Set for the job of any task: its app's board, or "" for the default.
     _home: str | None = None
