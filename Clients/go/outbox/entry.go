@@ -22,7 +22,8 @@ type entry struct {
 // entry makes the job that the relays of all releases make of the row, so that the cluster recognises a second post.
 // With an error, the result still has the options that could be read.
 func (r row) entry(keyFor time.Duration) (entry, error) {
-	e, all := entry{row: r}, members{}
+	e := entry{row: r}
+	all := members{}
 	if err := json.Unmarshal([]byte(r.options), &all); err != nil || all == nil {
 		return e, errors.New("its options are not a JSON object")
 	}
@@ -31,7 +32,8 @@ func (r row) entry(keyFor time.Duration) (entry, error) {
 	if !json.Valid([]byte(r.arguments)) {
 		return e, errors.New("its arguments are not JSON")
 	}
-	all["name"], all["details"] = jsontext.Must(r.task), json.RawMessage(r.arguments)
+	all["name"] = jsontext.Must(r.task)
+	all["details"] = json.RawMessage(r.arguments)
 	data, err := jsontext.Encode(all)
 	if err == nil {
 		err = e.job.UnmarshalJSON(data)
@@ -43,7 +45,8 @@ func (r row) entry(keyFor time.Duration) (entry, error) {
 		// The relay's own trace has nothing to do with the job.
 		e.job = e.job.With(jobboard.Traceparent(""))
 	}
-	if e.hasIdentity = all["key"] != nil || all["uuid"] != nil; !e.hasIdentity {
+	e.hasIdentity = all["key"] != nil || all["uuid"] != nil
+	if !e.hasIdentity {
 		// Python's relay uses the same key, so a row is posted once even if both find it.
 		e.job = e.job.With(jobboard.Key(e.name()), jobboard.KeyFor(keyFor), jobboard.OnConflict(jobboard.ConflictSame))
 	}

@@ -17,10 +17,16 @@ import (
 
 // The cluster's limits.
 const (
-	mostNameBytes, mostGroupBytes, mostHookBytes = 255, 128, 256 << 10
-	mostTags, mostDependencies, mostDepth        = 8, 64, 128
+	maxNameBytes    = 255
+	maxGroupBytes   = 128
+	maxHookBytes    = 256 << 10
+	maxTags         = 8
+	maxDependencies = 64
+	maxDepth        = 128
 
-	shortestLease, longestLease, longestDuration = 100, 604_800_000, 3_155_760_000_000 // in milliseconds
+	// In milliseconds.
+	shortestLease, longestLease = 100, 604_800_000
+	longestDuration             = 3_155_760_000_000
 )
 
 var (
@@ -84,12 +90,12 @@ func invalid(name, problem string) error {
 // problem is empty if there is none, like the results of the functions that follow.
 func (f *form) problem(now time.Time) string {
 	return cmp.Or(
-		checkText("its name", f.Name, 1, mostNameBytes),
+		checkText("its name", f.Name, 1, maxNameBytes),
 		checkDetails(f.Details),
 		demand(f.Board == "" || boardName.MatchString(f.Board), "Board must have up to 128 ASCII letters, digits and ._-"),
 		demand(f.UUID == "" || isUUID(f.UUID), "%.80q is not a UUID; for a name of your own, use Key", f.UUID),
 		checkWord("WithPriority", f.Priority, "very_high", "high", "normal", "low", "very_low"),
-		checkText("Traceparent", f.Traceparent, 0, mostNameBytes),
+		checkText("Traceparent", f.Traceparent, 0, maxNameBytes),
 		demand(f.NotBefore == "" || !parseTime(f.NotBefore).IsZero(), "NotBefore must be in the years 1970 to 9999"),
 		demand(f.NotBefore == "" || f.Delay == nil, "it has both Delay and NotBefore"),
 		checkRange("Delay", f.Delay, 0, longestDuration, " ms"),
@@ -106,12 +112,12 @@ func (f *form) checkBook() string {
 	if f.Book == nil {
 		return ""
 	}
-	return cmp.Or(demand(isUUID(f.Book.UUID), "its book needs a UUID"), checkText("a book's name", f.Book.Name, 0, mostNameBytes))
+	return cmp.Or(demand(isUUID(f.Book.UUID), "its book needs a UUID"), checkText("a book's name", f.Book.Name, 0, maxNameBytes))
 }
 
 func (f *form) checkTags() string {
-	if len(f.Tags) > mostTags {
-		return fmt.Sprintf("it may have at most %d tags", mostTags)
+	if len(f.Tags) > maxTags {
+		return fmt.Sprintf("it may have at most %d tags", maxTags)
 	}
 	for i, tag := range f.Tags {
 		if !tagName.MatchString(tag) {
@@ -125,7 +131,8 @@ func (f *form) checkTags() string {
 }
 
 func (f *form) checkKey(now time.Time) string {
-	rule, end := cmp.Or(word(f.OnConflict), "same"), cmp.Or(word(f.KeyUntil), "ended")
+	rule := cmp.Or(word(f.OnConflict), "same")
+	end := cmp.Or(word(f.KeyUntil), "ended")
 	problem := cmp.Or(
 		checkWord("OnConflict", f.OnConflict, "same", "refuse", "replace", "extend_delay"),
 		checkRange("MaxDelay", f.MaxDelay, 0, longestDuration, " ms"),
@@ -137,7 +144,7 @@ func (f *form) checkKey(now time.Time) string {
 	}
 	return cmp.Or(
 		problem,
-		checkText("Key", *f.Key, 1, mostNameBytes),
+		checkText("Key", *f.Key, 1, maxNameBytes),
 		checkRange("KeyFor", f.KeyFor, 1, longestDuration, " ms"),
 		demand(end == "ended" || end == "claimed" || parseTime(f.KeyUntil).After(now), "KeyUntil must be between now and 9999"),
 		demand(f.KeyUntil == "" || f.KeyFor == nil, "it has both KeyUntil and KeyFor"),
@@ -146,11 +153,11 @@ func (f *form) checkKey(now time.Time) string {
 
 func (f *form) checkDependencies() string {
 	return cmp.Or(
-		checkText("Group", f.Group, 0, mostGroupBytes),
-		checkText("AfterGroup", f.AfterGroup, 0, mostGroupBytes),
+		checkText("Group", f.Group, 0, maxGroupBytes),
+		checkText("AfterGroup", f.AfterGroup, 0, maxGroupBytes),
 		demand(!strings.Contains(f.Group+f.AfterGroup, "*"), "a group's name must not contain *"),
 		demand(f.AfterGroup == "" || f.AfterGroup != f.Group, "it can't wait for its own group"),
-		demand(len(f.After) <= mostDependencies, "After may name at most %d jobs; for more, use AfterGroup", mostDependencies),
+		demand(len(f.After) <= maxDependencies, "After may name at most %d jobs; for more, use AfterGroup", maxDependencies),
 		demand(!slices.ContainsFunc(f.After, func(id string) bool { return !isUUID(id) }), "After takes only UUIDs"),
 		checkWord("AfterFailed", f.AfterFailed, "trash", "run", "wait"),
 		demand(f.waits() || cmp.Or(word(f.AfterFailed), "trash") == "trash", "AfterFailed needs After or AfterGroup"),
@@ -166,7 +173,7 @@ func (f *form) checkHook(now time.Time) string {
 	texts := f.UUID + f.Board + f.Traceparent + f.KeyUntil + f.OnConflict + f.AfterFailed
 	problem := cmp.Or(
 		demand(texts == "" && f.Key == nil && !f.waits() && f.OnTrash == nil, "it can't have a UUID, a key or dependencies"),
-		demand(len(f.Details) <= mostHookBytes, "its details may have at most %d bytes", mostHookBytes),
+		demand(len(f.Details) <= maxHookBytes, "its details may have at most %d bytes", maxHookBytes),
 		f.problem(now),
 	)
 	return demand(problem == "", "its OnTrash job: %s", problem)
@@ -220,12 +227,15 @@ func parseTime(text string) time.Time {
 
 // checkDetails takes valid JSON.
 func checkDetails(data []byte) string {
-	depth, isInString, wantsLowSurrogate := 0, false, false
+	depth := 0
+	isInString := false
+	wantsLowSurrogate := false
 	for i := 0; i < len(data); i++ {
 		var unit uint64
 		switch c := data[i]; {
 		case c == '\\':
-			if i++; data[i] == 'u' {
+			i++
+			if data[i] == 'u' {
 				unit, _ = strconv.ParseUint(string(data[i+1:i+5]), 16, 16)
 				i += 4
 			}
@@ -233,8 +243,9 @@ func checkDetails(data []byte) string {
 			isInString = !isInString
 		case isInString:
 		case c == '[' || c == '{':
-			if depth++; depth > mostDepth {
-				return fmt.Sprintf("its details may be nested at most %d deep", mostDepth)
+			depth++
+			if depth > maxDepth {
+				return fmt.Sprintf("its details may be nested at most %d deep", maxDepth)
 			}
 		case c == ']' || c == '}':
 			depth--

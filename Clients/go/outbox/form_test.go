@@ -36,7 +36,9 @@ func fromJSON(members string) (job jb.NewJob) {
 
 // samples has jobs on both sides of each rule.
 func samples() []jb.NewJob {
-	key, replace, after := jb.Key("k"), jb.OnConflict(jb.ConflictReplace), jb.AfterGroup("g")
+	key := jb.Key("k")
+	replace := jb.OnConflict(jb.ConflictReplace)
+	after := jb.AfterGroup("g")
 	jobs := []jb.NewJob{
 		{}, with(), nested(127), nested(128), nested(129),
 		mail.Job(letters(256<<10 - 2)), mail.Job(letters(256<<10 - 1)),
@@ -72,7 +74,8 @@ func samples() []jb.NewJob {
 	for _, text := range []string{
 		"urgent", "HIGH", "very-low", " Very High", "same", "Refuse", "replace", "extend-delay", "trash", "RUN", "wait",
 	} {
-		conflict, failure := jb.OnConflict(jb.ConflictRule(text)), jb.AfterFailed(jb.FailureRule(text))
+		conflict := jb.OnConflict(jb.ConflictRule(text))
+		failure := jb.AfterFailed(jb.FailureRule(text))
 		jobs = append(jobs, with(jb.WithPriority(jb.Priority(text))), with(conflict), with(conflict, jb.UUID(someID)),
 			with(conflict, key), with(conflict, key, jb.MaxDelay(time.Hour)), with(failure), with(failure, after))
 	}
@@ -111,7 +114,9 @@ func TestPostRefusesExactlyTheJobsThatTheClusterWouldRefuseForTheirForm(t *testi
 	if testing.Short() {
 		t.Skip("it posts a thousand jobs, one at a time")
 	}
-	ctx, client, verdicts := context.Background(), jobboardtest.NewClient(t), map[bool]int{}
+	ctx := context.Background()
+	client := jobboardtest.NewClient(t)
+	verdicts := map[bool]int{}
 	for i, job := range samples() {
 		var e entry
 		r, want := newRow(job)

@@ -8,8 +8,10 @@ import (
 )
 
 func TestAHeldRowRestsExactlyAsLongAsItsBlocker(t *testing.T) {
-	part, sum := entry{row: row{id: "1"}, form: form{Group: "g"}}, entry{row: row{id: "2"}, form: form{AfterGroup: "g"}}
-	start, ids := time.Unix(0, 0), []string{"1", "2"}
+	part := entry{row: row{id: "1"}, form: form{Group: "g"}}
+	sum := entry{row: row{id: "2"}, form: form{AfterGroup: "g"}}
+	start := time.Unix(0, 0)
+	ids := []string{"1", "2"}
 	h := holds{}.next("b", ids[:1], start)
 	h.refuse(part, jobboard.ErrPaused)
 
@@ -17,16 +19,19 @@ func TestAHeldRowRestsExactlyAsLongAsItsBlocker(t *testing.T) {
 	if _, isHeld := h.blocker(sum); isHeld {
 		t.Error("it waits for a row that the pass has not reached")
 	}
-	if h.skip("1"); h.hold(sum) != "1" {
+	h.skip("1")
+	if h.hold(sum) != "1" {
 		t.Error("it doesn't wait")
 	}
-	if h = h.next("b", ids, start.Add(restTime-1)); !h.isResting("1") || !h.isResting("2") {
+	h = h.next("b", ids, start.Add(restTime-1))
+	if !h.isResting("1") || !h.isResting("2") {
 		t.Error("the rest has ended early")
 	}
 	if gone := h.next("b", ids[1:], start); gone.isResting("1") {
 		t.Error("a deleted row is remembered")
 	}
-	if h = h.next("b", ids, start.Add(restTime)); len(h.resting) > 0 {
+	h = h.next("b", ids, start.Add(restTime))
+	if len(h.resting) > 0 {
 		t.Error("the rest hasn't ended")
 	}
 }

@@ -84,10 +84,14 @@ func (o Outbox) CreateTables(ctx context.Context, db Execer) error {
 	if err := o.check(); err != nil {
 		return err
 	}
-	id, text, suffix := "TEXT", "TEXT", ""
+	id := "TEXT"
+	text := "TEXT"
+	suffix := ""
 	if o.Dialect == MySQL {
 		// There, TEXT can't be a key and holds only 64 KiB, and the default character set may lack some characters.
-		id, text, suffix = "VARCHAR(64)", "MEDIUMTEXT", " CHARACTER SET utf8mb4"
+		id = "VARCHAR(64)"
+		text = "MEDIUMTEXT"
+		suffix = " CHARACTER SET utf8mb4"
 	}
 	for _, statement := range []string{
 		"CREATE TABLE IF NOT EXISTS @ (id " + id + " PRIMARY KEY, task TEXT NOT NULL, arguments " + text + " NOT NULL)",

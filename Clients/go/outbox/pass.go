@@ -13,9 +13,10 @@ import (
 
 const (
 	// A pass has room for passSize new rows. It reads, posts and deletes pageSize of them at a time.
-	passSize, pageSize = 1000, 100
-	// mostRefusals limits the rows that an error of Flush names, and that Relay logs in a pass.
-	mostRefusals = 10
+	passSize = 1000
+	pageSize = 100
+	// maxRefusals limits the rows that an error of Flush names, and that Relay logs in a pass.
+	maxRefusals = 10
 )
 
 // relay moves rows to the cluster.
@@ -37,7 +38,8 @@ func (r *relay) pass(ctx context.Context, now time.Time) (hasMore bool, err erro
 	if err != nil {
 		return false, err
 	}
-	r.holds, hasMore = r.holds.next(r.client.Board(), ids, now), len(ids) == limit
+	r.holds = r.holds.next(r.client.Board(), ids, now)
+	hasMore = len(ids) == limit
 	for len(ids) > 0 {
 		if r.holds.isResting(ids[0]) {
 			r.holds.skip(ids[0])
@@ -62,7 +64,8 @@ func (r *relay) move(ctx context.Context, ids []string) error {
 		return err
 	}
 	r.done = nil
-	if err = r.postRows(ctx, rows); len(r.done) == 0 {
+	err = r.postRows(ctx, rows)
+	if len(r.done) == 0 {
 		return err
 	}
 	if failure := r.table.remove(ctx, r.done); failure != nil {
@@ -165,7 +168,7 @@ func (r *relay) refuse(e entry, err error) {
 }
 
 func (r *relay) report(e entry, err error) {
-	if len(r.refusals) < mostRefusals {
+	if len(r.refusals) < maxRefusals {
 		r.refusals = append(r.refusals, fmt.Errorf("outbox: can't post the row %q: %w", e.id, err))
 	}
 }

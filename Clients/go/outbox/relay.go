@@ -22,7 +22,8 @@ func (o Outbox) Flush(ctx context.Context, db *sql.DB, client *jobboard.Client) 
 		return 0, err
 	}
 	// Time doesn't pass here, so that no row is tried twice.
-	r, now := &relay{table: table{o, db}, client: client}, time.Now()
+	r := &relay{table: table{o, db}, client: client}
+	now := time.Now()
 	for {
 		if hasMore, err := r.pass(ctx, now); err != nil || !hasMore {
 			return r.deleted, errors.Join(append(r.refusals, err)...)
@@ -37,9 +38,11 @@ func (o Outbox) Relay(ctx context.Context, db *sql.DB, client *jobboard.Client) 
 	if err := o.check(); err != nil {
 		return err
 	}
-	r, log := &relay{table: table{o, db}, client: client}, client.Logger()
+	r := &relay{table: table{o, db}, client: client}
+	log := client.Logger()
 	for {
-		r.deleted, r.refusals = 0, nil
+		r.deleted = 0
+		r.refusals = nil
 		hasMore, err := r.pass(ctx, time.Now())
 		for _, refusal := range r.refusals {
 			log.Error("a job stays in the outbox", "error", refusal)

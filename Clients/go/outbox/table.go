@@ -49,7 +49,8 @@ func (t table) query(ctx context.Context, query string, arguments []any, each fu
 		return rows.Err()
 	}
 	var err error
-	if query = t.sql(query); t.Dialect == SQLite {
+	query = t.sql(query)
+	if t.Dialect == SQLite {
 		// With _txlock=immediate, a transaction would take the lock for writing.
 		err = scan(t.db.QueryContext(ctx, query, arguments...))
 	} else {

@@ -43,7 +43,8 @@ func TestNoInsertWaitsForARelayAmidItsDelete(t *testing.T) {
 	// A lock on its last row stops the relay, which by then has looked for two rows that don't exist.
 	var first, last string
 	check(a.db.QueryRow("SELECT min(id), max(id) FROM outbox").Scan(&first, &last))
-	stopper, flushed := must(a.db.Begin()), make(chan error)
+	stopper := must(a.db.Begin())
+	flushed := make(chan error)
 	must(stopper.Exec("DELETE FROM outbox_options WHERE id = ?", last))
 	url := a.proxy(func() { must(a.db.Exec("DELETE FROM outbox WHERE id = ?", first)) })
 	go func() { flushed <- a.flushAt(ctx, a.db, url) }()

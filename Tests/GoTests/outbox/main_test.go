@@ -181,7 +181,8 @@ func (a *app) flush() (int, error) { return a.box.Flush(ctx, a.db, a.client) }
 
 // flushAndCrash posts, and ends before it can delete a row.
 func (a *app) flushAndCrash(flush func(context.Context, *sql.DB, string) error) {
-	db, before := a.open(a.t), a.rows()
+	db := a.open(a.t)
+	before := a.rows()
 	err := flush(ctx, db, a.proxy(func() { db.Close() }))
 	equal(a.t, []any{err != nil, a.rows()}, []any{true, before})
 }

@@ -19,7 +19,8 @@ import (
 // numbered returns jobs with the details from, from+1 and so on, and those details.
 func numbered(from, count int, options ...jobboard.Option) (jobs []jobboard.NewJob, details []string) {
 	for i := from; i < from+count; i++ {
-		jobs, details = append(jobs, mail.Job(i, options...)), append(details, strconv.Itoa(i))
+		jobs = append(jobs, mail.Job(i, options...))
+		details = append(details, strconv.Itoa(i))
 	}
 	return jobs, details
 }
@@ -28,7 +29,8 @@ func TestOnlyACommitPostsAndOptionsSurvive(t *testing.T) {
 	onEachDatabase(t, func(t *testing.T, at address) {
 		a := newApp(t, at)
 		check(a.begin(mail.Job("never", jobboard.Key("k"))).Rollback())
-		other, long := a.client.WithBoard(a.client.Board()+"-b"), strings.Repeat("😀", 200_000)
+		other := a.client.WithBoard(a.client.Board() + "-b")
+		long := strings.Repeat("😀", 200_000)
 		details := []any{uint64(1<<64 - 1), "<é'\x00>", long}
 		open := a.begin(mail.Job(details, jobboard.Board(other.Board()), jobboard.Key("k😀"), jobboard.MaxFailures(3)))
 		equal(t, must(a.flush()), 0)
@@ -86,7 +88,8 @@ func TestARelayOutlastsAFailingDatabaseAndEndsWithItsClient(t *testing.T) {
 
 func TestTwoProcessesCanCreateTheTablesAtOnce(t *testing.T) {
 	a := newAppWithoutTables(t, newPostgreSQL(t))
-	first, second := must(a.db.Begin()), make(chan error)
+	first := must(a.db.Begin())
+	second := make(chan error)
 	check(a.box.CreateTables(ctx, first))
 	go func() { second <- a.box.CreateTables(ctx, a.db) }()
 	eventually("the wait", func() bool { return a.count("SELECT count(*) FROM pg_locks WHERE NOT granted") > 0 })
@@ -114,7 +117,8 @@ func TestAnApplicationNeedsNoOtherDriverThanPgx(t *testing.T) {
 	defer pool.Close()
 	equal(t, strings.Contains(a.box.Post(ctx, outbox.Pgx(pool), mail.Job(0)).Error(), "42P01"), true) // undefined table
 	check(a.box.CreateTables(ctx, outbox.Pgx(pool)))
-	rolledBack, committed := must(pool.Begin(ctx)), must(pool.Begin(ctx))
+	rolledBack := must(pool.Begin(ctx))
+	committed := must(pool.Begin(ctx))
 	check(a.box.Post(ctx, outbox.Pgx(rolledBack), mail.Job(1)))
 	check(a.box.Post(ctx, outbox.Pgx(committed), mail.Job(2), mail.Job(3, jobboard.Key("k"))))
 	equal(t, a.rows(), 0)

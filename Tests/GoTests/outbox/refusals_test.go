@@ -50,7 +50,8 @@ func TestARefusedRowHoldsUpOnlyTheRowsThatDependOnIt(t *testing.T) {
 	onEachDatabase(t, func(t *testing.T, at address) {
 		a := newApp(t, at)
 		a.manage("/pause", `{"name": "paused", "in": true}`)
-		key, replace := jobboard.Key("k"), jobboard.OnConflict(jobboard.ConflictReplace)
+		key := jobboard.Key("k")
+		replace := jobboard.OnConflict(jobboard.ConflictReplace)
 		a.commit(
 			mail.Job(1, jobboard.AfterGroup("a")),
 			paused.Job(11, jobboard.Group("a")),

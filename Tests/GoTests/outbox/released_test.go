@@ -89,7 +89,8 @@ func TestWritersAndRelaysOfBothVersionsRunSideBySide(t *testing.T) {
 	onEachDatabase(t, func(t *testing.T, at address) {
 		r := newRelease(t, at)
 		relaying, stop := context.WithCancel(ctx)
-		ended, client := make(chan error), r.clientAt(r.config.URLs[0])
+		ended := make(chan error)
+		client := r.clientAt(r.config.URLs[0])
 		go func() { ended <- r.box.Relay(relaying, r.db, client) }()
 		go func() { ended <- r.app.box.Relay(relaying, r.db, r.client) }()
 		// Each statement is its own transaction, since the old relay can deadlock longer ones on MariaDB.

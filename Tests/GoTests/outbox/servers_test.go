@@ -88,7 +88,8 @@ func newSQLite(t *testing.T) address {
 // start runs a server until stop is called or this thread ends.
 func start(server *exec.Cmd, a address) (stop func()) {
 	var output strings.Builder
-	server.Stdout, server.Stderr = &output, &output
+	server.Stdout = &output
+	server.Stderr = &output
 	check(server.Start())
 	exited := make(chan error, 1)
 	go func() { exited <- server.Wait() }()
@@ -113,11 +114,13 @@ func run(command *exec.Cmd) {
 }
 
 func startPostgreSQL() (stop func()) {
-	programs, attributes := must(filepath.Abs(tools+"/postgresql")), &syscall.SysProcAttr{Pdeathsig: syscall.SIGQUIT}
+	programs := must(filepath.Abs(tools + "/postgresql"))
+	attributes := &syscall.SysProcAttr{Pdeathsig: syscall.SIGQUIT}
 	if os.Getuid() == 0 {
 		// PostgreSQL refuses to run as root, and another account may be unable to read this checkout.
 		account := must(user.Lookup("nobody"))
-		uid, gid := must(strconv.Atoi(account.Uid)), must(strconv.Atoi(account.Gid))
+		uid := must(strconv.Atoi(account.Uid))
+		gid := must(strconv.Atoi(account.Gid))
 		check(os.Chown(folder, uid, gid))
 		attributes.Credential = &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}
 		run(exec.Command("cp", "-aH", programs, folder+"/programs"))
@@ -125,7 +128,8 @@ func startPostgreSQL() (stop func()) {
 	}
 	command := func(name string, arguments ...string) *exec.Cmd {
 		c := exec.Command(must(filepath.Glob(programs + "/lib/postgresql/*/bin/" + name))[0], arguments...)
-		c.Dir, c.SysProcAttr = folder, attributes
+		c.Dir = folder
+		c.SysProcAttr = attributes
 		return c
 	}
 	run(command("initdb", "-D", "data", "-U", "test", "-A", "trust", "-E", "UTF8", "--no-locale", "--no-sync"))
@@ -135,7 +139,8 @@ func startPostgreSQL() (stop func()) {
 
 // startMariaDB keeps the defaults that concern locks. Without accounts, it needs no system tables.
 func startMariaDB(name string, options ...string) (stop func()) {
-	programs, data := must(filepath.Abs(tools+"/mariadb")), filepath.Join(folder, name)
+	programs := must(filepath.Abs(tools + "/mariadb"))
+	data := filepath.Join(folder, name)
 	check(os.Mkdir(data, 0o700))
 	server := exec.Command(programs+"/sbin/mariadbd", append([]string{
 		"--no-defaults", "--basedir=" + programs, "--datadir=" + data, "--tmpdir=" + data, "--socket=" + data + "/socket",

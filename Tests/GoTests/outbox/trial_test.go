@@ -19,10 +19,12 @@ import (
 const (
 	relayVariable = "OUTBOX_TEST_RELAY"
 
-	writers, ordersEach = 16, 25
+	writers    = 16
+	ordersEach = 25
 	// Two more orders follow those of the writers: one of a long transaction, and one whose parts are refused.
-	longOrder, refusedOrder = writers * ordersEach, writers*ordersEach + 1
-	refusedParts            = 150
+	longOrder    = writers * ordersEach
+	refusedOrder = writers*ordersEach + 1
+	refusedParts = 150
 )
 
 type relaySettings struct {
@@ -76,7 +78,8 @@ var (
 // jobsOf has each kind of row that the relay treats in its own way.
 func jobsOf(order int) []jobboard.NewJob {
 	name := fmt.Sprint("order:", order)
-	group, wait := jobboard.Group(name), jobboard.AfterGroup(name)
+	group := jobboard.Group(name)
+	wait := jobboard.AfterGroup(name)
 	if order == refusedOrder {
 		var jobs []jobboard.NewJob
 		for i := range refusedParts {
@@ -89,7 +92,8 @@ func jobsOf(order int) []jobboard.NewJob {
 	case 0:
 		second = second.With(jobboard.Key(name), jobboard.OnConflict(jobboard.ConflictRefuse))
 	case 1:
-		second, wait = second.With(jobboard.UUID(uuid(order))), jobboard.After(uuid(order))
+		second = second.With(jobboard.UUID(uuid(order)))
+		wait = jobboard.After(uuid(order))
 	}
 	return []jobboard.NewJob{step.Job(piece{order, 0}), second, step.Job(piece{order, 2}, group), step.Job(piece{order, 3}, wait)}
 }
@@ -116,7 +120,9 @@ type trial struct {
 
 // write is one transaction of the application. It calls pause before its last job, and rolls back every fifth order.
 func (r *trial) write(order int, pause func()) {
-	jobs, isRolledBack, hasDuplicate := jobsOf(order), order%5 == 4, order%20 == 3
+	jobs := jobsOf(order)
+	isRolledBack := order%5 == 4
+	hasDuplicate := order%20 == 3
 	tx := must(r.writing.Begin())
 	defer tx.Rollback()
 	// A read before the first write is what fails on SQLite's defaults.
@@ -131,7 +137,8 @@ func (r *trial) write(order int, pause func()) {
 	if err == nil {
 		err = r.box.Post(ctx, tx, jobs[:len(jobs)-1]...)
 	}
-	if pause(); err == nil {
+	pause()
+	if err == nil {
 		err = r.box.Post(ctx, tx, jobs[len(jobs)-1])
 	}
 	if err == nil && !isRolledBack {
@@ -140,11 +147,13 @@ func (r *trial) write(order int, pause func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if err != nil {
-		if r.faults.FailedTransactions++; r.faults.FailedTransactions == 1 {
+		r.faults.FailedTransactions++
+		if r.faults.FailedTransactions == 1 {
 			r.t.Log(err)
 		}
 	} else if !isRolledBack {
-		if r.committed = append(r.committed, order); hasDuplicate {
+		r.committed = append(r.committed, order)
+		if hasDuplicate {
 			r.duplicates++
 		}
 	}
@@ -189,13 +198,15 @@ func (r *trial) judge() {
 				r.faults.Lost++
 				continue
 			}
-			if r.faults.Repeated += len(positions) - 1; positions[0] < previous {
+			r.faults.Repeated += len(positions) - 1
+			if positions[0] < previous {
 				r.faults.OutOfOrder++
 			}
 			previous = positions[0]
 		}
 	}
-	r.faults.Uncommitted, r.faults.RowsLeft = len(r.runs), r.rows()
+	r.faults.Uncommitted = len(r.runs)
+	r.faults.RowsLeft = r.rows()
 	r.faults.RelayFailures = r.log.count("can't relay")
 }
 
@@ -244,7 +255,8 @@ func TestSixteenWritersTwoRelaysAndAKilledOne(t *testing.T) {
 		check(<-worked)
 		jobboardtest.RunUntilIdle(t, r.newWorker())
 		r.faults.DuplicatesKept = r.count("SELECT count(*) FROM outbox WHERE task = 'duplicate'")
-		stayed, logged := r.count("SELECT count(*) FROM outbox"), r.log.count("dropped a duplicate")
+		stayed := r.count("SELECT count(*) FROM outbox")
+		logged := r.log.count("dropped a duplicate")
 
 		r.manage("/resume", `{"name": "refused"}`)
 		_, err := r.flush()
