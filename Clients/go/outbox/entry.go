@@ -56,6 +56,8 @@ func (r row) entry(keyFor time.Duration) (entry, error) {
 // name is the job's key, or the idempotency key of a job with an identity.
 func (e entry) name() string { return "outbox:" + e.id }
 
+func (r row) size() int { return len(r.task) + len(r.arguments) + len(r.options) }
+
 func (e entry) hasRule(rule jobboard.ConflictRule) bool {
 	return e.form.Key != nil && word(e.form.OnConflict) == string(rule)
 }

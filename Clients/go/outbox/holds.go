@@ -14,6 +14,9 @@ const restTime = 30 * time.Second
 // itself refuses an After that it doesn't know.
 type scope struct{ board, group, key string }
 
+// kind is the jobs of one name on a board, which a pause treats alike.
+type kind struct{ board, name string }
+
 // rest is what a relay remembers of a row that stays.
 type rest struct {
 	id    string
@@ -29,11 +32,13 @@ type holds struct {
 	now     time.Time
 	resting map[string]rest
 	blocked map[scope]rest
+	// paused has the refusals of this pass. Without it, each row of a paused board would cost two requests.
+	paused map[kind]error
 }
 
 // next returns the holds for a pass over these rows, and forgets those that are gone or have rested enough.
 func (h holds) next(board string, ids []string, now time.Time) holds {
-	next := holds{board, now, map[string]rest{}, map[scope]rest{}}
+	next := holds{board, now, map[string]rest{}, map[scope]rest{}, map[kind]error{}}
 	for _, id := range ids {
 		if r := h.resting[id]; r.until.After(now) {
 			next.resting[id] = r
@@ -59,7 +64,15 @@ func (h holds) refuse(e entry, err error) {
 	// A row that can never be posted overwrites nothing, and must not block its key forever.
 	mayPass := isAny(err, jobboard.ErrQuotaExceeded, jobboard.ErrPaused, jobboard.ErrDuplicate)
 	h.keep(e, h.now.Add(restTime), mayPass)
+	if isAny(err, jobboard.ErrPaused) {
+		h.paused[h.kindOf(e)] = err
+	}
 }
+
+// pauseOf returns the refusal that the row would get for a pause, if this pass has met one.
+func (h holds) pauseOf(e entry) error { return h.paused[h.kindOf(e)] }
+
+func (h holds) kindOf(e entry) kind { return kind{cmp.Or(e.form.Board, h.board), e.task} }
 
 // blocker returns a resting row that this one depends on.
 func (h holds) blocker(e entry) (rest, bool) {

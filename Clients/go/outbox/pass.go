@@ -15,6 +15,8 @@ const (
 	// A pass has room for passSize new rows. It reads, posts and deletes pageSize of them at a time.
 	passSize = 1000
 	pageSize = 100
+	// A post of several rows has at most this many bytes of them. The cluster refuses one of over 4 MiB.
+	maxBatchBytes = 1 << 20
 	// maxRefusals limits the rows that an error of Flush names, and that Relay logs in a pass.
 	maxRefusals = 10
 )
@@ -78,18 +80,24 @@ func (r *relay) move(ctx context.Context, ids []string) error {
 // postRows posts neighbours together where it can.
 func (r *relay) postRows(ctx context.Context, rows []row) error {
 	var batch []entry
+	size := 0
 	for _, each := range rows {
-		e, unreadable := each.entry(cmp.Or(r.table.KeyFor, 24*time.Hour))
-		if len(batch) > 0 && (unreadable != nil || !batch[0].mayShareWith(e)) {
+		e, problem := each.entry(cmp.Or(r.table.KeyFor, 24*time.Hour))
+		if problem == nil {
+			problem = r.holds.pauseOf(e)
+		}
+		if len(batch) > 0 && (problem != nil || !batch[0].mayShareWith(e) || size+e.size() > maxBatchBytes) {
 			if err := r.post(ctx, batch); err != nil {
 				return err
 			}
 			batch = nil
+			size = 0
 		}
-		if unreadable != nil {
-			r.refuse(e, unreadable)
+		if problem != nil {
+			r.refuse(e, problem)
 		} else {
 			batch = append(batch, e)
+			size += e.size()
 		}
 	}
 	return r.post(ctx, batch)
