@@ -29,7 +29,7 @@ class Difference(NamedTuple):
 
     @property
     def waits_in_vain(self):
-        return "timed out" in self.symptom
+        return "timed out" in self.symptom or "without an HTTP answer" in self.symptom
 
     def covers(self, test):
         return bool(re.match(self.pattern, test))
@@ -78,6 +78,21 @@ DIFFERENCES = [
     Difference(
         "0.4.0", "PythonTests/test_reference.py::test_the_reference_says", "Clients/python/jobboard/", PRIVATE,
         "it reads the source files of its own package",
+    ),
+    Difference(
+        "0.4.0", "PythonTests/test_layers.py::test_no_module_imports", "to a layer", PRIVATE,
+        "it lists the private modules of its own package",
+    ),
+    Difference(
+        "0.4.0", "PythonTests/test_lost_claims.py::test_a_follow_up_that_is_refused_for_now_is_posted_later[*-100000",
+        "timed out after", ALLOWED, "it expects a task with a large outcome to fail and run again; now it runs once",
+    ),
+    *(
+        Difference(
+            "0.2.0", tests, "{'POST', 'PUT'} == {'PUT'}", ALLOWED,
+            "an idle worker renews its claim twice a second, to notice a silent node; that still logs nothing",
+        )
+        for tests in ["PythonTests/test_tasks.py::test_an_idle_worker", "TaskFlowTests/test_conductor.py::test_an_idle_conductor"]
     ),
     Difference(
         "0.3.0", "PythonTests/test_task_options.py::test_mistakes_with_options_are_reported", "DID NOT RAISE", ALLOWED,

@@ -80,6 +80,10 @@ def unpack(release, tree):
         roles.write_text(with_known_routes_only(roles.read_text()))
     (tree / "Tests/Examples").mkdir()
     shutil.copy(HERE / "old_examples.py", tree / "Tests/Examples/test_old_examples.py")
+    # A soak takes an older package from git. This repository can read our commits, but not change them.
+    subprocess.run(["git", "init", "--quiet", tree], check=True)
+    objects = subprocess.check_output(["git", "rev-parse", "--git-path", "objects"], cwd=ROOT, text=True).strip()
+    (tree / ".git/objects/info/alternates").write_text(f"{(ROOT / objects).resolve()}\n")
     # It has the suites of Celery and kombu.
     (tree / BUILT.name).symlink_to(BUILT)
 
