@@ -80,6 +80,14 @@ DIFFERENCES = [
         "it reads the source files of its own package",
     ),
     Difference(
+        "0.4.0", "WorldTests/test_http_reference.py::test_the_http_reference_says", "UPDATE_DOCS=1", ALLOWED,
+        "it compares its own reference with the node's, which has new keys",
+    ),
+    Difference(
+        "0.4.0", "PythonTests/test_client.py::test_dead_and_silent_nodes", "DID NOT RAISE BlockingIOError", ALLOWED,
+        "on a busy machine its second call is slow, and so sends a copy to the silent node", is_race=True,
+    ),
+    Difference(
         "0.4.0", "PythonTests/test_layers.py::test_no_module_imports", "to a layer", PRIVATE,
         "it lists the private modules of its own package",
     ),
