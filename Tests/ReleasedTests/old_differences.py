@@ -47,7 +47,7 @@ DIFFERENCES = [
     ),
     Difference(
         "0.2.0", "SecurityTests/test_tls.py::test_a_new_token_new_certificates_and", "= datagram_key(", PRIVATE,
-        "it takes the end of a peer's hello for the datagram key, but further extensions follow now",
+        "it takes the end of a peer's hello for the datagram key, but further extensions follow now", is_race=True,
     ),
     Difference(
         "0.2.0", "BackupTests/test_runbooks.py::Runbooks::test_an_old_node_is_refused",
