@@ -148,7 +148,7 @@ import Testing
     }
 
     @Test(arguments: ["holder", "dependency", "full checkpoint", "large result"])
-    func `an outcome that is refused for now is reported again, without the handler if it could be saved`(cause: String)
+    func `an outcome that is refused for now is reported again, without the handler`(cause: String)
         async throws
     {
         let other = Self.keyed(.same)
@@ -180,7 +180,7 @@ import Testing
         working.cancel()
         try await working.value
         #expect(done.result == result && done.followUps == [cause == "dependency" ? next.id : other.id])
-        #expect(notes.all.count == (cause == "large result" ? 2 : 1))
+        #expect(notes.all.count == 1)
     }
 
     @Test func `follow-ups that are duplicates of each other trash the job`() async throws {
