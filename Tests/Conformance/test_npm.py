@@ -68,7 +68,7 @@ def projects(shell, tmp_path_factory):
     # What a commit would have now, without the folders that npm has no use for.
     shell(folder, "git", "init", "repository")
     git = ["git", f"--git-dir={folder}/repository/.git", "--work-tree=.", "-c", "user.name=a", "-c", "user.email=a@example.com"]
-    shell(ROOT, *git, "add", "--", ":(glob)*.*", "LICENSE", "Clients", ":!.build*")
+    shell(ROOT, *git, "add", "--", ":(glob)[!.]*.*", ".gitignore", "LICENSE", "Clients")
     shell(ROOT, *git, "commit", "--message=All")
     found = {"tarball": folder / "tarball", "git": folder / "git"}
     for project, source in zip(found.values(), (tarball, f"git+file://{folder}/repository"), strict=True):

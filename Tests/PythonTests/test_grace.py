@@ -20,7 +20,6 @@ def test_a_worker_in_a_program(monkeypatch, variable, given, seconds):
 @CASES
 def test_the_supervisor_that_kills_late_tasks(monkeypatch, variable, given, seconds):
     monkeypatch.setenv("JOBBOARD_WORK_DRAIN", variable)
-    monkeypatch.setattr(command, "supervise", lambda _, settings: settings.grace)
     command.add_arguments(parser := argparse.ArgumentParser())
     options = parser.parse_args([f"--grace={given}"] if given else [])
-    assert command.work(App, lambda: None, options, again=["worker"], afresh=False) == seconds
+    assert command.work(App, lambda: None, options, again=["worker"], supervise=lambda _, settings: settings.grace) == seconds
