@@ -80,6 +80,7 @@ def test_a_search_says_that_it_skips_lost_jobs():
     with Flowing(snapshot_bytes=1 << 16) as cluster:
         pass_through(started(cluster), range(5))
         await_snapshots(cluster)
+        await_archives(cluster)
         assert cluster.succeed("list", "--stored").stderr == ""
         cluster.stop(1)
         oldest = min((cluster.folder / "n1").glob("finished-0*"))

@@ -38,7 +38,9 @@ def test_values_may_be_spelled_as_on_the_command_line(board, client):
     client.trash(client.post("y"))
     for query, name in [("state=trashed", "y"), ("priority=low&fresh=True", "x"), ("uuid_prefix=0192F0C1", "x")]:
         assert [job["name"] for job in json.loads(board(f"jobs?{query}").body)["jobs"]] == [name]
-    assert [event["event"] for event in json.loads(board("events?from=0&kinds=trashed").body)["events"]] == ["TRASHED"]
+    # A page examines only so far, and other tests share this node.
+    events = wait_for(lambda: json.loads(board(f"events?from={job.position}&kinds=trashed").body)["events"], "the event")
+    assert [event["event"] for event in events] == ["TRASHED"]
     assert json.loads(board("claim", {"who": "w", "priorities": ["high"]}).body) == {"jobs": []}
     assert b"ASCII letters, digits" in board("jobs", {"name": "x", "tags": ["a b"]}).body
     assert b"no time zone" in board("jobs", {"name": "x", "not_before": "2037-01-05 11:00"}).body
