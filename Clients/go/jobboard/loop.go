@@ -29,7 +29,7 @@ type workerLoop struct {
 
 	// These belong to the loop's goroutine.
 	core *workerCore
-	// ledger is that of the session that the core was told of, or nil.
+	// ledger belongs to the session that the core knows of, or is nil.
 	ledger   *ledger
 	gathered *time.Timer
 }

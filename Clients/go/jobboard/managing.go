@@ -10,7 +10,7 @@ import (
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 )
 
-// change makes a write that its key keeps from having a second effect. The problem, if any, is that of the path.
+// change makes a write that its key keeps from having a second effect. If the path is invalid, it returns problem.
 func (c *Client) change(ctx context.Context, path string, problem error, body []byte) error {
 	if problem != nil {
 		return problem
@@ -92,7 +92,7 @@ type PauseOptions struct {
 	Name          string // Only jobs with this name.
 	Posts, Claims bool   // If neither is set, claims are paused.
 	Reason        string
-	// Set Until or For to make the pause end by itself.
+	// Set Until or For to make the pause end automatically.
 	Until time.Time
 	For   time.Duration
 }
@@ -110,7 +110,7 @@ func (c *Client) Pause(ctx context.Context, o PauseOptions) error {
 	return c.change(ctx, path+"/pause", cmp.Or(err, checkText("a job's name", o.Name), checkUnit("For", o.For)), body.End())
 }
 
-// ResumeOptions says which pause to end. Its zero value ends that of the whole board, but not those of single names.
+// ResumeOptions says which pause to end. Its zero value ends the board's pause, but not the pauses of single names.
 type ResumeOptions struct {
 	Name          string
 	Posts, Claims bool // If neither is set, both are resumed.

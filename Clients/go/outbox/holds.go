@@ -27,7 +27,7 @@ type rest struct {
 
 // holds decides which rows stay. A pass tells it of its rows in their order, so no row waits for a later one.
 type holds struct {
-	// board is that of rows without one.
+	// board is the default for rows that name none.
 	board   string
 	now     time.Time
 	resting map[string]rest

@@ -38,7 +38,7 @@ async def in_thread(function: Callable[_P, _T], *args: _P.args, **kwargs: _P.kwa
 
 
 def _is_from_timeout(error: BaseException) -> bool:
-    """Whether a time limit of asyncio has caused it. That of a socket or a library cancels nothing."""
+    """Whether a time limit of asyncio has caused it. A socket's or a library's timeout cancels nothing."""
     # Before Python 3.11, asyncio has a class of its own.
     timeouts = [each for each in (error, error.__context__) if each is not None and type(each).__name__ == "TimeoutError"]
     return any(type(each.__context__).__name__ == "CancelledError" for each in timeouts)

@@ -119,7 +119,7 @@ def schedule(cluster: Cluster, name: str) -> Call[Schedule]:
 
 
 def _scheduled_job(cluster: Cluster, name: str, job: NewJob) -> Call[dict[str, Any] | None]:
-    """That of the schedule, if it has the same name."""
+    """The job of the existing schedule, if that job has the same name."""
     with suppress(NotFound, Forbidden):
         found: dict[str, Any] = (yield from calls.get(cluster, _path(cluster, name)))["job"]
         return found if found["name"] == job.fields["name"] else None

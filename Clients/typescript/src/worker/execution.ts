@@ -170,7 +170,7 @@ export class Execution implements Host {
   heldUp(): void {
     this.#cancelGrace();
     this.#cancelGrace = afterRealTime(STEP_GRACE, () => {
-      // The race may be that of another branch, which still needs the step.
+      // The race may belong to another branch, which still needs the step.
       for (const { name, isRaced } of this.workflow.open)
         if (isRaced) this.warn(`can't be suspended while the step ${shown(name)} is open; a race doesn't end a step`);
     });
