@@ -42,6 +42,8 @@ struct DriverRequests: Sendable {
             try await client.signal(target, name, value: request["value"])
         case "schedule": try await client.flowControl().set(try schedule(name, request))
         case "unschedule": try await client.flowControl().deleteSchedule(name)
+        case "calls": return .list(DriverPrograms.calls.map(DriverValue.text))
+        case "open": await DriverPrograms.gates.open(name, isRestored: request["value"].isTrue)
         case "work": workers.yield(DriverTasks(client: client).worker(request, logger: logger))
         default: throw JobboardError(.init(rawValue: "unmapped"), "the Swift library has no such operation")
         }

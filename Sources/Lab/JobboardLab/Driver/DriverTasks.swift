@@ -60,6 +60,7 @@ struct DriverTasks: Sendable {
             for try await parent in context.parents() { results.append(try parent.result(as: DriverValue.self) ?? .null) }
             return .consume(resultJSON: try DriverValue.list(results).json())
         }
+        DriverPrograms.register(with: worker)
         return worker
     }
 

@@ -87,6 +87,11 @@ func (d *driver) perform(ctx context.Context, r *request) (any, error) {
 	case "duration":
 		duration, err := jobboard.ParseDuration(r.Text)
 		return duration.Milliseconds(), err
+	case "calls":
+		return knownCalls, nil
+	case "open":
+		openGate(r.Name, r.Value == true)
+		return nil, nil
 	case "work":
 		d.work(r)
 		return nil, nil
@@ -131,6 +136,7 @@ func (d *driver) work(r *request) {
 	}
 	worker := jobboard.NewWorker(d.client, config)
 	handleTasks(worker)
+	handlePrograms(worker)
 	for _, name := range r.Aliases {
 		jobboard.NewTask[details, any](name).Handle(worker, echo)
 	}

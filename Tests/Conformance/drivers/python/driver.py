@@ -14,6 +14,7 @@ from collections.abc import Mapping
 from datetime import datetime
 
 import jobboard
+import programs
 from jobboard.errors import StepFailed
 
 app = jobboard.App(sys.argv[1], timeout=int(os.environ.get("DRIVER_TIMEOUT_MS", 10_000)) / 1000)
@@ -231,6 +232,10 @@ def perform(op, **keys):
             return list(itertools.islice(client.watch(keys["from"]), keys["count"]))
         case "duration":
             return jobboard.NewJob("any", delay=keys["text"]).fields["delay_ms"]
+        case "calls":
+            return programs.Interpreter.calls
+        case "open":
+            programs.open_gate(keys["name"], keys["value"])
         case "work":
             work(**keys)
         case _:
@@ -261,6 +266,7 @@ def read():
 
 
 def main():
+    programs.define(app, say)
     signal.signal(signal.SIGTERM, stop)
     threading.Thread(target=read, daemon=True).start()
     while True:

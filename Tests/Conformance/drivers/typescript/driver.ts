@@ -3,6 +3,7 @@
 import process from "node:process";
 import { createInterface } from "node:readline";
 import { App, parseJson, toMilliseconds } from "jobboard";
+import { CALLS, definePrograms, openGate } from "./programs.js";
 import { type Given, newJob, say, spelledAsInHttp, Unmapped } from "./spelling.js";
 import { defineTasks } from "./tasks.js";
 
@@ -69,6 +70,8 @@ const OPERATIONS: Record<string, (keys: Given) => unknown> = {
   unschedule: ({ name }) => app.deleteSchedule(name, { signal }),
   watch,
   duration: ({ text }) => toMilliseconds(text),
+  calls: () => CALLS,
+  open: ({ name, value }) => openGate(name, value),
   work,
 };
 
@@ -83,6 +86,7 @@ async function answer({ id, op, ...keys }: Given): Promise<void> {
 }
 
 defineTasks(app);
+definePrograms(app);
 const stop = () => shutdown.abort();
 const lines = createInterface({ input: process.stdin })
   .on("line", (line) => void answer(parseJson(line)))

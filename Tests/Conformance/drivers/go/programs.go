@@ -1,0 +1,202 @@
+package main
+
+// Interprets generated programs. Tests/Conformance/programs/README.md defines the instructions.
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/jobboard"
+)
+
+var (
+	// knownCalls says which of "first", "continue" and "version" the interpreter knows.
+	knownCalls = []string{}
+	gates      sync.Map
+	// Children get their details as they came, so that all languages post the same.
+	programTask = jobboard.NewTask[json.RawMessage, string]("program")
+)
+
+// statement is an instruction of a generated program, or the details of one of its jobs.
+type statement struct {
+	Do, At, Name, Signal, Key         string
+	Hold, Keep, Once, Detach, Shuffle bool
+	Fails                             int
+	MS                                ms
+	Timeout                           *ms `json:"timeout_ms"`
+	Job                               json.RawMessage
+	Jobs                              []json.RawMessage
+	Body, Catch, Waits                []statement
+	Branches, Sides                   [][]statement
+}
+
+func handlePrograms(worker *jobboard.Worker) {
+	programTask.Handle(worker, func(ctx context.Context, job *jobboard.Job[json.RawMessage]) (string, error) {
+		var program statement
+		if err := json.Unmarshal(job.Details, &program); err != nil {
+			return "", jobboard.Reject(err)
+		}
+		program.note(ctx, "began", "")
+		return program.At, runBlock(ctx, program.Body)
+	})
+	jobboard.NewTask[statement, any]("compensate").Handle(worker, compensate)
+}
+
+func compensate(ctx context.Context, job *jobboard.Job[statement]) (any, error) {
+	var names []string
+	for parent, err := range jobboard.Parents(ctx) {
+		if err != nil {
+			return nil, err
+		}
+		for _, step := range parent.Steps {
+			names = append(names, step.Name)
+		}
+	}
+	job.Details.note(ctx, "compensated", strings.Join(names, ","))
+	return nil, nil
+}
+
+func openGate(name string, isRestored bool) {
+	if gate, ok := gates.LoadAndDelete(name); ok {
+		gate.(chan bool) <- isRestored
+	}
+}
+
+func (s statement) note(ctx context.Context, event, value string) {
+	job := jobboard.CurrentJob(ctx)
+	emit(object{"event": event, "at": s.At, "uuid": job.UUID, "fence": job.Fence, "value": value})
+}
+
+func (s statement) token(ctx context.Context) string {
+	return fmt.Sprintf("%s@%d", s.At, jobboard.CurrentJob(ctx).Fence)
+}
+
+// hold ignores the end of the context, like a request that has been sent.
+func (s statement) hold(ctx context.Context) (isRestored bool) {
+	gate := make(chan bool, 1)
+	gates.Store(s.token(ctx), gate)
+	s.note(ctx, "held", "")
+	return <-gate
+}
+
+func runBlock(ctx context.Context, block []statement) error {
+	for _, s := range block {
+		if err := s.run(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s statement) run(ctx context.Context) error {
+	switch s.Do {
+	case "parallel":
+		var branches []func(context.Context) error
+		for _, branch := range s.Branches {
+			branches = append(branches, func(ctx context.Context) error { return runBlock(ctx, branch) })
+		}
+		return jobboard.Parallel(ctx, branches...)
+	case "reject":
+		if s.Once && s.hold(ctx) {
+			return nil
+		}
+		s.note(ctx, "rejected", "")
+		return jobboard.Reject(errors.New("as planned"))
+	}
+	return s.observe(ctx)
+}
+
+func (s statement) observe(ctx context.Context) error {
+	outcome, err := s.perform(ctx)
+	var kept *jobboard.StepError
+	switch {
+	case errors.As(err, &kept):
+		outcome = "kept:" + kept.Message
+	case errors.Is(err, jobboard.ErrWaitTimeout):
+		outcome = "timed_out"
+	case errors.As(err, new(*jobboard.JobError)):
+		outcome = "failed"
+	case err != nil:
+		return err
+	}
+	s.note(ctx, "saw", outcome)
+	if err != nil && s.Catch != nil {
+		return runBlock(ctx, s.Catch)
+	}
+	if side, problem := strconv.Atoi(outcome); problem == nil {
+		return runBlock(ctx, s.Sides[side])
+	}
+	return err
+}
+
+func (s statement) perform(ctx context.Context) (string, error) {
+	if s.Do == "step" {
+		return jobboard.Step(ctx, s.Name, s.work)
+	}
+	s.note(ctx, "asked", "")
+	switch s.Do {
+	case "sleep":
+		return "slept", jobboard.Sleep(ctx, s.Name, s.MS.Duration())
+	case "wait":
+		options := []jobboard.WaitOption{jobboard.SignalName(s.Signal)}
+		if isRestored := s.Once && s.hold(ctx); s.Timeout != nil && !isRestored {
+			options = append(options, jobboard.WaitTimeout(s.Timeout.Duration()))
+		}
+		return jobboard.WaitFor[string](ctx, s.Name, options...)
+	case "call":
+		return jobboard.Call[string](ctx, s.Name, s.child(s.Job))
+	case "call_all":
+		return s.callAll(ctx)
+	}
+	return "", jobboard.Reject(fmt.Errorf("unknown instruction %s", s.Do))
+}
+
+func (s statement) child(details json.RawMessage) jobboard.NewJob {
+	job := programTask.Job(details)
+	if s.Key != "" {
+		job = job.With(jobboard.Key(s.Key))
+	}
+	if s.Detach {
+		job = job.With(jobboard.Detach())
+	}
+	return job
+}
+
+func (s statement) callAll(ctx context.Context) (string, error) {
+	turn := 0
+	if s.Shuffle {
+		turn = int(jobboard.CurrentJob(ctx).Fence) % len(s.Jobs)
+	}
+	var jobs []jobboard.NewJob
+	for _, details := range slices.Concat(s.Jobs[turn:], s.Jobs[:turn]) {
+		jobs = append(jobs, s.child(details))
+	}
+	results, err := jobboard.CallAll[string](ctx, s.Name, jobs)
+	if err != nil {
+		return "", err
+	}
+	back := len(results) - turn
+	return strings.Join(slices.Concat(results[back:], results[:back]), ","), nil
+}
+
+func (s statement) work(ctx context.Context) (string, error) {
+	if jobboard.CurrentJob(ctx).Failures < s.Fails {
+		return "", errors.New("a passing error")
+	}
+	time.Sleep(s.MS.Duration())
+	if s.Hold {
+		s.hold(ctx)
+	}
+	s.note(ctx, "effect", "")
+	if s.Keep {
+		return "", jobboard.Keep(errors.New(s.token(ctx)))
+	}
+	return s.token(ctx), nil
+}

@@ -1,0 +1,245 @@
+"""Interprets generated programs, in threads or with asyncio. Tests/Conformance/programs/README.md defines the instructions."""
+
+import asyncio
+import contextvars
+import os
+import time
+from concurrent.futures import Future, ThreadPoolExecutor
+from contextlib import suppress
+
+import jobboard
+from jobboard.errors import StepFailed
+
+#: What a program can catch.
+FINAL = (StepFailed, TimeoutError, jobboard.JobFailed)
+_gates = {}
+
+
+class Declined(Exception):
+    pass
+
+
+def open_gate(name, is_restored):
+    _gates.pop(name).set_result(is_restored)
+
+
+def seconds(ms):
+    return None if ms is None else ms / 1000
+
+
+def rotated(items, turn):
+    return items[turn:] + items[:turn]
+
+
+class Run:
+    """What both interpreters share."""
+
+    def __init__(self, task, say):
+        self.task, self.say, self.run = task, say, jobboard.current()
+
+    def note(self, event, given, value=""):
+        self.say(event=event, at=given["at"], uuid=self.run.job.uuid, fence=self.run.fence, value=value)
+
+    def token(self, given):
+        return f"{given['at']}@{self.run.fence}"
+
+    def gate(self, given):
+        gate = _gates[self.token(given)] = Future()
+        self.note("held", given)
+        return gate
+
+    def child(self, details, given):
+        return (self.task.using(key=given["key"]) if "key" in given else self.task).job(**details)
+
+    def children(self, given):
+        """In this run's order, and by how much that is rotated."""
+        turn = self.run.fence % len(given["jobs"]) if given.get("shuffle") else 0
+        return rotated([self.child(details, given) for details in given["jobs"]], turn), turn
+
+    def begin_step(self, given):
+        if self.run.job.failures < given.get("fails", 0):
+            raise RuntimeError("a passing error")
+
+    def end_step(self, given):
+        self.note("effect", given)
+        if given.get("keep"):
+            raise Declined(self.token(given))
+        return self.token(given)
+
+    def reject(self, given):
+        self.note("rejected", given)
+        raise jobboard.Reject("as planned")
+
+    def after_outcome(self, given, outcome):
+        """Returns the block that follows."""
+        self.note("saw", given, outcome)
+        return given["sides"][int(outcome)] if "sides" in given else []
+
+    def after_error(self, given, error):
+        if isinstance(error, StepFailed):
+            self.note("saw", given, f"kept:{error.details['message']}")
+        else:
+            self.note("saw", given, "timed_out" if isinstance(error, TimeoutError) else "failed")
+        if "catch" not in given:
+            raise error
+        return given["catch"]
+
+
+class Threads(Run):
+    #: Which of `first`, `continue` and `version` it knows.
+    calls = ()
+
+    def block(self, instructions):
+        for given in instructions:
+            if given["do"] == "parallel":
+                self.parallel(given["branches"])
+            elif given["do"] != "reject":
+                self.observe(given)
+            elif not (given.get("once") and self.gate(given).result()):
+                self.reject(given)
+
+    def parallel(self, branches):
+        with ThreadPoolExecutor(len(branches)) as pool:
+            for future in [pool.submit(contextvars.copy_context().run, self.block, branch) for branch in branches]:
+                future.result()
+
+    def observe(self, given):
+        try:
+            following = self.after_outcome(given, self.perform(given))
+        except FINAL as error:
+            following = self.after_error(given, error)
+        self.block(following)
+
+    def perform(self, given):
+        run, name = self.run, given["name"]
+        if given["do"] == "step":
+            return run.step(name, lambda: self.work(given), keep_on=Declined)
+        self.note("asked", given)
+        match given["do"]:
+            case "sleep":
+                run.sleep(name, seconds(given["ms"]))
+                return "slept"
+            case "wait":
+                timeout = None if given.get("once") and self.gate(given).result() else given.get("timeout_ms")
+                return run.wait_for(name, seconds(timeout), signal=given["signal"])
+            case "call":
+                return run.call(name, self.child(given["job"], given), detach=given.get("detach", False))
+            case "call_all":
+                jobs, turn = self.children(given)
+                return ",".join(rotated(run.call_all(name, jobs), -turn))
+        raise jobboard.Reject(f"unknown instruction {given['do']}")
+
+    def work(self, given):
+        self.begin_step(given)
+        if "ms" in given:
+            time.sleep(seconds(given["ms"]))
+        if given.get("hold"):
+            self.gate(given).result()
+        return self.end_step(given)
+
+
+class Coroutines(Run):
+    #: Which of `first`, `continue` and `version` it knows.
+    calls = ()
+
+    async def hold(self, given):
+        """Like a request that has been sent, it ignores a cancel."""
+        gate = asyncio.wrap_future(self.gate(given))
+        while not gate.done():
+            with suppress(asyncio.CancelledError):
+                await asyncio.shield(gate)
+        return gate.result()
+
+    async def block(self, instructions):
+        for given in instructions:
+            if given["do"] == "parallel":
+                await self.parallel(given)
+            elif given["do"] != "reject":
+                await self.observe(given)
+            elif not (given.get("once") and await self.hold(given)):
+                self.reject(given)
+
+    async def parallel(self, given):
+        if given.get("group") and hasattr(asyncio, "TaskGroup"):
+            async with asyncio.TaskGroup() as group:
+                for branch in given["branches"]:
+                    group.create_task(self.block(branch))
+        else:
+            await asyncio.gather(*map(self.block, given["branches"]))
+
+    async def observe(self, given):
+        try:
+            following = self.after_outcome(given, await self.perform(given))
+        except FINAL as error:
+            following = self.after_error(given, error)
+        await self.block(following)
+
+    async def perform(self, given):
+        run, name = self.run, given["name"]
+        if given["do"] == "step":
+            return await run.astep(name, lambda: self.work(given), keep_on=Declined)
+        self.note("asked", given)
+        match given["do"]:
+            case "sleep":
+                await run.asleep(name, seconds(given["ms"]))
+                return "slept"
+            case "wait":
+                timeout = None if given.get("once") and await self.hold(given) else given.get("timeout_ms")
+                return await run.await_for(name, seconds(timeout), signal=given["signal"])
+            case "call":
+                return await run.acall(name, self.child(given["job"], given), detach=given.get("detach", False))
+            case "call_all":
+                jobs, turn = self.children(given)
+                return ",".join(rotated(await run.acall_all(name, jobs), -turn))
+            case "race":
+                return str(await self.race(given))
+        raise jobboard.Reject(f"unknown instruction {given['do']}")
+
+    async def race(self, given):
+        tasks = [asyncio.ensure_future(self.observe(wait)) for wait in given["waits"]]
+        try:
+            if given.get("errors"):
+                try:
+                    await asyncio.gather(*tasks)
+                except jobboard.JobFailed as error:
+                    return [task.done() and task.exception() for task in tasks].index(error)
+            done, _ = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
+            winner = min(map(tasks.index, done))
+            tasks[winner].result()
+            return winner
+        finally:
+            for task in tasks:
+                task.cancel()
+
+    async def work(self, given):
+        self.begin_step(given)
+        if "ms" in given:
+            await asyncio.sleep(seconds(given["ms"]))
+        if given.get("hold"):
+            await self.hold(given)
+        return self.end_step(given)
+
+
+Interpreter = Coroutines if os.environ.get("DRIVER_STYLE") == "asyncio" else Threads
+
+
+def define(app, say):
+    def begin(at):
+        run = Interpreter(task, say)
+        run.note("began", {"at": at})
+        return run
+
+    def in_threads(at, body):
+        begin(at).block(body)
+        return at
+
+    async def in_coroutines(at, body):
+        await begin(at).block(body)
+        return at
+
+    task = app.task(name="program")(in_threads if Interpreter is Threads else in_coroutines)
+
+    @app.task(name="compensate")
+    def compensate(at):
+        names = [step.name for parent in jobboard.current().parents() for step in parent.steps or ()]
+        Run(task, say).note("compensated", {"at": at}, ",".join(names))

@@ -1,0 +1,143 @@
+// Interprets generated programs. Tests/Conformance/programs/README.md defines the instructions.
+
+import { setTimeout } from "node:timers/promises";
+import { type App, JobboardError, type NewJob, Reject, type Run } from "jobboard";
+import { type Given, say } from "./spelling.js";
+
+/** Which of `first`, `continue` and `version` it knows. */
+export const CALLS: string[] = [];
+const gates = new Map<string, (isRestored: boolean) => void>();
+
+class Declined extends Error {}
+
+export function openGate(name: string, isRestored: boolean): void {
+  gates.get(name)?.(isRestored);
+  gates.delete(name);
+}
+
+function rotated<T>(items: T[], turn: number): T[] {
+  return [...items.slice(turn), ...items.slice(0, turn)];
+}
+
+/** Undefined for an error that a program can't catch. */
+function outcomeOf(error: unknown): string | undefined {
+  if (!(error instanceof JobboardError)) return undefined;
+  if (error.code === "step_failed") return `kept:${error.details.message}`;
+  if (error.code === "timeout") return "timed_out";
+  return error.code === "job_failed" ? "failed" : undefined;
+}
+
+class Interpreter {
+  readonly #app: App;
+  readonly #run: Run;
+
+  constructor(app: App, run: Run) {
+    this.#app = app;
+    this.#run = run;
+  }
+
+  note(event: string, { at }: Given, value = ""): void {
+    say({ event, at, uuid: this.#run.job.uuid, fence: this.#run.fence, value });
+  }
+
+  async block(instructions: Given[]): Promise<void> {
+    for (const given of instructions) {
+      if (given.do === "parallel") await Promise.all(given.branches.map((branch: Given[]) => this.block(branch)));
+      else if (given.do !== "reject") await this.#observe(given);
+      else if (!(given.once && (await this.#hold(given)))) {
+        this.note("rejected", given);
+        throw new Reject("as planned");
+      }
+    }
+  }
+
+  async #observe(given: Given): Promise<void> {
+    let outcome: string;
+    try {
+      outcome = await this.#perform(given);
+    } catch (error) {
+      const seen = outcomeOf(error);
+      if (seen !== undefined) this.note("saw", given, seen);
+      if (seen === undefined || !given.catch) throw error;
+      return await this.block(given.catch);
+    }
+    this.note("saw", given, outcome);
+    if (given.sides) await this.block(given.sides[Number(outcome)]);
+  }
+
+  async #perform(given: Given): Promise<string> {
+    const [run, name] = [this.#run, given.name];
+    if (given.do === "step") return await run.step(name, () => this.#work(given), { keepIf: (e) => e instanceof Declined });
+    this.note("asked", given);
+    switch (given.do) {
+      case "sleep":
+        await run.sleep(name, given.ms);
+        return "slept";
+      case "wait": {
+        const timeout = given.once && (await this.#hold(given)) ? undefined : given.timeout_ms;
+        return await run.waitFor<string>(name, { signalName: given.signal, timeout });
+      }
+      case "call":
+        return String(await run.call(name, this.#child(given.job, given), { detach: given.detach }));
+      case "call_all": {
+        const jobs: NewJob[] = given.jobs.map((details: Given) => this.#child(details, given));
+        const turn = given.shuffle ? Number(run.fence) % jobs.length : 0;
+        return rotated(await run.callAll(name, rotated(jobs, turn)), -turn).join(",");
+      }
+      case "race":
+        return String(await this.#race(given));
+      default:
+        throw new Reject(`unknown instruction ${given.do}`);
+    }
+  }
+
+  async #race({ waits, errors }: Given): Promise<number> {
+    const members: Promise<void>[] = waits.map((wait: Given) => this.#observe(wait));
+    if (!errors) return await Promise.race(members.map((member, index) => member.then(() => index)));
+    try {
+      await Promise.all(members.map((member, index) => member.catch((error) => Promise.reject({ error, index }))));
+    } catch (first) {
+      const { error, index } = first as Given;
+      if (outcomeOf(error) === "failed") return index;
+      throw error;
+    }
+    throw new Reject("no child has failed");
+  }
+
+  async #work(given: Given): Promise<string> {
+    if (this.#run.job.failures < (given.fails ?? 0)) throw new Error("a passing error");
+    if (given.ms) await setTimeout(given.ms);
+    if (given.hold) await this.#hold(given);
+    this.note("effect", given);
+    if (given.keep) throw new Declined(this.#token(given));
+    return this.#token(given);
+  }
+
+  #token({ at }: Given): string {
+    return `${at}@${this.#run.fence}`;
+  }
+
+  #hold(given: Given): Promise<boolean> {
+    return new Promise((resolve) => {
+      gates.set(this.#token(given), resolve);
+      this.note("held", given);
+    });
+  }
+
+  #child(details: Given, { key }: Given): NewJob {
+    return this.#app.job("program", details, { key });
+  }
+}
+
+export function definePrograms(app: App): void {
+  app.task("program", async (details: Given, run) => {
+    const interpreter = new Interpreter(app, run);
+    interpreter.note("began", details);
+    await interpreter.block(details.body);
+    return details.at;
+  });
+  app.task("compensate", async (details: Given, run) => {
+    const names = (await run.parents()).flatMap((parent) => parent.steps ?? []).map((step) => step.name);
+    new Interpreter(app, run).note("compensated", details, names.join(","));
+  });
+}
