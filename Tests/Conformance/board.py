@@ -14,6 +14,10 @@ TIMEOUT = int(os.environ.get("CONFORMANCE_TIMEOUT", _nodes.TIMEOUT))
 HOUR_MS = 3_600_000
 
 
+class Refusal(AssertionError):
+    """The cluster has refused a request."""
+
+
 def wait_for(condition, what):
     """Returns the first true result. It asks less and less often, since each question takes a busy node's time."""
     began = time.monotonic()
@@ -71,7 +75,8 @@ class Board:
                 except (OSError, http.client.HTTPException) as error:
                     status, answer = 503, error
                 if status not in (429, 503, 504):
-                    assert status < 300, f"{path}: {answer}"
+                    if status >= 300:
+                        raise Refusal(f"{path}: {answer}")
                     return answer
             assert time.monotonic() < end, f"{path}: no node answers"
             time.sleep(0.05)

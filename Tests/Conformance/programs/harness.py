@@ -1,0 +1,206 @@
+"""Runs a batch of programs at once, on a board and workers of their own."""
+
+import functools
+import re
+import time
+from collections import defaultdict
+from contextlib import ExitStack, suppress
+from datetime import UTC, datetime, timedelta
+
+from Conformance.board import Board, Refusal
+from Conformance.driver import Driver
+from Conformance.programs.generator import Json
+from Conformance.programs.plan import Plan
+from Conformance.programs.record import Record
+from Conformance.programs.settings import Setting, start_driver
+from Conformance.programs.surroundings import Surroundings
+from Conformance.samples import instant
+from Harness.cluster import Cluster
+
+#: Seconds between two rounds; and between two quiet ones, in which no run has got further.
+_PAUSE, _QUIET_PAUSE = 0.03, 0.1
+# Limits count quiet rounds, each of which needs answers from the node and all workers. So they stretch on a busy machine.
+#: A library looks at its pending waits at least every second.
+_ROUNDS_FOR_A_WAIT = 150
+#: Without progress, although the board is not at rest. A compensation may be delayed by a minute.
+_ROUNDS_TO_GIVE_UP, _ROUNDS_IF_CROWDED = 900, 300
+#: The cluster cancels children a moment after their caller.
+_ROUNDS_AT_REST = 15
+_UUID = re.compile(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}")
+
+
+def execute(cluster: Cluster, setting: Setting, programs: list[Json]) -> list[Record]:
+    with ExitStack() as stack:
+        return _Batch(cluster, setting, programs, stack).run()
+
+
+class _Batch:
+    def __init__(self, cluster: Cluster, setting: Setting, programs: list[Json], stack: ExitStack) -> None:
+        self.board, self.setting, self.stack = Board(cluster), setting, stack
+        self.killed: set[str] = set()
+        records = [Record(Plan(each, f"p{index}"), setting.format, killed=self.killed) for index, each in enumerate(programs)]
+        self.programs = {record.plan.label: Surroundings(record, self.board) for record in records}
+        self.owners = {each.root: each for each in self.programs.values()}
+        #: All workers by name, and how many lines of each have been read.
+        self.workers: dict[str, Driver] = {}
+        self.read: dict[str, int] = defaultdict(int)
+        #: The events of jobs whose program isn't known yet.
+        self.unowned: dict[str, list[Json]] = defaultdict(list)
+        self.cursor, self.is_changed = "0", not setting.second
+        #: The different things that runs have printed.
+        self.facts: set[tuple[str, str]] = set()
+        #: The programs that may have something to do.
+        self.active = set(self.programs.values())
+
+    def run(self) -> list[Record]:
+        setting, programs = self.setting, self.programs.values()
+        options = {"first_backoff_ms": 2, "longest_backoff_ms": 4} | ({"keep_complete": 0} if setting.is_forgetful else {})
+        self.board.ask("set", options | ({"max_jobs": len(programs)} if setting.is_crowded else {}))
+        self.board.ask("jobs", [each.job() for each in programs])
+        for each in programs:
+            each.begin()
+        self.start(setting.first, has_old_code=bool(setting.second))
+        for job in self.follow():
+            self.program_of(job["details"]["at"]).record.unfinished.append(job["details"]["at"])
+        self.finish()
+        return [each.record for each in programs]
+
+    def program_of(self, label: str) -> Surroundings:
+        return self.programs[label.partition(".")[0]]
+
+    @property
+    def living(self) -> list[Driver]:
+        return [driver for name, driver in self.workers.items() if name not in self.killed]
+
+    def start(self, runtimes: tuple[str, ...], *, has_old_code: bool) -> None:
+        # Held steps must leave slots for the others.
+        slots = 16 if self.setting.is_crowded else len(self.programs) + 16
+        for runtime in runtimes:
+            name, driver = f"{runtime}-{len(self.workers)}", start_driver(runtime, self.board, has_old_code=has_old_code)
+            self.workers[name] = self.stack.enter_context(driver).work(who=name, concurrency=slots, quiet=True, grace_ms=2000)
+
+    def follow(self) -> list[Json]:
+        """Returns the jobs that are unfinished when nothing more can happen."""
+        midway, quiet, at_rest = sum(len(each.record.plan.places) for each in self.programs.values()) * 0.8, 0, 0
+        while True:
+            known = len(self.facts)
+            has_news = self.gather()
+            quiet = 0 if len(self.facts) > known else quiet + 1
+            if not self.is_changed and (len(self.facts) > midway or (quiet > 3 and self.facts)):
+                self.change_workers()
+                quiet = 0
+            is_counting = self.act()
+            if quiet > _ROUNDS_FOR_A_WAIT and sum(each.give_up_gates() for each in self.programs.values()):
+                quiet = 0
+            if has_news or is_counting:
+                at_rest = 0
+            else:
+                jobs = self.unfinished()
+                self.release_claims_of_killed(jobs)
+                at_rest = at_rest + 1 if self.is_changed and not any(map(self.can_advance, jobs)) else 0
+                if at_rest > (_ROUNDS_AT_REST if jobs else 1):
+                    return jobs
+            if quiet > (_ROUNDS_IF_CROWDED if self.setting.is_crowded else _ROUNDS_TO_GIVE_UP):
+                return self.unfinished()
+            if quiet:
+                for driver in self.living:
+                    driver.catch_up()
+            time.sleep(_QUIET_PAUSE if quiet > 2 and not is_counting else _PAUSE)
+
+    def act(self) -> bool:
+        """Returns whether a program is counting rounds."""
+        for each in self.active:
+            each.act(is_changed=self.is_changed)
+        self.active = {each for each in self.active if each.is_busy}
+        return bool(self.active)
+
+    def gather(self) -> bool:
+        """Takes the new lines and events, and returns whether there were any."""
+        before, events = sum(self.read.values()), []
+        while page := self.board.ask(f"events?from={self.cursor}&limit=1000"):
+            events += page["events"]
+            self.cursor = page["cursor"]
+            if len(page["events"]) < 500:
+                break
+        for name, driver in self.workers.items():
+            lines = driver.events[self.read[name] :]
+            self.read[name] += len(lines)
+            for line in lines:
+                # A killed worker may leave half a line.
+                assert "at" in line or name in self.killed, driver.report()
+                if "at" in line:
+                    self.see_line(line, name)
+        for event in events:
+            self.unowned[event["uuid"]].append(event)
+        for program in self.active:
+            self.owners.update(dict.fromkeys(program.record.labels, program))
+        for uuid in self.unowned.keys() & self.owners.keys():
+            self.active.add(program := self.owners[uuid])
+            for event in self.unowned.pop(uuid):
+                program.see_event(event)
+        return bool(events) or before != sum(self.read.values())
+
+    def see_line(self, line: Json, worker: str) -> None:
+        self.active.add(program := self.program_of(line["at"]))
+        self.facts.add((line["event"], line["at"]))
+        if line["event"] in ("began", "compensated"):
+            program.record.labels[line["uuid"]] = line["at"]
+        program.see_line(line)
+        if line["event"] == "held" and worker not in self.killed:
+            program.gates.append((line, functools.partial(self.open_gate, self.workers[worker], line)))
+
+    @staticmethod
+    def open_gate(driver: Driver, line: Json, is_restored: bool) -> None:
+        driver.send("open", name=f"{line['at']}@{line['fence']}", value=is_restored)
+
+    def change_workers(self) -> None:
+        for name, driver in self.workers.items():
+            assert driver.process.poll() is None, driver.report()
+            driver.process.kill()
+            driver.status()
+            self.killed.add(name)
+        for each in self.programs.values():
+            each.gates.clear()
+        self.release_claims_of_killed(self.unfinished())
+        self.start(self.setting.second, has_old_code=False)
+        self.is_changed, self.active = True, set(self.programs.values())
+
+    def release_claims_of_killed(self, jobs: list[Json]) -> None:
+        """A session that is short enough to wait for would also expire on a busy machine."""
+        for job in jobs:
+            if job.get("owner") in self.killed:
+                with suppress(Refusal):
+                    self.board.ask(f"jobs/{job['uuid']}/force-release", {"reason": "its worker was killed"})
+
+    def unfinished(self) -> list[Json]:
+        page = self.board.ask("jobs?limit=1000")
+        jobs = page["jobs"]
+        while page.get("cursor"):
+            page = self.board.ask(f"jobs?limit=1000&cursor={page['cursor']}")
+            jobs += page["jobs"]
+        return jobs
+
+    def can_advance(self, job: Json) -> bool:
+        if not job.get("suspended"):
+            return True
+        soon = datetime.now(UTC) + timedelta(hours=1)
+        with suppress(Refusal):
+            steps = self.board.steps(job["uuid"]).values()
+            return any(step["state"] == "pending" and step.get("until") and instant(step["until"]) < soon for step in steps)
+        return True
+
+    def finish(self) -> None:
+        """A worker may write a warning after it has completed the job, so the logs are read once it has stopped."""
+        for each in self.programs.values():
+            each.open_gates()
+        for driver in self.living:
+            driver.process.terminate()
+        for driver in self.living:
+            driver.status()
+        self.gather()
+        for name, driver in self.workers.items():
+            for line in driver.log.splitlines():
+                for program in {self.owners[uuid] for uuid in _UUID.findall(line) if uuid in self.owners}:
+                    program.record.logs.append(f"{name}: {line}")
+        for each in self.programs.values():
+            each.record.events.sort(key=lambda event: event["position"])

@@ -1,0 +1,142 @@
+"""Runs many generated programs, and prints a shrunk example of each law that is broken. README.md explains it."""
+
+import argparse
+import json
+import os
+import sys
+import time
+from collections import Counter, defaultdict
+from concurrent.futures import ThreadPoolExecutor
+from typing import NamedTuple
+
+from Conformance.board import leader
+from Conformance.driver import ROOT
+from Conformance.programs.generator import Json, crowded, generate
+from Conformance.programs.harness import execute
+from Conformance.programs.judge import Violation, judge
+from Conformance.programs.record import Record
+from Conformance.programs.settings import RUNTIMES, Setting, setting_for
+from Conformance.programs.shrinker import shrink, size
+from Harness.cluster import Cluster
+
+LAWS = range(1, 8)
+_BATCH, _CROWD = 200, 24
+
+
+class Failure(NamedTuple):
+    setting: Setting
+    record: Record
+    violation: Violation
+
+
+def failures_of(cluster: Cluster, setting: Setting, programs: list[Json]) -> list[Failure]:
+    return [Failure(setting, record, each) for record in execute(cluster, setting, programs) for each in judge(record)]
+
+
+def programs_for(cluster: Cluster, setting: Setting, seeds: range) -> list[Json]:
+    features = setting.features(cluster)
+    return [crowded(seed) if setting.is_crowded else generate(seed, features) for seed in seeds]
+
+
+def shrunk(cluster: Cluster, failure: Failure) -> Failure:
+    found = {json.dumps(failure.record.plan.program): failure}
+
+    def failing(candidates: list[Json]) -> list[Json]:
+        # Several copies, since a fault may depend on timing.
+        failures = failures_of(cluster, failure.setting, candidates * 3)
+        alike = [each for each in failures if each.violation[:2] == failure.violation[:2]]
+        found.update((json.dumps(each.record.plan.program), each) for each in alike)
+        return [each.record.plan.program for each in alike]
+
+    # A crowd's fault is in its size.
+    return failure if failure.setting.is_crowded else found[json.dumps(shrink(failure.record.plan.program, failing))]
+
+
+def described(failure: Failure, *, is_full: bool = False) -> str:
+    record, violation = failure.record, failure.violation
+    program = json.dumps(record.plan.program) if size(record.plan.program) < 2000 else f"seed {record.plan.program['seed']}"
+    lines = [f"law {violation.law} ({violation.kind}) on {failure.setting}: {violation.text}", program]
+    if is_full:
+        lines += [" ".join(str(line.get(key, "")) for key in ("event", "at", "fence", "value")) for line in record.ledger]
+        for event in record.events:
+            more = " ".join(str(event.get(key) or "")[-80:] for key in ("owner", "fence", "failure"))
+            lines.append(f"{event['at']} {event['event']} {record.labels[event['uuid']]} {more}")
+        lines += record.logs
+    return "\n    ".join(lines)
+
+
+def batches(options: argparse.Namespace) -> list[tuple[Setting, range]]:
+    runtimes, seeds = options.languages, range(options.seed, options.seed + options.programs)
+    crowds = runtimes if options.format >= 5 and options.programs >= 200 * len(runtimes) else []
+    seeds, others = seeds[: len(seeds) - _CROWD * len(crowds)], seeds[len(seeds) - _CROWD * len(crowds) :]
+    each = min(_BATCH, -(-len(seeds) // (2 * len(runtimes))))
+    parts = [seeds[start : start + each] for start in range(0, len(seeds), each)]
+    usual = [(setting_for(number, part[0], runtimes, options.format), part) for number, part in enumerate(parts)]
+    return usual + [(Setting((name,), is_crowded=True), others[index :: len(crowds)]) for index, name in enumerate(crowds)]
+
+
+def print_table(counts: Counter[str], failures: list[Failure]) -> None:
+    broken = defaultdict(set)
+    for failure in failures:
+        broken[row_of(failure.setting), failure.violation.law].add(failure.record.plan.program["seed"])
+    print(f"{'runtime':12}{'programs':>9}" + "".join(f"{f'law {law}':>7}" for law in LAWS))
+    for row in [row for row in (*RUNTIMES, "mixed") if counts[row]]:
+        print(f"{row:12}{counts[row]:9}" + "".join(f"{len(broken[row, law]):7}" for law in LAWS))
+    for (law, kind), count in sorted(Counter(failure.violation[:2] for failure in failures).items()):
+        print(f"law {law} ({kind}): {count}")
+
+
+def row_of(setting: Setting) -> str:
+    return setting.runtimes[0] if len(setting.runtimes) == 1 else "mixed"
+
+
+def start_cluster(format: int) -> Cluster:
+    program = os.environ.get("JOBBOARD") or ROOT / ".build/debug/jobboard"
+    if format >= 5:
+        return Cluster(program, election_timeout_ms=3000).start()
+    # A new cluster has the newest format.
+    cluster = Cluster.stored(program, ROOT / "Tests/ReleasedTests/Releases/0.4.0/compacted.tar.xz").start()
+    # The harness asks the first node, and a follower's events may lag.
+    first = leader(cluster)
+    cluster.running = {first: cluster.running[first]} | cluster.running
+    return cluster
+
+
+def parsed() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--programs", type=int, default=1000)
+    parser.add_argument("--languages", nargs="+", choices=[*RUNTIMES, "python"], default=RUNTIMES, help="python means two")
+    parser.add_argument("--seed", type=int, default=1, help="of the first program")
+    parser.add_argument("--format", type=int, choices=(4, 5), default=5)
+    parser.add_argument("--no-shrink", action="store_true", help="print an example of each kind of violation, as it was found")
+    parser.add_argument("--verbose", action="store_true", help="print each example's ledger, events and log lines")
+    options = parser.parse_args()
+    chosen = {*options.languages, *(("threads", "asyncio") if "python" in options.languages else ())}
+    options.languages = [runtime for runtime in RUNTIMES if runtime in chosen]
+    return options
+
+
+def main() -> int:
+    options, began = parsed(), time.monotonic()
+    counts: Counter[str] = Counter()
+    # Batches spend much of their time waiting.
+    with start_cluster(options.format) as cluster, ThreadPoolExecutor(8) as pool:
+        work = [(setting, programs_for(cluster, setting, seeds)) for setting, seeds in batches(options)]
+        for setting, programs in work:
+            counts[row_of(setting)] += len(programs)
+        failures = [each for found in pool.map(lambda batch: failures_of(cluster, *batch), work) for each in found]
+        seconds = time.monotonic() - began
+        print_table(counts, failures)
+        # The smallest comes last, and stays.
+        failures.sort(key=lambda failure: -size(failure.record.plan.program))
+        examples = {failure.violation[: 2 if options.no_shrink else 1]: failure for failure in failures}
+        chosen = [examples[key] for key in sorted(examples)]
+        for failure in chosen if options.no_shrink else pool.map(lambda each: shrunk(cluster, each), chosen):
+            print(described(failure, is_full=options.verbose), flush=True)
+    broken = len({failure.record.plan.program["seed"] for failure in failures})
+    print(f"{options.programs} programs in {seconds:.0f} s, {f'{broken} with violations' if broken else 'no violation'}")
+    return 1 if broken else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,21 @@
+"""A few generated programs for each runtime. prove.py runs many."""
+
+import pytest
+from Conformance.programs.prove import described, failures_of, programs_for
+from Conformance.programs.settings import RUNTIMES, Setting
+
+SETTINGS = [Setting((runtime,), (runtime,)) for runtime in RUNTIMES] + [Setting(("asyncio",), ("typescript",))]
+
+
+def name_of(setting):
+    """So that `-k` can choose by language."""
+    if len(setting.runtimes) > 1:
+        return "mixed"
+    return {"threads": "python-threads", "asyncio": "python-asyncio"}.get(setting.first[0], setting.first[0])
+
+
+@pytest.mark.parametrize("setting", SETTINGS, ids=name_of)
+def test_generated_programs_keep_the_laws(node, setting):
+    first = 1 + 30 * SETTINGS.index(setting)
+    failures = failures_of(node, setting, programs_for(node, setting, range(first, first + 30)))
+    assert not failures, "\n".join([*map(described, failures[1:10]), described(failures[0], is_full=True)])
