@@ -4,6 +4,7 @@ import functools
 import re
 import time
 from collections import defaultdict
+from collections.abc import Iterator
 from contextlib import ExitStack, suppress
 from datetime import UTC, datetime, timedelta
 
@@ -23,7 +24,7 @@ _PAUSE, _QUIET_PAUSE = 0.03, 0.1
 #: A library looks at its pending waits at least every second.
 _ROUNDS_FOR_A_WAIT = 150
 #: Without progress, although the board is not at rest. A compensation may be delayed by a minute.
-_ROUNDS_TO_GIVE_UP, _ROUNDS_IF_CROWDED = 900, 300
+_ROUNDS_TO_GIVE_UP, _ROUNDS_IF_CROWDED = 900, 150
 #: The cluster cancels children a moment after their caller.
 _ROUNDS_AT_REST = 15
 _UUID = re.compile(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}")
@@ -92,16 +93,14 @@ class _Batch:
             is_counting = self.act()
             if quiet > _ROUNDS_FOR_A_WAIT and sum(each.give_up_gates() for each in self.programs.values()):
                 quiet = 0
-            if has_news or is_counting:
-                at_rest = 0
-            else:
-                jobs = self.unfinished()
-                self.release_claims_of_killed(jobs)
-                at_rest = at_rest + 1 if self.is_changed and not any(map(self.can_advance, jobs)) else 0
-                if at_rest > (_ROUNDS_AT_REST if jobs else 1):
-                    return jobs
-            if quiet > (_ROUNDS_IF_CROWDED if self.setting.is_crowded else _ROUNDS_TO_GIVE_UP):
-                return self.unfinished()
+            # The node may have given a job to a killed worker's last claim.
+            if quiet % 10 == 5:
+                self.release_claims_of_killed()
+            is_still = self.is_changed and not (has_news or is_counting or any(map(self.can_advance, self.unfinished())))
+            at_rest = at_rest + 1 if is_still else 0
+            is_over = at_rest > _ROUNDS_AT_REST or (at_rest > 1 and not any(self.unfinished()))
+            if is_over or quiet > (_ROUNDS_IF_CROWDED if self.setting.is_crowded else _ROUNDS_TO_GIVE_UP):
+                return list(self.unfinished())
             if quiet:
                 for driver in self.living:
                     driver.catch_up()
@@ -161,24 +160,24 @@ class _Batch:
             self.killed.add(name)
         for each in self.programs.values():
             each.gates.clear()
-        self.release_claims_of_killed(self.unfinished())
+        self.release_claims_of_killed()
         self.start(self.setting.second, has_old_code=False)
         self.is_changed, self.active = True, set(self.programs.values())
 
-    def release_claims_of_killed(self, jobs: list[Json]) -> None:
+    def release_claims_of_killed(self) -> None:
         """A session that is short enough to wait for would also expire on a busy machine."""
-        for job in jobs:
-            if job.get("owner") in self.killed:
+        for name in self.killed:
+            for job in self.board.ask(f"jobs?state=CLAIMED&owner={name}&limit=1000")["jobs"]:
                 with suppress(Refusal):
                     self.board.ask(f"jobs/{job['uuid']}/force-release", {"reason": "its worker was killed"})
 
-    def unfinished(self) -> list[Json]:
-        page = self.board.ask("jobs?limit=1000")
-        jobs = page["jobs"]
+    def unfinished(self) -> Iterator[Json]:
+        """In small pages, since the first job often settles the question."""
+        page = self.board.ask("jobs?limit=10")
+        yield from page["jobs"]
         while page.get("cursor"):
-            page = self.board.ask(f"jobs?limit=1000&cursor={page['cursor']}")
-            jobs += page["jobs"]
-        return jobs
+            page = self.board.ask(f"jobs?limit=200&cursor={page['cursor']}")
+            yield from page["jobs"]
 
     def can_advance(self, job: Json) -> bool:
         if not job.get("suspended"):

@@ -127,6 +127,7 @@ def main() -> int:
         failures = [each for found in pool.map(lambda batch: failures_of(cluster, *batch), work) for each in found]
         seconds = time.monotonic() - began
         print_table(counts, failures)
+        sys.stdout.flush()
         # The smallest comes last, and stays.
         failures.sort(key=lambda failure: -size(failure.record.plan.program))
         examples = {failure.violation[: 2 if options.no_shrink else 1]: failure for failure in failures}
