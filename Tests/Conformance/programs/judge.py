@@ -69,11 +69,13 @@ class _Judge:
             label = self.record.labels.get(event["uuid"], "")
             if event["event"] != "TRASHED" or self.is_rightly_trashed(label, event):
                 continue
-            asked = [self.given(line) for line in self.record.lines("asked") if line["uuid"] == event["uuid"]]
+            run = self.runs.ended_by.get(event["position"])
+            asked, seen = ({it["at"] for it in self.record.lines(kind) if self.runs.of(it) is run} for kind in ("asked", "saw"))
+            unanswered = [self.places[at].given for at in asked - seen]
             text = f"{label} was trashed: {(event.get('failure') or '').strip()[-150:]!r}"
             if is_cancel(event):
                 yield Violation(6, "cancelled", text)
-            elif any(each.get("ms", each.get("timeout_ms", 0)) < 0 and each["at"] not in self.seen for each in asked):
+            elif any(each.get("ms", each.get("timeout_ms", 0)) < 0 for each in unanswered):
                 yield Violation(2, "negative", text)
             elif len(self.record.history(label, "FAILED")) >= _DEFAULT_LIMIT - 1:
                 yield Violation(7, "worn out", text)

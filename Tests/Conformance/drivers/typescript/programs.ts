@@ -1,7 +1,7 @@
 // Interprets generated programs. Tests/Conformance/programs/README.md defines the instructions.
 
 import { setTimeout } from "node:timers/promises";
-import { type App, JobboardError, type NewJob, Reject, type Run } from "jobboard";
+import { type App, JobboardError, type NewJob, Reject, type Run, type Task } from "jobboard";
 import { type Given, say } from "./spelling.js";
 
 /** Which of `first`, `continue` and `version` it knows. */
@@ -28,11 +28,11 @@ function outcomeOf(error: unknown): string | undefined {
 }
 
 class Interpreter {
-  readonly #app: App;
+  readonly #task: Task<Given, string>;
   readonly #run: Run;
 
-  constructor(app: App, run: Run) {
-    this.#app = app;
+  constructor(task: Task<Given, string>, run: Run) {
+    this.#task = task;
     this.#run = run;
   }
 
@@ -125,19 +125,19 @@ class Interpreter {
   }
 
   #child(details: Given, { key }: Given): NewJob {
-    return this.#app.job("program", details, { key });
+    return this.#task.job(details, { key });
   }
 }
 
 export function definePrograms(app: App): void {
-  app.task("program", async (details: Given, run) => {
-    const interpreter = new Interpreter(app, run);
+  const task: Task<Given, string> = app.task("program", async (details: Given, run) => {
+    const interpreter = new Interpreter(task, run);
     interpreter.note("began", details);
     await interpreter.block(details.body);
     return details.at;
   });
   app.task("compensate", async (details: Given, run) => {
     const names = (await run.parents()).flatMap((parent) => parent.steps ?? []).map((step) => step.name);
-    new Interpreter(app, run).note("compensated", details, names.join(","));
+    new Interpreter(task, run).note("compensated", details, names.join(","));
   });
 }
