@@ -15,9 +15,11 @@ extension JobboardClient {
             number.map { .numbered(.exchange(operations), $0) } ?? .write(.exchange(operations))
         }
         var reply = await ask(work(operations), timeout: timeout)
-        // A leader of an earlier version refuses the whole exchange for such a claim.
-        if case .failed(let error) = reply, error.code == .unsupported, operations.contains(where: \.claimsNames) {
-            let decodable = operations.map { $0.claimsNames ? .refusing(.namesNeedFormatFive) : $0 }
+        // A leader of an earlier version refuses the whole exchange for an operation that it can't decode.
+        if case .failed(let error) = reply, error.code == .unsupported,
+            operations.contains(where: { $0.refusalBeforeFormatFive != nil })
+        {
+            let decodable = operations.map { $0.refusalBeforeFormatFive.map(Command.refusing) ?? $0 }
             reply = await ask(work(decodable), replacing: work(operations), timeout: timeout)
         }
         guard case .exchanged(var outcomes) = try reply.outcome(), outcomes.count == operations.count else {

@@ -37,6 +37,12 @@ extension JobboardClient {
         return try await change(.workflow(.record(want)), timeout: timeout)
     }
 
+    /// Any command of a job's owner about its steps.
+    @discardableResult
+    package func perform(_ command: WorkflowCommand, timeout: Duration? = nil) async throws(JobboardError) -> Job {
+        try await change(.workflow(command), timeout: timeout)
+    }
+
     /// Sends a signal to a job. The job's oldest pending wait for that name takes it, or else its next one.
     /// - Parameter json: JSON text of at most 64 KiB; empty for none.
     /// - Returns: the job without its steps.
@@ -75,5 +81,28 @@ extension JobboardClient {
         of id: JobID, from offset: Int = 0, limit: Int = 1000, board: String? = nil, timeout: Duration? = nil
     ) async throws(JobboardError) -> StepsPage {
         StepsPage(try await related(.steps(id, from: "\(offset)", limit: UInt32(clamping: limit)), board, timeout))
+    }
+
+    /// A page of the steps that were settled after the one with this `JobStep.order`, in that order. There are more if `next` is
+    /// not nil. Needs format 5.
+    package func stepsPage(
+        of id: JobID, settledAfter order: UInt64, limit: Int = 1000, board: String? = nil, timeout: Duration? = nil
+    ) async throws(JobboardError) -> StepsPage {
+        let query = FlowQuery.steps(id, from: FlowQuery.settledPrefix + "\(order)", limit: UInt32(clamping: limit))
+        return StepsPage(try await related(query, board, timeout))
+    }
+
+    /// What to know before restoring a job. It is empty if that can't be found out.
+    public func warnings(beforeRestoring id: JobID, _ reset: StepReset = .keepSteps, board: String? = nil) async -> [String] {
+        (try? await explain(id, board: board))?.restoreWarnings(for: reset) ?? []
+    }
+
+    /// What to know before purging a job: which jobs still need it, and which may have copies. It is empty if that can't be found
+    /// out.
+    public func warnings(beforePurging id: JobID, board: String? = nil) async -> [String] {
+        let known = (try? await explain(id, board: board))?.purgeWarnings ?? []
+        // Only the stored copy of a complete job has its steps.
+        let copies = (try? await related(.stored(id), board, .seconds(2)))?.jobs.first?.warningsOfCopies ?? []
+        return known + copies.filter { !known.contains($0) }
     }
 }

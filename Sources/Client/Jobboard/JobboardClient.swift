@@ -42,8 +42,8 @@ public final class JobboardClient: Sendable {
     private let onReplay: (@Sendable () -> Void)?
     /// For whom a gateway makes the calls of this client. Watches are always its own.
     let caller: Caller?
-    /// False if a gateway claims for a worker that knows only checkpoints.
-    package let seesSteps: Bool
+    /// What its claims say of their worker.
+    package let sight: StepSight
 
     /// Creates a client, which connects when it is first used.
     /// - Parameters:
@@ -75,16 +75,16 @@ public final class JobboardClient: Sendable {
         connection = ConnectionFlag()
         outbox = transport.startCalls(configuration, connection)
         watches = NIOLockedValueBox(WatchRegister())
-        (origin, idempotencyKey, onReplay, caller, seesSteps) = (nil, nil, nil, nil, true)
+        (origin, idempotencyKey, onReplay, caller, sight) = (nil, nil, nil, nil, .steps)
     }
 
     /// `onReplay`: called when a write gets the answer of an earlier one with the same key.
     package init(
-        sharing origin: JobboardClient, idempotencyKey: String? = nil, for caller: Caller? = nil, seesSteps: Bool? = nil,
+        sharing origin: JobboardClient, idempotencyKey: String? = nil, for caller: Caller? = nil, sight: StepSight? = nil,
         onReplay: (@Sendable () -> Void)? = nil
     ) {
         self.caller = caller ?? origin.caller
-        self.seesSteps = seesSteps ?? origin.seesSteps
+        self.sight = sight ?? origin.sight
         (configuration, transport, outbox) = (origin.configuration, origin.transport, origin.outbox)
         (connection, watches) = (origin.connection, origin.watches)
         self.origin = origin

@@ -60,6 +60,7 @@ package struct BoardMachine: Sendable {
     /// Events up to here happened under the rules of format 1 or 2.
     var lastPositionOfOldFormats: UInt64 = 0
     var calls = CallIndex()
+    var ranked = RankedJobs()
     var setAside = SortedPages<SetAsideJob>()
 
     /// The slots of jobs that became ready in the current block; see `newlyReady`. Not part of the replicated state.
@@ -78,7 +79,10 @@ package struct BoardMachine: Sendable {
         let old = self.format
         self.format = max(old, format)
         if old < .three, format >= .three { enterFormatThree() }
-        if old < .five, format >= .five, lastPosition > 0 { purges.start = lastPosition + 1 }
+        if old < .five, format >= .five, lastPosition > 0 {
+            purges.start = lastPosition + 1
+            rankFamilies()
+        }
     }
 
     var hasDeferredWork: Bool { !deferred.isEmpty }

@@ -72,6 +72,7 @@ package struct Engine: Sendable {
         turn.begin(at: moment, acceptsWrites: replica.acceptsWrites, settings)
         headroom.disk = replica.clusterHeadroom
         refreshMemory()
+        reviewHolds()
         for offset in inputs.indices { take(exchange(&inputs[offset], with: .tick)) }
         inputs.removeAll(keepingCapacity: true)
         if archive.hasNews { archive.sendReport(archiveContext, into: &effects) }

@@ -121,8 +121,8 @@ extension ClientStateMachine {
             {
                 error.message = "max_bytes needs format 5; upgrade all nodes and run 'jobboard upgrade finalize'"
             }
-            if error.code == .unsupported, case .claimNext(let want, _) = calls[number].work, !want.names.isEmpty {
-                error.message = JobboardError.namesNeedFormatFive.message
+            if error.code == .unsupported, let refusal = calls[number].work.keyedCommand?.refusalBeforeFormatFive {
+                error.message = refusal.message
             }
             settle(number, .failed(error), actions: &actions)
         }

@@ -234,10 +234,11 @@ extension ClientStateMachine {
         }
     }
 
-    /// A node of an older version would refuse a claim that says it sees steps.
+    /// A node of an older version would refuse the flags that it doesn't know.
     private func readable(_ command: consuming Command) -> Command {
-        if case .ready(_, let health) = state, health.exchangesFrom == .never { command.seesSteps = false }
-        return command
+        guard case .ready(_, let health) = state, !health.knowsHints else { return command }
+        if health.exchangesFrom == .never { command.sight = .checkpoint }
+        return command.withoutHints
     }
 
     /// The command with its identity. A command that may have taken effect keeps the identity it was sent with, even if that

@@ -99,11 +99,13 @@ package struct ClientStateMachine<Waiter>: ~Copyable {
         var term: UInt64
         /// From when exchanges and unstarted claims may be sent; never to a node of an older version.
         var exchangesFrom: Moment
+        let knowsHints: Bool
 
         init(_ hello: ClientHello, now: Moment, move: String? = nil) {
             term = hello.term
             silentSince = now
             exchangesFrom = hello.knowsExchanges ? now : .never
+            knowsHints = hello.knowsHints
             self.move = move
         }
     }

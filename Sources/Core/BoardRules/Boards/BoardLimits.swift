@@ -30,6 +30,10 @@ package struct BoardLimits: Sendable, Equatable {
     package var callers = 256
     /// The maximum length of the details of an `on_trash` job, so that a job with all its parts fits into a frame.
     package var hookBytes = 256 << 10
+    /// The maximum size of an `on_trash` job's steps and signals together with those that it keeps of its parent.
+    package var undoBytes: Int { stepBytes + stepBytes / 3 }
+    /// How long an `on_trash` job waits for a cancelled run to end, and how long that run may record steps.
+    package var windUpMilliseconds: Int64 = 60_000
     /// The maximum number of jobs in one post, or of follow-ups in one consume.
     package var postJobs = 4096
     /// The maximum total length of the texts and details of all jobs in a post, in bytes.

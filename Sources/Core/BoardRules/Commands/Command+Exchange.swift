@@ -21,7 +21,7 @@ extension Command {
     package var isOperation: Bool {
         switch self {
         case .post, .claim, .claimNext, .extend, .abandon, .abandonUnstarted, .consume, .trash, .refuse: true
-        case .workflow(.record), .workflow(.signal): true
+        case .workflow(.record), .workflow(.signal), .workflow(.continueWith): true
         default: false
         }
     }
@@ -33,7 +33,7 @@ extension Command {
         case .post(_, let jobs), .consume(_, _, let jobs): jobs.indices.contains { jobs[$0].workflow != nil }
         case .flow(_, .setSchedule(let schedule)): schedule.job.workflow != nil
         case .startBulk(let want): want.filter.terms.contains { $0.field == .waitsFor }
-        default: seesSteps
+        default: sight > .checkpoint
         }
     }
 }
@@ -44,6 +44,7 @@ extension NewJob {
         guard var rest = options?.values else { return true }
         (rest.book, rest.tags, rest.traceparent) = (nil, [], nil)
         (rest.leaseMilliseconds, rest.failureLimit, rest.lostClaimLimit) = (nil, nil, nil)
+        rest.isFailureLimitDefault = false
         return rest == PostOptions.Values()
     }
 
@@ -52,6 +53,7 @@ extension NewJob {
         var values = RareFields.Values()
         (values.book, values.tags, values.traceparent) = (book, tags, traceparent)
         (values.leaseMilliseconds, values.maxFailures, values.maxLostClaims) = (leaseMilliseconds, failureLimit, lostClaimLimit)
+        values.isMaxFailuresDefault = isMaxFailuresDefault
         return RareFields(values)
     }
 }
@@ -90,14 +92,4 @@ extension SessionCommand {
     package init(operation: Command, key: IdempotencyKey? = nil) {
         self.init(session: 0, sequence: 0, acknowledgedBelow: 0, key: key, command: operation)
     }
-}
-
-extension Command {
-    /// Whether it is a claim with several names, which nodes before format 5 can't even decode.
-    package var claimsNames: Bool { if case .claimNext(let want) = self { !want.names.isEmpty } else { false } }
-}
-
-extension JobboardError {
-    package static let namesNeedFormatFive = JobboardError(
-        .unsupported, "a claim with names needs format 5; upgrade all nodes and run 'jobboard upgrade finalize'")
 }

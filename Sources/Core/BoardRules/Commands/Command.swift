@@ -11,9 +11,10 @@ package enum Command: Sendable, Equatable {
     case closeSession
     /// Posts all jobs or none.
     case post(board: String, jobs: [NewJob])
-    /// `session`: owns the claim, which then has no lease. `seesSteps`: see `Command.seesSteps`.
+    /// `session`: owns the claim, which then has no lease.
     case claim(
-        board: String, job: JobID, who: String, leaseMilliseconds: UInt32?, session: SessionKey? = nil, seesSteps: Bool = false)
+        board: String, job: JobID, who: String, leaseMilliseconds: UInt32?, session: SessionKey? = nil,
+        sight: StepSight = .checkpoint)
     indirect case claimNext(ClaimNext)
     /// `progress`: JSON text for the next worker of the job, and for people who look at it.
     /// `checkpoint`: JSON text that stays with the job; empty to remove it.
@@ -95,8 +96,8 @@ extension Command {
         set {
             guard let newValue else { return }
             switch self {
-            case .claim(let board, let job, let who, let lease, _, let seesSteps):
-                self = .claim(board: board, job: job, who: who, leaseMilliseconds: lease, session: newValue, seesSteps: seesSteps)
+            case .claim(let board, let job, let who, let lease, _, let sight):
+                self = .claim(board: board, job: job, who: who, leaseMilliseconds: lease, session: newValue, sight: sight)
             case .claimNext(var want):
                 want.session = newValue
                 self = .claimNext(want)
@@ -129,8 +130,9 @@ package struct ClaimNext: Sendable, Equatable {
     package var session: SessionKey?
     /// Only in an exchange: `count` includes the jobs of the claims before it, back to the last one without this flag.
     package var fillsUp = false
-    /// See `Command.seesSteps`.
-    package var seesSteps = false
+    package var sight = StepSight.checkpoint
+    /// Only jobs of at least this rank, from 0 to 2. The leader sets it while memory is short. Needs format 5.
+    package var leastRank: UInt8 = 0
 
     package init(
         board: String, who: String, count: UInt32 = 1, leaseMilliseconds: UInt32? = nil, priorities: JobPriorities = [],
@@ -148,6 +150,8 @@ package struct ClaimNext: Sendable, Equatable {
     /// Whether it needs the board's index of names.
     package var isByName: Bool { name != nil || !names.isEmpty }
 
+    /// The names that it asks for; nil stands for all.
+    package var queues: [String?] { names.isEmpty ? [name] : names }
     package var namesBytes: Int { names.reduce(0) { $0 + $1.utf8.count } }
 
     /// The work of looking up each of `names` once. Text that is not ASCII is normalised first, which is slow.

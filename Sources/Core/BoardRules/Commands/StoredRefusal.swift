@@ -32,6 +32,9 @@ package final class StoredRefusal: Sendable {
         /// From format 5 on. The board, and its `max_bytes`.
         case overMaxBytes = 18
         case overAllowance = 19
+        /// The job's id.
+        case noCancelledRun = 20
+        case needsRaces = 21
     }
 
     package static let mostValues = 4
@@ -86,6 +89,11 @@ package final class StoredRefusal: Sendable {
                     .invalidArgument,
                     "on_trash of job \(value(0)) has posted job \(value(1)), which may have undone its steps; "
                         + "restore it afresh, from a step, or keeping its steps")
+            case .noCancelledRun: JobboardError(.notClaimed, "job \(value(0)) does not wait for this run to end")
+            case .needsRaces:
+                JobboardError(
+                    .unclaimable, "job \(value(0)) uses first, version or continue_with, which only a newer worker knows",
+                    reason: .needsNewerWorker)
             case .overMaxBytes: JobboardError(.quotaExceeded, "board \(value(0)) would exceed its max_bytes of \(value(1))")
             case .overAllowance:
                 JobboardError(

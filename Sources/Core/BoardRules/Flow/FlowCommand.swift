@@ -53,6 +53,9 @@ package struct ScheduleStep: Sendable, Equatable {
 
 /// The questions about the groups and schedules of a board.
 package enum FlowQuery: Sendable, Equatable {
+    /// Begins a cursor of `steps` that is followed by an order, and asks for the steps that were settled later.
+    package static let settledPrefix = "settled:"
+
     /// The groups that match a pattern, from a name on. An exact name is answered even if the group has no jobs.
     case groups(pattern: String, from: String, limit: UInt32)
     case schedules(from: String, limit: UInt32)

@@ -32,6 +32,8 @@ public struct Job: Sendable, Equatable {
     /// Whether this complete job may have been run again or purged since. Only happens if all nodes have lost a later part of
     /// the archive, and its events were not at hand to rule that out.
     public package(set) var mayBeOutdated = false
+    /// The job is claimed, in format 5, by a worker whose sight is `races`.
+    package var ownerSeesRaces = false
     /// When the job last changed.
     public package(set) var lastModified: JobTimestamp
     /// The worker that has claimed the job or, if it is complete, that consumed it; otherwise nil.
@@ -83,6 +85,7 @@ package final class RareFields: Sendable, Equatable {
         /// The default lease for claims of this job, in milliseconds.
         package var leaseMilliseconds: UInt32?
         package var maxFailures: UInt32?
+        package var isMaxFailuresDefault = false
         package var lastFailure: String?
         package var lostClaims: UInt32 = 0
         package var maxLostClaims: UInt32?
@@ -146,6 +149,10 @@ extension Job {
     package var leaseMilliseconds: UInt32? { rare?.values.leaseMilliseconds }
     /// The job is trashed after this many failures; nil for no limit.
     public var maxFailures: Int? { rare?.values.maxFailures.map(Int.init) }
+    /// Whether `maxFailures` is a library's default, which leaves out the `overcomeFailures`.
+    public var isMaxFailuresDefault: Bool { rare?.values.isMaxFailuresDefault ?? false }
+    /// The failures that count towards `maxFailures` and the backoff.
+    package var countedFailures: Int { failures - (isMaxFailuresDefault ? overcomeFailures : 0) }
     /// The number of claims that ended because their lease expired.
     public var lostClaims: Int { Int(lostClaimCount) }
     package var lostClaimCount: UInt32 { rare?.values.lostClaims ?? 0 }

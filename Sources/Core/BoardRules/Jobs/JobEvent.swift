@@ -49,7 +49,11 @@ public struct JobEvent: Sendable, Equatable {
     /// What was paused or resumed; nil for other events.
     public var flow: BoardFlow? { rare?.flow }
     /// The text of the failure, or the reason why the job was trashed or the board paused.
-    public var failure: String? { rare?.failure }
+    public var failure: String? { kind.namesSteps ? nil : text }
+    /// The steps that were recorded, waited for or settled: one name, or the first few and the number of others. Needs format 5.
+    public var step: String? { kind.namesSteps ? text : nil }
+    /// `failure` and `step` share a field.
+    package var text: String? { rare?.failure }
     /// The `failure` of an `abandoned` event whose claim was given back before its work began.
     public static let unstarted = "unstarted"
     /// The bulk operation that caused the event, or that began or ended with it; nil for other events.
@@ -58,7 +62,7 @@ public struct JobEvent: Sendable, Equatable {
         set {
             self = JobEvent(
                 position: position, kind: kind, time: time, board: board, job: job, name: name, owner: owner, fence: fence,
-                failure: failure, flow: flow, previous: previous, bulk: newValue)
+                failure: text, flow: flow, previous: previous, bulk: newValue)
         }
     }
 
@@ -91,7 +95,7 @@ extension JobEvent: CustomReflectable {
             children: [
                 "position": position, "kind": kind, "time": time, "board": board, "job": job as Any, "name": name as Any,
                 "flow": flow as Any, "owner": owner as Any, "fence": fence as Any, "failure": failure as Any,
-                "previous": previous as Any, "bulk": bulk as Any,
+                "previous": previous as Any, "bulk": bulk as Any, "step": step as Any,
             ], displayStyle: .struct)
     }
 }
@@ -101,7 +105,7 @@ extension JobEvent {
     public var cursor: Cursor { Cursor(after: position) }
 
     /// The length of the texts that its job, its owner and its failure give it, in bytes.
-    package var textBytes: Int { (name?.utf8.count ?? 0) + (owner?.utf8.count ?? 0) + (failure?.utf8.count ?? 0) }
+    package var textBytes: Int { (name?.utf8.count ?? 0) + (owner?.utf8.count ?? 0) + (text?.utf8.count ?? 0) }
 
     /// The approximate size in a frame.
     package var byteCount: Int { 80 + board.utf8.count + textBytes }
@@ -179,7 +183,7 @@ extension JobEvent {
         public static var bulkStarted: Kind { Kind(rawValue: 15) }
         /// A bulk operation has ended. If it was ended early, `failure` is "cancelled".
         public static var bulkDone: Kind { Kind(rawValue: 16) }
-        /// A schedule has left out runs; `failure` says which schedule, how many and why.
+        /// A schedule has left out runs, or a job has ended without receiving signals; `failure` says which and why.
         public static var missed: Kind { Kind(rawValue: 17) }
         /// The owner gave up its claim to wait for some of the job's steps.
         public static var suspended: Kind { Kind(rawValue: 18) }
@@ -187,11 +191,18 @@ extension JobEvent {
         public static var woken: Kind { Kind(rawValue: 19) }
         /// The job got a signal; `failure` is its name.
         public static var signalled: Kind { Kind(rawValue: 20) }
+        /// The owner started the job again, with other details and without its steps.
+        public static var continued: Kind { Kind(rawValue: 21) }
+        /// A run that was cancelled has recorded the steps that it had begun.
+        public static var recordedLate: Kind { Kind(rawValue: 22) }
+
+        fileprivate var namesSteps: Bool { self == .extended || self == .suspended || self == .woken || self == .recordedLate }
 
         /// The names of the known kinds, by number; the first has the number 1.
         private static let names = [
             "POSTED", "CLAIMED", "EXTENDED", "ABANDONED", "FAILED", "LEASE_EXPIRED", "CONSUMED", "TRASHED", "RESTORED", "PURGED",
             "PAUSED", "RESUMED", "CHANGED", "REPLACED", "BULK_STARTED", "BULK_DONE", "MISSED", "SUSPENDED", "WOKEN", "SIGNALLED",
+            "CONTINUED", "RECORDED_LATE",
         ]
 
         /// The kinds that this version knows.

@@ -10,6 +10,10 @@ public struct JobExplanation: Sendable, Equatable {
     public var waitingClaims: Int
     /// When a job of the board was last claimed; nil if none was.
     public var lastClaim: JobTimestamp?
+    /// What to know before restoring the job with its steps.
+    public var restoreWarnings: [String] = []
+    /// What to know before purging it.
+    public var purgeWarnings: [String] = []
 
     package init(
         reasons: [WaitReason], ahead: Int? = nil, isAheadExact: Bool = true, waitingClaims: Int = 0,
@@ -39,7 +43,7 @@ public struct JobExplanation: Sendable, Equatable {
         let kinds = reasons.map(\.kind)
         if kinds.contains(.claimed) { return .claimed }
         if kinds.contains(.complete) || kinds.contains(.trashed) { return .ended }
-        return kinds.allSatisfy { $0 == .noClaimWaits || $0 == .pinnedResults } ? .ready : .waiting
+        return kinds.allSatisfy { [.noClaimWaits, .pinnedResults, .descendantFailing].contains($0) } ? .ready : .waiting
     }
 }
 
@@ -104,6 +108,10 @@ public struct WaitReason: Sendable, Equatable {
     public var waitsFor: [JobID] = []
     /// For `sleep`, `signal` and `children`: when the job was suspended.
     public var since: JobTimestamp?
+    /// For `descendant_failing`: the board of the job in `waitsFor`.
+    public var board: String?
+    /// For `descendant_failing`: that job's name.
+    public var name: String?
 
     /// Creates a reason.
     public init(
@@ -142,6 +150,15 @@ extension WaitReason.Kind {
     public static let signal = Self(rawValue: "signal")
     /// The job is suspended until children end; `text` is the step of the first one.
     public static let children = Self(rawValue: "children")
+    /// A job that this one waits for, directly or not, has failed since its last new step. `text` is the failure, `until` its
+    /// next try, and `jobs` the number of such jobs that were found.
+    public static let descendantFailing = Self(rawValue: "descendant_failing")
+    /// The jobs in `waitsFor` wait for each other, and this one is among them or waits for them.
+    public static let cycle = Self(rawValue: "cycle")
+    /// The job waits for a cancelled run to report its end, but no longer than `until`.
+    public static let cancelledRun = Self(rawValue: "cancelled_run")
+    /// Memory is short, so the workflows that have begun go on before others start.
+    public static let memory = Self(rawValue: "memory")
     /// For a claim: jobs of the board are suspended.
     public static let suspended = Self(rawValue: "suspended")
     /// A worker has skipped the job, since it can't see the job's steps.

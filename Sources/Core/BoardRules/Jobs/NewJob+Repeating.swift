@@ -5,6 +5,7 @@ extension NewJob {
         guard let values = job.rare?.values else { return }
         (book, key, keyUntil, notBefore) = (values.book, values.key, job.keyUntil ?? .ended, values.notBefore)
         (leaseMilliseconds, failureLimit, lostClaimLimit) = (values.leaseMilliseconds, values.maxFailures, values.maxLostClaims)
+        isMaxFailuresDefault = values.isMaxFailuresDefault
         (tags, traceparent) = (values.tags, values.traceparent)
         (group, after, afterGroup, afterFailed) = (job.group, job.after, job.afterGroup, job.afterFailed)
         maxRunMilliseconds = job.maxRunMilliseconds

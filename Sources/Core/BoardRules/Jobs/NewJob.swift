@@ -152,7 +152,13 @@ extension NewJob {
     /// The job is trashed after this many failures, at least 1; nil for no limit.
     public var maxFailures: Int? {
         get { failureLimit.map(Int.init) }
-        set { failureLimit = newValue.map { UInt32(clamping: $0) } }
+        set { changeOptions { ($0.failureLimit, $0.isFailureLimitDefault) = (newValue.map { UInt32(clamping: $0) }, false) } }
+    }
+
+    /// Says that `maxFailures` is a library's default, so it counts from the job's last new step. It is dropped before format 5.
+    public var isMaxFailuresDefault: Bool {
+        get { options?.values.isFailureLimitDefault ?? false }
+        set { changeOptions { $0.isFailureLimitDefault = newValue } }
     }
     /// The job is trashed after this many claims whose lease expired; 0 for never, nil for `defaultMaxLostClaims`.
     public var maxLostClaims: Int? {

@@ -14,6 +14,7 @@ package final class PostOptions: Sendable, Equatable {
         package var leaseMilliseconds: UInt32?
         package var failureLimit: UInt32?
         package var lostClaimLimit: UInt32?
+        package var isFailureLimitDefault = false
         package var extras: JobExtras?
 
         package init() {}

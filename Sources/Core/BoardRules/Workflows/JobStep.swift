@@ -27,11 +27,15 @@ public struct JobStep: Sendable, Equatable {
         case timedOut = 3
         /// The work was done, but its result could not be stored.
         case unstored = 4
-        /// The child had failed when the job was restored. Recording the step calls it again.
+        /// A restore has given the step another chance. Recording it again calls its child again, or waits again.
         case reopened = 5
+        /// Another step has won its race.
+        case withdrawn = 6
 
         /// The name in the command line and in JSON.
-        public var name: String { ["pending", "done", "failed", "timed_out", "unstored", "reopened"][Int(rawValue)] }
+        public var name: String {
+            ["pending", "done", "failed", "timed_out", "unstored", "reopened", "withdrawn"][Int(rawValue)]
+        }
     }
 
     package indirect enum Subject: Sendable, Equatable {
@@ -48,12 +52,20 @@ public struct JobStep: Sendable, Equatable {
     /// Negative for none. Optionals would make each step a quarter larger.
     private var (storedEnd, storedUntil) = (-1 as Int64, -1 as Int64)
     package var subject: Subject?
+    /// What the worker has given to recognise the step by; 0 for nothing.
+    public package(set) var digest: UInt64 = 0
+    /// Its place in the order in which the job's steps were settled, from 1. It is 0 until then, and before format 5.
+    public package(set) var order: UInt32 = 0
+    /// The same number for all steps of one race; 0 for a step outside any.
+    public package(set) var race: UInt16 = 0
     /// What settles the step.
     public let kind: Kind
     /// How the step stands.
     public package(set) var state = State.pending
     /// The child's result is too large to be copied into `value`. Reading the job's steps gives it.
     public package(set) var isReferenced = false
+    /// The job is known not to have handled the step's error.
+    public package(set) var isUnhandled = false
 
     package init(_ name: String, _ kind: Kind, startedOn: JobTimestamp) {
         (self.name, self.kind, self.startedOn) = (name, kind, startedOn)
@@ -85,6 +97,17 @@ public struct JobStep: Sendable, Equatable {
     package var isPlain: Bool { kind == .value && state == .done }
     /// Whether it waits for a time or a signal.
     package var isOpen: Bool { state == .pending && kind != .child }
+
+    /// Whether a library has recorded it for its own purposes.
+    package var isInternal: Bool { name.utf8.first == UInt8(ascii: "$") }
+
+    /// Begins the names of the steps that `version` records.
+    package static let versionPrefix = "$version:"
+
+    package mutating func withdraw(at now: JobTimestamp) {
+        settle(as: .withdrawn, at: now)
+        isReferenced = false
+    }
 
     package mutating func settle(as state: State, value: [UInt8] = [], at now: JobTimestamp) {
         (self.state, self.value, endedOn) = (state, value, now)

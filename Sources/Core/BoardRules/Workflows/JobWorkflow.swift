@@ -14,12 +14,25 @@ package final class JobWorkflow: Sendable, Equatable {
         package var hasWaited = false
         /// Only in a list: the number of steps and signals that the job has, if its checkpoint doesn't show them all.
         package var omitted = 0
+        // The rest needs format 5.
+        /// Jobs of a higher rank are claimed first: 1 for one that has begun, and more for one that another waits for.
+        package var rank: UInt8 = 0
+        /// Only a worker that knows races, versions and continuing may get the job.
+        package var needsRaces = false
+        /// The job's failures and lost claims up to its last new step.
+        package var overcome = Setbacks()
+        package var cancelledRun: CancelledRun?
+        /// In an `on_trash` job whose parent was restored: the steps that it is to undo.
+        package var undone: [JobStep]?
+        /// In a complete job: the signals that were left in its inbox.
+        package var lostSignals: UInt32 = 0
 
         package init() {}
 
         /// What counts towards `BoardLimits.steps` and `BoardLimits.stepBytes`.
         package var entryCount: Int { steps.count + inbox.count }
         package var entryBytes: Int { inbox.reduce(steps.bytes) { $0 + $1.byteCount } }
+        package var undoneBytes: Int { undone?.reduce(0) { $0 + $1.byteCount } ?? 0 }
 
         /// Looks only at the first steps of a suspension, since a page of a list examines thousands of jobs.
         func waits(for name: String) -> Bool {
@@ -50,7 +63,8 @@ package final class JobWorkflow: Sendable, Equatable {
         cost =
             StateCost.workflow + values.entryBytes + (values.suspension?.cost ?? 0)
             + (values.caller.map { StateCost.parent + $0.link.board.utf8.count } ?? 0)
-            + (values.hook.map { StateCost.job + $0.textBytes } ?? 0)
+            + (values.hook.map { StateCost.job + $0.textBytes } ?? 0) + values.undoneBytes
+            + (values.cancelledRun.map { StateCost.parent + $0.owner.utf8.count } ?? 0)
     }
 
     package static func changing(_ workflow: JobWorkflow?, _ change: (inout Values) -> Void) -> JobWorkflow? {
@@ -84,6 +98,8 @@ public struct JobSuspension: Sendable, Equatable {
         guard let first = awaited.first else { return nil }
         self.init(since: since, step: steps[first], count: awaited.count, needsAll: needsAll)
         self.awaited = awaited
+        // Its encoding has no place for these.
+        (step.digest, step.race) = (0, 0)
     }
 
     fileprivate var cost: Int { step.byteCount + 8 * awaited.count }
@@ -139,6 +155,10 @@ extension Job {
     public var calledBy: JobLink? { workflow?.values.caller?.link }
     /// The job that is posted when this one is trashed.
     public var onTrash: NewJob? { workflow?.values.hook }
+    /// How many of the job's `failures` came before its last new step. Needs format 5.
+    public var overcomeFailures: Int { Int(workflow?.values.overcome.failures ?? 0) }
+    /// How many signals were still in the inbox when the job was consumed. Needs format 5.
+    public var lostSignals: Int { Int(workflow?.values.lostSignals ?? 0) }
     /// The job that `onTrash` has posted. A restore then needs a `StepReset`.
     public var onTrashJob: JobID? { workflow?.values.hookJob }
 
@@ -153,7 +173,7 @@ extension Job {
         guard workflow != nil else { return self }
         var job = self
         job.changeWorkflow { values in
-            (values.steps, values.inbox) = (StepList(), [])
+            (values.steps, values.inbox, values.undone) = (StepList(), [], nil)
             values.suspension?.awaited = []
         }
         return job

@@ -23,6 +23,10 @@ package struct StepList: Sendable, Equatable, RandomAccessCollection {
     package private(set) var bytes = 0
     /// The number of steps that are not `isPlain`.
     private var unusual = 0
+    /// The number of steps that are `isUnhandled`.
+    package private(set) var unhandled = 0
+    /// The highest `JobStep.order`. A step that has one is only replaced by a step with the same.
+    package private(set) var lastOrder: UInt32 = 0
 
     package init() {}
     package init(_ steps: some Sequence<JobStep>) { for step in steps { append(step) } }
@@ -72,6 +76,8 @@ package struct StepList: Sendable, Equatable, RandomAccessCollection {
     private mutating func tally(_ step: JobStep, at offset: Int, _ sign: Int) {
         bytes += sign * step.byteCount
         if !step.isPlain { unusual += sign }
+        if step.isUnhandled { unhandled += sign }
+        lastOrder = max(lastOrder, step.order)
         guard step.isOpen else { return }
         let place = open.lastIndex { $0 < offset }.map { $0 + 1 } ?? 0
         if sign > 0 { open.insert(offset, at: place) } else { open.remove(at: place) }

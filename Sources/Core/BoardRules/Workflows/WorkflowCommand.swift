@@ -4,6 +4,11 @@ package enum WorkflowCommand: Sendable, Equatable {
     case signal(board: String, to: SignalTarget, name: String, value: [UInt8])
     /// `revives`: as `Command.revive`.
     case restore(board: String, job: JobID, StepReset, revives: Bool)
+    /// Starts a claimed job again with other details and without its steps. The signals that the `unread` steps have taken go
+    /// back to its inbox. Needs format 5.
+    case continueWith(ClaimCredential, details: [UInt8], unread: [String])
+    /// What a cancelled run may still do: record results, and say that it has ended. Needs format 5.
+    case windUp(ClaimCredential, steps: [NewStep], hasEnded: Bool)
 
     var facts: CommandFacts {
         var facts = CommandFacts(answer: .changed)
@@ -12,7 +17,7 @@ package enum WorkflowCommand: Sendable, Equatable {
         case .record(let want):
             (facts.board, facts.job, facts.who, facts.newJobs) = (want.claim.board, want.claim.job, want.claim.who, want.children)
             let names = want.steps.flatMap { [$0.name, $0.signal ?? ""] } + (want.wait?.names ?? []) + [want.childBoard ?? ""]
-            facts.name = names.max { $0.utf8.count < $1.utf8.count }
+            facts.name = (names + want.unhandled).max { $0.utf8.count < $1.utf8.count }
             facts.jsonBytes = want.steps.reduce(0) { $0 + $1.value.count }
             facts.fixedGrowth += names.reduce(StateCost.step * (1 + want.steps.count)) { $0 + 8 + $1.utf8.count }
             let link = StateCost.extras + StateCost.workflow + StateCost.parent + 2 * want.boardOfChildren.utf8.count
@@ -27,6 +32,13 @@ package enum WorkflowCommand: Sendable, Equatable {
         case .restore(let board, let job, let reset, _):
             (facts.board, facts.job, facts.fixedGrowth) = (board, job, 0)
             if case .fromStep(let name) = reset { facts.name = name }
+        case .continueWith(let claim, let details, let unread):
+            (facts.board, facts.job, facts.who, facts.jsonBytes) = (claim.board, claim.job, claim.who, details.count)
+            facts.name = unread.max { $0.utf8.count < $1.utf8.count }
+        case .windUp(let claim, let steps, _):
+            facts = WorkflowCommand.record(StepRequest(claim, steps: steps)).facts
+            // The hook's job may get a copy.
+            facts.fixedGrowth += facts.growth
         }
         return facts
     }
@@ -39,6 +51,10 @@ package struct StepRequest: Sendable, Equatable {
     /// Nil for the job's own board.
     package var childBoard: String?
     package var wait: StepWait?
+    /// The first of the steps to be settled withdraws the others. Needs format 5, like `unhandled`.
+    package var isRace = false
+    /// The steps whose errors end the run.
+    package var unhandled: [String] = []
 
     package init(_ claim: ClaimCredential, steps: [NewStep], childBoard: String? = nil, wait: StepWait? = nil) {
         (self.claim, self.steps, self.childBoard, self.wait) = (claim, steps, childBoard == claim.board ? nil : childBoard, wait)
@@ -84,6 +100,8 @@ public struct NewStep: Sendable, Equatable {
     public var name: String
     /// What the step is.
     public var action: Action
+    /// Is stored with the step, for a later run to recognise it by; 0 for nothing. It is dropped before format 5.
+    public var digest: UInt64 = 0
 
     /// Creates a step.
     public init(_ name: String, _ action: Action) { (self.name, self.action) = (name, action) }
@@ -145,31 +163,4 @@ public struct StepWait: Sendable, Equatable {
     case fromStep(String)
     /// Drops all steps, the checkpoint and the last progress.
     case afresh
-}
-
-extension Command {
-    /// Whether it is a claim whose worker knows steps. Other claims skip the jobs whose checkpoint can't show their steps.
-    package var seesSteps: Bool {
-        get {
-            switch self {
-            case .claim(_, _, _, _, _, let seesSteps): seesSteps
-            case .claimNext(let want): want.seesSteps
-            case .exchange(let operations): operations.contains(where: \.seesSteps)
-            default: false
-            }
-        }
-        set {
-            switch self {
-            case .claim(let board, let job, let who, let lease, let session, _):
-                self = .claim(board: board, job: job, who: who, leaseMilliseconds: lease, session: session, seesSteps: newValue)
-            case .claimNext(var want):
-                want.seesSteps = newValue
-                self = .claimNext(want)
-            case .exchange(var operations):
-                for offset in operations.indices { operations[offset].seesSteps = newValue }
-                self = .exchange(operations)
-            default: break
-            }
-        }
-    }
 }

@@ -18,11 +18,14 @@ struct Board: Sendable {
         var children = 0
         /// The same of all others, by which follow-ups are judged.
         var others = 0
+        /// The part of `all` that belongs to jobs with a rank.
+        var ranked = 0
 
         /// `sign`: 1 for a job that is added, -1 for one that is removed.
         @inline(__always)
         mutating func count(_ job: JobRecord, baseCost: Int, _ sign: Int) {
             all += sign * (baseCost + job.rareCost)
+            if job.rank > 0 { ranked += sign * (baseCost + job.rareCost) }
             if job.workflow?.values.caller != nil { children += sign * baseCost } else { others += sign * baseCost }
         }
     }
@@ -113,7 +116,7 @@ extension StateCounts {
 
 /// The jobs of one board and priority, in the orders that claims and listings need.
 struct Lane: Sendable {
-    /// The ready jobs without a group, by their turns.
+    /// The ready jobs without a group, by their places.
     var ready = JobOrder()
     /// The unclaimed and claimed jobs.
     var onBoard = JobOrder()

@@ -9,6 +9,7 @@ struct JobRecord: Sendable {
         static var expiryArmed: Marks { Marks(rawValue: 2) }
         static var keyIsFree: Marks { Marks(rawValue: 4) }
         static var isOwnedBySession: Marks { Marks(rawValue: 8) }
+        static var ownerSeesRaces: Marks { Marks(rawValue: 16) }
 
         subscript(mark: Marks) -> Bool {
             get { contains(mark) }
@@ -51,6 +52,7 @@ struct JobRecord: Sendable {
         (self.content, self.board, self.lastEvent) = (content, board, lastEvent)
         (state, claimCount, failureCount) = (job.state, job.claimCount, job.failureCount)
         if let end = job.claimEnd { setClaimEnd(end) }
+        ownerSeesRaces = job.ownerSeesRaces
     }
 
     /// The content of an empty slot. No job has position 0.
@@ -64,7 +66,7 @@ struct JobRecord: Sendable {
             id: id, board: board, name: name, details: details, priority: priority, createdOn: createdOn, position: position,
             state: state, lastModified: lastModified, owner: owner, fence: fence, claims: claimCount, failures: failureCount,
             rare: rare)
-        job.claimEnd = claimEnd
+        (job.claimEnd, job.ownerSeesRaces) = (claimEnd, ownerSeesRaces)
         return job
     }
 
@@ -95,6 +97,11 @@ struct JobRecord: Sendable {
     var isOnBoard: Bool { position != 0 && (state == .unclaimed || state == .claimed) }
 
     // MARK: The claim
+
+    var ownerSeesRaces: Bool {
+        get { marks[.ownerSeesRaces] }
+        set { marks[.ownerSeesRaces] = newValue }
+    }
 
     var hasOwner: Bool { ownerNumber >= 0 }
     var fence: UInt64? { hasOwner ? storedFence : nil }
@@ -127,12 +134,12 @@ struct JobRecord: Sendable {
 
     /// Ends the claim, if there is one.
     mutating func release(to state: JobState, at now: JobTimestamp) {
-        (self.state, lastModified, ownerNumber) = (state, now, -1)
+        (self.state, lastModified, ownerNumber, ownerSeesRaces) = (state, now, -1, false)
     }
 
     /// Ends the claim by which the job was consumed. Owner and fence stay, so that a repeated consume is recognised.
     mutating func complete(at now: JobTimestamp) {
-        (state, lastModified) = (.complete, now)
+        (state, lastModified, ownerSeesRaces) = (.complete, now, false)
     }
 }
 
@@ -145,6 +152,14 @@ extension JobRecord {
     var maxFailures: UInt32? { rare?.values.maxFailures }
     var lastFailure: String? { rare?.values.lastFailure }
     var lostClaimCount: UInt32 { rare?.values.lostClaims ?? 0 }
+    /// The failures and lost claims that count towards their limits and backoffs. Default limits count from the last new step.
+    var counted: Setbacks {
+        var all = Setbacks(failures: failureCount, lostClaims: lostClaimCount)
+        guard let rare = rare?.values, let overcome = workflow?.values.overcome else { return all }
+        if rare.isMaxFailuresDefault { all.failures -= overcome.failures }
+        if rare.maxLostClaims == nil { all.lostClaims -= overcome.lostClaims }
+        return all
+    }
     var maxLostClaims: Int? { rare?.values.maxLostClaims.map(Int.init) }
     var progress: [UInt8]? { rare?.values.progress }
     var lastProgress: [UInt8]? { rare?.values.lastProgress }
@@ -154,7 +169,7 @@ extension JobRecord {
     var isDependent: Bool { extras?.values.isWaiting ?? false }
     /// The same, or it waits for its steps, or for a worker that can see them.
     var isHeldBack: Bool { extras != nil && (isDependent || isSuspended || has(.isSetAside)) }
-    /// The job's place among the ready ones.
+    /// The position at which the job lines up.
     var turn: UInt64 { extras?.values.turn ?? position }
     /// A job is ready since it was posted, given back or freed of its dependencies, or since its delay ended.
     var readySince: JobTimestamp { max(lastModified, notBefore ?? lastModified) }

@@ -51,6 +51,7 @@ extension BoardMachine {
             case .release: if let rest = release(work) { schedule(rest) }
             case .unpin: unpinTrashedJob(on: board)
             case .cancel: cancelChild(work, into: &events)
+            case .letGo: cancelIfUnwanted(work, into: &events)
             }
         }
     }

@@ -16,6 +16,8 @@ package struct DeferredWork: Sendable, Comparable {
         case unpin = 5
         /// The job was trashed, so its children after `cursor` are cancelled.
         case cancel = 6
+        /// A caller has stopped waiting for the job, which is cancelled unless another does.
+        case letGo = 7
     }
 
     /// The board of all work under the old formats.

@@ -49,10 +49,18 @@ enum OldRule {
     case listsNoPurges
     /// A board can't be given a limit in bytes.
     case hasNoMaxBytes
-    /// A claim can't ask for several names.
-    case claimsByOneName
     /// The idempotency keys that libraries make up share a table with the users' own.
     case mixesAutomaticKeys
+    /// Steps have no order, events don't name them, and a consume drops signals without a trace.
+    case keepsNoStepOrder
+    /// Workflows that have begun don't go first, and deeper calls get no room of their own in a quota of jobs.
+    case ranksNoFamilies
+    /// A child is cancelled with its poster even if others wait for it, and a restore reopens all failed children.
+    case ignoresOtherCallers
+    /// An `on_trash` job sees its parent as it is by then, if that is still there.
+    case keepsNoStepsForHooks
+    /// The default limit of lost claims counts all of them.
+    case countsAllSetbacks
 
     /// The last format in which the rule holds. There is no `default`, so that a new rule must name its own.
     var lastFormat: DataFormat {
@@ -65,7 +73,9 @@ enum OldRule {
             .ignoresRunOutcomes:
             .two
         case .hasNoArchive, .hasNoWorkflows: .three
-        case .listsNoPurges, .hasNoMaxBytes, .claimsByOneName, .mixesAutomaticKeys: .four
+        case .listsNoPurges, .hasNoMaxBytes, .mixesAutomaticKeys, .keepsNoStepOrder, .ranksNoFamilies,
+            .ignoresOtherCallers, .keepsNoStepsForHooks, .countsAllSetbacks:
+            .four
         }
     }
 }

@@ -100,6 +100,8 @@ struct StateHash: Sendable {
             mixer.combine(record.isReady ? 1 : 0 as UInt64)
             mixer.combine(record.expiryArmed ? 1 : 0 as UInt64)
             if record.hasLostKey { mixer.combine(1 as UInt64) }
+            if record.ownerSeesRaces { mixer.combine(2 as UInt64) }
+            if record.rare?.values.isMaxFailuresDefault == true { mixer.combine(3 as UInt64) }
             sum &+= mixer.value
         }
         return sum

@@ -1,4 +1,5 @@
 import DequeModule
+import Primitives
 
 extension BoardMachine {
     /// Stops the process if an invariant is broken. For tests and the simulator.
@@ -42,6 +43,7 @@ extension BoardMachine {
             // A complete job still names the claim that consumed it, unless it was converted from a version that forgot that.
             let hasOwner = isClaimed || (job.state == .complete && (job.hasOwner || follows(.needsOwnerOfCompleteJob)))
             try require(job.hasOwner == hasOwner, "\(job.id): owner and state differ")
+            try require(!job.ownerSeesRaces || isClaimed && format >= .five, "\(job.id) has an impossible owner")
             try require(job.progress == nil || isClaimed, "\(job.id) is not claimed and has the progress of an owner")
             try require((job.claimEnd != nil) == isClaimed, "\(job.id): lease and state differ")
             try require(
@@ -114,7 +116,7 @@ extension BoardMachine {
         for priority in JobPriority.allCases {
             let index = lane(board, priority)
             let lane = lanes[index]
-            try check(lane.ready, of: index, byTurn: true) { slots[$0].isReady && slots[$0].extras?.values.group == nil }
+            try check(lane.ready, of: index, byPlace: true) { slots[$0].isReady && slots[$0].extras?.values.group == nil }
             try check(lane.onBoard, of: index) { slots[$0].isOnBoard }
             try check(lane.trash, of: index) { slots[$0].state == .trashed }
             try check(lane.complete, of: index) { slots[$0].state == .complete }
@@ -130,10 +132,12 @@ extension BoardMachine {
     }
 
     /// Checks that the order has only jobs that belong to it, each once. With the right count, it then has all of them.
-    private func check(_ order: JobOrder, of lane: Int, byTurn: Bool = false, _ belongs: (Slot) -> Bool) throws(BrokenInvariant) {
+    private func check(_ order: JobOrder, of lane: Int, byPlace: Bool = false, _ belongs: (Slot) -> Bool) throws(BrokenInvariant)
+    {
         var (last, count, isRight) = (0 as UInt64, 0, true)
         order.forEach { job in
-            isRight = isRight && job.position > last && (byTurn ? slots[job.slot].turn : slots[job.slot].position) == job.position
+            let expected = byPlace ? slots[job.slot].place : slots[job.slot].position
+            isRight = isRight && job.position > last && expected == job.position
             isRight = isRight && self.lane(of: job.slot) == lane && belongs(job.slot)
             (last, count) = (job.position, count + 1)
         }
@@ -166,7 +170,7 @@ extension BoardMachine {
             jobs.forEach { entry in
                 let job = slots[entry.slot]
                 isRight =
-                    isRight && (kind == .unpaused || slots.name(of: entry.slot) == name.text) && job.turn == entry.position
+                    isRight && (kind == .unpaused || slots.name(of: entry.slot) == name.text) && job.place == entry.position
                     && job.priority == entry.priority
                 if let last, last >= entry { isRight = false }
                 last = entry

@@ -57,7 +57,7 @@ extension BoardMachine {
             deferred.work(like: DeferredWork(source, .release, on: slots[slot].board))
         }
         if parentIndex.isNeeded(slots[slot], most: .max) || release(of: .job(slots[slot].position)) != nil { return }
-        if calls.isReferenced(slots[slot].position) { return }
+        if callerThatNeeds(slot) != nil { return }
         if let part = slots[slot].extras?.values.part, let work = release(of: .group(part.series)) {
             if work.cursor < part.number, part.number <= work.end { return }
         }

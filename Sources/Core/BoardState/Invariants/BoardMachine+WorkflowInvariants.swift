@@ -1,12 +1,15 @@
 extension BoardMachine {
     /// Recounts the indexes of calls and of jobs that are set aside, and checks that no wake-up was lost.
     func checkWorkflows(isWhole: Bool) throws(BrokenInvariant) {
-        var (expected, aside) = (CallIndex(), [SetAsideJob]())
+        var (expected, aside, ranks) = (CallIndex(), [SetAsideJob](), RankedJobs())
         for slot in slots.indices where slots[slot].extras != nil {
             let job = slots[slot]
             if job.has(.isSetAside) { aside.append(entryAside(slot)) }
             guard let values = job.workflow?.values else { continue }
             if job.isOnBoard { expected.list(child: job, in: slot, true) }
+            if job.isReady, job.rank > 0 { ranks.list(job, in: slot, isReady: true) }
+            if job.state == .claimed { ranks.countClaim(of: job, 1) }
+            try require(values.steps.areRacesSound, "\(job.id) has a race with two winners, or one that goes on after it was won")
             for (offset, step) in values.steps.enumerated() {
                 expected.list(step, at: offset, of: job, in: slot, true)
                 guard isWhole, step.state == .pending, let child = step.child else { continue }
@@ -19,7 +22,16 @@ extension BoardMachine {
             try require(values.isSuspensionSound, "\(job.id) waits for steps that are not pending")
         }
         try require(calls.isEqual(to: expected), "the calls differ from a recount")
+        try require(ranked.isEqual(to: ranks), "the jobs with a rank differ from a recount")
         try require(setAside.all == aside.sorted(), "the jobs that are set aside differ from a recount")
+    }
+}
+
+extension StepList {
+    fileprivate var areRacesSound: Bool {
+        Dictionary(grouping: lazy.filter { $0.race != 0 && $0.state != .reopened }, by: \.race).values.allSatisfy { race in
+            race.allSatisfy { $0.state == .pending } || race.count { $0.state != .withdrawn } <= 1
+        }
     }
 }
 
@@ -39,13 +51,7 @@ extension Mixer {
     mutating func combine(_ workflow: JobWorkflow) {
         let values = workflow.values
         combine(UInt64(values.steps.count) << 32 | UInt64(values.inbox.count) << 1 | (values.hasWaited ? 1 : 0))
-        for step in values.steps {
-            combine(UInt64(step.kind.rawValue) << 16 | UInt64(step.state.rawValue) << 8 | (step.isReferenced ? 1 : 0))
-            for text in [step.name, step.signal] { combine(text) }
-            for time in [step.startedOn, step.endedOn, step.until] { combine(time) }
-            combine(step.value)
-            if let child = step.child { combine(child) }
-        }
+        for step in values.steps { combine(step) }
         for signal in values.inbox {
             combine(signal.name)
             combine(signal.value)
@@ -58,6 +64,27 @@ extension Mixer {
         combine(values.caller.map { UInt64($0.lead) << 1 | ($0.isDetached ? 1 : 0) })
         if let caller = values.caller { combine(caller.link) }
         if let id = values.hookJob { combine(id) }
+        // What format 5 has added counts only if it is there.
+        let marks = UInt64(values.lostSignals) << 16 | UInt64(values.rank) << 1 | (values.needsRaces ? 1 : 0)
+        if marks != 0 { combine(marks) }
+        if values.overcome != Setbacks() { combine(UInt64(values.overcome.failures) << 32 | UInt64(values.overcome.lostClaims)) }
+        if let undone = values.undone { combine(UInt64(undone.count)) }
+        for step in values.undone ?? [] { combine(step) }
+        guard let run = values.cancelledRun else { return }
+        combine(run.owner)
+        combine(run.fence << 2 | (run.holdsRestore ? 2 : 0) | (run.isReset ? 1 : 0))
+        combine(run.until)
+        if let id = run.hookJob { combine(id) }
+    }
+
+    private mutating func combine(_ step: JobStep) {
+        combine(UInt64(step.kind.rawValue) << 16 | UInt64(step.state.rawValue) << 8 | (step.isReferenced ? 1 : 0))
+        for text in [step.name, step.signal] { combine(text) }
+        for time in [step.startedOn, step.endedOn, step.until] { combine(time) }
+        combine(step.value)
+        if let child = step.child { combine(child) }
+        let marks = UInt64(step.order) << 32 | UInt64(step.race) << 1 | (step.isUnhandled ? 1 : 0)
+        if marks != 0 || step.digest != 0 { for number in [marks, step.digest] { combine(number) } }
     }
 
     private mutating func combine(_ link: JobLink) {

@@ -18,6 +18,9 @@ extension BoardMachine {
         case .complete: explanation.reasons = [WaitReason(.complete)]
         case .trashed: explanation.reasons = [WaitReason(.trashed, text: job.lastFailure)]
         }
+        if job.extras != nil, job.isOnBoard { explanation.reasons += obstacles(of: slot) }
+        if !job.isOnBoard { explanation.purgeWarnings = purgeWarnings(of: slot) }
+        if job.state == .trashed { explanation.restoreWarnings = restoreWarnings(of: slot) }
         return explanation
     }
 
@@ -57,7 +60,8 @@ extension BoardMachine {
     /// Why an unclaimed job is not ready. The pause after a failure has a fixed length, by which it is told from a delay.
     private func delay(of slot: Slot) -> WaitReason {
         let job = slots[slot]
-        for count in [job.failureCount, job.lostClaimCount] where count > 0 {
+        if waitsForCancelledRun(slot) { return WaitReason(.cancelledRun, until: job.notBefore) }
+        for count in [job.counted.failures, job.counted.lostClaims] where count > 0 {
             let pause = Int64(backoffMilliseconds(slot, failures: count))
             guard job.lastModified.adding(milliseconds: pause) == job.notBefore else { continue }
             return WaitReason(.backoff, until: job.notBefore, failures: Int(count))
@@ -71,13 +75,13 @@ extension BoardMachine {
         let job = slots[slot]
         if let index = group(of: slot) {
             guard case .several(let queue)? = groups.queue(queueKey(of: slot, in: index))?.jobs else { return (0, false) }
-            let before = NamedEntry(position: job.turn - 1, slot: slot, priority: job.priority)
+            let before = NamedEntry(position: job.place - 1, slot: slot, priority: job.priority)
             return (queue.count(before: queue.location(after: before), pages: limits.pageScan).count, false)
         }
         var higher = 0
         for priority in JobPriority.allCases where priority < job.priority { higher += lanes[lane(board, priority)].ready.count }
         let order = lanes[lane(board, job.priority)].ready
-        let (count, isExact) = order.count(before: order.location(after: job.turn - 1), pages: limits.pageScan)
+        let (count, isExact) = order.count(before: order.location(after: job.place - 1), pages: limits.pageScan)
         return (higher + count, isExact && boards[board].flow.groups == 0)
     }
 

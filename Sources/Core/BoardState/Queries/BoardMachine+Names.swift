@@ -80,7 +80,8 @@ extension BoardMachine {
         while true {
             guard let index = boards[board][kind] else { return nil }
             let first = index.first(name, priority)
-            if let first, index.hasPassed(priority, first.position) { return first.slot }
+            // A job with a rank may go first although it was posted later.
+            if let first, boards[board].bytes.ranked == 0, index.hasPassed(priority, slots[first.slot].turn) { return first.slot }
             if index.hasPassed(priority, .max) { return first?.slot }
             _ = build(kind, of: board, records: max(1, limits.namesAtOnce))
         }
@@ -103,7 +104,7 @@ extension BoardMachine {
         return grouped
     }
 
-    private func earlier(_ one: Slot?, _ other: Slot?) -> Slot? {
+    func earlier(_ one: Slot?, _ other: Slot?) -> Slot? {
         guard let one, let other else { return one ?? other }
         return namedEntry(one) < namedEntry(other) ? one : other
     }

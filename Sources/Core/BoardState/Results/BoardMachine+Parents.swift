@@ -49,6 +49,10 @@ extension BoardMachine {
             try parents(of: job, from: cursor, limit: bounded(limit), stored: stored, at: time)
         case .dependants(_, let cursor, let limit): .page(try dependants(of: job, from: cursor, limit: bounded(limit)))
         case .stored: try copy(of: job, among: stored.filter { $0.fate == .complete }.map(\.job), at: time)
+        case .steps(_, let cursor, let limit) where cursor.hasPrefix(FlowQuery.settledPrefix):
+            try steps(
+                of: job, settledAfter: try Self.number(in: String(cursor.dropFirst(FlowQuery.settledPrefix.count))),
+                limit: bounded(limit), stored: stored.filter { $0.fate == .complete }.map(\.job), at: time)
         case .steps(_, let cursor, let limit):
             try steps(
                 of: job, from: Int(clamping: try Self.number(in: cursor)), limit: bounded(limit),
@@ -94,6 +98,10 @@ extension BoardMachine {
             }
             // An `on_trash` job needs the steps of its trashed parent.
             if found.state == .trashed { found.setCheckpoint(nil) } else { found.dropCheckpointAndSteps() }
+            if let undone = job.workflow?.values.undone, found.position == parents.poster?.position {
+                found = found.withoutSteps
+                found.changeWorkflow { ($0.steps, $0.suspension) = (StepList(undone), nil) }
+            }
             page.jobs.append(found)
             (index, bytes) = (index + 1, bytes + found.answerBytes)
         }

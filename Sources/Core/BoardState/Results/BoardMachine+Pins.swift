@@ -28,22 +28,22 @@ extension BoardMachine {
     mutating func release(_ work: DeferredWork) -> DeferredWork? {
         var (slot, rest): (Slot?, DeferredWork?) = (nil, nil)
         if !work.source.isGroup {
-            slot = completeJob(at: work.source.position, on: work.board)
+            slot = job(at: work.source.position, on: work.board, in: \.complete)
         } else if let next = parentIndex.part(after: BatchPart(series: work.source.position, number: work.cursor)),
             next.part.number <= work.end, boards[work.board].pinned.count > 0
         {
             (slot, rest) = (next.slot, work)
             rest?.cursor = next.part.number
         }
-        if let slot, slots[slot].has(.isPinned), !parentIndex.isNeeded(slots[slot]), !calls.isReferenced(slots[slot].position) {
+        if let slot, slots[slot].has(.isPinned), !parentIndex.isNeeded(slots[slot]), callerThatNeeds(slot) == nil {
             forgetRemembered(slots.completedEntry(slot))
         }
         return rest
     }
 
-    private func completeJob(at position: UInt64, on board: BoardIndex) -> Slot? {
+    func job(at position: UInt64, on board: BoardIndex, in jobs: (Lane) -> JobOrder) -> Slot? {
         for priority in JobPriority.allCases {
-            let order = lanes[lane(board, priority)].complete
+            let order = jobs(lanes[lane(board, priority)])
             var location = order.location(after: position &- 1)
             if let job = order.element(from: &location), job.position == position { return job.slot }
         }
@@ -93,7 +93,7 @@ extension BoardMachine {
         var (bytes, greatest) = ([Slot: Int](), (slot: Slot?.none, bytes: 0))
         for entry in boards[index].pinned.entries.elements().prefix(limits.pageScan) {
             let job = slots[entry.slot]
-            guard let holder = parentIndex.holder(ofPinOn: job) ?? calls.referrer(to: job.position) else { continue }
+            guard let holder = parentIndex.holder(ofPinOn: job) ?? callerThatNeeds(entry.slot) else { continue }
             let sum = bytes[holder, default: 0] + Int(entry.cost)
             bytes[holder] = sum
             if sum > greatest.bytes { greatest = (holder, sum) }

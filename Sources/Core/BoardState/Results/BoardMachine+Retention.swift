@@ -34,7 +34,7 @@ extension BoardMachine {
         guard let entry = boards[board].completed.entries.first else { fatalError("no complete job is remembered") }
         leaveMemory(entry, of: board)
         let isNeeded = parentIndex.hasPins && parentIndex.isNeeded(slots[entry.slot])
-        if isNeeded || calls.isReferenced(slots[entry.slot].position) { pin(entry.slot) } else { forgetComplete(entry.slot) }
+        if isNeeded || callerThatNeeds(entry.slot) != nil { pin(entry.slot) } else { forgetComplete(entry.slot) }
     }
 
     /// Forgets a complete job out of turn.
@@ -123,7 +123,7 @@ extension BoardMachine {
                 return examined
             }
             let since = slots[slot].lastModified.milliseconds
-            if Self.moment(since, plus: keeps) <= now.milliseconds {
+            if Self.moment(since, plus: keeps) <= now.milliseconds, unfinishedHookJob(of: slot) == nil {
                 _ = purge(slot, into: &events)
             } else {
                 sweep.oldest = min(sweep.oldest, since)

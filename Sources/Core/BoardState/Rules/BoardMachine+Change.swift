@@ -11,7 +11,9 @@ extension BoardMachine {
         if let priority = changes.priority { slots[slot].priority = priority }
         changeRare(of: slot) { values in
             if let tags = changes.tags { values.tags = tags }
-            if let most = changes.failureLimit { values.maxFailures = most == 0 ? nil : most }
+            if let most = changes.failureLimit {
+                (values.maxFailures, values.isMaxFailuresDefault) = (most == 0 ? nil : most, false)
+            }
         }
         takePlace(slot, from: changes.notBefore ?? slots[slot].notBefore)
         emit(.changed, slot, into: &events)

@@ -42,7 +42,8 @@ extension BoardMachine {
 
     /// Claims a ready job, with a new fence. `session`: the slot of the session that owns the claim, which then has no lease.
     mutating func take(
-        _ slot: Slot, who: String, leaseMilliseconds: UInt32?, session: OwningSlot?, events: inout [JobEvent]
+        _ slot: Slot, who: String, leaseMilliseconds: UInt32?, session: OwningSlot?, sight: StepSight,
+        events: inout [JobEvent]
     ) {
         if boards[slots[slot].board].flow.groups > 0 { charge(for: slot) }
         leaveReady(slot)
@@ -57,6 +58,7 @@ extension BoardMachine {
             slots.claim(slot, by: who, fence: lastFence, until: .lease(until: until), at: now)
             timers.insert(timer(.lease, until, of: slot))
         }
+        if sight == .races { slots[slot].ownerSeesRaces = true }
         if slots[slot].extras != nil { beginRun(slot) }
         slots.bytes += who.utf8.count
         boards[slots[slot].board].lastClaim = now
@@ -83,18 +85,16 @@ extension BoardMachine {
         var claimed: [Slot] = []
         var (bytes, skipped) = (0, 0)
         claiming: for priority in JobPriority.allCases where want.includes(priority) {
-            while claimed.count < limit, bytes < limits.claimBytes,
-                let slot = want.names.isEmpty
-                    ? firstReady(want.name, board, priority) : firstReady(among: want.names, board, priority)
-            {
-                if !want.seesSteps, slots[slot].extras != nil, hidesSteps(slot) {
+            while claimed.count < limit, bytes < limits.claimBytes, let slot = firstReady(for: want, board, priority) {
+                if slots[slot].extras != nil, misreads(slot, with: want.sight) {
                     putAside(slot)
                     skipped += 1
                     if skipped < Self.mostSetAside { continue } else { break claiming }
                 }
                 bytes += answerBytes(of: slot)
                 guard claimed.isEmpty || bytes <= limits.mostClaimBytes else { break claiming }
-                take(slot, who: want.who, leaseMilliseconds: want.leaseMilliseconds, session: session, events: &events)
+                let lease = want.leaseMilliseconds
+                take(slot, who: want.who, leaseMilliseconds: lease, session: session, sight: want.sight, events: &events)
                 claimed.append(slot)
             }
         }
@@ -102,12 +102,14 @@ extension BoardMachine {
     }
 
     @inline(__always)
-    private mutating func firstReady(_ name: String?, _ board: BoardIndex, _ priority: JobPriority) -> Slot? {
-        let slot = firstUngrouped(name, board, priority)
-        return boards[board].flow.groups == 0 ? slot : nextInTurn(on: board, priority, named: name, ungrouped: slot)
+    private mutating func firstReady(for want: ClaimNext, _ board: BoardIndex, _ priority: JobPriority) -> Slot? {
+        guard want.leastRank == 0 else { return firstRanked(for: want, board, priority) }
+        guard want.names.isEmpty else { return firstReady(among: want.names, board, priority) }
+        let slot = firstUngrouped(want.name, board, priority)
+        return boards[board].flow.groups == 0 ? slot : nextInTurn(on: board, priority, named: want.name, ungrouped: slot)
     }
 
-    private mutating func firstUngrouped(_ name: String?, _ board: BoardIndex, _ priority: JobPriority) -> Slot? {
+    mutating func firstUngrouped(_ name: String?, _ board: BoardIndex, _ priority: JobPriority) -> Slot? {
         if let name { return firstReady(named: name, in: .names, board, priority) }
         guard boards[board].hasUnpaused else { return lanes[lane(board, priority)].ready.first?.slot }
         return firstReady(named: NameIndex.unpausedName, in: .unpaused, board, priority)
@@ -121,14 +123,19 @@ extension BoardMachine {
         guard want.names.isEmpty else { return want.names.contains { hasClaimable(want.narrowed(to: $0)) } }
         if firstAside(for: want, on: board) != nil { return true }
         for priority in JobPriority.allCases where want.includes(priority) {
-            if boards[board].flow.groups > 0, openGroup(on: board, priority, named: want.name) != nil { return true }
-            if let name = want.name {
-                if boards[board].names?.first(name, priority) != nil { return true }
-            } else if boards[board].hasUnpaused {
-                if boards[board].unpaused?.first(NameIndex.unpausedName, priority) != nil { return true }
-            } else if !lanes[lane(board, priority)].ready.isEmpty {
-                return true
+            if boards[board].flow.groups > 0 {
+                if want.leastRank > 0, firstRankedInGroups(for: want, board, priority) != nil { return true }
+                if want.leastRank == 0, openGroup(on: board, priority, named: want.name) != nil { return true }
             }
+            let first: Slot? =
+                if let name = want.name {
+                    boards[board].names?.first(name, priority)?.slot
+                } else if boards[board].hasUnpaused {
+                    boards[board].unpaused?.first(NameIndex.unpausedName, priority)?.slot
+                } else {
+                    lanes[lane(board, priority)].ready.first?.slot
+                }
+            if let first, want.leastRank == 0 || slots[first].rank >= want.leastRank { return true }
         }
         return false
     }

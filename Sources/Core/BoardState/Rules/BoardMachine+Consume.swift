@@ -53,9 +53,7 @@ extension BoardMachine {
         let holders = followUps.isEmpty ? [:] : keyHolders(steps, followUps, on: name)
         let work = slots[slot].extras
         endClaim(slot, to: .complete)
-        if work?.values.workflow != nil {
-            changeWorkflow(of: slot) { ($0.steps, $0.inbox, $0.hook, $0.hasWaited) = (StepList(), [], nil, false) }
-        }
+        if work?.values.workflow != nil { endWorkflow(of: slot, into: &events) }
         disarmExpiry(slot)
         freeKey(slot)
         emit(.consumed, slot, owner: slots.owner(of: slot), fence: slots[slot].fence, into: &events)

@@ -32,6 +32,7 @@ extension BoardMachine {
             values.turn = turn
             values.marks.remove(.keepsTurn)
         }
+        if slots[slot].rank == 1, !slots[slot].hasWaited { setRank(0, of: slot) }
     }
 
     mutating func set(_ mark: JobExtras.Marks, _ isSet: Bool, of slot: Slot) {
@@ -46,6 +47,7 @@ extension BoardMachine {
 
     /// A claim of a job with extras begins.
     mutating func beginRun(_ slot: Slot) {
+        if slots[slot].cancelledRun != nil { changeWorkflow(of: slot) { $0.cancelledRun = nil } }
         guard let limit = slots[slot].extras?.values.maxRunMilliseconds else { return }
         let end = now.adding(milliseconds: Int64(clamping: limit))
         changeExtras(of: slot) { $0.runUntil = end }
@@ -62,12 +64,18 @@ extension BoardMachine {
     // MARK: Posts
 
     /// Checks the dependencies and quotas of a post's new jobs. `leaving`: a job that the same command consumes. Throws
-    /// `not_found`, `quota_exceeded` or `overloaded`. `caller`: the job on this board whose children they are.
+    /// `not_found`, `quota_exceeded` or `overloaded`.
+    /// `caller`: the job whose children they are, if it or an ancestor is on this board.
     func admit(_ jobs: [NewJob], _ steps: [PostStep], on name: String, leaving: Slot?, caller: Slot? = nil) throws(JobboardError)
     {
-        // Callers that fill a quota could never end unless their children may exceed it.
-        func bound(_ most: Int, hasCaller: Bool) -> Int { hasCaller ? 2 * most + limits.stepsAtOnce : most }
         let board = boards.indexes[name]
+        let callers = caller.map { follows(.ranksNoFamilies) ? [$0] : lineage(of: $0) } ?? []
+        // Callers that fill a quota could never end unless their children may exceed it. Each level of calls adds room for one
+        // request, which the levels above can't take.
+        func bound(_ most: Int, isWithin: (Slot) -> Bool) -> Int {
+            let levels = callers.count(where: isWithin)
+            return levels == 0 ? most : 2 * most + levels * limits.stepsAtOnce
+        }
         var earlier: Set<JobID> = []
         var added: [GroupKey: Int] = [:]
         var newGroups = 0
@@ -86,8 +94,8 @@ extension BoardMachine {
             added[key, default: 0] += 1
             guard let most = board.flatMap({ rule(for: group, on: $0) })?.policy.maxJobs else { continue }
             let stays = found.map { groups[$0].jobCount - ($0 == leaving.flatMap { self.group(of: $0) } ? 1 : 0) } ?? 0
-            let hasCaller = found != nil && found == caller.flatMap { self.group(of: $0) }
-            guard stays + added[key, default: 0] <= bound(most, hasCaller: hasCaller) else {
+            let room = bound(most) { found != nil && slots[$0].state != .complete && self.group(of: $0) == found }
+            guard stays + added[key, default: 0] <= room else {
                 throw JobboardError(.quotaExceeded, "group \(group) on board \(name) would exceed its max_jobs of \(most)")
             }
         }
@@ -99,7 +107,7 @@ extension BoardMachine {
         guard !earlier.isEmpty, let board, let most = boards[board].policy?.settings.maxJobs else { return }
         let counts = boards[board].counts
         let count = counts.unclaimed + counts.claimed - (leaving == nil ? 0 : 1) + earlier.count
-        guard count <= bound(most, hasCaller: caller != nil) else {
+        guard count <= bound(most, isWithin: { slots[$0].board == board }) else {
             throw JobboardError(.quotaExceeded, "board \(name) would exceed its max_jobs of \(most)")
         }
     }

@@ -50,7 +50,8 @@ extension BoardMachine {
     /// failure without a delay causes a backoff, and one too many trashes the job. So does an expiry time that has passed
     /// meanwhile.
     mutating func abandon(
-        _ slot: Slot, delayMilliseconds: UInt64?, failure: String?, isUnstarted: Bool = false, events: inout [JobEvent]
+        _ slot: Slot, delayMilliseconds: UInt64?, failure: String?, isUnstarted: Bool = false, isByOwner: Bool = true,
+        events: inout [JobEvent]
     ) -> Job {
         if isUnstarted { slots[slot].uncountClaim() }
         let (owner, fence) = (slots.owner(of: slot), slots[slot].fence)
@@ -58,10 +59,11 @@ extension BoardMachine {
         if let failure {
             if slots[slot].failureCount < .max { slots[slot].failureCount += 1 }
             changeRare(of: slot) { $0.lastFailure = failure }
-            if let most = slots[slot].maxFailures, slots[slot].failureCount >= most {
+            if let most = slots[slot].maxFailures, slots[slot].counted.failures >= most {
+                if !isByOwner { noteCancelledRun(of: slot) }
                 return trashClaimed(slot, because: failure, into: &events)
             }
-            delay = delay ?? backoffMilliseconds(slot, failures: slots[slot].failureCount)
+            delay = delay ?? backoffMilliseconds(slot, failures: slots[slot].counted.failures)
         }
         endClaim(slot, to: .unclaimed)
         if failure != nil {
@@ -87,7 +89,7 @@ extension BoardMachine {
     func backoffMilliseconds(_ slot: Slot, failures: UInt32) -> UInt64 {
         let settings = boards[slots[slot].board].policy?.settings
         let first = settings?.firstBackoffMilliseconds ?? 1000
-        let doublings = min(Int(failures) - 1, first.leadingZeroBitCount)
+        let doublings = min(max(0, Int(failures) - 1), first.leadingZeroBitCount)
         let pause = min(settings?.longestBackoffMilliseconds ?? max(300_000, first), first << doublings)
         guard !follows(.backsOffWithoutJitter) else { return pause }
         var jitter = Mixer()
@@ -98,7 +100,7 @@ extension BoardMachine {
 
     /// Takes the claim away from its owner, which is refused from then on. No failure and no lost claim is counted.
     mutating func release(_ slot: Slot, because reason: String, toTrash: Bool, into events: inout [JobEvent]) -> Job {
-        if toTrash { return trashClaimed(slot, because: reason, into: &events) }
+        if toTrash { return trashUnderOwner(slot, because: reason, into: &events) }
         let (owner, fence) = (slots.owner(of: slot), slots[slot].fence)
         endClaim(slot, to: .unclaimed)
         becomeReadyOrWait(slot)

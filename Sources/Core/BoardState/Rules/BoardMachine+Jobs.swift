@@ -66,8 +66,9 @@ extension BoardMachine {
         newlyReadySlots.append(slot)
         let board = slots[slot].board
         boards[board].ready += 1
+        if slots[slot].rank > 0 { ranked.list(slots[slot], in: slot, isReady: true) }
         if let group = group(of: slot) { return updateQueue(of: slot, in: group) }
-        lanes[lane(of: slot)].ready.insert(OrderedJob(position: slots[slot].turn, slot: slot))
+        lanes[lane(of: slot)].ready.insert(OrderedJob(position: slots[slot].place, slot: slot))
         guard boards[board].hasIndexes else { return }
         let (named, position) = (namedEntry(slot), slots[slot].position)
         boards[board].names?.insert(named, of: slots.name(of: slot), postedAt: position)
@@ -80,8 +81,9 @@ extension BoardMachine {
         slots[slot].isReady = false
         let board = slots[slot].board
         boards[board].ready -= 1
+        if slots[slot].rank > 0 { ranked.list(slots[slot], in: slot, isReady: false) }
         if let group = group(of: slot) { return updateQueue(of: slot, in: group) }
-        lanes[lane(of: slot)].ready.remove(OrderedJob(position: slots[slot].turn, slot: slot))
+        lanes[lane(of: slot)].ready.remove(OrderedJob(position: slots[slot].place, slot: slot))
         guard boards[board].hasIndexes else { return }
         let (named, position) = (namedEntry(slot), slots[slot].position)
         boards[board].names?.remove(named, of: slots.name(of: slot), postedAt: position)
@@ -89,7 +91,7 @@ extension BoardMachine {
     }
 
     func namedEntry(_ slot: Slot) -> NamedEntry {
-        NamedEntry(position: slots[slot].turn, slot: slot, priority: slots[slot].priority)
+        NamedEntry(position: slots[slot].place, slot: slot, priority: slots[slot].priority)
     }
 
     /// Makes an unclaimed job ready now, or after its delay, unless it waits for other jobs or for its steps.
@@ -138,14 +140,15 @@ extension BoardMachine {
         let (owner, fence) = (slots.owner(of: slot), slots[slot].fence)
         let lost = slots[slot].lostClaimCount &+ (slots[slot].lostClaimCount < .max ? 1 : 0)
         let most = slots[slot].maxLostClaims ?? NewJob.defaultMaxLostClaims
-        let pauseEnds = now.adding(milliseconds: Int64(backoffMilliseconds(slot, failures: lost)))
+        let counted = lost - (slots[slot].lostClaimCount - slots[slot].counted.lostClaims)
+        let pauseEnds = now.adding(milliseconds: Int64(backoffMilliseconds(slot, failures: counted)))
         changeRare(of: slot) { ($0.lostClaims, $0.notBefore) = (lost, pauseEnds) }
         endClaim(slot, to: .unclaimed)
         sendToBack(slot)
         note(.failed, of: slot)
         becomeReadyOrWait(slot)
         emit(.leaseExpired, slot, owner: owner, fence: fence, into: &events)
-        if most > 0, lost >= most {
+        if most > 0, counted >= most {
             trashUnclaimed(slot, because: Self.claimsLost, into: &events)
         } else {
             expireIfOverdue(slot, into: &events)
@@ -175,10 +178,14 @@ extension BoardMachine {
 
     /// Changes fields that most jobs leave empty, and updates the accounted size.
     mutating func changeRare(of slot: Slot, _ change: (inout RareFields.Values) -> Void) {
-        let old = slots[slot].rareCost
+        let (old, wasRanked) = (slots[slot].rareCost, slots[slot].rank > 0)
         slots[slot].rare = RareFields.changing(slots[slot].rare, change)
         let growth = slots[slot].rareCost - old
         slots.bytes += growth
-        if slots[slot].isOnBoard { boards[slots[slot].board].bytes.all += growth }
+        guard slots[slot].isOnBoard else { return }
+        boards[slots[slot].board].bytes.all += growth
+        guard wasRanked || slots[slot].rank > 0 else { return }
+        let before = slots.baseCost(of: slot) + old
+        boards[slots[slot].board].bytes.ranked += (slots[slot].rank > 0 ? before + growth : 0) - (wasRanked ? before : 0)
     }
 }

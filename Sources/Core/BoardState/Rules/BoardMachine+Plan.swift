@@ -11,11 +11,11 @@ extension BoardMachine {
     func plan(checked command: Command, in session: UInt64) throws(JobboardError) -> Plan {
         switch command {
         case .post(let board, let jobs): return try planPost(jobs, on: board)
-        case .claim(let board, let id, let who, let lease, let key, let seesSteps):
+        case .claim(let board, let id, let who, let lease, let key, let sight):
             let session = try sessionToOwn(key)
             let slot = try claimable(id, on: board)
-            guard seesSteps || !hidesSteps(slot) else { throw StoredRefusal(.hidesSteps, ["\(id)"]).error }
-            return .claim(slot, who: who, leaseMilliseconds: lease, session)
+            if misreads(slot, with: sight) { throw StoredRefusal(sight == .steps ? .needsRaces : .hidesSteps, ["\(id)"]).error }
+            return .claim(slot, who: who, leaseMilliseconds: lease, session, sight)
         case .claimNext(let want):
             let session = try sessionToOwn(want.session)
             guard let board = boards.indexes[want.board], boards[board].policy?.stopsClaims(of: want.name) != true else {
@@ -111,9 +111,9 @@ extension BoardMachine {
         case .noOp(let outcome): return .other(outcome)
         case .postNew(let jobs, let board): return post(new: jobs, on: board, events: &events)
         case .post(let jobs, let steps, let board): return post(jobs, steps, on: board, events: &events)
-        case .claim(let slot, let who, let lease, let session):
+        case .claim(let slot, let who, let lease, let session, let sight):
             if !slots[slot].isReady { bringBack(slot) }
-            take(slot, who: who, leaseMilliseconds: lease, session: session, events: &events)
+            take(slot, who: who, leaseMilliseconds: lease, session: session, sight: sight, events: &events)
             return .claimed(slot, [])
         case .claimNext(let want, let board, let session): return claimNext(want, on: board, session: session, events: &events)
         case .extend(let slot, let lease, let progress, let checkpoint):
@@ -140,6 +140,9 @@ extension BoardMachine {
         case .signal(let slot, let signal, let wait): return .changed(deliver(signal, to: slot, wait: wait, into: &events))
         case .restoreSteps(let slot, let reset, let revives):
             return .changed(restore(slot, reset, revives: revives, into: &events))
+        case .continueWith(let slot, let details, let unread):
+            return .changed(continueJob(slot, with: details, unread: unread, into: &events))
+        case .windUp(let slot, let steps, let hasEnded): return .changed(windUp(slot, steps, hasEnded: hasEnded, into: &events))
         case .pause(let want): pause(want, into: &events)
         case .resume(let board, let pause, let flow): resume(board, pause, flow, into: &events)
         case .configure(let board, let settings): configure(board, settings, into: &events)

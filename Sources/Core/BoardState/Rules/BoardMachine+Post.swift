@@ -112,7 +112,7 @@ extension BoardMachine {
     }
 
     /// Decides what a post does with each of its jobs. `leaving`: a job that the same command consumes, so that its key is free.
-    /// `caller`: the job on this board whose children they are. Throws `duplicate`, `invalid_argument` or `overloaded`.
+    /// `caller`: see `admit`. Throws `duplicate`, `invalid_argument` or `overloaded`.
     func plan(_ jobs: [NewJob], on name: String, leaving: Slot?, caller: Slot? = nil) throws(JobboardError) -> [PostStep] {
         guard !jobs.isEmpty else { return [] }
         let board = boards.indexes[name]
@@ -224,8 +224,8 @@ extension BoardMachine {
     ///
     /// `poster`: the job whose follow-up or `on_trash` it is. `holders`: see `keyHolders`.
     mutating func insert(
-        _ new: NewJob, on board: BoardIndex, poster: Slot? = nil, caller: JobCaller? = nil, holders: KeyHolders = [:],
-        events: inout [JobEvent]
+        _ new: NewJob, on board: BoardIndex, poster: Slot? = nil, caller: JobCaller? = nil, rank: UInt8 = 0,
+        holders: KeyHolders = [:], events: inout [JobEvent]
     ) -> Slot {
         let content = new.content(on: boards[board].name)
         let position = lastPosition + 1
@@ -233,7 +233,7 @@ extension BoardMachine {
         if let caller {
             rare = RareFields.changing(rare) { values in
                 values.extras = JobExtras.changing(values.extras) {
-                    $0.workflow = JobWorkflow.changing($0.workflow) { $0.caller = caller }
+                    $0.workflow = JobWorkflow.changing($0.workflow) { ($0.caller, $0.rank) = (caller, rank) }
                 }
             }
         }
@@ -283,7 +283,7 @@ extension NewJob {
         values.notBefore = moment(at: now)
         values.expiresOn = expiry(at: now)
         values.leaseMilliseconds = leaseMilliseconds
-        values.maxFailures = failureLimit
+        (values.maxFailures, values.isMaxFailuresDefault) = (failureLimit, isMaxFailuresDefault)
         values.maxLostClaims = lostClaimLimit
         (values.tags, values.traceparent) = (tags, traceparent)
         return values

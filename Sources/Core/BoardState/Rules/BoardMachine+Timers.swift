@@ -49,7 +49,8 @@ extension BoardMachine {
         case .job(let slot, .expiry):
             disarmExpiry(slot)
             if slots[slot].state == .unclaimed { expire(slot, into: &events) }
-        case .job(let slot, .run): _ = abandon(slot, delayMilliseconds: nil, failure: Self.ranTooLong, events: &events)
+        case .job(let slot, .run):
+            _ = abandon(slot, delayMilliseconds: nil, failure: Self.ranTooLong, isByOwner: false, events: &events)
         case .job(let slot, .step): return max(1, settleDueSteps(of: slot, into: &events))
         case .session(let slot): closeSession(slot)
         case .board(let board, .pause): endPause(timer, of: board, into: &events)

@@ -31,7 +31,7 @@ extension BoardMachine {
 
     /// A job that is in the trash already stays there, also when its dependency is restored.
     mutating func cancel(_ slot: Slot, into events: inout [JobEvent]) -> Job {
-        guard slots[slot].state == .trashed else { return trash(slot, because: Self.cancelled, into: &events) }
+        guard slots[slot].state == .trashed else { return trashUnderOwner(slot, because: Self.cancelled, into: &events) }
         if followsDependency(slot) {
             set(.followsDependency, false, of: slot)
             changeRare(of: slot) { $0.lastFailure = Self.cancelled }
@@ -40,8 +40,15 @@ extension BoardMachine {
         return job(in: slot).withoutBody
     }
 
+    /// Trashes a job whose owner, if it has one, has not asked for that and may still be running it.
+    mutating func trashUnderOwner(_ slot: Slot, because reason: String?, into events: inout [JobEvent]) -> Job {
+        noteCancelledRun(of: slot)
+        return trash(slot, because: reason, into: &events)
+    }
+
     mutating func trashClaimed(_ slot: Slot, because reason: String?, into events: inout [JobEvent]) -> Job {
         let (owner, fence) = (slots.owner(of: slot), slots[slot].fence)
+        if slots[slot].workflow != nil, let reason { markUnhandled(of: slot, namedIn: reason) }
         endClaim(slot, to: .trashed)
         moveToTrash(slot, because: reason)
         emit(.trashed, slot, owner: owner, fence: fence, failure: reason, into: &events)

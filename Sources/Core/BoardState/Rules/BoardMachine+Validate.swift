@@ -13,6 +13,8 @@ extension BoardMachine {
 
     /// Throws `invalid_argument` or `too_large`.
     func check(_ command: Command) throws(JobboardError) {
+        if format < .five, let refusal = command.refusalBeforeFormatFive { throw refusal }
+        if format < .five, command.hasHints { throw .needsFormatFive("this request") }
         if format < .four, command.needsFormatFour { throw Self.needsFormatFour }
         if format < .three, command.needsFormatThree { throw Self.needsFormatThree }
         if format < .two, command.needsFormatTwo { throw Self.flowNeedsFormatTwo }
@@ -102,7 +104,6 @@ extension BoardMachine {
     }
 
     private func checkNames(of want: ClaimNext) throws(JobboardError) {
-        guard !follows(.claimsByOneName) else { throw .namesNeedFormatFive }
         guard want.names.count <= limits.claimNames, want.namesBytes <= limits.claimNamesBytes else {
             throw JobboardError(
                 .invalidArgument, "a claim can have \(limits.claimNames) names, with \(limits.claimNamesBytes) bytes in all")

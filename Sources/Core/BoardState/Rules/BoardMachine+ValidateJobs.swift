@@ -43,6 +43,9 @@ extension BoardMachine {
         try check(delay: job.expiresAfterMilliseconds, "the time to expiry")
         if job.expiresAfterMilliseconds == 0 { throw JobboardError(.invalidArgument, "the time to expiry must be at least 1 ms") }
         try check(lease: job.leaseMilliseconds)
+        if job.isMaxFailuresDefault, job.failureLimit == nil {
+            throw JobboardError(.invalidArgument, "max_failures_is_default goes with max_failures")
+        }
         if job.failureLimit == 0 {
             throw JobboardError(.invalidArgument, "max_failures must be at least 1; leave it out for no limit")
         }

@@ -1,3 +1,5 @@
+import Primitives
+
 extension BoardRestorer {
     /// Checks what format 4 has added to the extras of a job, before the job is added to any index.
     func checkWorkflow(of saved: SavedJob) throws(BrokenInvariant) {
@@ -7,7 +9,9 @@ extension BoardRestorer {
         guard let values = job.workflow?.values else { return try require(!isAside, "\(job.id) is set aside without steps") }
         try require(!machine.follows(.hasNoWorkflows), "\(job.id) is of a later format")
         try require(values.entryCount <= limits.steps && values.entryBytes <= limits.stepBytes, "\(job.id) has too many steps")
-        let isBounded = values.steps.open.count <= limits.stepsAtOnce && values.inbox.count <= limits.inboxSignals
+        // A job that continues gets its unread signals back.
+        let mostSignals = machine.format >= .five ? limits.steps : limits.inboxSignals
+        let isBounded = values.steps.open.count <= limits.stepsAtOnce && values.inbox.count <= mostSignals
         try require(isBounded, "\(job.id) has too many waits or signals")
         try require(values.omitted == 0, "\(job.id) lacks its steps")
         try require(job.state != .complete || values.entryCount == 0, "\(job.id) is complete and has steps")
@@ -16,12 +20,27 @@ extension BoardRestorer {
         try require(!isAside || mayBeAside, "\(job.id) is set aside and not ready")
         try require(Set(values.steps.map { Array($0.name.utf8) }).count == values.steps.count, "\(job.id) has a step twice")
         for step in values.steps { try require(isPossible(step), "\(job.id) has an impossible step") }
+        try checkFormatFive(of: job, values)
         if let caller = values.caller {
             let isEarlier = caller.link.position >= 1 && caller.link.position < job.position
             try require(isEarlier && caller.lead <= JobCaller.longestLead, "\(job.id) has an impossible caller")
         }
         guard let hook = values.hook else { return }
         try Self.accept { [machine] () throws(JobboardError) in try machine.check(hook: hook) }
+    }
+
+    private func checkFormatFive(of job: Job, _ values: JobWorkflow.Values) throws(BrokenInvariant) {
+        let (limits, undone) = (machine.limits, values.undone ?? [])
+        let isRanked = values.rank <= (job.state == .complete ? 0 : JobRecord.highestRank)
+        let isCounted = values.overcome.failures <= job.failureCount && values.overcome.lostClaims <= job.lostClaimCount
+        try require(isRanked && isCounted, "\(job.id) has an impossible rank, or has overcome more than went wrong")
+        let racesFit = values.steps.enumerated().allSatisfy { Int($0.element.race) <= $0.offset + 1 }
+        let copyFits = undone.count <= limits.steps && values.undoneBytes <= limits.undoBytes && undone.allSatisfy(isPossible)
+        try require(racesFit && copyFits, "\(job.id) has an impossible race, or impossible steps to undo")
+        guard let run = values.cancelledRun else { return }
+        let isIdle = job.state == .unclaimed || job.state == .trashed
+        let isPossible = run.owner.utf8.count <= limits.nameBytes && run.until.milliseconds < .max
+        try require(isIdle && isPossible && machine.format >= .five, "\(job.id) has an impossible cancelled run")
     }
 
     private func isPossible(_ step: JobStep) -> Bool {
@@ -32,8 +51,11 @@ extension BoardRestorer {
             case .signal: [.pending, .done, .timedOut]
             case .child: [.pending, .done, .failed, .reopened]
             }
-        return states.contains(step.state) && (step.signal != nil) == (step.kind == .signal)
-            && (step.child != nil) == (step.kind == .child) && (!step.isReferenced || step.kind == .child && step.state == .done)
+        // A race that was won at once has posted no children.
+        let isOpenedLater = machine.format >= .five && step.kind != .value && [.withdrawn, .reopened].contains(step.state)
+        let hasChild = step.child != nil ? step.kind == .child : step.kind != .child || isOpenedLater
+        return (states.contains(step.state) || isOpenedLater) && (step.signal != nil) == (step.kind == .signal)
+            && hasChild && (!step.isReferenced || step.kind == .child && step.state == .done)
             && step.child.map { $0.position >= 1 && $0.position <= machine.lastPosition } ?? true
             && step.until?.milliseconds ?? 0 < .max
     }
@@ -44,6 +66,8 @@ extension TimeRewind {
         JobWorkflow.changing(workflow) { values in
             values.steps = StepList(values.steps.map(moved))
             for index in values.inbox.indices { values.inbox[index].sentOn = moved(values.inbox[index].sentOn) }
+            values.undone = values.undone?.map(moved)
+            if let run = values.cancelledRun { values.cancelledRun?.until = moved(run.until) }
             guard let old = values.suspension else { return }
             values.suspension = JobSuspension(for: old.awaited, of: values.steps, needsAll: old.needsAll, since: moved(old.since))
         }

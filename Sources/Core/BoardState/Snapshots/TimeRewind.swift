@@ -58,7 +58,7 @@ struct TimeRewind {
             id: old.id, board: old.board, name: old.name, details: old.details, priority: old.priority,
             createdOn: moved(old.createdOn), position: old.position, state: old.state, lastModified: moved(old.lastModified),
             owner: old.owner, fence: old.fence, claims: old.claimCount, failures: old.failureCount, rare: old.rare)
-        job.claimEnd = old.claimEnd.map { moved($0) }
+        (job.claimEnd, job.ownerSeesRaces) = (old.claimEnd.map { moved($0) }, old.ownerSeesRaces)
         if old.rare != nil {
             let keepsStart = old.notBefore == nil || old.lastModified <= right || Self.wasPostedWithTime(saved)
             job.changeRare { values in

@@ -1,4 +1,4 @@
-/// Jobs that other jobs call. A child's end settles its callers' steps, and trashing a job cancels the children that it posted.
+/// Jobs that other jobs call. A child's end settles its callers' steps.
 extension BoardMachine {
     /// What a request does for its calls, in their order.
     struct Calls {
@@ -37,7 +37,8 @@ extension BoardMachine {
         }
         guard !planned.all.isEmpty else { return planned }
         let isOwnBoard = recording.want.childBoard == nil
-        planned.steps = try plan(planned.jobs, on: board, leaving: nil, caller: isOwnBoard ? slot : nil)
+        let hasCaller = isOwnBoard || !follows(.ranksNoFamilies) && lineage(of: slot).contains { boardName(of: $0) == board }
+        planned.steps = try plan(planned.jobs, on: board, leaving: nil, caller: hasCaller ? slot : nil)
         // On its own board, a child continues work that was accepted, like a follow-up.
         if !isOwnBoard { try checkNotPaused(planned.steps, planned.jobs, on: board) }
         try checkJoins(of: planned, by: slot)
@@ -66,7 +67,7 @@ extension BoardMachine {
     }
 
     /// The job, its caller, and so on, as far as they are in memory.
-    private func lineage(of slot: Slot) -> [Slot] {
+    func lineage(of slot: Slot) -> [Slot] {
         let all = sequence(first: slot) { slots[$0].workflow?.values.caller.flatMap { self.slot(of: $0.link) } }
         return Array(all.prefix(Int(JobCaller.longestLead)))
     }
@@ -85,7 +86,7 @@ extension BoardMachine {
     mutating func carryOut(_ planned: Calls, of caller: Slot, on board: String, into events: inout [JobEvent]) -> [Child] {
         guard !planned.all.isEmpty else { return [] }
         var posted = post(planned, of: caller, on: board, into: &events)[...]
-        return planned.all.map { call in
+        let children: [Child] = planned.all.map { call in
             guard case .again(let slot) = call else { return posted.removeFirst() }
             // A job of this request may have taken its key.
             if slots[slot].state == .trashed, holderOfLostKey(slot) == nil {
@@ -93,6 +94,8 @@ extension BoardMachine {
             }
             return .job(slot)
         }
+        for case .job(let slot) in children { promote(slot, to: rankOfChildren(of: caller)) }
+        return children
     }
 
     private mutating func post(_ planned: Calls, of caller: Slot, on board: String, into events: inout [JobEvent]) -> [Child] {
@@ -107,7 +110,8 @@ extension BoardMachine {
                 let lead = lineage.filter { job.group.map(slots[$0].isInGroup) == true }.map { slots[$0].lead + 1 }.max()
                 let calledBy = JobCaller(
                     link(to: caller), isDetached: detached[index], lead: min(lead ?? 0, JobCaller.longestLead))
-                return .job(insert(job, on: boardForPost(board), caller: calledBy, holders: holders, events: &events))
+                let rank = rankOfChildren(of: caller)
+                return .job(insert(job, on: boardForPost(board), caller: calledBy, rank: rank, holders: holders, events: &events))
             }
             if steps[index].hasEffect { _ = carryOut(steps[index], job, on: board, [], &events) }
             guard let slot = try? find(ids[index], on: board) else { fatalError("child \(ids[index]) is missing") }
@@ -145,41 +149,32 @@ extension BoardMachine {
     mutating func settleCalls(of child: Slot, into events: inout [JobEvent]) {
         for edge in Array(calls.pendingCalls(of: slots[child].position)) {
             let values = slots[edge.slot].workflow?.values ?? JobWorkflow.Values()
-            let settled = step(values.steps[edge.step], calling: .job(child), besides: values.entryBytes)
-            calls.list(values.steps[edge.step], at: edge.step, of: slots[edge.slot], in: edge.slot, false)
-            calls.list(settled, at: edge.step, of: slots[edge.slot], in: edge.slot, true)
+            // Another step for the same child may have won its race.
+            guard values.steps[edge.step].state == .pending else { continue }
+            var settled = step(values.steps[edge.step], calling: .job(child), besides: values.entryBytes)
+            settled.isUnhandled = settled.state == .failed && !slots[edge.slot].isOnBoard && !follows(.ignoresOtherCallers)
             settle([(settled, edge.step)], of: edge.slot, into: &events)
         }
+    }
+
+    /// A caller for which a complete job stays in memory: it lacks the result, or would otherwise run the job again.
+    func callerThatNeeds(_ child: Slot) -> Slot? {
+        let position = slots[child].position
+        return calls.referrer(to: position) ?? (follows(.ignoresOtherCallers) ? nil : calls.retrier(of: position))
     }
 
     /// To be called before a job loses its steps from this offset on.
     mutating func forgetCalls(of slot: Slot, from start: Int) {
         let steps = slots[slot].steps
         guard !steps.arePlain else { return }
-        for offset in start..<steps.count {
-            let step = steps[offset]
-            calls.list(step, at: offset, of: slots[slot], in: slot, false)
-            guard step.isReferenced, let child = step.child.flatMap(self.slot(of:)), slots[child].has(.isPinned) else { continue }
-            schedule(DeferredWork(.job(slots[child].position), .release, on: slots[child].board))
-        }
+        for offset in start..<steps.count { forgetCall(steps[offset], at: offset, of: slot) }
     }
 
-    // MARK: Cancelling
-
-    mutating func scheduleCancelOfChildren(of slot: Slot) {
-        guard calls.child(of: slots[slot].position, after: 0) != nil else { return }
-        schedule(DeferredWork(.job(slots[slot].position), .cancel, on: slots[slot].board))
-    }
-
-    /// Cancels the next child of a job that was trashed, unless the job is back and still waits for it.
-    mutating func cancelChild(_ work: DeferredWork, into events: inout [JobEvent]) {
-        let caller = work.source.position
-        guard let edge = calls.child(of: caller, after: work.cursor) else { return }
-        var rest = work
-        rest.cursor = edge.to
-        if calls.child(of: caller, after: edge.to) != nil { schedule(rest) }
-        if let call = calls.isCalled(edge.to, by: caller), slots[call.slot].isOnBoard { return }
-        _ = cancel(edge.slot, into: &events)
+    mutating func forgetCall(_ step: JobStep, at offset: Int, of slot: Slot) {
+        calls.list(step, at: offset, of: slots[slot], in: slot, false)
+        let mayPin = step.isReferenced || step.state != .done && !follows(.ignoresOtherCallers)
+        guard mayPin, let child = step.child.flatMap(self.slot(of:)), slots[child].has(.isPinned) else { return }
+        schedule(DeferredWork(.job(slots[child].position), .release, on: slots[child].board))
     }
 }
 

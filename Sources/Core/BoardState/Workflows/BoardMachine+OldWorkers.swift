@@ -1,6 +1,7 @@
 /// A ready job that a claim has skipped, since its worker can't see the job's steps.
 struct SetAsideJob: Sendable, Comparable {
     let board: BoardIndex
+    let needsRaces: Bool
     let priority: JobPriority
     var name = ""
     var position: UInt64 = 0
@@ -8,24 +9,34 @@ struct SetAsideJob: Sendable, Comparable {
 
     static func < (left: SetAsideJob, right: SetAsideJob) -> Bool {
         if left.board != right.board { return left.board < right.board }
+        if left.needsRaces != right.needsRaces { return right.needsRaces }
+        return left.isBefore(right)
+    }
+
+    /// The order in which the jobs of a board come back.
+    fileprivate func isBefore(_ right: SetAsideJob) -> Bool {
+        let left = self
         if left.priority != right.priority { return left.priority.rawValue < right.priority.rawValue }
         guard left.name.hasSameBytes(as: right.name) else { return left.name.utf8.lexicographicallyPrecedes(right.name.utf8) }
         return (left.position, left.slot) < (right.position, right.slot)
     }
 }
 
-/// A claim without `seesSteps` sets such a job aside and takes the next one. A claim with it makes those jobs ready again first.
+/// A claim with too little sight sets such a job aside and takes the next one. One with enough makes those jobs ready first.
 /// So neither kind of worker holds up the other, and the orders of ready jobs need not know about steps.
 extension BoardMachine {
     /// The most jobs that one claim sets aside.
     static var mostSetAside: Int { 256 }
 
-    func hidesSteps(_ slot: Slot) -> Bool { slots[slot].extras?.hidesSteps(most: limits.checkpointBytes) ?? false }
+    func misreads(_ slot: Slot, with sight: StepSight) -> Bool {
+        guard sight < .races, let extras = slots[slot].extras else { return false }
+        return slots[slot].needsRaces || sight == .checkpoint && extras.hidesSteps(most: limits.checkpointBytes)
+    }
 
     func entryAside(_ slot: Slot) -> SetAsideJob {
         SetAsideJob(
-            board: slots[slot].board, priority: slots[slot].priority, name: slots.name(of: slot), position: slots[slot].position,
-            slot: slot)
+            board: slots[slot].board, needsRaces: slots[slot].needsRaces, priority: slots[slot].priority,
+            name: slots.name(of: slot), position: slots[slot].position, slot: slot)
     }
 
     /// Adds a job that is not ready to those that are set aside, or removes it.
@@ -59,19 +70,27 @@ extension BoardMachine {
     }
 
     func firstAside(for want: ClaimNext, on board: BoardIndex) -> Slot? {
-        guard want.seesSteps, boards[board].flow.setAside > 0 else { return nil }
-        guard want.names.isEmpty else {
-            return want.names.compactMap { firstAside(for: want.narrowed(to: $0), on: board).map(entryAside) }.min()?.slot
+        guard want.sight > .checkpoint, boards[board].flow.setAside > 0 else { return nil }
+        var found: [SetAsideJob] = []
+        for name in want.queues {
+            for needsRaces in want.sight == .races ? [false, true] : [false] {
+                if let job = firstAside(named: name, needsRaces: needsRaces, for: want, on: board) { found.append(job) }
+            }
         }
+        return found.min { $0.isBefore($1) }?.slot
+    }
+
+    private func firstAside(named name: String?, needsRaces: Bool, for want: ClaimNext, on board: BoardIndex) -> SetAsideJob? {
         for priority in JobPriority.allCases where want.includes(priority) {
-            var location = setAside.location(after: SetAsideJob(board: board, priority: priority, name: want.name ?? ""))
-            guard let job = setAside.element(from: &location), job.board == board, job.priority == priority else { continue }
-            if want.name.map(job.name.hasSameBytes) ?? true { return job.slot }
+            let least = SetAsideJob(board: board, needsRaces: needsRaces, priority: priority, name: name ?? "")
+            var location = setAside.location(after: least)
+            guard let job = setAside.element(from: &location), job.board == board, job.needsRaces == needsRaces else { continue }
+            if job.priority == priority, name.map(job.name.hasSameBytes) ?? true { return job }
         }
         return nil
     }
 
-    /// `claimableCount`, and the jobs that only claims with `seesSteps` can get.
+    /// `claimableCount`, and the jobs that are set aside.
     package func offeredCount(board: String) -> Int {
         claimableCount(board: board) + (setAside.isEmpty ? 0 : boards.indexes[board].map { boards[$0].flow.setAside } ?? 0)
     }

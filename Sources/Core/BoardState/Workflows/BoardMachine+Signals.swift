@@ -14,9 +14,10 @@ extension BoardMachine {
         guard wait != nil || inboxFits else {
             throw StoredRefusal(.inboxFull, [id, "\(limits.inboxSignals)", "\(limits.inboxBytes)"]).error
         }
+        let room = min(limits.stepBytes, limits.undoBytes - values.undoneBytes)
         // A step that is running must still find room, at least for the mark that it has run.
         guard count == 0 || values.entryCount + count <= limits.steps - limits.steps / 64,
-            bytes == 0 || values.entryBytes + bytes <= limits.stepBytes - limits.stepBytes / 64
+            bytes == 0 || values.entryBytes + bytes <= room - limits.stepBytes / 64
         else { throw StoredRefusal(.stepsFull, [id, "\(limits.steps)", "\(limits.stepBytes)"]).error }
         return .signal(slot, signal, wait: wait)
     }
@@ -40,9 +41,13 @@ extension BoardMachine {
         } else {
             changeWorkflow(of: slot) { $0.inbox.append(signal) }
         }
-        // The claim is not the sender's, so a repeated answer could not name its owner.
-        var job = job(in: slot).withoutBody
-        (job.owner, job.fence, job.claimEnd) = (nil, nil, nil)
-        return job
+        return job(in: slot).withoutOwnerOrBody
+    }
+
+    /// The number of signals that would be ahead of this one in the job's inbox; nil if a wait takes it, or it is refused.
+    package func unreadSignals(before name: String, to target: SignalTarget, on board: String) -> Int? {
+        guard case .signal(let slot, _, wait: nil)? = try? plan(JobSignal(name, value: [], sentOn: now), to: target, on: board)
+        else { return nil }
+        return slots[slot].workflow?.values.inbox.count ?? 0
     }
 }

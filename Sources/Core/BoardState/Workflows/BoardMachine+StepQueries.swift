@@ -7,6 +7,23 @@ extension BoardMachine {
     func steps(of job: Job, from start: Int, limit: Int, stored: [Job], at time: JobTimestamp) throws(JobboardError)
         -> ParentsStep
     {
+        try steps(of: job, limit: limit, stored: stored, at: time) { Array(min(start, $0.count)..<$0.count) }
+    }
+
+    /// The same with the steps that were settled after the one with this `order`, in their order.
+    func steps(of job: Job, settledAfter order: UInt64, limit: Int, stored: [Job], at time: JobTimestamp) throws(JobboardError)
+        -> ParentsStep
+    {
+        guard !follows(.keepsNoStepOrder) else { throw .needsFormatFive("settled_after") }
+        return try steps(of: job, limit: limit, stored: stored, at: time) { all in
+            all.lastOrder <= order ? [] : all.indices.filter { all[$0].order > order }.sorted { all[$0].order < all[$1].order }
+        }
+    }
+
+    /// `offsets`: selects the steps, of which the page has the first.
+    private func steps(of job: Job, limit: Int, stored: [Job], at time: JobTimestamp, offsets: (StepList) -> [Int])
+        throws(JobboardError) -> ParentsStep
+    {
         var job = job
         if job.state == .complete {
             let copy = try copy(of: job, among: stored, at: time)
@@ -14,8 +31,8 @@ extension BoardMachine {
             job = found
         }
         let all = job.workflow?.values.steps ?? StepList()
-        var (steps, next) = (StepList(), min(start, all.count))
-        while next < all.count, steps.count < limit, steps.bytes < limits.pageBytes {
+        var (steps, rest) = (StepList(), offsets(all)[...])
+        while let next = rest.first, steps.count < limit, steps.bytes < limits.pageBytes {
             var step = all[next]
             // A complete job has let its children go.
             if step.isReferenced, job.state != .complete, let link = step.child {
@@ -26,11 +43,11 @@ extension BoardMachine {
                 (step.value, step.isReferenced) = (result, false)
             }
             steps.append(step)
-            next += 1
+            rest.removeFirst()
         }
         var outline = job.outline
         outline.changeWorkflow { $0.steps = steps }
-        var page = RelatedJobs(jobs: [outline], cursor: next < all.count ? "\(next)" : nil)
+        var page = RelatedJobs(jobs: [outline], cursor: rest.first.map { "\($0)" })
         (page.total, page.owner) = (all.count, job.state == .claimed ? job.owner : nil)
         return .page(page)
     }

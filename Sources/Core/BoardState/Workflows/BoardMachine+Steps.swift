@@ -1,3 +1,5 @@
+import Primitives
+
 /// Recording steps, and suspending a job until some of them are settled. See `Docs/Design/Workflows.md`.
 extension BoardMachine {
     /// What a request adds to its job.
@@ -9,6 +11,8 @@ extension BoardMachine {
         var calls = Calls()
         /// The size of the job's steps and signals afterwards, without copies of children's results.
         var bytes = 0
+        /// The index of the step that wins the request's race at once, so that no child is posted.
+        var winner: Int?
     }
 
     func plan(_ command: WorkflowCommand) throws(JobboardError) -> Plan {
@@ -17,6 +21,8 @@ extension BoardMachine {
         case .signal(let board, let target, let name, let value):
             try plan(JobSignal(name, value: value, sentOn: now), to: target, on: board)
         case .restore(let board, let id, let reset, let revives): try planRestore(of: id, on: board, reset, revives: revives)
+        case .continueWith(let claim, let details, let unread): .continueWith(try held(claim), details: details, unread: unread)
+        case .windUp(let claim, let steps, let hasEnded): try planWindUp(of: claim, steps, hasEnded: hasEnded)
         }
     }
 
@@ -33,15 +39,16 @@ extension BoardMachine {
                 if let offset = old.steps.offset(of: name), old.steps[offset].state != .reopened { continue }
                 throw StoredRefusal(.noStep, ["\(want.claim.job)", name]).error
             }
-        } else if recording.steps.isEmpty {
+        } else if recording.steps.isEmpty, want.unhandled.isEmpty {
             return .noOp(.changed(job(in: recording.slot).withoutBody))
         }
         recording.bytes = try checkRoom(for: recording, in: old)
-        recording.calls = try planCalls(of: recording)
+        if want.isRace { recording.winner = immediateWinner(among: recording.steps.map(\.new), inbox: old.inbox) }
+        if recording.winner == nil { recording.calls = try planCalls(of: recording) }
         return .record(recording)
     }
 
-    private func checkRoom(for recording: Recording, in old: JobWorkflow.Values) throws(JobboardError) -> Int {
+    func checkRoom(for recording: Recording, in old: JobWorkflow.Values) throws(JobboardError) -> Int {
         var (count, bytes, open) = (old.entryCount, old.entryBytes, old.steps.open.count)
         for (new, offset) in recording.steps {
             if let offset { bytes -= old.steps[offset].byteCount } else { count += 1 }
@@ -50,7 +57,7 @@ extension BoardMachine {
             if new.signal != nil || new.deadline != nil { open += 1 }
         }
         let id = "\(recording.want.claim.job)"
-        guard count <= limits.steps, bytes <= limits.stepBytes else {
+        guard count <= limits.steps, bytes <= min(limits.stepBytes, limits.undoBytes - old.undoneBytes) else {
             throw StoredRefusal(.stepsFull, [id, "\(limits.steps)", "\(limits.stepBytes)"]).error
         }
         guard open <= limits.stepsAtOnce else { throw StoredRefusal(.tooManyWaits, [id, "\(limits.stepsAtOnce)"]).error }
@@ -58,57 +65,84 @@ extension BoardMachine {
     }
 
     mutating func record(_ recording: Recording, into events: inout [JobEvent]) -> Job {
-        let (slot, now) = (recording.slot, now)
-        var children = carryOut(recording.calls, of: slot, on: recording.want.boardOfChildren, into: &events)[...]
-        var (values, bytes) = (slots[slot].workflow?.values ?? JobWorkflow.Values(), recording.bytes)
-        for (new, reopened) in recording.steps {
-            var step = Self.step(new, at: now, inbox: &values.inbox)
-            if step.kind == .child, let child = children.popFirst() {
-                step = self.step(step, calling: child, besides: bytes)
-                bytes += step.value.count
+        let (slot, want) = (recording.slot, recording.want)
+        let children = carryOut(recording.calls, of: slot, on: want.boardOfChildren, into: &events)
+        var values = slots[slot].workflow?.values ?? JobWorkflow.Values()
+        var made = steps(of: recording, calling: children[...], inbox: &values.inbox)
+        if want.isRace { race(&made, from: recording.steps.compactMap(\.offset).min() ?? values.steps.count) }
+        for (step, reopened) in zip(made, recording.steps.map(\.offset)) {
+            let (step, offset) = (numbered(step, among: values.steps), reopened ?? values.steps.count)
+            if reopened == nil {
+                values.steps.append(step)
+            } else {
+                forgetCall(values.steps[offset], at: offset, of: slot)
+                values.steps[offset] = step
             }
-            let offset = reopened ?? values.steps.count
-            if reopened == nil { values.steps.append(step) } else { values.steps[offset] = step }
             if step.kind != .value { values.hasWaited = true }
             calls.list(step, at: offset, of: slots[slot], in: slot, true)
         }
+        if format >= .five { noteProgress(made, by: want, of: slots[slot], in: &values) }
         changeWorkflow(of: slot) { $0 = values }
-        if let wait = recording.want.wait {
+        if !made.isEmpty, slots[slot].rank == 0 { setRank(1, of: slot) }
+        if let wait = want.wait {
             suspend(slot, for: wait, into: &events)
         } else {
             slots[slot].lastModified = now
-            emit(.extended, slot, owner: slots.owner(of: slot), fence: slots[slot].fence, into: &events)
+            let names = summary(of: made.map(\.name))
+            emit(.extended, slot, owner: slots.owner(of: slot), fence: slots[slot].fence, failure: names, into: &events)
         }
         return job(in: slot).withoutBody
     }
 
-    private static func step(_ new: NewStep, at now: JobTimestamp, inbox: inout [JobSignal]) -> JobStep {
-        var step = JobStep(new.name, new.kind, startedOn: now)
-        step.until = new.deadline?.moment(at: now)
-        switch new.action {
-        case .value(let json): step.settle(as: .done, value: json, at: now)
-        case .error(let json): step.settle(as: .failed, value: json, at: now)
-        case .unstored: step.settle(as: .unstored, at: now)
-        case .signal(let name, _):
-            step.subject = .signal(name)
-            guard let oldest = inbox.firstIndex(where: { $0.name.hasSameBytes(as: name) }) else { break }
-            step.settle(as: .done, value: inbox.remove(at: oldest).value, at: now)
-        case .sleep, .child: break
+    /// The new steps, settled as far as they can be.
+    private func steps(of recording: Recording, calling children: ArraySlice<Child>, inbox: inout [JobSignal]) -> [JobStep] {
+        var (children, bytes) = (children, recording.bytes)
+        return recording.steps.enumerated().map { index, entry in
+            var step = JobStep(entry.new, at: now)
+            guard recording.winner ?? index == index else { return step }
+            if let name = step.signal, let oldest = inbox.firstIndex(where: { $0.name.hasSameBytes(as: name) }) {
+                step.settle(as: .done, value: inbox.remove(at: oldest).value, at: now)
+            } else if step.kind == .child, let child = children.popFirst() {
+                step = self.step(step, calling: child, besides: bytes)
+                bytes += step.value.count
+            }
+            _ = step.settleIfDue(at: now)
+            return step
         }
-        _ = step.settleIfDue(at: now)
+    }
+
+    /// The step with the next number, if it is settled and has not lost a race.
+    func numbered(_ step: JobStep, among steps: StepList) -> JobStep {
+        var step = step
+        if step.state != .pending, step.state != .withdrawn, !follows(.keepsNoStepOrder) { step.order = steps.lastOrder &+ 1 }
         return step
+    }
+
+    private func noteProgress(_ steps: [JobStep], by want: StepRequest, of job: JobRecord, in values: inout JobWorkflow.Values) {
+        if want.isRace || steps.contains(where: \.isNewVersion) { values.needsRaces = true }
+        if steps.contains(where: { !$0.isInternal }) {
+            values.overcome = Setbacks(failures: job.failureCount, lostClaims: job.lostClaimCount)
+            // The job has gone on after those errors.
+            for offset in values.steps.indices where values.steps.unhandled > 0 && values.steps[offset].isUnhandled {
+                values.steps[offset].isUnhandled = false
+            }
+        }
+        for offset in want.unhandled.compactMap(values.steps.offset(of:)) where values.steps[offset].hasFailed {
+            values.steps[offset].isUnhandled = true
+        }
+    }
+
+    /// Names steps in an event.
+    func summary(of names: [String]) -> String? {
+        guard !names.isEmpty, !follows(.keepsNoStepOrder) else { return nil }
+        return names.count <= 3 ? names.joined(separator: ", ") : "\(names[0]), \(names[1]) and \(names.count - 2) more"
     }
 
     // MARK: Suspension
 
     private mutating func suspend(_ slot: Slot, for wait: StepWait, into events: inout [JobEvent]) {
         let (owner, fence, now) = (slots.owner(of: slot), slots[slot].fence, now)
-        // The next claim continues this attempt.
-        slots[slot].uncountClaim()
-        endClaim(slot, to: .unclaimed)
-        // A job that has begun to run does not expire.
-        disarmExpiry(slot)
-        if slots[slot].expiresOn != nil { changeRare(of: slot) { $0.expiresOn = nil } }
+        endAttemptEarly(slot)
         changeWorkflow(of: slot) { values in
             let offsets = Set(wait.names.compactMap(values.steps.offset(of:)))
             let pending = offsets.filter { values.steps[$0].state == .pending }.sorted()
@@ -116,23 +150,44 @@ extension BoardMachine {
             guard wait.needsAll || pending.count == offsets.count else { return }
             values.suspension = JobSuspension(for: pending, of: values.steps, needsAll: wait.needsAll, since: now)
         }
-        emit(.suspended, slot, owner: owner, fence: fence, into: &events)
-        if !slots[slot].isSuspended { wake(slot, into: &events) }
+        if slots[slot].rank == 0 { setRank(1, of: slot) }
+        emit(.suspended, slot, owner: owner, fence: fence, failure: summary(of: wait.names), into: &events)
+        if !slots[slot].isSuspended { wake(slot, by: [], into: &events) }
     }
 
-    private mutating func wake(_ slot: Slot, into events: inout [JobEvent]) {
+    /// Ends a claim whose attempt the next one continues.
+    mutating func endAttemptEarly(_ slot: Slot) {
+        slots[slot].uncountClaim()
+        endClaim(slot, to: .unclaimed)
+        // A job that has begun to run does not expire.
+        disarmExpiry(slot)
+        if slots[slot].expiresOn != nil { changeRare(of: slot) { $0.expiresOn = nil } }
+    }
+
+    private mutating func wake(_ slot: Slot, by names: [String], into events: inout [JobEvent]) {
         slots[slot].lastModified = now
         becomeReadyOrWait(slot)
-        emit(.woken, slot, into: &events)
+        emit(.woken, slot, failure: summary(of: names), into: &events)
     }
 
     /// Stores steps that were pending, and wakes the job if it has waited for them.
     mutating func settle(_ steps: [(step: JobStep, offset: Int)], of slot: Slot, into events: inout [JobEvent]) {
         let wasSuspended = slots[slot].isSuspended
-        changeWorkflow(of: slot) { values in
-            for (step, offset) in steps { values.settle(step, at: offset) }
+        var (values, names) = (slots[slot].workflow?.values ?? JobWorkflow.Values(), [String]())
+        for (step, offset) in steps where values.steps[offset].state == .pending {
+            store(numbered(step, among: values.steps), at: offset, of: slot, in: &values)
+            if step.race != 0 { withdraw(race: step.race, of: slot, in: &values) }
+            names.append(step.name)
         }
-        if wasSuspended, !slots[slot].isSuspended { wake(slot, into: &events) }
+        changeWorkflow(of: slot) { $0 = values }
+        if wasSuspended, !slots[slot].isSuspended { wake(slot, by: names, into: &events) }
+    }
+
+    /// Replaces a pending step.
+    mutating func store(_ step: JobStep, at offset: Int, of slot: Slot, in values: inout JobWorkflow.Values) {
+        calls.list(values.steps[offset], at: offset, of: slots[slot], in: slot, false)
+        calls.list(step, at: offset, of: slots[slot], in: slot, true)
+        values.settle(step, at: offset)
     }
 
     /// Ends the job's sleeps and waits that are due. Returns their number.
@@ -142,7 +197,7 @@ extension BoardMachine {
             var step = steps[offset]
             return step.settleIfDue(at: now) ? (step, offset) : nil
         }
-        settle(due, of: slot, into: &events)
+        settle(due.sorted { ($0.step.until ?? now, $0.offset) < ($1.step.until ?? now, $1.offset) }, of: slot, into: &events)
         return due.count
     }
 
@@ -162,6 +217,7 @@ extension BoardMachine {
     /// Follows a change of state of a job with a workflow. `old` is nil for a new job, `new` for one that is purged.
     mutating func moveInWorkflow(_ slot: Slot, from old: JobState?, to new: JobState?) {
         let (wasLive, isLive) = (old == .unclaimed || old == .claimed, new == .unclaimed || new == .claimed)
+        ranked.countClaim(of: slots[slot], (new == .claimed ? 1 : 0) - (old == .claimed ? 1 : 0))
         if wasLive != isLive {
             calls.list(child: slots[slot], in: slot, isLive)
             if let due = slots[slot].stepDeadline.map({ timer(.step, $0, of: slot) }) {
@@ -183,34 +239,8 @@ extension JobRecord {
     var isSuspended: Bool { workflow?.values.suspension != nil }
     /// Whether it counts as running although it may be unclaimed.
     var hasWaited: Bool { workflow?.values.hasWaited ?? false }
+    var needsRaces: Bool { workflow?.values.needsRaces ?? false }
+    var cancelledRun: CancelledRun? { workflow?.values.cancelledRun }
     /// A job on a board has a timer for it.
     var stepDeadline: JobTimestamp? { workflow?.values.steps.firstDeadline }
-}
-
-extension JobStep {
-    fileprivate mutating func settleIfDue(at now: JobTimestamp) -> Bool {
-        guard state == .pending, let until, until <= now else { return false }
-        settle(as: kind == .sleep ? .done : .timedOut, at: now)
-        return true
-    }
-}
-
-extension NewStep {
-    fileprivate var kind: JobStep.Kind {
-        switch action {
-        case .value, .error, .unstored: .value
-        case .sleep: .sleep
-        case .signal: .signal
-        case .child: .child
-        }
-    }
-}
-
-extension StepDeadline {
-    fileprivate func moment(at now: JobTimestamp) -> JobTimestamp {
-        switch self {
-        case .after(let milliseconds): now.adding(milliseconds: Int64(clamping: milliseconds))
-        case .at(let time): time
-        }
-    }
 }

@@ -11,13 +11,29 @@ extension BoardMachine {
         case .restore(let board, _, let reset, _):
             try check(board: board)
             if case .fromStep(let name) = reset { try check(name, "a step's name") }
+        case .continueWith(let claim, let details, let unread):
+            try check(claim)
+            try check(json: details, "the details")
+            try check(stepNames: unread, "unread")
+        case .windUp(let claim, let steps, let hasEnded):
+            try Self.demand(!steps.isEmpty || hasEnded, "give at least one step, or say that the run has ended")
+            try Self.demand(steps.allSatisfy { $0.kind == .value }, "a cancelled run can only record results and errors")
+            if steps.isEmpty { try check(claim) } else { try check(StepRequest(claim, steps: steps)) }
         }
+    }
+
+    private func check(stepNames names: [String], _ what: String) throws(JobboardError) {
+        try Self.demand(names.count <= limits.stepsAtOnce, "\(what) can name at most \(limits.stepsAtOnce) steps")
+        for name in names { try check(name, "a step's name") }
     }
 
     private func check(_ want: StepRequest) throws(JobboardError) {
         try check(want.claim)
         if let board = want.childBoard { try check(board: board) }
-        try Self.demand(!want.steps.isEmpty || want.wait != nil, "give at least one step")
+        try Self.demand(!want.steps.isEmpty || want.wait != nil || !want.unhandled.isEmpty, "give at least one step")
+        let areWaits = !want.isRace || !want.steps.isEmpty && want.steps.allSatisfy { $0.kind != .value }
+        try Self.demand(areWaits, "first needs at least one step, and takes only sleeps, signals and children")
+        try check(stepNames: want.unhandled, "unhandled")
         try Self.demand(want.steps.count <= limits.stepsAtOnce, "one request can record at most \(limits.stepsAtOnce) steps")
         var names: Set<[UInt8]> = []
         for step in want.steps {

@@ -19,6 +19,8 @@ struct CallIndex: Sendable {
     private var pending = SortedPages<Edge>()
     /// From a complete child to the steps that refer to its result.
     private var references = SortedPages<Edge>()
+    /// From a child to the steps that a restore may call it by again.
+    private var retries = SortedPages<Edge>()
     /// From a caller to its children on boards that are not detached.
     private var children = SortedPages<Edge>()
 
@@ -30,18 +32,23 @@ struct CallIndex: Sendable {
         Self.first(of: child, after: caller - 1, in: pending).flatMap { $0.to == caller ? $0 : nil }
     }
 
-    func isReferenced(_ child: UInt64) -> Bool { !references.isEmpty && Self.first(of: child, after: 0, in: references) != nil }
-
     /// One of the callers whose steps refer to a child's result.
-    func referrer(to child: UInt64) -> Slot? { Self.first(of: child, after: 0, in: references)?.slot }
+    func referrer(to child: UInt64) -> Slot? { references.isEmpty ? nil : Self.first(of: child, after: 0, in: references)?.slot }
+
+    /// One of the callers that have not got a child's result, and may ask for it again.
+    func retrier(of child: UInt64) -> Slot? { retries.isEmpty ? nil : Self.first(of: child, after: 0, in: retries)?.slot }
 
     func child(of caller: UInt64, after position: UInt64) -> Edge? { Self.first(of: caller, after: position, in: children) }
 
     /// Adds the edge of a job's step, or removes it. Most steps have none.
     mutating func list(_ step: JobStep, at offset: Int, of job: JobRecord, in slot: Slot, _ isListed: Bool) {
-        guard let child = step.child, step.state == .pending || step.isReferenced else { return }
+        guard let child = step.child, step.state != .done || step.isReferenced else { return }
         let edge = Edge(from: child.position, to: job.position, step: offset, slot: slot)
-        if step.isReferenced { Self.set(edge, isListed, in: &references) } else { Self.set(edge, isListed, in: &pending) }
+        switch step.state {
+        case .pending: Self.set(edge, isListed, in: &pending)
+        case .done: Self.set(edge, isListed, in: &references)
+        default: Self.set(edge, isListed, in: &retries)
+        }
     }
 
     /// Adds the edge to a job from its caller, or removes it.
@@ -52,6 +59,7 @@ struct CallIndex: Sendable {
 
     func isEqual(to other: CallIndex) -> Bool {
         pending.all == other.pending.all && references.all == other.references.all && children.all == other.children.all
+            && retries.all == other.retries.all
     }
 
     private static func set(_ edge: Edge, _ isListed: Bool, in edges: inout SortedPages<Edge>) {

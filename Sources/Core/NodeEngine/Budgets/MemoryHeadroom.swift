@@ -102,6 +102,27 @@ struct MemoryHeadroom: Sendable {
         return total(overdrawing: true) >= Self.part(limit, 875)
     }
 
+    /// The limit, if this growth would take the state beyond a part of it.
+    func limit(ifExceeding thousandths: UInt64, by growth: UInt64, hasHeavyPins: Bool) -> UInt64? {
+        limit.flatMap { total(overdrawing: !hasHeavyPins) + growth > Self.part($0, thousandths) ? $0 : nil }
+    }
+
+    /// False as long as `leastRank` is certainly 0.
+    var isTight: Bool { limit.map { used >= $0 / 100 * 45 } ?? false }
+
+    /// Whether workflows of this size are enough to be blamed for a shortage.
+    func areHeavy(workflows bytes: Int) -> Bool { limit.map { UInt64(bytes) >= max(1, $0 / 100) } ?? false }
+
+    /// The least rank of the jobs that claims get on a board whose begun workflows have this size.
+    /// - Parameter awaited: how many children are ready, and how many are claimed.
+    func leastRank(besideWorkflowsOf bytes: Int, awaited: (ready: Int, claimed: Int)) -> UInt8 {
+        guard let limit, areHeavy(workflows: bytes) else { return 0 }
+        let used = used - min(used, overdraft)
+        if used >= Self.part(limit, 930) { return used >= Self.part(limit, 950) && awaited.claimed > 0 ? 2 : 1 }
+        // While their children queue for workers, more workflows would only wait. Those that have begun keep room to double.
+        return awaited.claimed > 0 && awaited.ready >= 16 && used + UInt64(bytes) >= Self.part(limit, 950) ? 1 : 0
+    }
+
     /// Counts the growth of a command that is accepted whatever the limit.
     mutating func reserve(_ growth: UInt64) { inFlight += growth }
 

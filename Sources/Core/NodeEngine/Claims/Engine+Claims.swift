@@ -43,7 +43,8 @@ extension Engine {
             takeWrite(write)
             for copy in copies { takeWrite(copy) }
         case .parkAgain(let copies):
-            park(write, overtaken: false)
+            // The hold may have ended meanwhile.
+            if want.leastRank > 0 { takeWrite(write) } else { park(write, overtaken: false) }
             for copy in copies { takeWrite(copy) }
         case .answer(let copies):
             if gotNothing { remember(.claimed([]), of: write.call) }

@@ -66,6 +66,7 @@ struct ParkedClaims: Sendable {
     private var nextTicket: UInt64 = 1
     /// The approximate size in memory.
     private(set) var byteCount = 0
+    var holds = BoardHolds()
 
     var isEmpty: Bool { claims.isEmpty }
     var count: Int { claims.count }
@@ -165,7 +166,9 @@ struct ParkedClaims: Sendable {
     mutating func nextServable(on board: String, in machine: BoardMachine, _ left: inout Int) -> Write? {
         while left > 0, let slot = boards[board]?.openings.first {
             left -= 1
-            if let job = machine.readyJob(slot), job.board == board, let ticket = firstClaim(fitting: job) {
+            if let job = machine.readyJob(slot), job.board == board, let ticket = firstClaim(fitting: job),
+                holds.leastRanks[board] == nil || request(ticket).map(machine.mayClaim) == true
+            {
                 boards[board]!.isServingOpening = true
                 return remove(ticket)
             }
@@ -173,7 +176,7 @@ struct ParkedClaims: Sendable {
         }
         while left > 0, let ticket = boards[board]?.nextOvertaken() {
             left -= 1
-            guard case .claimNext(let want)? = claims[ticket]?.call.command else { continue }
+            guard let want = request(ticket) else { continue }
             left = max(0, left - want.namesEffort / 16)
             guard machine.mayClaim(want) else { continue }
             boards[board]!.isServingOpening = false
@@ -187,6 +190,12 @@ struct ParkedClaims: Sendable {
         guard boards[board]?.isServingOpening == true else { return }
         offers[client] = boards[board]!.openings.removeFirst()
         boards[board]!.isServingOpening = false
+    }
+
+    /// What a claim would ask for if it were admitted now.
+    private func request(_ ticket: UInt64) -> ClaimNext? {
+        guard case .claimNext(let want)? = claims[ticket]?.call.command else { return nil }
+        return holds.applied(to: want)
     }
 
     private func firstClaim(fitting job: ReadyJob) -> UInt64? {
@@ -300,7 +309,8 @@ struct ParkedClaims: Sendable {
             inGroups -= want.queues.count
             if write.call.key != nil { withKey -= 1 }
             guard claims.count <= 1000, boards[want.board]?.isMarked == false, !mayWait(want.board) else { return }
-            invariant(!machine.hasClaimable(want), "a job is ready on \(want.board), and a claim that it fits waits for it")
+            let waitsInVain = machine.hasClaimable(holds.applied(to: want))
+            invariant(!waitsInVain, "a job is ready on \(want.board), and a claim that it fits waits for it")
         }
         invariant(inGroups == 0, "the groups differ from the claims that are parked")
         invariant(withKey == 0, "the parked claims with a key differ from their index")
@@ -324,8 +334,6 @@ extension [ParkedClaims.Group] {
 }
 
 extension ClaimNext {
-    /// The names under which it is parked.
-    fileprivate var queues: [String?] { names.isEmpty ? [name] : names }
 
     /// One bit for each priority that the claim accepts.
     fileprivate var prioritySet: UInt8 {

@@ -8,6 +8,7 @@ extension Engine {
             return .failed(BoardMachine.noJob(id, on: board))
         }
         if let reason = pinnedResultsReason(for: job) { explanation.reasons.append(reason) }
+        if let reason = holdReason(for: job) { explanation.reasons.append(reason) }
         explanation.add(waitingClaims: leader.claims.parked.count(on: board, fitting: job))
         return .explanation(explanation)
     }
@@ -15,6 +16,9 @@ extension Engine {
     func explain(_ want: ClaimNext) -> Response {
         if let refusal = state.machine.validate(.claimNext(want)) { return .failed(refusal) }
         var explanation = state.machine.explain(want)
+        if let job = explanation.job, let reason = holdReason(for: job) {
+            (explanation.job, explanation.reasons) = (nil, [reason])
+        }
         explanation.waitingClaims = leader.claims.parked.count(on: want.board)
         return .claimExplanation(explanation)
     }

@@ -14,8 +14,8 @@ extension Engine {
         }
         if refusesForQueueLimit(write, bodyBytes: bodyBytes, waited: false) { return }
         // An exchange is logged with its refused operations, and an older follower couldn't decode these.
-        if state.machine.format < .five, write.call.command.operations.contains(where: \.claimsNames) {
-            write.call.command.changeOperations { if $0.claimsNames { $0 = .refusing(.namesNeedFormatFive) } }
+        if state.machine.format < .five, write.call.command.operations.contains(where: { $0.refusalBeforeFormatFive != nil }) {
+            write.call.command.changeOperations { if let error = $0.refusalBeforeFormatFive { $0 = .refusing(error) } }
         }
         if haveDependencies, !state.machine.wasAnswered(write.call) {
             write.call.command.changeOperations { operation in
@@ -66,7 +66,8 @@ extension Engine {
             return BoardMachine.buildingNameIndex(of: want.board)
         }
         let waitsForArchive = archive.holdsBackWrites && operation.feedsArchive
-        guard let refusal = waitsForArchive ? Self.archiveIsBehind : reserveRoom(for: facts, growth: growth) else { return nil }
+        let refusal = waitsForArchive ? Self.archiveIsBehind : reserveRoom(for: operation, facts, growth: growth)
+        guard let refusal else { return nil }
         // Alone, an operation without an effect would have been answered before these limits applied.
         switch prospect {
         case .none(.refused(let error)) where isStateKnown: return countRefusal(error, of: SessionCommand(operation: operation))

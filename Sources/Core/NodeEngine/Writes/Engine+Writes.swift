@@ -17,6 +17,7 @@ extension Engine {
             return takeRead(.settled(.refused(refusal)), write.client)
         }
         if let key = write.call.key, key.isAutomatic, state.machine.format < .five { write.call.key = key.unmarked }
+        holdBackNewWork(for: &write.call.command)
         if case .claimNext(let want) = write.call.command, admitClaim(write, want, waited: waited) { return }
         if write.call.command.isExchange { return takeExchange(write) }
         let facts = write.call.command.facts
@@ -35,13 +36,15 @@ extension Engine {
             return answerNoOp(write, .refused(refusal))
         }
         let growth = UInt64(facts.growth)
-        if let refusal = reserveRoom(for: facts, growth: growth) { return answerNoOp(write, .refused(refusal)) }
+        if let refusal = reserveRoom(for: write.call.command, facts, growth: growth) {
+            return answerNoOp(write, .refused(refusal))
+        }
         queue(write, growth: growth)
     }
 
     /// Why disks or memory can't take the command. If they can, its growth counts as in flight.
     @inline(__always)
-    mutating func reserveRoom(for facts: CommandFacts, growth: UInt64) -> JobboardError? {
+    mutating func reserveRoom(for command: Command, _ facts: CommandFacts, growth: UInt64) -> JobboardError? {
         // During a leadership transfer the write waits for the next leader's decision. The rare condition is tested first,
         // since the replica's computed properties copy the replica.
         if headroom.disk.isShort, !replica.isTransferringLeadership,
@@ -49,7 +52,9 @@ extension Engine {
         {
             return refusal
         }
-        guard headroom.memory.hasRoomForAnyPost(of: growth) else { return reserveScarceMemory(for: facts, growth: growth) }
+        guard headroom.memory.hasRoomForAnyPost(of: growth) else {
+            return refusalToSpareReserve(command, growth: growth) ?? reserveScarceMemory(for: facts, growth: growth)
+        }
         headroom.memory.reserve(growth)
         return nil
     }
@@ -69,8 +74,9 @@ extension Engine {
     private mutating func identify(_ write: inout Write) -> JobboardError? {
         write.isIdentified = true
         hashTokens(in: &write.call.command)
-        // Nodes of 0.3.0 can't read the flag.
-        if state.machine.format < .four, write.call.command.seesSteps { write.call.command.seesSteps = false }
+        // Older nodes can't read these flags.
+        if state.machine.format < .five { write.call.command = write.call.command.withoutHints }
+        if state.machine.format < .four, write.call.command.sight > .checkpoint { write.call.command.sight = .checkpoint }
         if let key = write.callerSession { return identify(&write.call, inCallerSession: key) }
         if case .openSession(let key, _) = write.call.command {
             guard write.resumes, state.machine.session(with: key) == nil else { return nil }

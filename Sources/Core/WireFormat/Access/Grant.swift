@@ -91,6 +91,9 @@ package struct Grant: Sendable, Equatable {
             let own = Set(boards)
             page.entities.removeAll { !($0.content.board.map(own.contains) ?? false) }
             return .entities(page)
+        case .explanation(var explanation):
+            explanation.reasons.removeAll { !($0.board.map(boards.contains) ?? true) }
+            return .explanation(explanation)
         default: return response
         }
     }

@@ -12,6 +12,7 @@ extension JobEvent: JSONObject {
         .key("owner", as: Schemas.name) { $0.owner },
         .key("fence") { $0.fence },
         .key("failure") { $0.failure },
+        .ifSet("step", "The steps that were recorded, waited for or settled.") { $0.step },
         .ifSet("in", "For a pause or resume: whether it affects posts.") { $0.flow?.contains(.posts) },
         .ifSet("out", "For a pause or resume: whether it affects claims.") { $0.flow?.contains(.claims) },
         .ifSet("bulk", "The bulk operation that caused the event, or that started or ended.") { $0.bulk },

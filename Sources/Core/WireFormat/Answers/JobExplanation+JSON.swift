@@ -8,6 +8,8 @@ extension JobExplanation: JSONObject {
         .key("ahead_is_exact", "If false, ahead is a lower bound.") { $0.isAheadExact },
         .key("waiting_claims", "The number of waiting claims that match the job.") { $0.waitingClaims },
         .key("last_claim", "When a job on the board was last claimed.") { $0.lastClaim },
+        .ifSet("restore_warnings", "What to know before restoring the job with its steps.") { $0.restoreWarnings.unlessEmpty },
+        .ifSet("purge_warnings", "What to know before purging it.") { $0.purgeWarnings.unlessEmpty },
     ])
 }
 
@@ -34,5 +36,7 @@ extension WaitReason: JSONObject {
         .ifSet("jobs", "The number of jobs on the board that this applies to.") { $0.jobs },
         .ifSet("waits_for", as: dependencies, "Jobs that must end or start first.") { $0.waitsFor.unlessEmpty },
         .ifSet("since", "When the job was suspended.") { $0.since },
+        .ifSet("board", as: Schemas.board, "The board of the failing descendant.") { $0.board },
+        .ifSet("name", as: Schemas.name, "Its name.") { $0.name },
     ]).named("WaitReason")
 }

@@ -16,7 +16,24 @@ extension JobStep: JSONObject {
         .ifSet("referenced", "True if the child's result is not in value. The job's steps route has it.") {
             $0.isReferenced ? true : nil
         },
+        .ifSet("order", "Its place in the order in which the steps were settled.") { $0.order == 0 ? nil : Int($0.order) },
+        .ifSet("digest", as: Schemas.stepDigest, "As it was recorded.") {
+            $0.digest == 0 ? nil : Schemas.text(ofDigest: $0.digest)
+        },
+        .ifSet("race", "The same for all steps that were recorded together with first.") { $0.race == 0 ? nil : Int($0.race) },
+        .ifSet("unhandled", "True if the job is known not to have handled its error.") { $0.isUnhandled ? true : nil },
     ]).named("Step")
+}
+
+extension Schemas {
+    package static let stepDigest = Schema.pattern("^[0-9a-f]{16}$", example: "9f86d081884c7d65") { text in
+        UInt64(text, radix: 16).map { Schemas.text(ofDigest: $0) == text } ?? false
+    }
+
+    fileprivate static func text(ofDigest digest: UInt64) -> String {
+        let digits = String(digest, radix: 16)
+        return String(repeating: "0", count: 16 - digits.count) + digits
+    }
 }
 
 extension JobLink: JSONObject {

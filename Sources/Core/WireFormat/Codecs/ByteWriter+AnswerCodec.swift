@@ -40,7 +40,7 @@ extension ByteWriter {
 
     package mutating func event(_ event: JobEvent) {
         varint(
-            flag(event.owner != nil, 0) | flag(event.fence != nil, 1) | flag(event.failure != nil, 2)
+            flag(event.owner != nil, 0) | flag(event.fence != nil, 1) | flag(event.text != nil, 2)
                 | flag(event.job == nil, 3) | flag(event.name == nil, 4) | flag(event.flow != nil, 5)
                 | flag(event.previous != nil, 6) | flag(event.bulk != nil, 7))
         u8(event.kind.rawValue)
@@ -51,7 +51,7 @@ extension ByteWriter {
         if let name = event.name { string(name) }
         if let owner = event.owner { string(owner) }
         if let fence = event.fence { varint(fence) }
-        if let failure = event.failure { string(failure) }
+        if let text = event.text { string(text) }
         if let flow = event.flow { u8(flow.rawValue) }
         if let previous = event.previous { varint(previous) }
         if let bulk = event.bulk { varint(bulk) }

@@ -4,12 +4,18 @@ import BoardRules
 
 extension ByteWriter {
     mutating func explanation(_ explanation: JobExplanation) {
+        let hasWarnings = !explanation.restoreWarnings.isEmpty || !explanation.purgeWarnings.isEmpty
         varint(
-            flag(explanation.ahead != nil, 0) | flag(explanation.isAheadExact, 1) | flag(explanation.lastClaim != nil, 2))
+            flag(explanation.ahead != nil, 0) | flag(explanation.isAheadExact, 1) | flag(explanation.lastClaim != nil, 2)
+                | flag(hasWarnings, 3))
         varint(UInt64(explanation.waitingClaims))
         if let ahead = explanation.ahead { varint(UInt64(ahead)) }
         if let time = explanation.lastClaim { timestamp(time) }
         reasons(explanation.reasons)
+        for warnings in [explanation.restoreWarnings, explanation.purgeWarnings] where hasWarnings {
+            varint(UInt64(warnings.count))
+            for warning in warnings { string(warning) }
+        }
     }
 
     mutating func explanation(_ explanation: ClaimExplanation) {
@@ -27,7 +33,8 @@ extension ByteWriter {
             varint(
                 flag(reason.until != nil, 0) | flag(reason.failures != nil, 1) | flag(reason.owner != nil, 2)
                     | flag(reason.fence != nil, 3) | flag(reason.text != nil, 4) | flag(reason.jobs != nil, 5)
-                    | flag(reason.session != nil, 6) | flag(!reason.waitsFor.isEmpty, 7) | flag(reason.since != nil, 8))
+                    | flag(reason.session != nil, 6) | flag(!reason.waitsFor.isEmpty, 7) | flag(reason.since != nil, 8)
+                    | flag(reason.board != nil, 9) | flag(reason.name != nil, 10))
             string(reason.kind.rawValue)
             if let until = reason.until { timestamp(until) }
             if let failures = reason.failures { varint(UInt64(failures)) }
@@ -38,6 +45,7 @@ extension ByteWriter {
             if let session = reason.session { varint(session) }
             if !reason.waitsFor.isEmpty { jobIDs(reason.waitsFor) }
             if let since = reason.since { timestamp(since) }
+            for case let text? in [reason.board, reason.name] { string(text) }
             endFrame(item)
         }
     }
@@ -45,12 +53,21 @@ extension ByteWriter {
 
 extension ByteReader {
     mutating func jobExplanation() throws(WireError) -> JobExplanation {
-        let flags = try flags(known: 0b111)
+        let flags = try flags(known: 0b1111)
         var explanation = JobExplanation(reasons: [], isAheadExact: flags.has(1), waitingClaims: try number())
         if flags.has(0) { explanation.ahead = try number() }
         if flags.has(2) { explanation.lastClaim = try timestamp() }
         explanation.reasons = try reasons()
+        guard flags.has(3) else { return explanation }
+        (explanation.restoreWarnings, explanation.purgeWarnings) = (try warnings(), try warnings())
+        guard !(explanation.restoreWarnings + explanation.purgeWarnings).isEmpty else {
+            throw WireError("a field for no warnings")
+        }
         return explanation
+    }
+
+    private mutating func warnings() throws(WireError) -> [String] {
+        try (0..<count(minimumSize: 1, maximum: AnswerBounds.reasons)).map { _ throws(WireError) in try string() }
     }
 
     mutating func claimExplanation() throws(WireError) -> ClaimExplanation {
@@ -70,7 +87,7 @@ extension ByteReader {
         var reasons: [WaitReason] = []
         for _ in 0..<count {
             var item = try item()
-            let flags = try item.flags(known: 0b1_1111_1111)
+            let flags = try item.flags(known: 0b111_1111_1111)
             var reason = WaitReason(WaitReason.Kind(rawValue: try item.string()))
             if flags.has(0) { reason.until = try item.timestamp() }
             if flags.has(1) { reason.failures = try item.number() }
@@ -81,6 +98,8 @@ extension ByteReader {
             if flags.has(6) { reason.session = try item.varint() }
             if flags.has(7) { reason.waitsFor = try item.jobIDs() }
             if flags.has(8) { reason.since = try item.timestamp() }
+            if flags.has(9) { reason.board = try item.string() }
+            if flags.has(10) { reason.name = try item.string() }
             try item.finish()
             reasons.append(reason)
         }

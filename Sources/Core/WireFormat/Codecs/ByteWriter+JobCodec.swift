@@ -36,6 +36,7 @@ extension ByteWriter {
             | flag(job.leaseMilliseconds != nil, 5) | flag(job.failureLimit != nil, 6) | flag(job.lostClaimLimit != nil, 7)
             | flag(!job.tags.isEmpty, 8) | flag(job.traceparent != nil, 9) | flag(job.keyUntil != .ended, 10)
             | flag(job.keyMilliseconds != nil, 11) | flag(job.onConflict != .same, 12) | flag(job.extras != nil, 13)
+            | flag(job.isFailureLimitDefault, 14)
     }
 
     private mutating func postOptions(_ job: PostOptions.Values) {
@@ -129,6 +130,7 @@ extension ByteWriter {
         let flags =
             flag(job.owner != nil, 0) | flag(job.fence != nil, 1) | flag(job.leaseUntil != nil, 2) | flag(job.isPartial, 11)
             | flag(job.session != nil, Self.sessionFlag) | flag(job.isGone, 21) | flag(job.mayBeOutdated, 23)
+            | flag(job.ownerSeesRaces, 25)
         guard let rare = job.rare?.values else { return flags }
         return flags | flag(rare.book != nil, 3) | flag(rare.key != nil, 4) | flag(rare.notBefore != nil, 5)
             | flag(rare.expiresOn != nil, 6) | flag(rare.leaseMilliseconds != nil, 7) | flag(rare.maxFailures != nil, 8)
@@ -136,6 +138,7 @@ extension ByteWriter {
             | flag(rare.lostClaims > 0, 12) | flag(rare.maxLostClaims != nil, 13) | flag(!rare.tags.isEmpty, 14)
             | flag(rare.progress != nil, 15) | flag(rare.lastProgress != nil, 16) | flag(rare.traceparent != nil, 17)
             | flag(rare.keyEnd != nil, 18) | flag(rare.followUps != nil, 19) | flag(rare.extras != nil, 22)
+            | flag(rare.isMaxFailuresDefault, 24)
     }
 
     /// A job in an answer. It follows its length, so that a reader can skip what a newer node adds at the end.
@@ -171,7 +174,7 @@ extension ByteReader {
     static let smallestJob = 31
 
     /// The flags of a job's rare fields.
-    private static let rareFlags: UInt64 = 0x4f_f7f8
+    private static let rareFlags: UInt64 = 0x14f_f7f8
 
     package mutating func jobID() throws(WireError) -> JobID {
         let (high, low) = try pair()
@@ -197,7 +200,7 @@ extension ByteReader {
 
     /// `mayHaveHook`: false within a hook, which bounds the recursion.
     mutating func newJob(mayHaveHook: Bool = true) throws(WireError) -> NewJob {
-        let flags = try flags(known: 0x3fff)
+        let flags = try flags(known: 0x7fff)
         let priority = try priority()
         var job = NewJob(id: try jobID(), name: try name(), details: try byteString(), priority: priority)
         if flags != 0 { job.options = try postOptions(flags, mayHaveHook: mayHaveHook) }
@@ -226,6 +229,7 @@ extension ByteReader {
             guard job.onConflict != .same else { throw WireError("a field for the usual conflict of keys") }
         }
         if flags.has(13) { job.extras = try jobExtras(isPosted: true, mayHaveHook: mayHaveHook) }
+        job.isFailureLimitDefault = flags.has(14)
         return PostOptions(job)
     }
 
@@ -247,7 +251,7 @@ extension ByteReader {
 
     /// `known`: the board, if the bytes don't contain it.
     package mutating func job(on known: String? = nil) throws(WireError) -> Job {
-        let flags = try flags(known: 0x7f_ffff)
+        let flags = try flags(known: 0x37f_ffff)
         let state: JobState = try tag("job state")
         let priority = try priority()
         let id = try jobID()
@@ -272,6 +276,7 @@ extension ByteReader {
         // Bit 23 is not among the known ones, so that only answers can have it.
         (job.isPartial, job.isGone, job.mayBeOutdated) = (flags.has(11), flags.has(21), flags.has(23))
         guard job.isPartial || !job.isGone else { throw WireError("a whole job that is gone") }
+        job.ownerSeesRaces = flags.has(25)
         if let session { job.claimEnd = .session(session) }
         return job
     }
@@ -300,6 +305,7 @@ extension ByteReader {
         if flags.has(17) { values.traceparent = try string() }
         if flags.has(18) { values.keyEnd = try keyEnd() }
         if flags.has(19) { values.followUps = FollowUps(jobs: try jobIDs(), content: try varint()) }
+        values.isMaxFailuresDefault = flags.has(24)
         if flags.has(22) { values.extras = try jobExtras(isPosted: false) }
         // A newer node's extras may consist only of parts that are skipped.
         return flags & Self.rareFlags == 1 << 22 && values.extras == nil ? nil : RareFields(values)

@@ -8,7 +8,9 @@ extension ByteWriter {
         varint(
             flag(values.hook != nil, 0) | flag(values.hookJob != nil, 1) | flag(!values.steps.isEmpty, 2)
                 | flag(!values.inbox.isEmpty, 3) | flag(values.suspension != nil, 4) | flag(values.caller != nil, 5)
-                | flag(values.hasWaited, 6) | flag(values.omitted > 0, 7))
+                | flag(values.hasWaited, 6) | flag(values.omitted > 0, 7) | flag(values.rank > 0, 8)
+                | flag(values.needsRaces, 9) | flag(values.overcome != Setbacks(), 10) | flag(values.cancelledRun != nil, 11)
+                | flag(values.lostSignals > 0, 12) | flag(values.undone != nil, 13))
         if let hook = values.hook { newJob(hook) }
         if let id = values.hookJob { jobID(id) }
         if !values.steps.isEmpty { varint(UInt64(values.steps.count)) }
@@ -26,14 +28,42 @@ extension ByteWriter {
             u8(caller.lead)
         }
         if values.omitted > 0 { varint(UInt64(values.omitted)) }
+        // What format 5 adds comes last, also to steps, so that older clients can skip it.
+        for value in values.steps { rest(of: value) }
+        if values.rank > 0 { u8(values.rank) }
+        if values.overcome != Setbacks() {
+            for count in [values.overcome.failures, values.overcome.lostClaims] { varint(UInt64(count)) }
+        }
+        if let run = values.cancelledRun { cancelledRun(run) }
+        if values.lostSignals > 0 { varint(UInt64(values.lostSignals)) }
+        guard let undone = values.undone else { return }
+        varint(UInt64(undone.count))
+        for value in undone { step(value) }
+        for value in undone { rest(of: value) }
+    }
+
+    private mutating func cancelledRun(_ run: CancelledRun) {
+        varint(flag(run.hookJob != nil, 0) | flag(run.holdsRestore, 1) | flag(run.isReset, 2))
+        string(run.owner)
+        varint(run.fence)
+        timestamp(run.until)
+        if let id = run.hookJob { jobID(id) }
+    }
+
+    private mutating func rest(of step: JobStep) {
+        if step.order != 0 { varint(UInt64(step.order)) }
+        if step.digest != 0 { u64(step.digest) }
+        if step.race != 0 { u16(step.race) }
     }
 
     private mutating func step(_ step: JobStep) {
         varint(
             flag(step.endedOn != nil, 0) | flag(step.until != nil, 1) | flag(step.signal != nil, 2) | flag(step.child != nil, 3)
-                | flag(step.isReferenced, 4))
+                | flag(step.isReferenced, 4) | flag(step.state == .withdrawn, 5) | flag(step.isUnhandled, 6)
+                | flag(step.order != 0, 7) | flag(step.digest != 0, 8) | flag(step.race != 0, 9))
         u8(step.kind.rawValue)
-        u8(step.state.rawValue)
+        // Older clients refuse a state that they don't know.
+        u8((step.state == .withdrawn ? .timedOut : step.state).rawValue)
         string(step.name)
         byteString(step.value)
         for case let time? in [step.startedOn, step.endedOn, step.until] { timestamp(time) }
@@ -60,13 +90,11 @@ extension ByteWriter {
 extension ByteReader {
     /// `isPosted`: it belongs to a post, which can only have a hook.
     mutating func workflow(isPosted: Bool) throws(WireError) -> JobWorkflow? {
-        let flags = try flags(known: isPosted ? 0b11 : 0b1111_1111)
+        let flags = try flags(known: isPosted ? 0b11 : 0b11_1111_1111_1111)
         var values = JobWorkflow.Values()
         if flags.has(0) { values.hook = try newJob(mayHaveHook: false) }
         if flags.has(1) { values.hookJob = try jobID() }
-        for _ in 0..<(flags.has(2) ? try count(minimumSize: 6, maximum: AnswerBounds.steps) : 0) {
-            values.steps.append(try step())
-        }
+        let begun = flags.has(2) ? try steps() : []
         for _ in 0..<(flags.has(3) ? try count(minimumSize: 3, maximum: AnswerBounds.steps) : 0) {
             values.inbox.append(JobSignal(try name(), value: try byteString(), sentOn: try timestamp()))
         }
@@ -74,6 +102,8 @@ extension ByteReader {
         if flags.has(5) { values.caller = JobCaller(try link(), isDetached: try bool(), lead: try u8()) }
         values.hasWaited = flags.has(6)
         if flags.has(7) { values.omitted = try number() }
+        values.steps = StepList(try completed(begun))
+        try fieldsOfFormatFive(flags, &values)
         guard flags != 0, flags.has(2) != values.steps.isEmpty, flags.has(3) != values.inbox.isEmpty,
             flags.has(7) == (values.omitted > 0)
         else {
@@ -82,13 +112,56 @@ extension ByteReader {
         return JobWorkflow(values)
     }
 
-    private mutating func step() throws(WireError) -> JobStep {
-        let flags = try flags(known: 0b1_1111)
+    private mutating func fieldsOfFormatFive(_ flags: UInt64, _ values: inout JobWorkflow.Values) throws(WireError) {
+        if flags.has(8) { values.rank = try u8() }
+        values.needsRaces = flags.has(9)
+        if flags.has(10) { values.overcome = Setbacks(failures: try varint32(), lostClaims: try varint32()) }
+        if flags.has(11) { values.cancelledRun = try cancelledRun() }
+        if flags.has(12) { values.lostSignals = try varint32() }
+        if flags.has(13) { values.undone = try completed(steps()) }
+        guard flags.has(8) == (values.rank > 0), flags.has(10) == (values.overcome != Setbacks()),
+            flags.has(12) == (values.lostSignals > 0)
+        else { throw WireError("a field for no rank, no failures or no lost signals") }
+    }
+
+    private mutating func cancelledRun() throws(WireError) -> CancelledRun {
+        let flags = try flags(known: 0b111)
+        var run = CancelledRun(owner: try name(), fence: try varint(), until: try timestamp())
+        (run.hookJob, run.holdsRestore, run.isReset) = (try flags.has(0) ? jobID() : nil, flags.has(1), flags.has(2))
+        return run
+    }
+
+    /// With their flags, which say what `completed` must read.
+    private mutating func steps() throws(WireError) -> [(step: JobStep, flags: UInt64)] {
+        var steps: [(step: JobStep, flags: UInt64)] = []
+        for _ in 0..<(try count(minimumSize: 6, maximum: AnswerBounds.steps)) {
+            let flags = try flags(known: 0b11_1111_1111)
+            steps.append((try step(flags), flags))
+        }
+        return steps
+    }
+
+    private mutating func completed(_ steps: [(step: JobStep, flags: UInt64)]) throws(WireError) -> [JobStep] {
+        try steps.map { step, flags throws(WireError) in
+            var step = step
+            if flags.has(7) { step.order = try varint32() }
+            if flags.has(8) { step.digest = try u64() }
+            if flags.has(9) { step.race = try u16() }
+            guard flags.has(7) == (step.order != 0), flags.has(8) == (step.digest != 0), flags.has(9) == (step.race != 0) else {
+                throw WireError("a field for no order, no digest or no race")
+            }
+            return step
+        }
+    }
+
+    private mutating func step(_ flags: UInt64) throws(WireError) -> JobStep {
         guard !flags.has(2) || !flags.has(3) else { throw WireError("a step with a signal and a child") }
         let (kind, state): (JobStep.Kind, JobStep.State) = (try tag("kind of step"), try tag("state of a step"))
         let (name, value) = (try name(), try byteString())
         var step = JobStep(name, kind, startedOn: try timestamp())
-        (step.state, step.value, step.isReferenced) = (state, value, flags.has(4))
+        guard flags.has(5) ? state == .timedOut : state != .withdrawn else { throw WireError("a step with two states") }
+        (step.state, step.value) = (flags.has(5) ? .withdrawn : state, value)
+        (step.isReferenced, step.isUnhandled) = (flags.has(4), flags.has(6))
         if flags.has(0) { step.endedOn = try timestamp() }
         if flags.has(1) { step.until = try timestamp() }
         guard flags.has(0) == (step.endedOn != nil), flags.has(1) == (step.until != nil) else {
@@ -100,7 +173,8 @@ extension ByteReader {
     }
 
     private mutating func suspension() throws(WireError) -> JobSuspension {
-        var suspension = JobSuspension(since: try timestamp(), step: try step(), count: try number(), needsAll: try bool())
+        let (since, first) = (try timestamp(), try step(flags(known: 0b1_1111)))
+        var suspension = JobSuspension(since: since, step: first, count: try number(), needsAll: try bool())
         for _ in 0..<(try count(minimumSize: 1, maximum: AnswerBounds.steps)) { suspension.awaited.append(try number()) }
         return suspension
     }

@@ -59,7 +59,7 @@ extension CommandCodec {
 extension CommandCodec.Tag {
     fileprivate var isOperation: Bool {
         switch self {
-        case .post, .claim, .claimNext, .extend, .abandon, .consume, .trash, .record, .signal: true
+        case .post, .claim, .claimNext, .extend, .abandon, .consume, .trash, .record, .signal, .continueWith: true
         default: false
         }
     }

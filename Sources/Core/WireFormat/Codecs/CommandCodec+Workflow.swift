@@ -16,20 +16,31 @@ extension CommandCodec {
         case .record: .record
         case .signal: .signal
         case .restore: .restoreSteps
+        case .continueWith: .continueWith
+        case .windUp: .windUp
         }
     }
 
     static func append(_ command: WorkflowCommand, to writer: inout ByteWriter) {
         switch command {
         case .record(let want):
-            let flags = flag(want.childBoard != nil, 1) | flag(want.wait != nil, 2) | flag(want.wait?.needsAll == true, 3)
+            let hasDigests = want.steps.contains { $0.digest != 0 }
+            let flags =
+                flag(want.childBoard != nil, 1) | flag(want.wait != nil, 2) | flag(want.wait?.needsAll == true, 3)
+                | flag(want.isRace, 4) | flag(hasDigests, 5) | flag(!want.unhandled.isEmpty, 6)
             append(want.claim, flags, to: &writer)
             if let board = want.childBoard { writer.string(board) }
-            writer.varint(UInt64(want.steps.count))
-            for step in want.steps { append(step, to: &writer) }
-            guard let wait = want.wait else { return }
-            writer.varint(UInt64(wait.names.count))
-            for name in wait.names { writer.string(name) }
+            append(want.steps, to: &writer)
+            if let wait = want.wait { append(names: wait.names, to: &writer) }
+            if hasDigests { for step in want.steps { writer.varint(step.digest) } }
+            if !want.unhandled.isEmpty { append(names: want.unhandled, to: &writer) }
+        case .continueWith(let claim, let details, let unread):
+            append(claim, 0, to: &writer)
+            writer.byteString(details)
+            append(names: unread, to: &writer)
+        case .windUp(let claim, let steps, let hasEnded):
+            append(claim, flag(hasEnded, 1), to: &writer)
+            append(steps, to: &writer)
         case .signal(let board, let target, let name, let value):
             if case .key = target { writer.varint(1) } else { writer.varint(0) }
             writer.string(board)
@@ -46,6 +57,16 @@ extension CommandCodec {
             writer.jobID(job)
             if let step { writer.string(step) }
         }
+    }
+
+    private static func append(names: [String], to writer: inout ByteWriter) {
+        writer.varint(UInt64(names.count))
+        for name in names { writer.string(name) }
+    }
+
+    private static func append(_ steps: [NewStep], to writer: inout ByteWriter) {
+        writer.varint(UInt64(steps.count))
+        for step in steps { append(step, to: &writer) }
     }
 
     private static func append(_ step: NewStep, to writer: inout ByteWriter) {
@@ -85,20 +106,44 @@ extension CommandCodec {
     }
 
     static func decodeRecord(_ reader: inout ByteReader) throws(WireError) -> WorkflowCommand {
-        let flags = try reader.flags(known: 0b1111)
+        let flags = try reader.flags(known: 0b111_1111)
         let claim = try decodeCredential(flags, &reader)
         var want = StepRequest(claim, steps: [], childBoard: try flags.has(1) ? reader.name() : nil)
         guard flags.has(1) == (want.childBoard != nil), flags.has(2) || !flags.has(3) else {
             throw WireError("a field for the job's own board, or for no wait")
         }
-        for _ in 0..<(try reader.count(minimumSize: 2, maximum: RequestBounds.steps)) {
-            want.steps.append(NewStep(try reader.name(), try decodeAction(&reader)))
+        (want.steps, want.isRace) = (try decodeSteps(&reader), flags.has(4))
+        if flags.has(2) { want.wait = StepWait(try decodeNames(&reader), needsAll: flags.has(3)) }
+        for offset in want.steps.indices where flags.has(5) { want.steps[offset].digest = try reader.varint() }
+        if flags.has(6) { want.unhandled = try decodeNames(&reader) }
+        guard flags.has(5) == want.steps.contains(where: { $0.digest != 0 }), flags.has(6) != want.unhandled.isEmpty else {
+            throw WireError("a field for no digests, or for no unhandled steps")
         }
-        guard flags.has(2) else { return .record(want) }
+        return .record(want)
+    }
+
+    static func decodeContinue(_ reader: inout ByteReader) throws(WireError) -> WorkflowCommand {
+        let claim = try decodeCredential(reader.flags(known: 0b1), &reader)
+        return .continueWith(claim, details: try reader.byteString(), unread: try decodeNames(&reader))
+    }
+
+    static func decodeWindUp(_ reader: inout ByteReader) throws(WireError) -> WorkflowCommand {
+        let flags = try reader.flags(known: 0b11)
+        return .windUp(try decodeCredential(flags, &reader), steps: try decodeSteps(&reader), hasEnded: flags.has(1))
+    }
+
+    private static func decodeSteps(_ reader: inout ByteReader) throws(WireError) -> [NewStep] {
+        var steps: [NewStep] = []
+        for _ in 0..<(try reader.count(minimumSize: 2, maximum: RequestBounds.steps)) {
+            steps.append(NewStep(try reader.name(), try decodeAction(&reader)))
+        }
+        return steps
+    }
+
+    private static func decodeNames(_ reader: inout ByteReader) throws(WireError) -> [String] {
         var names: [String] = []
         for _ in 0..<(try reader.count(minimumSize: 1, maximum: RequestBounds.steps)) { names.append(try reader.name()) }
-        want.wait = StepWait(names, needsAll: flags.has(3))
-        return .record(want)
+        return names
     }
 
     private static func decodeAction(_ reader: inout ByteReader) throws(WireError) -> NewStep.Action {

@@ -25,6 +25,8 @@ package enum CommandCodec {
         case record = 16
         case signal = 17
         case restoreSteps = 18
+        case continueWith = 19
+        case windUp = 23
         case pause = 30
         case resume = 31
         case configure = 32
@@ -94,8 +96,8 @@ package enum CommandCodec {
         case .post(let board, let jobs):
             writer.string(board)
             writer.newJobs(jobs)
-        case .claim(let board, let job, let who, let leaseMilliseconds, let session, let seesSteps):
-            writer.varint(flag(leaseMilliseconds != nil, 0) | flag(session != nil, 1) | flag(seesSteps, 2))
+        case .claim(let board, let job, let who, let leaseMilliseconds, let session, let sight):
+            writer.varint(flag(leaseMilliseconds != nil, 0) | flag(session != nil, 1) | sightFlags(sight, 2, 3))
             writer.string(board)
             writer.jobID(job)
             writer.string(who)
@@ -243,11 +245,11 @@ package enum CommandCodec {
         case .post:
             return .post(board: try reader.name(), jobs: try reader.newJobs())
         case .claim:
-            let flags = try reader.flags(known: 0b111)
+            let flags = try reader.flags(known: 0b1111)
             return .claim(
                 board: try reader.name(), job: try reader.jobID(), who: try reader.name(),
                 leaseMilliseconds: try flags.has(0) ? reader.varint32() : nil,
-                session: try flags.has(1) ? reader.sessionKey() : nil, seesSteps: flags.has(2))
+                session: try flags.has(1) ? reader.sessionKey() : nil, sight: try sight(in: flags, 2, 3))
         case .claimNext:
             return .claimNext(try decodeClaimNext(&reader))
         case .extend:
@@ -311,6 +313,8 @@ package enum CommandCodec {
         case .flow: return try reader.flowCommand()
         case .record: return .workflow(try decodeRecord(&reader))
         case .signal: return .workflow(try decodeSignal(&reader))
+        case .continueWith: return .workflow(try decodeContinue(&reader))
+        case .windUp: return .workflow(try decodeWindUp(&reader))
         case .restoreSteps: return .workflow(try decodeRestore(&reader))
         case .stepSchedule: return .stepSchedule(try reader.scheduleStep())
         case .planArchive: return .planArchive(try reader.archivePart(), try reader.archivePlan())

@@ -60,6 +60,12 @@ extension JobField {
             "lease_ms", .bounded(leases), "The lease of claims that name none. Omitted unless the post set it.",
             get: .ifSet { $0.leaseMilliseconds.map { .number(UInt64($0)) } }, set: .uint32 { $0.leaseMilliseconds = $1 }),
         JobField(
+            "max_failures_is_default", .flag, "True if max_failures is a library's default, which leaves out overcome_failures.",
+            get: .ifTrue { $0.isMaxFailuresDefault }, set: .flag { $0.isMaxFailuresDefault = $1 }),
+        JobField(
+            "steps_version", .number, "2 while a claim with that Jobboard-Steps-Version holds the job, in format 5.",
+            get: .ifSet { $0.ownerSeesRaces ? .number(2) : nil }),
+        JobField(
             "group", .group, "Groups take turns, and a policy can limit them. Omitted unless set, like the next fields.",
             get: .inExtras { $0.group.map { .text($0) } }, set: .text { $0.group = $1 }),
         JobField(
@@ -114,6 +120,15 @@ extension JobField {
         JobField(
             "omitted_steps", .number, "In a list, the number of steps and signals, unless the checkpoint shows them all.",
             get: .inExtras { $0.omittedSteps > 0 ? .number(UInt64($0.omittedSteps)) : nil }),
+        JobField(
+            "overcome_failures", .number, "The failures before the job's last new step.",
+            get: .inExtras { $0.overcomeFailures > 0 ? .number(UInt64($0.overcomeFailures)) : nil }),
+        JobField(
+            "lost_signals", .number, "The signals that were still in the inbox when the job was consumed.",
+            get: .inExtras { $0.lostSignals > 0 ? .number(UInt64($0.lostSignals)) : nil }),
+        JobField(
+            "warnings", .object([String].jsonSchema), "In the response to a restore or purge: what it means for the workflow.",
+            get: .inExtras { _ in nil }),
         JobField("duplicate", .flag, "True in the response to a repeated post.", get: .ifDuplicate),
         JobField("partial", .flag, "True in a replayed response that lacks some fields.", get: .ifTrue { $0.isPartial }),
         JobField(

@@ -50,6 +50,7 @@ package final class JobField: Sendable {
     /// How a posted value is parsed, and where it is stored.
     package enum Input: Sendable {
         case text(@Sendable (inout NewJob, String) -> Void)
+        case flag(@Sendable (inout NewJob, Bool) -> Void)
         case uint64(@Sendable (inout NewJob, UInt64) -> Void)
         case uint32(@Sendable (inout NewJob, UInt32) -> Void)
         case time(@Sendable (inout NewJob, JobTimestamp) -> Void)

@@ -53,6 +53,9 @@ package enum NewJobJSON {
         let key = field.key
         switch field.input {
         case .text(let store): store(&job, try string(key, value))
+        case .flag(let store):
+            guard case .bool(let flag) = value.content else { throw invalid("\"\(key)\" must be true or false") }
+            store(&job, flag)
         case .uint64(let store): store(&job, try number(key, value, atMost: .max))
         case .uint32(let store): store(&job, UInt32(try number(key, value, atMost: UInt64(UInt32.max))))
         case .time(let store): store(&job, try moment(key, value))

@@ -2,6 +2,8 @@
 extension ClientHello {
     /// The type of the extension, which has no value.
     private static let exchangesType: UInt64 = 5
+    /// Likewise, for a version that can decode the requests of format 5.
+    private static let hintsType: UInt64 = 6
 
     package var knowingExchanges: ClientHello {
         var hello = self
@@ -9,5 +11,13 @@ extension ClientHello {
         return hello
     }
 
+    /// To follow `knowingExchanges`.
+    package var knowingHints: ClientHello {
+        var hello = self
+        hello.extensions.append(GreetingExtension(type: Self.hintsType, value: []))
+        return hello
+    }
+
+    package var knowsHints: Bool { extensions.contains { $0.type == Self.hintsType } }
     package var knowsExchanges: Bool { extensions.contains { $0.type == Self.exchangesType } }
 }

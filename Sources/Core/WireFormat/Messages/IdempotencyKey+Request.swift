@@ -23,7 +23,8 @@ extension IdempotencyKey {
     /// The digests cover the encoding of the command, so a new command needs nothing here.
     package convenience init?(_ text: String, for command: Command, keepsSpaces: Bool = false) {
         guard Self.refusal(of: text) == nil else { return nil }
-        let command = keepsSpaces ? command.normalized : command.normalized.compacted
+        let normalized = command.withoutHints.normalized
+        let command = keepsSpaces ? normalized : normalized.compacted
         let call = SessionCommand(session: 0, sequence: 0, acknowledgedBelow: 0, command: command)
         let content = CommandCodec.encode([call])
         // The first byte is the command's tag.
@@ -40,7 +41,7 @@ extension Command {
         case .claim(let board, let job, let who, let lease, _, _):
             return .claim(board: board, job: job, who: who, leaseMilliseconds: lease)
         case .claimNext(var claim):
-            (claim.session, claim.seesSteps) = (nil, false)
+            (claim.session, claim.sight) = (nil, .checkpoint)
             return .claimNext(claim)
         case .post(let board, let jobs): return .post(board: board, jobs: jobs.map(\.normalized))
         case .consume(let credential, let result, let followUps):
@@ -65,6 +66,8 @@ extension Command {
         case .workflow(.record(let want)): return want.mapping(values: JSONSyntax.compacted, children: \.compacted)
         case .workflow(.signal(let board, let target, let name, let value)):
             return .workflow(.signal(board: board, to: target, name: name, value: JSONSyntax.compacted(value)))
+        case .workflow(.continueWith(let claim, let details, let unread)):
+            return .workflow(.continueWith(claim, details: JSONSyntax.compacted(details), unread: unread))
         case .flow(let board, .setSchedule(var schedule)):
             schedule.job = schedule.job.compacted
             return .flow(board: board, .setSchedule(schedule))

@@ -88,7 +88,7 @@ extension Command {
         if facts.newJobs.count > RequestBounds.newJobs {
             return JobboardError(.tooLarge, "a post can have at most \(BoardLimits().postJobs) jobs, not \(facts.newJobs.count)")
         }
-        if case .workflow(.record(let want)) = self, max(want.steps.count, want.wait?.names.count ?? 0) > RequestBounds.steps {
+        if case .workflow(let command) = self, command.longestList > RequestBounds.steps {
             return JobboardError(
                 .invalidArgument, "one request can record or wait for at most \(BoardLimits().stepsAtOnce) steps")
         }
@@ -172,6 +172,17 @@ extension Request {
         case .read(.history(let query), _): query.board.utf8.count
         case .read(.bulkPreview(let want, _), _): Command.startBulk(want).facts.longestName
         case .write, .session, .read, .heartbeat, .transferLeadership, .raiseFormat, .changeMembers, .cancel: 0
+        }
+    }
+}
+
+extension WorkflowCommand {
+    fileprivate var longestList: Int {
+        switch self {
+        case .record(let want): max(want.steps.count, want.wait?.names.count ?? 0, want.unhandled.count)
+        case .continueWith(_, _, let unread): unread.count
+        case .windUp(_, let steps, _): steps.count
+        case .signal, .restore: 0
         }
     }
 }

@@ -126,12 +126,12 @@ struct ConversationFuzzer {
         case 1: return .post(board: text(), jobs: (0..<Int.random(in: 0...8, using: &dice)).map { _ in newJob() })
         case 2:
             return .claim(
-                board: text(), job: job(), who: text(), leaseMilliseconds: lease, session: key(), seesSteps: chance(0.5))
+                board: text(), job: job(), who: text(), leaseMilliseconds: lease, session: key(), sight: sight())
         case 3:
             var want = ClaimNext(
                 board: text(), who: text(), count: short(), leaseMilliseconds: lease,
                 priorities: chance(0.5) ? [] : [.high, .low], name: chance(0.5) ? nil : text(), session: key())
-            want.seesSteps = chance(0.5)
+            want.sight = sight()
             return .claimNext(want)
         case 4: return .extend(credential(), leaseMilliseconds: lease)
         case 5:
@@ -173,8 +173,14 @@ struct ConversationFuzzer {
         }
         let steps = (0..<Int.random(in: 0...4, using: &dice)).map { _ in NewStep(text(), stepAction()) }
         let wait = chance(0.5) ? nil : StepWait(chance(0.5) ? steps.map(\.name) : [text()], needsAll: chance(0.5))
-        return .record(StepRequest(credential(), steps: steps, childBoard: chance(0.7) ? nil : text(), wait: wait))
+        if chance(0.15) { return .continueWith(credential(), details: json(), unread: steps.map(\.name)) }
+        if chance(0.15) { return .windUp(credential(), steps: steps, hasEnded: chance(0.5)) }
+        var want = StepRequest(credential(), steps: steps, childBoard: chance(0.7) ? nil : text(), wait: wait)
+        (want.isRace, want.unhandled) = (chance(0.3), chance(0.8) ? [] : [text()])
+        return .record(want)
     }
+
+    private mutating func sight() -> StepSight { StepSight.allCases.randomElement(using: &dice) ?? .races }
 
     private mutating func stepAction() -> NewStep.Action {
         let deadline: StepDeadline =

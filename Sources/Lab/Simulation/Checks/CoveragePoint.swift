@@ -186,6 +186,11 @@ package enum CoveragePoint: String, Sendable, CaseIterable {
     case childrenCalledAgain = "children_called_again"
     case hooksFired = "hooks_fired"
     case stepsReset = "steps_reset"
+    case racesWon = "races_won"
+    case jobsContinued = "jobs_continued"
+    case stepsRecordedLate = "steps_recorded_late"
+    case hooksHeldBack = "hooks_held_back"
+    case signalsMissed = "signals_missed"
     case stepsShownToOldWorkers = "steps_shown_to_old_workers"
     /// Entries after which a job waited for a newer worker.
     case jobsSetAside = "jobs_set_aside"

@@ -1,4 +1,5 @@
 import BoardState
+import Primitives
 
 /// Checks what is promised of steps, signals, old workers and hooks, on the board of `SimulatedWorkflows`. After each entry it
 /// compares the jobs that had events with what it saw of them last.
@@ -10,6 +11,9 @@ struct WorkflowCheck {
         var signals: Set<[UInt8]> = []
         /// A restore has dropped steps, and the signals that they had taken.
         var wasReset = false
+        var wasRestored = false
+        /// Its inbox has signals, and no event since has accounted for them.
+        var hasUnread = false
     }
 
     // The order of the dictionary and the sets is never used.
@@ -36,6 +40,13 @@ struct WorkflowCheck {
             if case .fromStep(let name) = reset { kept = Array((jobs[id]?.steps ?? []).prefix { $0.name != name }) }
             drop(stepsOf: id, keeping: kept)
             coverage.add(.stepsReset)
+        // With its waits named, it keeps every signal.
+        case (.workflow(.continueWith(let claim, _, let unread)), .changed):
+            if unread.isEmpty { drop(stepsOf: claim.job, keeping: []) } else { jobs[claim.job]?.steps = [] }
+            coverage.add(.jobsContinued)
+        case (_, .claimed(let claimed)) where command.sight == .steps:
+            guard let job = claimed.first(where: { $0.steps.contains { $0.race != 0 } }) else { break }
+            throw Violation("a worker that knows no races gets job \(job.id), which has one")
         case (_, .claimed(let claimed)) where command.facts.who?.hasPrefix(SimulatedWorkflows.oldPrefix) == true:
             for job in claimed where !job.steps.isEmpty {
                 let shown = CheckpointEnvelope(job.checkpoint).names
@@ -53,24 +64,28 @@ struct WorkflowCheck {
         jobs[id]?.wasReset = true
     }
 
-    mutating func take(_ event: JobEvent, _ coverage: inout Coverage) {
+    mutating func take(_ event: JobEvent, in format: DataFormat, _ coverage: inout Coverage) throws(Violation) {
         guard event.board == SimulatedWorkflows.board, let id = event.job else { return }
         if !changed.contains(id) { changed.append(id) }
         switch event.kind {
         case .posted where event.name == WorkflowRun.hook:
             hooks += 1
             coverage.add(.hooksFired)
-        case .suspended: coverage.add(.suspensions)
-        case .consumed: progress += 1
+        case .suspended, .extended, .missed:
+            jobs[id]?.hasUnread = false
+            if event.kind != .extended { coverage.add(event.kind == .missed ? .signalsMissed : .suspensions) }
+        case .recordedLate: coverage.add(.stepsRecordedLate)
+        case .consumed:
+            guard jobs[id]?.hasUnread != true || format < .five else {
+                throw Violation("job \(id) drops signals without a trace")
+            }
+            progress += 1
         case .trashed:
             progress += 1
             if jobs[id]?.hasHook == true { trashings += 1 }
         // A child that is called again starts afresh if its hook has fired.
         case .restored where event.name == WorkflowRun.child && jobs[id]?.hasHook == true: drop(stepsOf: id, keeping: [])
-        case .restored:
-            for (offset, step) in (jobs[id]?.steps ?? []).enumerated() where step.kind == .child && step.state == .failed {
-                jobs[id]?.steps[offset].state = .reopened
-            }
+        case .restored: jobs[id]?.wasRestored = true
         default: break
         }
     }
@@ -82,7 +97,8 @@ struct WorkflowCheck {
         for id in changed {
             guard let job = machine.job(id, on: board), job.state != .complete else { continue }
             var known = jobs[id] ?? Known()
-            try Self.compare(job.steps, with: known.steps, of: id, &coverage)
+            try Self.compare(job.steps, with: known, of: id, &coverage)
+            try Self.checkHook(of: job, in: machine, &coverage)
             let found = job.steps.filter { $0.kind == .signal && $0.state == .done }.map(\.value) + job.signals.map(\.value)
             guard Set(found).count == found.count, known.signals.isSuperset(of: found) else {
                 throw Violation("job \(id) has a signal twice, or one that was not sent to it")
@@ -90,18 +106,38 @@ struct WorkflowCheck {
             guard known.wasReset || found.count == known.signals.count else { throw Violation("job \(id) has lost a signal") }
             progress += job.steps.count - known.steps.count
             (known.steps, known.signals, known.wasReset) = (job.steps, Set(found), false)
+            (known.wasRestored, known.hasUnread) = (false, !job.signals.isEmpty)
             jobs[id] = known
         }
         changed = []
     }
 
-    private static func compare(
-        _ steps: [JobStep], with earlier: [JobStep], of id: JobID, _ coverage: inout Coverage
-    ) throws(Violation) {
-        guard steps.count >= earlier.count else { throw Violation("job \(id) has lost steps") }
-        for (old, new) in zip(earlier, steps) where old != new {
-            guard old.state == .pending || old.state == .reopened, old.name == new.name, old.kind == new.kind else {
+    /// Compensation waits while a cancelled run may still record steps.
+    private static func checkHook(of job: Job, in machine: BoardMachine, _ coverage: inout Coverage) throws(Violation) {
+        guard let run = job.workflow?.values.cancelledRun, run.until > machine.now,
+            let hook = job.onTrashJob.flatMap({ machine.job($0, on: job.board) }), hook.state != .trashed
+        else { return }
+        guard hook.claims == 0, hook.notBefore ?? run.until >= run.until else {
+            throw Violation("the hook of job \(job.id) can run before the cancelled run has ended")
+        }
+        coverage.add(.hooksHeldBack)
+    }
+
+    private static func compare(_ steps: [JobStep], with known: Known, of id: JobID, _ coverage: inout Coverage) throws(Violation)
+    {
+        guard steps.count >= known.steps.count else { throw Violation("job \(id) has lost steps") }
+        let orders = steps.map(\.order).filter { $0 != 0 }
+        guard Set(orders).count == orders.count else { throw Violation("two steps of job \(id) have the same order") }
+        for var (old, new) in zip(known.steps, steps) where old != new {
+            (old.isUnhandled, new.isUnhandled) = (false, false)
+            let mayReopen = known.wasRestored && old.kind != .value && old.state != .done
+            guard old == new || old.state == .pending || old.state == .reopened || mayReopen, old.name == new.name else {
                 throw Violation("a step of job \(id) has changed from \(old) to \(new)")
+            }
+            guard old != new, new.state != .reopened else { continue }
+            if new.state == .withdrawn {
+                coverage.add(.racesWon)
+                continue
             }
             if new.kind == .signal { coverage.add(new.state == .done ? .signalsReceived : .waitsTimedOut) }
             if new.kind == .child { coverage.add(old.state == .pending ? .childrenEnded : .childrenCalledAgain) }

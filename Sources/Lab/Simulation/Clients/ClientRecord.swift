@@ -81,6 +81,7 @@ extension Outcome {
         case (.changed, .consume): false
         // The job may have had all these steps.
         case (.changed, .workflow(.record(let want))): want.wait != nil
+        case (.changed, .workflow(.windUp)): false
         case (.changed, _), (.created, _): true
         case (.claimed(let jobs), _): !jobs.isEmpty
         case (.posted(_, let duplicates), _): duplicates.contains(false)

@@ -15,6 +15,8 @@ struct SimulatedWorkflows {
     /// The last job that the client saw suspended for a signal or a sleep.
     private var waiting: JobID?
     private var runs: [WorkflowRun] = []
+    /// A run whose job the client has cancelled.
+    private var cancelled: ClaimCredential?
     private var hasConfigured = false
     private var isSupported = false
 
@@ -26,6 +28,7 @@ struct SimulatedWorkflows {
     mutating func command(as who: String) -> Command? {
         guard random.below(isSupported ? 2 : 40) == 0 else { return nil }
         guard hasConfigured else { return configure() }
+        if let claim = cancelled.take() { return windUp(claim) }
         if let job = waiting.take(), random.below(3) > 0 { return signal(job) }
         if random.below(4) > 0, let command = giveUp() ?? work() { return command }
         let dice = random.below(100)
@@ -36,7 +39,7 @@ struct SimulatedWorkflows {
         case ..<45: return .cancel(board: Self.board, job: job)
         case ..<47: return .purge(board: Self.board, job: trashed.first ?? job)
         case ..<55: return restore(trashed.popLast() ?? job)
-        case ..<62: return .claim(board: Self.board, job: job, who: name(who), leaseMilliseconds: 1500, seesSteps: !isOld)
+        case ..<62: return .claim(board: Self.board, job: job, who: name(who), leaseMilliseconds: 1500, sight: sight())
         default: return claimNext(as: who)
         }
     }
@@ -58,9 +61,11 @@ struct SimulatedWorkflows {
 
     private func name(_ who: String) -> String { isOld ? Self.oldPrefix + who : who }
 
-    private func claimNext(as who: String) -> Command {
+    private mutating func sight() -> StepSight { isOld ? .checkpoint : random.below(5) == 0 ? .steps : .races }
+
+    private mutating func claimNext(as who: String) -> Command {
         var want = ClaimNext(board: Self.board, who: name(who), count: isOld ? 1 : 2, leaseMilliseconds: 1500)
-        want.seesSteps = !isOld
+        want.sight = sight()
         return .claimNext(want)
     }
 
@@ -94,8 +99,19 @@ struct SimulatedWorkflows {
     /// Sometimes ends a run early. An old worker mostly does, so that it leaves jobs to the others.
     private mutating func giveUp() -> Command? {
         guard random.below(8) < (isOld ? 7 : 1), let claim = runs.popLast()?.claim else { return nil }
-        let dice = random.below(isOld ? 20 : 4)
+        let dice = random.below(isOld ? 20 : 6)
+        if !isOld, dice >= 4 {
+            cancelled = claim
+            return .cancel(board: Self.board, job: claim.job)
+        }
         return dice == 0 ? .trash(claim, reason: nil) : .abandon(claim, delayMilliseconds: nil, failure: dice == 1 ? "no" : nil)
+    }
+
+    private mutating func windUp(_ claim: ClaimCredential) -> Command {
+        let hasEnded = random.below(3) > 0
+        if !hasEnded, random.below(2) == 0 { cancelled = claim }
+        let steps = hasEnded && random.below(3) == 0 ? [] : [NewStep("late \(random.below(3))", .value([]))]
+        return .workflow(.windUp(claim, steps: steps, hasEnded: hasEnded))
     }
 
     private mutating func work() -> Command? {

@@ -27,6 +27,9 @@ struct WorkflowRun {
     let claim: ClaimCredential
     /// The stages that are left, with their numbers as indices.
     private var stages: ArraySlice<Stage>
+    private let knowsRaces: Bool
+    /// If the job is to start again instead of ending: its waits for signals.
+    private var waitsToContinueWith: [String]?
     /// The last command has ended the claim.
     private(set) var isOver = false
 
@@ -37,6 +40,9 @@ struct WorkflowRun {
         let (kinds, most): (UInt64, UInt64) = job.name == Self.parent ? (6, 4) : (4, 2)
         let all = [Stage.value] + (0..<dice.below(most)).map { _ in Stage.allCases[Int(dice.below(kinds))] }
         stages = all[(all.indices.first { !all[$0].isOver(at: $0, in: job) } ?? all.count)...]
+        knowsRaces = job.ownerSeesRaces
+        guard knowsRaces, job.details.isEmpty, job.name != Self.hook, dice.below(3) == 0 else { return }
+        waitsToContinueWith = all.indices.flatMap { all[$0].names(at: $0) }
     }
 
     static func signalName(_ random: inout SplitMix64) -> String { random.below(4) == 0 ? "stop" : "go" }
@@ -45,6 +51,7 @@ struct WorkflowRun {
         var job = NewJob(id: JobID.random(using: &random), name: name, details: [])
         // If memory is too short for its steps, lost claims end it.
         (job.maxFailures, job.maxLostClaims) = (2, 3)
+        job.isMaxFailuresDefault = random.below(2) == 0
         if name != hook, random.below(2) == 0 { job.onTrash = newJob(hook, &random) }
         return job
     }
@@ -52,17 +59,24 @@ struct WorkflowRun {
     mutating func next(_ random: inout SplitMix64) -> Command {
         guard let stage = stages.first else {
             isOver = true
+            if let waits = waitsToContinueWith {
+                return .workflow(.continueWith(claim, details: Array("1".utf8), unread: random.below(3) == 0 ? [] : waits))
+            }
             return .consume(claim, result: Array("\(random.below(2000))".utf8), followUps: [])
         }
         let names = stage.names(at: stages.startIndex)
         var steps = names.indices.map { NewStep(names[$0], Self.action($0, of: stage, &random)) }
+        let isRace = knowsRaces && !stage.needsAll
         // A second value for a name must be left out.
-        if stages.startIndex > 0, random.below(4) == 0 { steps.append(NewStep("0.0", Self.action(0, of: .value, &random))) }
+        if stages.startIndex > 0, !isRace, random.below(4) == 0 {
+            steps.append(NewStep("0.0", Self.action(0, of: .value, &random)))
+        }
         if stage == .value { stages.removeFirst() }
         // Steps that are recorded before their suspension may be settled under the claim.
         isOver = stage != .value && random.below(3) > 0
-        return .workflow(
-            .record(StepRequest(claim, steps: steps, wait: isOver ? StepWait(names, needsAll: stage.needsAll) : nil)))
+        var want = StepRequest(claim, steps: steps, wait: isOver ? StepWait(names, needsAll: stage.needsAll) : nil)
+        want.isRace = isRace
+        return .workflow(.record(want))
     }
 
     private static func action(_ offset: Int, of stage: Stage, _ random: inout SplitMix64) -> NewStep.Action {

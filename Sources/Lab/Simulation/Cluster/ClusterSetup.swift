@@ -30,6 +30,7 @@ struct ClusterSetup {
         }
         settings.limits.timersPerBlock = 4
         settings.limits.dependantsPerBlock = 2
+        settings.limits.windUpMilliseconds = 800
         // Dead clients leave sessions behind and hostile clients open more. A full table would refuse new sessions.
         settings.limits.sessions = 200
         settings.limits.namesAtOnce = Int(random.below(4))

@@ -54,7 +54,8 @@ struct ReferenceBoard {
         for call in calls {
             let before = state.machine.lastPosition
             if state.machine.format < .five,
-                call.key?.isAutomatic == true || call.command.operations.contains(where: \.claimsNames)
+                call.key?.isAutomatic == true || call.command.hasHints
+                    || call.command.operations.contains(where: { $0.refusalBeforeFormatFive != nil })
             {
                 throw Violation("entry \(entry.index) has a command that nodes before format 5 can't decode")
             }
@@ -139,7 +140,7 @@ struct ReferenceBoard {
     private mutating func take(_ event: JobEvent, _ coverage: inout Coverage) throws(Violation) {
         try flow.take(event, in: state.machine, &coverage)
         try results.take(event, &coverage)
-        workflows.take(event, &coverage)
+        try workflows.take(event, in: state.machine.format, &coverage)
         if event.bulk != nil {
             try bulk.take(event, isClaimed: event.job.map { live[$0] != nil } ?? false, place: event.job.flatMap { places[$0] })
             coverage.add(event.kind == .bulkDone ? .bulkDone : .bulkChanges)
@@ -161,7 +162,7 @@ struct ReferenceBoard {
                     throw Violation("job \(job) was claimed after \(lost) lost claims, but may lose at most \(most)")
                 }
             }
-        case .abandoned, .failed, .leaseExpired, .consumed, .suspended:
+        case .abandoned, .failed, .leaseExpired, .consumed, .suspended, .continued:
             try endClaim(of: job, event)
             if event.kind == .leaseExpired {
                 coverage.add(.leaseExpiries)

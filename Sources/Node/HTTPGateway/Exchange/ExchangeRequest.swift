@@ -42,7 +42,7 @@ struct ExchangeRequest {
                     ?? reader.operation(RequestJSON(Array(text[item]), limits: reader.limits))
                 try add(fields, using: &random)
                 newJobs += fields.createdJobs.count
-                steps += fields.recording.steps.count + (fields.recording.wait?.names.count ?? 0)
+                steps += fields.recording.steps.count + (fields.recording.wait?.names.count ?? 0) + fields.recording.names.count
                 names += fields.want.names.count * max(1, fields.boards.count)
             } catch {
                 try Self.checkSyntax(of: item, in: text, reader.limits)

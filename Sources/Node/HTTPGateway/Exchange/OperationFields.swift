@@ -6,13 +6,22 @@ struct OperationFields {
     enum Action: String, CaseIterable {
         case post, claim, extend, consume, abandon, trash
         case claimNext = "claim_next"
-        case record, signal
+        case record, signal, `continue`
     }
 
     struct Recording {
         var steps: [NewStep] = []
         var childBoard: String?
         var wait: StepWait?
+        var isRace = false
+        /// The unhandled steps of a record, or the unread ones of a continue.
+        var names: [String] = []
+
+        func command(for claim: ClaimCredential) -> WorkflowCommand {
+            var want = StepRequest(claim, steps: steps, childBoard: childBoard, wait: wait)
+            (want.isRace, want.unhandled) = (isRace, names)
+            return .record(want)
+        }
     }
 
     var action = Action.post
@@ -26,7 +35,7 @@ struct OperationFields {
     /// The failure of an abandon, or the reason of a trash.
     var text: String?
     var isUnstarted = false
-    /// The result of a consume, the progress of an extend, or the value of a signal.
+    /// The result of a consume, the progress of an extend, the value of a signal, or the details of a continue.
     var json: [UInt8]?
     var checkpoint: [UInt8]?
     /// The jobs of a post, or the follow-ups of a consume.
@@ -64,7 +73,7 @@ struct OperationFields {
         case .claim:
             return .claim(
                 board: want.board, job: job, who: want.who, leaseMilliseconds: want.leaseMilliseconds, session: want.session,
-                seesSteps: want.seesSteps)
+                sight: want.sight)
         case .extend: return .extend(claim, leaseMilliseconds: want.leaseMilliseconds, progress: json, checkpoint: checkpoint)
         case .consume:
             var followUps = newJobs
@@ -78,9 +87,8 @@ struct OperationFields {
             guard text == nil else { throw .invalid("unstarted and failure are mutually exclusive", key: "unstarted") }
             return .abandonUnstarted(claim, delayMilliseconds: delayMilliseconds)
         case .trash: return .trash(claim, reason: text)
-        case .record:
-            return .workflow(
-                .record(StepRequest(claim, steps: recording.steps, childBoard: recording.childBoard, wait: recording.wait)))
+        case .record: return .workflow(recording.command(for: claim))
+        case .continue: return .workflow(.continueWith(claim, details: json ?? [], unread: recording.names))
         case .signal:
             let target = key.map { SignalTarget.key($0) } ?? .job(job)
             return .workflow(.signal(board: want.board, to: target, name: want.name ?? "", value: json ?? []))

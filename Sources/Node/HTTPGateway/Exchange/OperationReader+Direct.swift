@@ -22,7 +22,7 @@ extension OperationReader {
         case unstarted, progress, checkpoint, `return`
         case lease = "lease_ms"
         case delay = "delay_ms"
-        case steps, suspend, value, key, names
+        case steps, suspend, value, key, names, first, unhandled, details, unread
         case childBoard = "child_board"
 
         static let all = allCases
@@ -41,13 +41,13 @@ extension OperationReader {
 
     func operation(_ cursor: inout JSONCursor, as form: Form) throws -> OperationFields {
         var fields = OperationFields(want: ClaimNext(board: board, who: who))
-        fields.want.seesSteps = seesSteps
+        fields.want.sight = sight
         var action = 0
         var nulls: UInt64 = 0
         let seen = try cursor.object(Key.words) { cursor, index in
             let key = Key.all[index]
-            // As a result or as progress, null is a value.
-            if key != .result, key != .progress, cursor.takeNull() { return nulls |= 1 << index }
+            // As a result, as progress or as details, null is a value.
+            if key != .result, key != .progress, key != .details, cursor.takeNull() { return nulls |= 1 << index }
             if key == .action { action = try cursor.word(Self.actionWords) } else { try read(key, &cursor, into: &fields) }
         }
         let given = seen & ~nulls
@@ -85,6 +85,9 @@ extension OperationReader {
         case .boards: fields.boards = try cursor.array(Schemas.claimedBoards, Self.weightedBoard)
         case .return: fields.returnsJob = try cursor.word(Self.returnWords) == 0
         case .steps: fields.recording.steps = try steps(&cursor)
+        case .first: fields.recording.isRace = try cursor.flag()
+        case .unhandled, .unread: fields.recording.names = try cursor.array(Schemas.newSteps) { try $0.text(Schemas.name) }
+        case .details: fields.json = try cursor.json(atMost: Schemas.limits.jsonBytes)
         case .suspend: fields.recording.wait = try wait(&cursor)
         case .childBoard: fields.recording.childBoard = try cursor.text(Schemas.board)
         case .value: fields.json = try cursor.json(atMost: Schemas.limits.signalBytes)
@@ -148,6 +151,7 @@ extension OperationReader {
                 hasID = true
             case (.text(let store), let schema): store(&job, try cursor.text(schema))
             case (.json(let store), .json(let bytes)): store(&job, try cursor.json(atMost: bytes))
+            case (.flag(let store), _): store(&job, try cursor.flag())
             case (.priority(let store), _): store(&job, try Self.priority(&cursor))
             case (.uint64(let store), let schema): store(&job, try cursor.number(schema))
             case (.uint32(let store), let schema): store(&job, UInt32(clamping: try cursor.number(schema)))

@@ -7,6 +7,7 @@ extension OperationReader {
 
     func recording(in item: RequestJSON) throws -> OperationFields.Recording {
         var recording = OperationFields.Recording(childBoard: item.string("child_board"))
+        (recording.isRace, recording.names) = (item.flag("first") ?? false, item.strings("unhandled"))
         for (index, value) in (item.items("steps") ?? []).enumerated() {
             recording.steps.append(try step(RequestJSON(text: item.text, value: value)).step(at: index))
         }
@@ -25,6 +26,7 @@ extension OperationReader {
         (fields.delay, fields.timeout) = (item.number("delay_ms"), item.number("timeout_ms"))
         fields.until = item.string("until").flatMap { RFC3339.parse($0) }
         (fields.signal, fields.isDetached) = (item.string("signal"), item.flag("detach"))
+        fields.digest = item.string("digest")
         fields.job = try item.object("job").flatMap { try newJobs($0).first }
         return fields
     }
@@ -32,7 +34,7 @@ extension OperationReader {
     // MARK: Straight from the bytes
 
     private enum StepKey: String, CaseIterable {
-        case name, value, kind, job, detach, signal, until
+        case name, value, kind, job, detach, signal, until, digest
         case delay = "delay_ms"
         case timeout = "timeout_ms"
 
@@ -69,6 +71,7 @@ extension OperationReader {
             case .job: fields.job = try newJob(&cursor)
             case .detach: fields.isDetached = try cursor.flag()
             case .signal: fields.signal = try cursor.text(Schemas.name)
+            case .digest: fields.digest = try cursor.text(Schemas.stepDigest)
             case .until: fields.until = RFC3339.parse(try cursor.text(Schemas.moment))
             case .delay: fields.delay = try cursor.number(Schemas.delay)
             case .timeout: fields.timeout = try cursor.number(Schemas.delay)

@@ -12,8 +12,8 @@ struct OperationReader {
     /// The default for new jobs.
     var traceparent: String?
     var limits = GatewayLimits()
-    /// Whether claims are for a worker that knows steps.
-    var seesSteps = false
+    /// For claims.
+    var sight = StepSight.checkpoint
 
     /// One operation of an exchange. Keys are named as by the action's own route, so that refusals are the same.
     func operation(_ item: RequestJSON) throws -> OperationFields {
@@ -64,7 +64,7 @@ struct OperationReader {
             priorities: JobPriorities(words: item.strings("priorities")), name: item.string("name"),
             session: item.session?.asKey)
         var fields = OperationFields(action: action, want: want)
-        fields.want.seesSteps = seesSteps
+        fields.want.sight = sight
         fields.ask(for: item.strings("names"))
         fields.boards = (item.items("boards") ?? []).map { value in
             let board = RequestJSON(text: item.text, value: value)
@@ -78,6 +78,7 @@ struct OperationReader {
         fields.newJobs = try item.object("post").map(newJobs) ?? []
         fields.returnsJob = item.string("return").map(Spelling.word) == "job"
         if action == .record { fields.recording = try recording(in: item) }
+        if action == .continue { (fields.json, fields.recording.names) = (item.json("details"), item.strings("unread")) }
         if action == .signal { (fields.key, fields.json) = (item.string("key"), item.jsonUnlessNull("value")) }
         return fields
     }

@@ -65,6 +65,12 @@ struct OutcomeWriter {
         bytes += text
     }
 
+    mutating func write(_ job: Job, warnings: [String]) {
+        write(job)
+        bytes.removeLast()
+        list(#","warnings":["#, count: warnings.count) { $0.add("", warnings[$1]) }
+    }
+
     /// What the caller lacks of a job whose claim it has extended or ended.
     mutating func write(stateOf job: Job) {
         add(#"{"state":"#, job.state.name)
@@ -73,6 +79,7 @@ struct OutcomeWriter {
             for index in followUps.indices { add(index == 0 ? #","follow_ups":["# : ",", followUps[index]) }
             add("]")
         }
+        if job.lostSignals > 0 { add(#","lost_signals":"#, UInt64(job.lostSignals)) }
         if let end = job.leaseUntil { add(#","lease_until":"#, end) }
         add("}")
     }
@@ -106,6 +113,8 @@ struct OutcomeWriter {
         add(#"],"progress":null,"last_progress":null,"traceparent":"#, job.traceparent)
         add(#","key_until":null,"follow_ups":[]"#)
         if let lease = job.leaseMilliseconds { add(#","lease_ms":"#, UInt64(lease)) }
+        if job.isMaxFailuresDefault { add(#","max_failures_is_default":true"#) }
+        if job.ownerSeesRaces { add(#","steps_version":2"#) }
         add("}")
     }
 
@@ -113,7 +122,7 @@ struct OutcomeWriter {
     private static func isUsual(_ rare: RareFields) -> Bool {
         var rest = rare.values
         (rest.maxFailures, rest.result, rest.lostClaims, rest.maxLostClaims) = (nil, nil, 0, nil)
-        (rest.tags, rest.traceparent, rest.leaseMilliseconds) = ([], nil, nil)
+        (rest.tags, rest.traceparent, rest.leaseMilliseconds, rest.isMaxFailuresDefault) = ([], nil, nil, false)
         return rest == RareFields.Values()
     }
 

@@ -16,9 +16,16 @@ struct StepFields {
     var signal: String?
     var job: NewJob?
     var isDetached: Bool?
+    var digest: String?
 
     /// `index`: its place in the request, for refusals.
     func step(at index: Int) throws(Problem) -> NewStep {
+        var step = try stepWithoutDigest(at: index)
+        step.digest = digest.flatMap { UInt64($0, radix: 16) } ?? 0
+        return step
+    }
+
+    private func stepWithoutDigest(at index: Int) throws(Problem) -> NewStep {
         func path(_ key: String) -> String { "steps[\(index)].\(key)" }
         if let key = strayKey {
             throw .invalid("\(Schema.quoted(path(key))) is not allowed for a step of the kind \(kind.rawValue)", key: path(key))
@@ -48,6 +55,7 @@ struct StepFields {
         if timeout != nil, kind != .signal { return "timeout_ms" }
         if until != nil, kind != .sleep, kind != .signal { return "until" }
         if signal != nil, kind != .signal { return "signal" }
+        if digest != nil, ![.sleep, .signal, .child].contains(kind) { return "digest" }
         if job != nil, kind != .child { return "job" }
         return isDetached != nil && kind != .child ? "detach" : nil
     }

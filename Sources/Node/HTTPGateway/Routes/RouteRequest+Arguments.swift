@@ -25,7 +25,7 @@ extension RouteRequest {
 
     func reader(_ services: Services) -> OperationReader {
         OperationReader(
-            traceparent: traceparent, limits: services.shared.settings.limits, seesSteps: services.client.leading.seesSteps)
+            traceparent: traceparent, limits: services.shared.settings.limits, sight: services.client.leading.sight)
     }
 
     /// The request of a single route that ends a claim.

@@ -36,7 +36,10 @@ final class RouteRequest: Sendable {
     var idempotencyKey: String? { head.method == .POST ? head[.idempotencyKey].map(Self.unquoted) : nil }
 
     /// Whether the worker that claims knows steps.
-    var seesSteps: Bool { head[.steps].flatMap { Spelling.wholeNumber($0) } == 1 }
+    var sight: StepSight {
+        guard head[.steps].flatMap({ Spelling.wholeNumber($0) }) == 1 else { return .checkpoint }
+        return head[.stepsVersion].flatMap { Spelling.wholeNumber($0) } ?? 1 >= 2 ? .races : .steps
+    }
 
     /// Quotes around a header field's value, as in a structured field, don't belong to it.
     static func unquoted(_ text: String) -> String {

@@ -22,14 +22,16 @@ extension RouteTable {
             summary: "Restores a trashed job, without any delay or backoff.",
             answers: [.json("The job.", Schemas.job)], refusals: ["not_found", "not_trashed", "duplicate", "unavailable"]
         ) { request, services in
-            .job(try await services.client.leading.restore(request.job, board: request.board))
+            let warnings = await services.client.leading.warnings(beforeRestoring: request.job, board: request.board)
+            return .job(try await services.client.leading.restore(request.job, board: request.board), warnings)
         },
         Route(
             method: .POST, path: "/v1/boards/{board}/jobs/{id}/purge", operation: "purgeJob", access: .node,
             summary: "Permanently deletes a trashed or complete job.",
             answers: [.json("The deleted job.", Schemas.job)], refusals: ["not_found", "not_trashed", "unavailable"]
         ) { request, services in
-            .job(try await services.client.leading.purge(request.job, board: request.board))
+            let warnings = await services.client.leading.warnings(beforePurging: request.job, board: request.board)
+            return .job(try await services.client.leading.purge(request.job, board: request.board), warnings)
         },
         Route(
             method: .POST, path: "/v1/boards/{board}/jobs/{id}/set", operation: "setJob", access: .node,

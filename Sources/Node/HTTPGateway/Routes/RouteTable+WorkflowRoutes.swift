@@ -17,10 +17,27 @@ extension RouteTable {
             refusals: holding + ["duplicate", "paused", "too_large", "quota_exceeded", "unsupported", "read_only"]
         ) { request, services in
             let recording = try request.reader(services).recording(in: request.body)
-            return request.response(
-                try await services.client.leading.record(
-                    recording.steps, of: request.job, worker: request.who, fence: request.fence, childBoard: recording.childBoard,
-                    suspendingFor: recording.wait, board: request.board))
+            return request.response(try await services.client.leading.perform(recording.command(for: request.claim)))
+        },
+        Route(
+            method: .POST, path: "/v1/boards/{board}/jobs/{id}/continue", operation: "continueJob", access: .node,
+            summary: "Starts a claimed job again, with other details and without its steps.", body: Schemas.continueWith,
+            answers: [.json(withoutSteps + orMinimal, Schemas.job)],
+            refusals: holding + ["too_large", "unsupported", "read_only"]
+        ) { request, services in
+            let (details, unread) = (request.body.json("details") ?? [], request.body.strings("unread"))
+            let command = WorkflowCommand.continueWith(request.claim, details: details, unread: unread)
+            return request.response(try await services.client.leading.perform(command))
+        },
+        Route(
+            method: .POST, path: "/v1/boards/{board}/jobs/{id}/wind-up", operation: "windUpRun", access: .node,
+            summary: "Records the last steps of a run whose job was cancelled, or says that the run has ended.",
+            body: Schemas.windUp, answers: [.json(withoutSteps + orMinimal, Schemas.job)],
+            refusals: ["not_found", "not_claimed", "too_large", "unsupported", "read_only", "unavailable"]
+        ) { request, services in
+            let steps = try request.reader(services).recording(in: request.body).steps
+            let command = WorkflowCommand.windUp(request.claim, steps: steps, hasEnded: request.body.flag("ended") ?? false)
+            return request.response(try await services.client.leading.perform(command))
         },
         Route(
             method: .POST, path: "/v1/boards/{board}/jobs/{id}/signal", operation: "signalJob", access: .node,
@@ -35,11 +52,22 @@ extension RouteTable {
         Route(
             method: .GET, path: "/v1/boards/{board}/jobs/{id}/steps", operation: "listSteps", access: .node,
             summary: "Lists a job's steps in order, with its children's results.",
-            query: [pageSize, Parameter("cursor", Schemas.stepOffset, "The number of steps to skip.")],
+            query: [
+                pageSize, Parameter("cursor", Schemas.stepOffset, "The number of steps to skip."),
+                Parameter("settled_after", Schemas.anyNumber, "Instead of cursor: the steps with a higher order, in that order."),
+            ],
             answers: [.json("A page.", Answers.stepsPage)], refusals: ["not_found", "unsupported", "unavailable"]
         ) { request, services in
-            let page = try await services.client.leading.stepsPage(
-                of: request.job, from: Int(request.number("cursor") ?? 0), limit: Int(request.pageLimit), board: request.board)
+            let (client, limit, offset) = (services.client.leading, Int(request.pageLimit), request.number("cursor"))
+            let page: StepsPage
+            if let order = request.number("settled_after") {
+                guard offset == nil else {
+                    throw Problem.invalid("cursor and settled_after are mutually exclusive", key: "cursor")
+                }
+                page = try await client.stepsPage(of: request.job, settledAfter: order, limit: limit, board: request.board)
+            } else {
+                page = try await client.stepsPage(of: request.job, from: Int(offset ?? 0), limit: limit, board: request.board)
+            }
             return .json(page, as: Answers.stepsPage, read: .linearizable)
         },
         Route(
@@ -48,10 +76,10 @@ extension RouteTable {
             answers: [.json("The job.", Schemas.job)],
             refusals: ["not_found", "not_trashed", "duplicate", "unsupported", "unavailable"]
         ) { request, services in
-            .job(
-                try await services.client.leading.restore(
-                    request.job, stepReset(request.body), withDependants: request.body.flag("with_dependants") ?? false,
-                    board: request.board))
+            let (client, reset) = (services.client.leading, try stepReset(request.body))
+            let warnings = await client.warnings(beforeRestoring: request.job, reset, board: request.board)
+            let revives = request.body.flag("with_dependants") ?? false
+            return .job(try await client.restore(request.job, reset, withDependants: revives, board: request.board), warnings)
         },
     ]
 
@@ -69,5 +97,18 @@ extension RouteTable {
         if body.flag("afresh") == true { chosen.append(.afresh) }
         guard chosen.count == 1 else { throw .invalid("give exactly one of keep_steps, from_step and afresh", key: "from_step") }
         return chosen[0]
+    }
+}
+
+extension RouteRequest {
+    fileprivate var claim: ClaimCredential { ClaimCredential(board: board, job: job, who: who, fence: fence) }
+}
+
+extension RouteResponse {
+    static func job(_ job: Job, _ warnings: [String]) -> RouteResponse {
+        guard !warnings.isEmpty else { return .job(job) }
+        var writer = OutcomeWriter()
+        writer.write(job, warnings: warnings)
+        return RouteResponse(body: .bytes(writer.bytes))
     }
 }

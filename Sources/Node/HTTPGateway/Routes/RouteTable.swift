@@ -19,9 +19,14 @@ enum RouteTable {
     private static let ofBoards = boards + groups + schedules
 
     /// For every route that claims.
-    static let seesSteps = Parameter(
-        "Jobboard-Steps", .number(0...1),
-        "1 if the worker reads a job's steps. Otherwise it only gets jobs whose steps are all in the checkpoint.")
+    static let sight = [
+        Parameter(
+            "Jobboard-Steps", .number(0...1),
+            "1 if the worker reads a job's steps. Otherwise it only gets jobs whose steps are all in the checkpoint."),
+        Parameter(
+            "Jobboard-Steps-Version", .number(1...1000),
+            "2 if the worker also knows races, versions and continuing, and winds up cancelled runs. Default: 1."),
+    ]
 
     static let idempotencyKey = Parameter(
         "Idempotency-Key", Schemas.idempotencyKey,

@@ -56,6 +56,7 @@ extension Schemas {
         case .claimNext: return common + wanted + [.optional("boards", weightedBoards.schema, "Instead of board.")]
         case .extend, .consume, .abandon, .trash: return held + (endingKeys(of: kind) ?? extending)
         case .record: return held + recording
+        case .continue: return held + continuing
         case .signal:
             return common + [.optional("uuid", uuid), .optional("key", name, "Instead of uuid."), returned] + signalling
         }
@@ -67,7 +68,7 @@ extension Schemas {
         case .consume: consuming
         case .abandon: abandoning + [unstarted]
         case .trash: trashing
-        case .post, .claim, .claimNext, .extend, .record, .signal: nil
+        case .post, .claim, .claimNext, .extend, .record, .signal, .continue: nil
         }
     }
 
@@ -95,6 +96,7 @@ extension Schemas {
             .optional("jobs", .array(job, count: 0...Int(limits.claimCount)), "After a claim."),
             .optional("state", state, "After any action but a post or a claim."),
             .optional("follow_ups", followUps), .optional("lease_until", moment),
+            .optional("lost_signals", anyNumber, "After a consume: the signals that were still in the job's inbox."),
             .optional("job", job, "Instead of state, if the operation asks for it."),
         ]))
 

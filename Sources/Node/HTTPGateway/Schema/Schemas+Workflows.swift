@@ -20,6 +20,7 @@ extension Schemas {
             .optional("signal", name, "The name of the signal to wait for. Default: the step's name."),
             .optional("job", newJob, "The child to post."),
             .optional("detach", .bool, "The child goes on when this job is trashed."),
+            .optional("digest", stepDigest, "Stored with a sleep, a wait or a call, for later runs to recognise it by."),
         ]))
     private static let suspend = Schema.object([
         .optional("all", .array(name, count: awaitedSteps), "Until all of these steps are settled."),
@@ -30,7 +31,22 @@ extension Schemas {
         .optional("steps", .array(newStep, count: newSteps), "Added in order, all or none."),
         .optional("child_board", board, "The board of the children among the steps. Default: the job's own."),
         .optional("suspend", suspend, "Also ends the claim, without a failure, to wait for steps."),
+        .optional("first", .bool, "The steps race: the first one to be settled withdraws the others."),
+        .optional("unhandled", stepNames, "The steps whose errors end this run. A restore reopens them."),
     ]
+    private static let stepNames = Schema.array(name, count: newSteps)
+
+    static let continuing: [Schema.Field] = [
+        .optional("details", json, "The job's details from now on."),
+        .optional("unread", stepNames, "Waits whose signals the run has not used. Those go back to the inbox."),
+    ]
+    static let continueWith = Schema.object(credential + continuing)
+
+    static let windUp = Schema.object(
+        credential + [
+            .optional("steps", .array(newStep, count: newSteps), "Results and errors of the steps that the run had begun."),
+            .optional("ended", .bool, "The run has ended, so the job's on_trash can start."),
+        ])
     static let record = Schema.object(credential + recording)
 
     static let signalling: [Schema.Field] = [

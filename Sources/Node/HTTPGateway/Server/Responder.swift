@@ -104,8 +104,9 @@ final class Responder: Sendable {
                 notes.operation = nil
                 handler.beginWait()
             }
-            if parsed.seesSteps {
-                services = Services(client: services.client.seeingSteps, grant: services.grant, shared: services.shared)
+            if parsed.sight > .checkpoint {
+                services = Services(
+                    client: services.client.withSight(parsed.sight), grant: services.grant, shared: services.shared)
             }
             // A body counts until its request is answered. Those of waits are small, and waits are limited in number.
             let held = route.waits ? 0 : parsed.body.text.count
@@ -212,7 +213,7 @@ final class Responder: Sendable {
                 (
                     "Access-Control-Allow-Headers",
                     "Authorization, Content-Type, Idempotency-Key, Last-Event-ID, If-None-Match, X-Request-Id, "
-                        + "Jobboard-Cluster, Jobboard-Steps, traceparent, tracestate, Prefer"
+                        + "Jobboard-Cluster, Jobboard-Steps, Jobboard-Steps-Version, traceparent, tracestate, Prefer"
                 ),
                 ("Access-Control-Max-Age", "600"),
             ], body: .bytes([]))

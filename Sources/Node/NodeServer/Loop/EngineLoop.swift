@@ -232,7 +232,7 @@ final class EngineLoop: PeerListener, ClientListener, NIOScheduledCallbackHandle
         ClientHello(
             cluster: turns.engine.settings.cluster, node: turns.engine.replica.id.rawValue, leader: turns.engine.leaderAddress,
             term: turns.engine.ledTerm, members: turns.engine.memberAddresses
-        ).naming(history).knowingExchanges
+        ).naming(history).knowingExchanges.knowingHints
     }
 
     /// A snapshot was fetched, and its state may replace the node's. To free the old state of a million jobs takes a good part of

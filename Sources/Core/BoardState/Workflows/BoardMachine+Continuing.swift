@@ -1,0 +1,42 @@
+/// The two ways in which a run is done with the job's steps: it starts the job again, or consumes it.
+extension BoardMachine {
+    mutating func continueJob(_ slot: Slot, with details: [UInt8], unread: [String], into events: inout [JobEvent]) -> Job {
+        let (owner, fence, steps) = (slots.owner(of: slot), slots[slot].fence, slots[slot].steps)
+        let taken = Set(unread.compactMap(steps.offset(of:))).filter { steps[$0].state == .done }
+        let signals = taken.sorted { (steps[$0].order, $0) < (steps[$1].order, $1) }.map { steps[$0] }.compactMap { step in
+            step.signal.map { JobSignal($0, value: step.value, sentOn: step.endedOn ?? step.startedOn) }
+        }
+        for child in pendingChildren(of: slot) { letGo(child) }
+        forgetCalls(of: slot, from: 0)
+        endAttemptEarly(slot)
+        countBytes(of: slot, -1)
+        slots.replaceDetails(of: slot, with: details)
+        countBytes(of: slot, 1)
+        let overcome = Setbacks(failures: slots[slot].failureCount, lostClaims: slots[slot].lostClaimCount)
+        changeWorkflow(of: slot) { values in
+            (values.steps, values.inbox, values.overcome) = (StepList(), signals + values.inbox, overcome)
+            (values.hasWaited, values.needsRaces) = (true, true)
+        }
+        // It lines up like a new job, so that a loop without a wait doesn't keep a worker for itself.
+        changeExtras(of: slot) { [turn = lastPosition + 1] in ($0.checkpoint, $0.turn) = (nil, turn) }
+        if slots[slot].rank == 1 { setRank(0, of: slot) }
+        changeRare(of: slot) { $0.lastProgress = nil }
+        becomeReadyOrWait(slot)
+        emit(.continued, slot, owner: owner, fence: fence, into: &events)
+        return job(in: slot).withoutBody
+    }
+
+    /// To be called before the CONSUMED event. A complete job keeps only its caller.
+    mutating func endWorkflow(of slot: Slot, into events: inout [JobEvent]) {
+        let old = slots[slot].workflow?.values ?? JobWorkflow.Values()
+        var rest = JobWorkflow.Values()
+        (rest.caller, rest.hookJob) = (old.caller, old.hookJob)
+        if let first = old.inbox.first, !follows(.keepsNoStepOrder) {
+            rest.lostSignals = UInt32(old.inbox.count)
+            let others = old.inbox.count > 1 ? " and \(old.inbox.count - 1) more were" : " was"
+            let text = "the signal '\(first.name)'\(others) not received; a loop keeps its signals with continue_with"
+            emit(.missed, slot, failure: text, into: &events)
+        }
+        changeWorkflow(of: slot) { $0 = rest }
+    }
+}

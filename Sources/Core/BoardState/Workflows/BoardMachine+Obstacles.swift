@@ -1,0 +1,102 @@
+/// Why a workflow is stuck, and what a restore or a purge would do to its relatives.
+extension BoardMachine {
+    /// The most failing descendants that an explanation names.
+    private static var mostFailing: Int { 3 }
+
+    func obstacles(of slot: Slot) -> [WaitReason] { failingDescendants(of: slot) + (cycle(from: slot).map { [$0] } ?? []) }
+
+    private func failingDescendants(of slot: Slot) -> [WaitReason] {
+        var (queue, seen, failing) = ([slot][...], Set([slot]), [Slot]())
+        var stepsLeft = 2 * limits.steps
+        while let next = queue.popFirst(), stepsLeft > 0 {
+            stepsLeft -= slots[next].steps.count
+            for child in pendingChildren(of: next) where seen.insert(child).inserted {
+                if slots[child].isFailing { failing.append(child) }
+                queue.append(child)
+            }
+        }
+        return failing.prefix(Self.mostFailing).map { child in
+            let job = slots[child]
+            let text = job.recent.failures > 0 ? job.lastFailure : "its worker lost the claim"
+            let next = job.state == .unclaimed && !job.isReady ? job.notBefore : nil
+            let count = Int(job.recent.failures) + Int(job.recent.lostClaims)
+            var reason = WaitReason(.descendantFailing, until: next, failures: count, text: text, jobs: failing.count)
+            (reason.waitsFor, reason.board, reason.name) = ([job.id], boardName(of: child), slots.name(of: child))
+            return reason
+        }
+    }
+
+    /// The jobs that must end before an unclaimed job can go on, if nothing else can end its wait.
+    private func blockers(of slot: Slot) -> [Slot] {
+        guard slots[slot].state == .unclaimed, let extras = slots[slot].extras?.values else { return [] }
+        var jobs = extras.after.compactMap { slots.find($0.id, on: slots[slot].board) }
+        if let values = extras.workflow?.values, let wait = values.suspension {
+            let children = wait.awaited.compactMap { values.steps[$0].child }
+            if wait.needsAll || children.count == wait.count { jobs += children.compactMap(self.slot(of:)) }
+        }
+        guard let index = group(of: slot), groups[index].isFIFO, let first = groups[index].unclaimed?.first(.normal)?.slot
+        else { return jobs }
+        return first == slot ? jobs : jobs + [first]
+    }
+
+    private func cycle(from start: Slot) -> WaitReason? {
+        var (path, seen, onPath) = ([(slot: start, rest: blockers(of: start))], Set([start]), Set([start]))
+        for _ in 0..<limits.pageScan where !path.isEmpty {
+            guard let next = path[path.count - 1].rest.popLast() else {
+                onPath.remove(path.removeLast().slot)
+                continue
+            }
+            if onPath.contains(next) {
+                let ids = path.drop { $0.slot != next }.prefix(limits.dependencies).map { slots[$0.slot].id }
+                let chain = (ids + [slots[next].id]).map(\.description).joined(separator: " waits for ")
+                var reason = WaitReason(.cycle, text: "\(chain); cancel one of them")
+                reason.waitsFor = ids
+                return reason
+            }
+            guard seen.insert(next).inserted else { continue }
+            onPath.insert(next)
+            path.append((next, blockers(of: next)))
+        }
+        return nil
+    }
+
+    // MARK: Warnings
+
+    func restoreWarnings(of slot: Slot) -> [String] {
+        guard let values = slots[slot].workflow?.values else { return [] }
+        var warnings: [String] = []
+        if let caller = values.caller.flatMap({ self.slot(of: $0.link) }), let hook = slots[caller].workflow?.values.hookJob {
+            warnings.append("its caller \(slots[caller].id) was compensated by job \(hook), which won't undo this job's work")
+        }
+        let (steps, reopened, isPassed) = (values.steps, stepsToReopen(of: slot), values.steps.passedErrors)
+        let stays = steps.indices.first { offset in
+            let step = steps[offset]
+            return !reopened.contains(offset) && (step.isUnhandled || step.state == .timedOut && !isPassed(step))
+        }
+        guard let stays else { return warnings }
+        let what = steps[stays].state == .timedOut ? "its timeout" : "its error"
+        return warnings + [
+            JobExplanation.stepWarningPrefix + "\(steps[stays].name)' keeps \(what), so the job will get that again; "
+                + "to repeat the step, restore the job from it"
+        ]
+    }
+
+    func purgeWarnings(of slot: Slot) -> [String] {
+        var warnings: [String] = []
+        if slots[slot].state == .complete, let job = callerThatNeeds(slot) ?? parentIndex.holder(ofPinOn: slots[slot]) {
+            warnings.append("job \(slots[job].id) on board \(boardName(of: job)) still needs its result")
+        }
+        if let hook = unfinishedHookJob(of: slot) { warnings.append("its on_trash job \(slots[hook].id) still needs its steps") }
+        return slots[slot].extras == nil ? warnings : warnings + job(in: slot).warningsOfCopies
+    }
+}
+
+extension JobRecord {
+    /// What has gone wrong since the job's last new step.
+    fileprivate var recent: Setbacks {
+        let overcome = workflow?.values.overcome ?? Setbacks()
+        return Setbacks(failures: failureCount - overcome.failures, lostClaims: lostClaimCount - overcome.lostClaims)
+    }
+
+    fileprivate var isFailing: Bool { !isSuspended && recent != Setbacks() }
+}

@@ -1,0 +1,107 @@
+/// What a restore does with a job's steps.
+extension BoardMachine {
+    func planRestore(of id: JobID, on board: String, _ reset: StepReset, revives: Bool) throws(JobboardError) -> Plan {
+        let slot = try restorable(id, on: board, hasReset: true)
+        if case .fromStep(let name) = reset, !stepNames(of: slot).contains(Array(name.utf8)) {
+            throw StoredRefusal(.noStep, ["\(id)", name]).error
+        }
+        return .restoreSteps(slot, reset, revives: revives)
+    }
+
+    /// The order of the job's steps, with those that a worker of 0.3.0 has kept in the checkpoint.
+    private func stepNames(of slot: Slot) -> [[UInt8]] {
+        let old = CheckpointEnvelope(slots[slot].extras?.values.checkpoint).names
+        let known = Set(old)
+        return old + slots[slot].steps.map { Array($0.name.utf8) }.filter { !known.contains($0) }
+    }
+
+    mutating func restore(_ slot: Slot, _ reset: StepReset, revives: Bool, into events: inout [JobEvent]) -> Job {
+        if let hook = unfinishedHookJob(of: slot) { keep(Array(slots[slot].steps), for: hook) }
+        if reset != .keepSteps, slots[slot].cancelledRun != nil { changeWorkflow(of: slot) { $0.cancelledRun?.isReset = true } }
+        switch reset {
+        case .keepSteps: break
+        case .fromStep(let name): dropSteps(of: slot, from: Array(name.utf8))
+        case .afresh:
+            forgetSteps(of: slot)
+            changeExtras(of: slot) { $0.checkpoint = nil }
+            changeRare(of: slot) { $0.lastProgress = nil }
+        }
+        return revives ? revive(slot, into: &events) : restore(slot, into: &events)
+    }
+
+    private mutating func dropSteps(of slot: Slot, from name: [UInt8]) {
+        var kept = Set(stepNames(of: slot).prefix { $0 != name })
+        let steps = slots[slot].steps
+        var end = steps.firstIndex { !kept.contains(Array($0.name.utf8)) } ?? steps.count
+        if end < steps.count, steps[end].race != 0 { end = Int(steps[end].race) - 1 }
+        kept.subtract(steps[end...].map { Array($0.name.utf8) })
+        forgetCalls(of: slot, from: end)
+        changeWorkflow(of: slot) { $0.steps = StepList(steps[..<end]) }
+        var envelope = CheckpointEnvelope(slots[slot].extras?.values.checkpoint)
+        guard !envelope.names.allSatisfy(kept.contains) else { return }
+        envelope.keep(kept)
+        changeExtras(of: slot) { [most = limits.checkpointBytes] in
+            $0.checkpoint = envelope.text.count <= most ? envelope.text : nil
+        }
+    }
+
+    /// Signals that no wait has taken stay.
+    mutating func forgetSteps(of slot: Slot) {
+        forgetCalls(of: slot, from: 0)
+        changeWorkflow(of: slot) { ($0.steps, $0.hasWaited) = (StepList(), false) }
+    }
+
+    /// The job is back on its board: its hook can fire again, and its next run tries again what it had not handled.
+    mutating func restoreWorkflow(of slot: Slot) {
+        let (steps, again) = (slots[slot].steps, stepsToReopen(of: slot))
+        changeWorkflow(of: slot) { values in
+            (values.hookJob, values.overcome) = (nil, Setbacks())
+            guard !steps.arePlain else { return }
+            values.steps = StepList(
+                steps.enumerated().map { offset, step in
+                    var step = step
+                    step.isUnhandled = false
+                    if again.contains(offset) { (step.state, step.order) = (.reopened, 0) }
+                    return step
+                })
+        }
+        if slots[slot].rank < JobRecord.awaitedRank { setRank(plainRank(of: slot), of: slot) }
+        if let run = unendedRun(of: slot), run.holdsRestore { changeRare(of: slot) { $0.notBefore = run.until } }
+    }
+
+    /// Their offsets. A race is run again as a whole.
+    func stepsToReopen(of slot: Slot) -> Set<Int> {
+        let steps = slots[slot].steps
+        guard !steps.arePlain else { return [] }
+        let isPassed = steps.passedErrors
+        let failed = steps.indices.filter { offset in
+            let step = steps[offset]
+            guard step.hasFailed, step.kind != .value else { return false }
+            return step.isUnhandled || step.kind == .child && (follows(.ignoresOtherCallers) || !isPassed(step))
+        }
+        let races = Set(failed.map { steps[$0].race }).subtracting([0])
+        return Set(failed + steps.indices.filter { races.contains(steps[$0].race) })
+    }
+
+    /// Older workers don't say which step's error ends a job, but the error names the child or the signal.
+    mutating func markUnhandled(of slot: Slot, namedIn reason: String) {
+        let steps = slots[slot].steps
+        guard !steps.arePlain, !slots[slot].ownerSeesRaces, !follows(.ignoresOtherCallers) else { return }
+        let isPassed = steps.passedErrors
+        let named = steps.indices.reversed().filter { steps[$0].hasFailed }.prefix(64).filter { offset in
+            let step = steps[offset]
+            let word = step.child.map { "\($0.id)" } ?? (isPassed(step) ? nil : step.signal)
+            return word.map { reason.utf8.firstRange(of: $0.utf8) != nil } ?? false
+        }
+        changeWorkflow(of: slot) { values in for offset in named { values.steps[offset].isUnhandled = true } }
+    }
+}
+
+extension StepList {
+    /// Tells whether the job has recorded another step after a step's error, and so has presumably handled it.
+    var passedErrors: (JobStep) -> Bool {
+        // Within one millisecond, only the order of results tells.
+        let last = lazy.filter { !$0.isInternal }.map { ($0.startedOn, $0.kind == .value ? $0.order : 0) }.max(by: <)
+        return { step in last.map { $0 > (step.endedOn ?? step.startedOn, step.order) } ?? false }
+    }
+}

@@ -1,0 +1,51 @@
+/// What the leader needs to let the workflows that have begun go on alone. It follows from the jobs' records.
+struct RankedJobs: Sendable {
+    struct Entry: Sendable, Comparable {
+        let board: BoardIndex
+        let priority: JobPriority
+        var place: UInt64 = 0
+        var slot = Slot.nowhere
+
+        static func < (left: Entry, right: Entry) -> Bool {
+            (left.board, left.priority.rawValue, left.place, left.slot) < (
+                right.board, right.priority.rawValue, right.place, right.slot
+            )
+        }
+    }
+
+    /// The ready jobs with a rank and a group. Those without a group are at the front of their lanes.
+    private(set) var inGroups = SortedPages<Entry>()
+    /// How many jobs that others wait for are ready, and how many are claimed.
+    private(set) var (ready, claimed) = (0, 0)
+
+    /// For a job with a rank that becomes ready, or stops being so.
+    mutating func list(_ job: JobRecord, in slot: Slot, isReady: Bool) {
+        if job.rank >= JobRecord.awaitedRank { ready += isReady ? 1 : -1 }
+        guard job.extras?.values.group != nil else { return }
+        let entry = Entry(board: job.board, priority: job.priority, place: job.place, slot: slot)
+        if isReady { inGroups.insert(entry) } else { inGroups.remove(entry) }
+    }
+
+    mutating func countClaim(of job: JobRecord, _ sign: Int) {
+        if job.rank >= JobRecord.awaitedRank { claimed += sign }
+    }
+
+    func isEqual(to other: RankedJobs) -> Bool {
+        (ready, claimed) == (other.ready, other.claimed) && inGroups.all == other.inGroups.all
+    }
+}
+
+extension JobRecord {
+    /// The least rank of a child, of any other job that a step waits for, and of a hook's job.
+    static var awaitedRank: UInt8 { 2 }
+    static var highestRank: UInt8 { 63 }
+
+    var rank: UInt8 { workflow?.values.rank ?? 0 }
+
+    /// The job's place among the ready ones: by rank, and then by turn.
+    var place: UInt64 {
+        guard let values = extras?.values else { return 1 << 63 | position }
+        let (rank, turn) = (values.workflow?.values.rank ?? 0, values.turn ?? position)
+        return rank == 0 ? 1 << 63 | turn : UInt64(Self.highestRank - rank) << 57 | turn & (1 << 57 - 1)
+    }
+}

@@ -1,0 +1,82 @@
+import BoardState
+import Primitives
+import WireFormat
+
+// Keeps workflows from filling the memory that they need to end. See `Docs/Design/Workflows.md`.
+extension Engine {
+    private var holds: BoardHolds {
+        get { leader.claims.parked.holds }
+        set { leader.claims.parked.holds = newValue }
+    }
+
+    private func leastRank(on board: String) -> UInt8 {
+        guard headroom.memory.isTight, state.machine.format >= .five else { return 0 }
+        let bytes = holds.bytes(ofWorkflowsOn: board, in: state.machine)
+        return headroom.memory.leastRank(besideWorkflowsOf: bytes, awaited: state.machine.awaitedJobs)
+    }
+
+    /// Gives the claims of a command the least rank of their boards.
+    @inline(__always)
+    mutating func holdBackNewWork(for command: inout Command) {
+        if case .claimNext(let want) = command, want.leastRank > 0 { return applyHolds(to: &command) }
+        if headroom.memory.isTight { applyHolds(to: &command) }
+    }
+
+    private mutating func applyHolds(to command: inout Command) {
+        command.changeOperations { operation in
+            if case .workflow(.record(let want)) = operation, let board = want.childBoard,
+                state.machine.rankedBytes(on: want.claim.board) > 0,
+                headroom.memory.areHeavy(workflows: holds.bytes(ofWorkflowsOn: board, in: state.machine))
+            {
+                holds.childBoards[want.claim.board] = board
+            }
+            guard case .claimNext(let want) = operation else { return }
+            reviewHold(on: want.board)
+            if want.leastRank != holds.leastRanks[want.board] ?? 0 { operation = .claimNext(holds.applied(to: want)) }
+        }
+    }
+
+    /// Called at the beginning of each turn.
+    mutating func reviewHolds() {
+        if !headroom.memory.isTight, !holds.childBoards.isEmpty { holds.childBoards = [:] }
+        for board in holds.leastRanks.keys.sorted() { reviewHold(on: board) }
+    }
+
+    private mutating func reviewHold(on board: String) {
+        let (old, new) = (holds.leastRanks[board] ?? 0, leastRank(on: board))
+        guard new != old else { return }
+        holds.leastRanks[board] = new == 0 ? nil : new
+        if new < old { leader.claims.parked.boardReopened(board) }
+    }
+
+    func holdReason(for job: Job) -> WaitReason? {
+        let isIdle = job.state == .unclaimed && job.suspension == nil
+        guard isIdle, job.workflow?.values.rank ?? 0 < leastRank(on: job.board) else { return nil }
+        return WaitReason(.memory, text: "memory is short, so the board's workflows that have begun end before more jobs start")
+    }
+
+    /// Steps and unread signals must leave some of the reserve to results, and to other boards.
+    mutating func refusalToSpareReserve(_ command: Command, growth: UInt64) -> JobboardError? {
+        let (thousandths, board, what): (UInt64, String, String)
+        switch command {
+        case .workflow(.signal(let name, let target, let signal, let value)):
+            guard let unread = state.machine.unreadSignals(before: signal, to: target, on: name) else { return nil }
+            let isModest = unread == 0 && value.count <= 1024 || state.machine.isSmall(board: name)
+            (thousandths, board, what) = (isModest ? 950 : 900, name, "signals that no job waits for yet")
+        case .workflow(.record(let want)) where !want.steps.isEmpty:
+            guard headroom.memory.areHeavy(workflows: holds.bytes(ofWorkflowsOn: want.claim.board, in: state.machine)) else {
+                return nil
+            }
+            // Each level of calls gets room that the levels above can't take, and waits get room that results can't.
+            let level = state.machine.callDepth(of: want.claim.job, on: want.claim.board)
+            let hasResult = want.steps.contains { !$0.value.isEmpty }
+            (thousandths, board, what) = (990 - 20 >> UInt64(hasResult ? level : level + 1), want.claim.board, "this job's steps")
+        default: return nil
+        }
+        guard let limit = headroom.memory.limit(ifExceeding: thousandths, by: growth, hasHeavyPins: hasHeavyPins(board)) else {
+            return nil
+        }
+        report.refused(over: .memory)
+        return JobboardError(.readOnly, "jobs use nearly all of the memory limit (\(limit) bytes); \(what) are refused for now")
+    }
+}
