@@ -77,7 +77,7 @@ package struct StepList: Sendable, Equatable, RandomAccessCollection {
         bytes += sign * step.byteCount
         if !step.isPlain { unusual += sign }
         if step.isUnhandled { unhandled += sign }
-        lastOrder = max(lastOrder, step.order)
+        lastOrder = Swift.max(lastOrder, step.order)
         guard step.isOpen else { return }
         let place = open.lastIndex { $0 < offset }.map { $0 + 1 } ?? 0
         if sign > 0 { open.insert(offset, at: place) } else { open.remove(at: place) }

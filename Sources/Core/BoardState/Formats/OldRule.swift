@@ -57,7 +57,7 @@ enum OldRule {
     case ranksNoFamilies
     /// A child is cancelled with its poster even if others wait for it, and a restore reopens all failed children.
     case ignoresOtherCallers
-    /// An `on_trash` job sees its parent as it is by then, if that is still there.
+    /// An `on_trash` job sees its parent as it is by then, if that is still there. Stored jobs lose their hooks.
     case keepsNoStepsForHooks
     /// The default limit of lost claims counts all of them.
     case countsAllSetbacks

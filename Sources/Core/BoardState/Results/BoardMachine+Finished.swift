@@ -14,13 +14,16 @@ extension BoardMachine {
     /// No node has stored a job that was consumed up to this position.
     package var finishedStoredAfter: UInt64 { deletions.storedAfter }
 
-    /// `work`: the job's extras before it lost its checkpoint and its steps.
+    /// `work`: the job's extras before it lost its checkpoint, its steps and its hook.
     mutating func keepOnDisk(_ job: Job, details: [UInt8], work: JobExtras?, _ slot: Slot) {
         guard storesFinished, boards[slots[slot].board].policy?.settings.keepsNoCompleteJobs != true else { return }
         let end = finished?.count ?? 0
         finished?.append(FinishedJob(job, consumed: slots[slot].lastEvent))
         finished?[end].job.details = details
         if let checkpoint = work?.values.checkpoint { finished?[end].job.setCheckpoint(checkpoint) }
+        if let hook = work?.values.workflow?.values.hook, !follows(.keepsNoStepsForHooks) {
+            finished?[end].job.changeWorkflow { $0.hook = hook }
+        }
         if let steps = work?.values.workflow?.values.steps, !steps.isEmpty {
             finished?[end].job.changeWorkflow { $0.steps = steps }
         }
