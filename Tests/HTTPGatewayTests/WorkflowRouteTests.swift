@@ -34,6 +34,42 @@ import WireFormat
         items(try await gateway.get("\(job)/steps").json(), "steps").map { $0[key] as? String }
     }
 
+    private static func beginWithRaces(_ gateway: TestGateway, _ keys: String = "") async throws {
+        try await post("\(board)/jobs", #"{\#(keys)"name":"order","uuid":"\#(id)"}"#, gateway)
+        let headers = seeing.merging(["Jobboard-Steps-Version": "2"]) { $1 }
+        #expect(try await post("\(job)/claim", #"{"who":"w"}"#, gateway, headers: headers)["steps_version"] as? Int == 2)
+    }
+
+    @Test func `a race is won, and the job continues with the signal that it has not read`() async throws {
+        try await TestGateway.with { gateway in
+            try await Self.beginWithRaces(gateway)
+            let steps = #"{"name":"a","kind":"signal"}, {"name":"b","kind":"signal","digest":"00000000000000ab"}"#
+            try await Self.post("\(Self.job)/record", #"{"who":"w","first":true,"steps":[\#(steps)]}"#, gateway)
+            try await Self.post("\(Self.job)/signal", #"{"name":"b","value":1}"#, gateway)
+            #expect(try await Self.steps("state", gateway) == ["withdrawn", "done"])
+            let settled = Self.items(try await gateway.get("\(Self.job)/steps?settled_after=0").json(), "steps")
+            #expect(settled.map { $0["digest"] as? String } == ["00000000000000ab"] && settled.first?["order"] as? Int == 1)
+
+            try await Self.post("\(Self.job)/continue", #"{"who":"w","details":{"n":2},"unread":["b"]}"#, gateway)
+            let job = try await gateway.get(Self.job).json()
+            #expect(job["steps"] == nil && job["details"] as? [String: Int] == ["n": 2] && Self.items(job, "signals").count == 1)
+            #expect(try await gateway.post("\(Self.job)/continue", #"{"who":"w"}"#).text.contains("not_claimed"))
+        }
+    }
+
+    @Test func `a cancelled run records its last step, and only then is it compensated`() async throws {
+        try await TestGateway.with { gateway in
+            try await Self.beginWithRaces(gateway, #""on_trash":{"name":"undo"},"#)
+            try await Self.post("\(Self.job)/cancel", "{}", gateway)
+            #expect(try await Self.items(Self.post("\(Self.board)/claim", #"{"who":"w"}"#, gateway), "jobs").isEmpty)
+            try await Self.post("\(Self.job)/wind-up", #"{"who":"w","steps":[{"name":"charge"}],"ended":true}"#, gateway)
+            let claimed = try await Self.items(Self.post("\(Self.board)/claim", #"{"who":"w"}"#, gateway), "jobs")
+            #expect(claimed.map { $0["name"] as? String } == ["undo"])
+            #expect(try await Self.steps("name", gateway) == ["charge"])
+            #expect(try await gateway.post("\(Self.job)/purge", "{}").text.contains("still needs its steps"))
+        }
+    }
+
     @Test func `a job records each kind of step, and is woken by a signal and its child`() async throws {
         try await TestGateway.with { gateway in
             try await Self.begin(gateway)

@@ -44,7 +44,10 @@ import Testing
     @Test func `workflows finish through the faults, beside an old worker`() {
         let seeds = (1...1000 as ClosedRange<UInt64>).filter { Feature.workflows.isDrawn(by: $0) }
         let coverage = Self.sweep(nodes: 3, seeds: seeds.prefix(8)).coverage
-        let points: [CoveragePoint] = [.suspensions, .signalsReceived, .childrenEnded, .hooksFired, .stepsReset, .jobsSetAside]
+        let points: [CoveragePoint] = [
+            .suspensions, .signalsReceived, .childrenEnded, .hooksFired, .stepsReset, .jobsSetAside, .racesWon, .jobsContinued,
+            .stepsRecordedLate, .hooksHeldBack, .signalsMissed,
+        ]
         var missing = points.filter { coverage[$0] == 0 }
         // Any change of the code changes what a seed meets.
         for seed in seeds.dropFirst(8).prefix(32) where !missing.isEmpty {

@@ -38,7 +38,7 @@ import Testing
             var (check, coverage) = (reference.workflows, Coverage())
             do {
                 try body(&check, &coverage)
-                check.take(event, &coverage)
+                try check.take(event, in: .newest, &coverage)
                 try check.endEntry(in: reference.state.machine, &coverage)
                 return nil
             } catch {
@@ -53,6 +53,6 @@ import Testing
         #expect(violation { try $0.take(signal, .changed(job), &$1) }?.hasSuffix("has lost a signal") == true)
         #expect(violation { check, _ in try check.check(.changed(job), of: signal) }?.hasSuffix("not in the log") == true)
         #expect(violation { try $0.take(claim, .claimed([job]), &$1) }?.hasPrefix("an old worker") == true)
-        #expect(violation { $0.take(trashed, &$1) }?.hasSuffix("trashings") == true)
+        #expect(violation { try $0.take(trashed, in: .newest, &$1) }?.hasSuffix("trashings") == true)
     }
 }

@@ -66,10 +66,50 @@ extension Dice {
         all.append(.post(board: text(), jobs: [hookedJob()]))
         all.append(.startBulk(BulkRequest(board: text(), filter: JobFilter([.waitsFor(text())]), action: .trash)))
         for var claim in commands() {
-            claim.seesSteps = true
-            if claim.seesSteps { all.append(claim) }
+            claim.sight = .steps
+            if claim.sight == .steps { all.append(claim) }
         }
         return all.map { SessionCommand(session: 300, sequence: 5, acknowledgedBelow: 4, command: $0) }
+    }
+
+    /// Races, continuing, late steps, and the hints of format 5.
+    mutating func raceCalls() -> [SessionCommand] {
+        var want = StepRequest(credential(), steps: list { $0.newStep() })
+        for index in want.steps.indices { want.steps[index].digest = coin() ? number() : 0 }
+        (want.isRace, want.unhandled) = (coin(), list { $0.text() })
+        var (claim, job) = (ClaimNext(board: text(), who: text()), newJob())
+        (claim.sight, claim.leastRank, job.isMaxFailuresDefault) = (.races, UInt8(below(3)), true)
+        let next = Command.workflow(.continueWith(credential(), details: bytes(), unread: list { $0.text() }))
+        let all: [Command] = [
+            .workflow(.record(want)), next, .exchange([next]), .claimNext(claim), .post(board: text(), jobs: [job]),
+            .workflow(.windUp(credential(), steps: list { $0.newStep() }, hasEnded: coin())),
+            .claim(board: text(), job: jobID(), who: text(), leaseMilliseconds: nil, sight: .races),
+        ]
+        return all.map { SessionCommand(session: 300, sequence: 5, acknowledgedBelow: 4, command: $0) }
+    }
+
+    private mutating func numberedStep() -> JobStep {
+        var step = step()
+        if coin() { step.state = .withdrawn }
+        (step.order, step.digest, step.race, step.isUnhandled) = (small(), coin() ? number() : 0, UInt16(below(3)), coin())
+        return step
+    }
+
+    mutating func raceResponses() -> [Response] {
+        var (job, values) = (workflowJob(), JobWorkflow.Values())
+        (values.steps, values.undone) = (StepList(list { $0.numberedStep() }), maybe { $0.list { $0.numberedStep() } })
+        (values.rank, values.needsRaces, values.lostSignals) = (UInt8(below(4)), coin(), small())
+        values.overcome = Setbacks(failures: small(), lostClaims: small())
+        var run = CancelledRun(owner: text(), fence: number(), until: time())
+        (run.hookJob, run.holdsRestore, run.isReset) = (maybe { $0.jobID() }, coin(), coin())
+        values.cancelledRun = coin() ? run : nil
+        job.changeWorkflow { $0 = values }
+        job.ownerSeesRaces = coin()
+        var reason = WaitReason(.descendantFailing, text: text())
+        (reason.board, reason.name) = (maybe { $0.text() }, maybe { $0.text() })
+        var explanation = JobExplanation(reasons: [reason])
+        (explanation.restoreWarnings, explanation.purgeWarnings) = (list { $0.text() }, list { $0.text() })
+        return [.job(job), .explanation(explanation)]
     }
 
     mutating func stepsRequest() -> Request {

@@ -1,4 +1,5 @@
 import BoardRules
+import FuzzTargets
 import Testing
 
 @testable import WireFormat
@@ -15,6 +16,25 @@ struct FormatFiveCommandTests {
         var want = ClaimNext(board: "b", who: "w")
         want.names = ["x", "yz"]
         #expect(try encoded(.claimNext(want)) == [5, 0, 1, 1, 0, 0x20, 1, 98, 1, 119, 1, 2, 1, 120, 2, 121, 122])
+    }
+
+    @Test func `races, continuing and late steps have these bytes, which are fuzz seeds`() throws {
+        let claim = ClaimCredential(board: "b", job: JobID(high: 0, low: 0), who: "w")
+        let owner: [UInt8] = [1, 98] + [UInt8](repeating: 0, count: 16) + [1, 119]
+        var race = StepRequest(claim, steps: [NewStep("a", .unstored)])
+        (race.isRace, race.steps[0].digest, race.unhandled) = (true, 7, ["c"])
+        let samples: [(name: String, command: WorkflowCommand, start: [UInt8], end: [UInt8])] = [
+            ("race", .record(race), [16, 0, 1, 1, 0, 0x70], [1, 1, 97, 2, 7, 1, 1, 99]),
+            ("continue", .continueWith(claim, details: [49], unread: ["a"]), [19, 0, 1, 1, 0, 0], [1, 49, 1, 1, 97]),
+            (
+                "wind-up", .windUp(claim, steps: race.steps.map { NewStep($0.name, $0.action) }, hasEnded: true),
+                [23, 0, 1, 1, 0, 2], [1, 1, 97, 2]
+            ),
+        ]
+        for (name, command, start, end) in samples {
+            #expect(try encoded(.workflow(command)) == start + owner + end)
+            #expect(try Corpus.holds([1] + start + owner + end, as: name, of: "commands"))
+        }
     }
 
     @Test func `an automatic key differs only in flag 1`() throws {

@@ -54,9 +54,12 @@ struct RoundTripTests {
                 #expect(try CommandCodec.encode([call]).withUnsafeBytes { try CommandCodec.decode($0, count: 1) } == [call])
                 #expect(call.command.needsFormatFour)
             }
+            for call in dice.raceCalls() {
+                #expect(try CommandCodec.encode([call]).withUnsafeBytes { try CommandCodec.decode($0, count: 1) } == [call])
+            }
             let request = dice.stepsRequest()
             #expect(try body(of: request, number: 1).withUnsafeBytes { try ClientCodec.decodeRequest($0) }.request == request)
-            for response in dice.workflowResponses() {
+            for response in dice.workflowResponses() + dice.raceResponses() {
                 let back = try body(of: response, number: 1).withUnsafeBytes { try ClientCodec.decodeResponse($0) }
                 #expect(back.response == response)
             }

@@ -55,7 +55,8 @@ extension Model {
 
     func sweep(_ board: Board) {
         let keeps = Int64(board.settings.trashedMilliseconds ?? 0)
-        for item in board.items where item.state == .trashed && item.endedAt + keeps <= now { purge(item) }
+        let trash = board.items.filter { $0.state == .trashed }.sorted { ($0.priority, $0.position) < ($1.priority, $1.position) }
+        for item in trash where item.endedAt + keeps <= now && unfinishedHook(of: item) == nil { purge(item) }
         let oldest = board.items.filter { $0.state == .trashed }.map(\.endedAt).min()
         board.nextSweep = oldest.map { max($0 + keeps, now + max(1000, keeps / 16)) }
     }

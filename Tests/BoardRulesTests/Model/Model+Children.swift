@@ -11,10 +11,11 @@ extension Model {
         var children: [String: Item] = [:]
         for step in calls { children[step.name] = earlierChild(of: step.name, from: item, on: board) }
         let (again, fresh) = (calls.compactMap { children[$0.name] }, calls.filter { children[$0.name] == nil })
-        let steps = try plan(fresh.compactMap(\.child), on: board, caller: board === item.board ? item : nil)
+        let lineage = Array(sequence(first: item) { $0.run.caller?.goneAs == nil ? $0.run.caller : nil })
+        let callers = (format >= .five ? lineage : [item]).filter { $0.board === board }
+        let steps = try plan(fresh.compactMap(\.child), on: board, callers: callers)
         let isPaused = steps.contains { $0.action != .nothing && board.stops(.posts, $0.job.name) }
         try require(board === item.board || !isPaused, else: .paused)
-        let lineage = Array(sequence(first: item) { $0.run.caller?.goneAs == nil ? $0.run.caller : nil })
         for child in steps.map(\.item) + again where child.position > 0 && child.isOnBoard {
             try require(!lineage.contains { $0 === child }, else: .invalidArgument, by: .callsItself)
             let callers = boards.flatMap(\.items).flatMap(\.run.pending).count { $0.child === child }
@@ -37,6 +38,8 @@ extension Model {
             try restore(child, child.run.hookJob == nil ? .keepSteps : .afresh)
             restored.append(child)
         }
+        let rank = max(1, item.run.fifth.rank) + 1 + (item.run.entries.map(\.order).max() ?? 0)
+        for child in children.values { promote(child, to: min(63, rank)) }
         return (children, restored)
     }
 
@@ -47,23 +50,24 @@ extension Model {
         return child.state != .trashed || child.run.caller === item && canHaveKeyAgain(child) ? child : nil
     }
 
-    func endIfChildHasEnded(_ entry: Entry) {
+    func endIfChildHasEnded(_ entry: Entry, of item: Item) {
         guard entry.state == .pending, let child = entry.child, !child.isOnBoard else { return }
         if let gone = child.goneAs {
             entry.isReferenced = gone == .complete
-            return end(entry, as: gone == .complete ? .done : .failed)
+            return end(entry, of: item, as: gone == .complete ? .done : .failed)
         }
         let isComplete = child.state == .complete
         let value = isComplete ? child.run.result : child.lastFailure.map { Array("\"\($0)\"".utf8) } ?? []
         let isCopied = value.count <= limits.copiedResultBytes
-        end(entry, as: isComplete ? .done : .failed, isCopied ? value : [])
+        end(entry, of: item, as: isComplete ? .done : .failed, isCopied ? value : [])
         entry.isReferenced = isComplete && !isCopied
+        entry.isUnhandled = format >= .five && !isComplete && !item.isOnBoard
         note(entry.isReferenced ? .referencedResult : isComplete ? .childComplete : .childFailed)
     }
 
     func tellCallers(of child: Item) {
         for caller in boards.flatMap(\.items) where caller.run.entries.contains(where: { $0.child === child }) {
-            for entry in caller.run.entries where entry.child === child { endIfChildHasEnded(entry) }
+            for entry in caller.run.entries where entry.child === child { endIfChildHasEnded(entry, of: caller) }
             wakeIfDone(caller)
         }
     }
@@ -73,15 +77,23 @@ extension Model {
     func endWorkflow(of item: Item) {
         tellCallers(of: item)
         if format >= .four { cancelling.append(item) }
+        if format >= .five { unwanted += item.run.pending.compactMap(\.child).filter { $0.run.caller !== item } }
         guard var job = item.run.hook, item.run.hookJob == nil else { return }
         note(.hookFired)
         let later = observed.drop { $0.kind != .trashed || $0.job != item.id || $0.board != item.board.name }
         let posted = later.first { $0.kind == .posted && $0.name == Self.hookName }
         observed.removeAll { $0.position == later.first?.position }
         (job.id, job.traceparent) = (posted?.job ?? JobID(high: .max, low: .max), item.traceparent)
+        item.run.fifth.cancelled?.hookJob = job.id
+        if let end = unendedRun(of: item)?.until, now + Int64(job.delayMilliseconds ?? 0) < end {
+            note(.hookHeldBack)
+            (job.notBefore, job.delayMilliseconds) = (JobTimestamp(milliseconds: end), nil)
+            job.expiresAfterMilliseconds = job.expiresAfterMilliseconds.map { $0 + UInt64(limits.windUpMilliseconds) }
+        }
         let hook = Item(job, on: item.board, at: now)
         _ = carryOut(Step(action: .insert, item: hook, job: job), poster: item)
         (hook.position, item.run.hookJob) = (posted?.position ?? position, hook.id)
+        promote(hook, to: 2)
         item.board.items.sort { $0.position < $1.position }
     }
 
@@ -90,23 +102,36 @@ extension Model {
         while let caller = cancelling.max(by: { $0.position < $1.position }) {
             let children = boards.flatMap(\.items).filter { $0.run.caller === caller && $0.isOnBoard }
             note(.detachedChild, if: children.contains { $0.run.isDetached })
-            if let child = children.filter({ !$0.run.isDetached }).min(by: { $0.position < $1.position }) {
+            if let child = children.filter(isUnwanted).min(by: { $0.position < $1.position }) {
                 note(.childCancelled)
-                trash(child, because: "cancelled")
+                trashUnderOwner(child, because: "cancelled")
                 return true
             }
             cancelling.removeAll { $0 === caller }
         }
-        return false
+        unwanted = unwanted.filter(isUnwanted).sorted { $0.position < $1.position }
+        guard let child = unwanted.popLast() else { return false }
+        note(.childLetGo)
+        trashUnderOwner(child, because: "cancelled")
+        return true
+    }
+
+    private func isUnwanted(_ child: Item) -> Bool {
+        guard child.isOnBoard, child.run.caller != nil, !child.run.isDetached else { return false }
+        let isAwaited = boards.flatMap(\.items).filter(\.isOnBoard).flatMap(\.run.pending).contains { $0.child === child }
+        return format < .five || !isAwaited
     }
 
     func restore(_ item: Item, _ reset: StepReset) throws {
+        if case .fromStep(let name) = reset { try require(item.run.entry(name) != nil, else: .invalidArgument) }
+        unfinishedHook(of: item)?.run.fifth.undone = item.run.entries.map(\.name)
+        if reset != .keepSteps { item.run.fifth.cancelled?.isReset = true }
         switch reset {
         case .keepSteps: break
         case .fromStep(let name):
-            try require(item.run.entry(name) != nil, else: .invalidArgument)
             note(.restoredFromStep)
-            item.run.entries = Array(item.run.entries.prefix { $0.name != name })
+            let end = item.run.entry(name)?.race ?? item.run.entries.prefix { $0.name != name }.count
+            item.run.entries = Array(item.run.entries.prefix(end))
         case .afresh:
             note(.restoredAfresh)
             (item.run.entries, item.run.hasWaited, item.checkpoint, item.lastProgress) = ([], false, nil, nil)
@@ -115,7 +140,19 @@ extension Model {
     }
 
     func reopenCalls(of item: Item) {
-        item.run.hookJob = nil
-        for entry in item.run.entries where entry.kind == .child && entry.state == .failed { entry.state = .reopened }
+        let entries = item.run.entries
+        let failed = entries.filter { entry in
+            guard entry.kind != .value, entry.state == .failed || entry.state == .timedOut else { return false }
+            note(.handledFailureStays, if: format >= .five && !entry.isUnhandled && hasGoneOn(item, after: entry))
+            return entry.isUnhandled || entry.kind == .child && (format < .five || !hasGoneOn(item, after: entry))
+        }
+        for entry in entries {
+            entry.isUnhandled = false
+            if failed.contains(where: { $0 === entry || $0.race != nil && $0.race == entry.race }) {
+                (entry.state, entry.order) = (.reopened, 0)
+            }
+        }
+        (item.run.hookJob, item.run.fifth.overcome) = (nil, (0, 0))
+        if format >= .five, item.run.fifth.rank < 2 { item.run.fifth.rank = plainRank(of: item) }
     }
 }

@@ -18,7 +18,7 @@ extension Model {
     func claimNext(_ want: ClaimNext) throws -> [Answer] {
         let (board, most) = (board(want.board), min(count(of: want), try room(in: want.session)))
         guard !board.stops(.claims, want.name) else { return [] }
-        if want.seesSteps { bringBack(for: want) }
+        if want.sight > .checkpoint { bringBack(for: want) }
         guard board.items.contains(where: \.isReady) else { return [] }
         // The first claim by name creates the board's index. If the board has many jobs, it does nothing else.
         if want.isByName, !board.hasNameIndex {
@@ -29,9 +29,15 @@ extension Model {
         var priority = JobPriority.veryHigh
         while taken.count < most {
             // An answer is ordered by priority, even if a claim in a fifo group uncovers a more urgent job.
-            guard let item = next(for: want, from: priority) else { break }
-            priority = item.priority
-            if want.seesSteps || !item.run.hidesSteps { taken.append(take(item, want)) } else { setAside(item, true) }
+            let ranked = JobPriority.allCases.lazy.filter {
+                $0 >= priority && (want.priorities.isEmpty || want.priorities.contains($0))
+            }
+            .compactMap { lane in self.nextRanked(for: want, at: lane).map { ($0, lane) } }
+            let found = want.leastRank > 0 ? ranked.first : next(for: want, from: priority).map { ($0, $0.priority) }
+            guard let (item, lane) = found else { break }
+            note(.onlyRanked, if: want.leastRank > 0)
+            priority = lane
+            if item.run.isMisread(with: want.sight) { setAside(item, true) } else { taken.append(take(item, want)) }
         }
         return taken
     }
@@ -48,7 +54,7 @@ extension Model {
         }
         let ranked = fitting.map { item in
             let turn = turn(of: item)
-            return (item: item, rank: (item.priority, turn.pass, turn.serial, item.turn ?? item.position))
+            return (item: item, rank: (item.priority, turn.pass, turn.serial, lineOrder(of: item).0, lineOrder(of: item).1))
         }
         guard let first = ranked.min(by: { $0.rank < $1.rank })?.item else { return nil }
         let overtakes = fitting.contains {
@@ -63,7 +69,7 @@ extension Model {
         let item = try find(id, on: want.board)
         try require((item.isReady || item.run.isSetAside) && !item.board.stops(.claims, item.name), else: .unclaimable)
         try require(groupReasons(of: item).isEmpty, else: .unclaimable, by: .heldBackClaim)
-        try require(want.seesSteps || !item.run.hidesSteps, else: .unclaimable, by: .oldWorkerRefused)
+        try require(!item.run.isMisread(with: want.sight), else: .unclaimable, by: .oldWorkerRefused)
         setAside(item, false)
         return take(item, want)
     }
@@ -78,6 +84,7 @@ extension Model {
         countClaim(of: item)
         move(item, to: .claimed)
         item.claim = Claim(owner: want.who, fence: fence, leaseUntil: lease, session: session)
+        (item.claim!.seesRaces, item.run.fifth.cancelled) = (want.sight == .races, nil)
         item.claim?.runUntil = item.new.maxRunMilliseconds.map { now + Int64($0) }
         return Answer(id: item.id, state: .claimed)
     }
@@ -102,12 +109,15 @@ extension Model {
         if item.claim?.session == nil { item.claim?.leaseUntil = end }
     }
 
-    func abandon(_ item: Item, delay: UInt64? = nil, failure: String? = nil) {
+    func abandon(_ item: Item, delay: UInt64? = nil, failure: String? = nil, isByOwner: Bool = true) {
         var wait = delay.map { Int64($0) }
         if let failure {
             (item.failures, item.lastFailure) = (item.failures + 1, failure)
-            guard item.failures < item.maxFailures ?? .max else { return trash(item, because: failure) }
-            wait = wait ?? backoff(item, after: item.failures)
+            let counted = item.failures - (item.isMaxFailuresDefault ? item.run.fifth.overcome.failures : 0)
+            guard counted < item.maxFailures ?? .max else {
+                return isByOwner ? trash(item, because: failure) : trashUnderOwner(item, because: failure)
+            }
+            wait = wait ?? backoff(item, after: counted)
         }
         if failure == nil, item.turn != nil, format >= .three { item.keepsTurn = true }
         emit(failure == nil ? .abandoned : .failed, item)
@@ -125,15 +135,16 @@ extension Model {
     /// The claim has reached the job's `max_run`.
     func endRun(_ item: Item) {
         note(.ranTooLong)
-        abandon(item, failure: "max_run exceeded")
+        abandon(item, failure: "max_run exceeded", isByOwner: false)
     }
 
     func loseClaim(_ item: Item) {
         emit(.leaseExpired, item)
         item.lostClaims += 1
-        putBack(item, after: backoff(item, after: item.lostClaims), isRetry: true)
+        let counted = item.lostClaims - (item.new.maxLostClaims == nil ? item.run.fifth.overcome.lostClaims : 0)
+        putBack(item, after: backoff(item, after: counted), isRetry: true)
         let most = item.new.maxLostClaims ?? 16
-        if most > 0, item.lostClaims >= most { trash(item, because: "claims lost") } else { expireIfOverdue(item) }
+        if most > 0, counted >= most { trash(item, because: "claims lost") } else { expireIfOverdue(item) }
     }
 
     private func putBack(_ item: Item, after wait: Int64, isRetry: Bool) {
@@ -141,6 +152,7 @@ extension Model {
         if isRetry { record(.failed, of: item) }
         if isRetry, item.board.settings.retryOrder == .last {
             (item.turn, item.keepsTurn) = (position, false)
+            if item.run.fifth.rank == 1, !item.run.hasWaited { item.run.fifth.rank = 0 }
             note(.retryLast)
         }
         move(item, to: .unclaimed)
@@ -170,6 +182,7 @@ extension Model {
         }
         let item = try held(credential)
         let steps = try plan(followUps, on: board, consumed: item)
+        if format >= .five, !item.run.inbox.isEmpty { emit(.missed, item) }
         emit(.consumed, item)
         item.consume = item.claim.map { ($0, followUps) }
         board.items.removeAll { $0 === item }

@@ -90,7 +90,9 @@ extension Model {
         guard item.state == .unclaimed else { return }
         try check("the delay", max(job.notBefore?.milliseconds ?? now, now), item.delayedUntil ?? now)
         let given = machine.explain(item.id, on: item.board.name)?.reasons ?? []
-        try check("the reasons to wait", Set(given.map { $0.kind == .backoff ? .delayed : $0.kind }), reasons(toWait: item))
+        // `ObstacleTests` has the reasons that are about other jobs.
+        let kinds = Set(given.map { [.backoff, .cancelledRun].contains($0.kind) ? .delayed : $0.kind })
+        try check("the reasons to wait", kinds.subtracting([.descendantFailing, .cycle]), reasons(toWait: item))
     }
 
     private func compareRelated(on board: Board, with machine: BoardMachine) throws {

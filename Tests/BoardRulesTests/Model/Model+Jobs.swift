@@ -3,9 +3,9 @@ import Primitives
 
 /// States, delays and the trash.
 extension Model {
-    /// Ends the job's claim and delay, if it has them.
-    func move(_ item: Item, to state: JobState) {
-        (item.state, item.claim, item.delayedUntil) = (state, nil, nil)
+    /// Ends the job's claim, and replaces its delay.
+    func move(_ item: Item, to state: JobState, until end: Int64? = nil) {
+        (item.state, item.claim, item.delayedUntil) = (state, nil, end)
         (item.progress, item.lastProgress) = (nil, item.progress ?? item.lastProgress)
         if !item.isOnBoard { item.endedAt = now }
         updateGroup(of: item)
@@ -38,7 +38,7 @@ extension Model {
         emit(.changed, item)
         rearrange(item, delayedUntil: changes.notBefore?.milliseconds ?? item.delayedUntil ?? now) {
             (item.tags, item.priority) = (changes.tags ?? item.tags, changes.priority ?? item.priority)
-            if let most = changes.maxFailures { item.maxFailures = most == 0 ? nil : most }
+            if let most = changes.maxFailures { (item.maxFailures, item.isMaxFailuresDefault) = (most == 0 ? nil : most, false) }
         }
     }
 
@@ -66,7 +66,7 @@ extension Model {
     func cancel(_ item: Item) throws {
         try require(item.state != .complete, else: .unclaimable, by: .cancelOfComplete)
         note(.cancelOfClaimed, if: item.state == .claimed)
-        if item.isOnBoard { return trash(item, because: "cancelled") }
+        if item.isOnBoard { return trashUnderOwner(item, because: "cancelled") }
         guard followsDependency(item) else { return }
         note(.cancelInTrash)
         emit(.changed, item)
@@ -95,7 +95,7 @@ extension Model {
         item.parents?.batch?.restoredAt = position
         reopenCalls(of: item)
         note(.restoredWaits, if: item.dependencies.contains { $0.fate != .pending })
-        move(item, to: .unclaimed)
+        move(item, to: .unclaimed, until: unendedRun(of: item).flatMap { $0.holdsRestore ? $0.until : nil })
     }
 
     func purge(_ item: Item) {

@@ -19,8 +19,8 @@ extension Model {
         return steps.map { carryOut($0) }
     }
 
-    /// `consumed`: the job whose follow-ups these are. `caller`: the job of this board whose children they are.
-    func plan(_ jobs: [NewJob], on board: Board, consumed: Item? = nil, caller: Item? = nil) throws -> [Step] {
+    /// `consumed`: the job whose follow-ups these are. `callers`: the jobs of this board that they descend from.
+    func plan(_ jobs: [NewJob], on board: Board, consumed: Item? = nil, callers: [Item] = []) throws -> [Step] {
         var steps: [Step] = []
         for job in jobs {
             if let earlier = steps.first(where: { $0.job.id == job.id }) {
@@ -35,7 +35,7 @@ extension Model {
                 steps.append(Step(action: .insert, item: Item(job, on: board, at: now), job: job))
             }
         }
-        try admit(steps, on: board, consumed: consumed, caller: caller)
+        try admit(steps, on: board, consumed: consumed, callers: callers)
         return steps
     }
 
@@ -58,6 +58,9 @@ extension Model {
                 (item.failures, item.lostClaims, item.lastFailure, item.lastProgress, item.turn) = (0, 0, nil, nil, nil)
                 (item.expiresAt, item.traceparent, item.checkpoint) = (expiry(of: job), job.traceparent, nil)
                 (item.run.entries, item.run.hook) = ([], job.onTrash)
+                (item.run.fifth.overcome, item.run.fifth.needsRaces) = ((0, 0), false)
+                item.run.fifth.cancelled?.isReset = true
+                if item.run.fifth.rank == 1 { item.run.fifth.rank = 0 }
             }
         case .delay:
             emit(.changed, item)
@@ -143,10 +146,10 @@ extension Model {
     }
 
     /// Checks the dependencies of a post's new jobs, and that there is room for them.
-    private func admit(_ steps: [Step], on board: Board, consumed: Item?, caller: Item?) throws {
-        func fits(_ count: Int, _ most: Int, withCaller: Bool) -> Bool {
-            note(.childBeyondQuota, if: withCaller && count > most)
-            return count <= (withCaller ? 2 * most + limits.stepsAtOnce : most)
+    private func admit(_ steps: [Step], on board: Board, consumed: Item?, callers: [Item]) throws {
+        func fits(_ count: Int, _ most: Int, levels: Int) -> Bool {
+            note(.childBeyondQuota, if: levels > 0 && count > most)
+            return count <= (levels > 0 ? 2 * most + levels * limits.stepsAtOnce : most)
         }
         let added = steps.filter { $0.action == .insert }.map(\.item)
         guard !added.isEmpty else { return }
@@ -161,13 +164,14 @@ extension Model {
             jobs.append(item)
             guard let group = item.group, let most = policy(of: group, on: board).maxJobs else { continue }
             let count = jobs.count { $0.group == group }
-            try require(fits(count, most, withCaller: caller?.group == group), else: .quotaExceeded, by: quota(.groupQuota))
+            let levels = callers.count { $0.group == group && $0.state != .complete }
+            try require(fits(count, most, levels: levels), else: .quotaExceeded, by: quota(.groupQuota))
         }
         let newGroups = Set(added.compactMap(\.group)).subtracting(board.groups.map(\.name))
         let all = boards.flatMap(\.groups).count
         let hasRoom = hasShare(of: limits.groups, all: all, own: board.groups.count, adding: newGroups.count)
         try require(hasRoom, else: .overloaded, by: .tooManyGroups)
         guard let most = board.settings.maxJobs else { return }
-        try require(fits(jobs.count, most, withCaller: caller != nil), else: .quotaExceeded, by: quota(.boardQuota))
+        try require(fits(jobs.count, most, levels: callers.count), else: .quotaExceeded, by: quota(.boardQuota))
     }
 }

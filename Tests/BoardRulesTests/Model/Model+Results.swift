@@ -114,7 +114,8 @@ extension Model {
 
     /// The positions of the jobs that an unfinished job was posted after, or whose results its steps refer to.
     private func needed(on board: Board) -> Set<UInt64> {
-        let referenced = boards.flatMap(\.items).flatMap(\.run.entries).filter(\.isReferenced).compactMap(\.child)
+        let steps = boards.flatMap(\.items).flatMap(\.run.entries)
+        let referenced = steps.filter { $0.isReferenced || format >= .five && $0.state != .done }.compactMap(\.child)
         return Set((board.items.flatMap(\.relatives) + referenced).map(\.position))
     }
 

@@ -24,10 +24,12 @@ extension Model {
         case joinedChild, callsItself, childOnOtherBoard, childCancelled, detachedChild, calledAgain, childBeforeCaller
         case childBeyondQuota, hookFired, restoreNeedsReset, restoredFromStep, restoredAfresh, keyOfWorkflow, setAside
         case broughtBack, oldWorkerRefused
+        // From format 5 on.
+        case withdrawn, childLetGo, continued, hookHeldBack, recordedLate, handledFailureStays, onlyRanked
 
         static func all(in format: DataFormat) -> Set<Rule> {
             if format == .one { return Set(allCases.prefix { $0 != .maxDelay }) }
-            let end: Rule? = format == .two ? .cancelOfClaimed : format == .three ? .fillsUp : nil
+            let end: Rule? = format == .two ? .cancelOfClaimed : format == .three ? .fillsUp : format == .four ? .withdrawn : nil
             return Set(allCases.prefix { $0 != end }).subtracting([.flowNeedsFormatTwo])
         }
     }

@@ -46,6 +46,7 @@ extension Model {
         var leaseUntil: Int64?
         var session: UInt64?
         var runUntil: Int64?
+        var seesRaces = false
     }
 
     /// A job.
@@ -86,6 +87,7 @@ extension Model {
         var priority: JobPriority
         var details: [UInt8]
         var maxFailures: Int?
+        var isMaxFailuresDefault: Bool
         var tags: [String]
         var traceparent: String?
         /// The job was claimed, and held its key only until then.
@@ -102,6 +104,7 @@ extension Model {
             (self.new, self.board, postedAt) = (new, board, now)
             (id, name, group) = (new.id, new.name, new.group)
             (priority, details, maxFailures) = (new.priority, new.details, new.maxFailures)
+            isMaxFailuresDefault = new.isMaxFailuresDefault
             (tags, traceparent, run.hook) = (new.tags, new.traceparent, new.onTrash)
         }
 

@@ -1,4 +1,5 @@
 import BoardRules
+import Primitives
 
 /// Steps, suspension, signals, and workers that can't see steps.
 extension Model {
@@ -14,6 +15,11 @@ extension Model {
         /// A child that is gone no longer knows its board.
         var childBoard: String?
         var isReferenced = false
+        var startedAt: Int64 = 0
+        var order = 0
+        /// The first step of its race.
+        var race: Int?
+        var isUnhandled = false
 
         init(_ name: String) { self.name = name }
     }
@@ -32,6 +38,7 @@ extension Model {
         var depth = 0
         var hook: NewJob?
         var hookJob: JobID?
+        var fifth = FormatFive()
 
         func entry(_ name: String) -> Entry? { entries.first { $0.name == name } }
 
@@ -41,6 +48,7 @@ extension Model {
         /// The steps of these tests always fit into a checkpoint.
         var hidesSteps: Bool { hasWaited || entries.contains { $0.state != .done } }
 
+        func isMisread(with sight: StepSight) -> Bool { sight < .races && fifth.needsRaces || sight == .checkpoint && hidesSteps }
         var reasons: Set<WaitReason.Kind> {
             if isSetAside { return [.needsNewerWorker] }
             return Set(awaited.map { $0.kind == .sleep ? .sleep : $0.kind == .signal ? .signal : .children })
@@ -55,49 +63,65 @@ extension Model {
         for name in want.wait?.names ?? [] {
             try require(has(name) || new.contains { $0.name == name }, else: .invalidArgument, by: .unknownStep)
         }
-        guard !new.isEmpty || want.wait != nil else { return }
+        guard !new.isEmpty || want.wait != nil || !want.unhandled.isEmpty else { return }
         let count = Set(item.run.entries.map(\.name) + new.map(\.name)).count + item.run.inbox.count
         try require(count <= limits.steps, else: .tooLarge, by: .tooManySteps)
         let waits = item.run.pending.count { $0.kind != .child } + new.count { $0.signal != nil || $0.deadline != nil }
         try require(waits <= limits.stepsAtOnce, else: .tooLarge)
-        let calls = try call(new.filter { $0.child != nil }, from: item, on: board(want.boardOfChildren))
-        for step in new { add(step, to: item, child: calls.children[step.name], on: want.boardOfChildren) }
+        let winner = want.isRace ? immediateWinner(among: new, of: item) : nil
+        let calls = try call(new.filter { $0.child != nil && winner == nil }, from: item, on: board(want.boardOfChildren))
+        let added = new.map { add($0, to: item, child: calls.children[$0.name], on: want.boardOfChildren) }
+        if want.isRace { race(added, of: item) }
+        for entry in added where winner ?? entry.name == entry.name { endIfPossible(entry, of: item) }
+        if format >= .five { noteRecord(of: added, by: want, of: item) }
         if let wait = want.wait { suspend(item, for: wait) } else { emit(.extended, item) }
         reviveDependants(of: calls.restored, order: observed.filter { $0.kind == .restored }.compactMap(\.job))
     }
 
-    private func add(_ step: NewStep, to item: Item, child: Item?, on board: String) {
+    /// `endIfPossible` must follow.
+    func add(_ step: NewStep, to item: Item, child: Item? = nil, on board: String = "") -> Entry {
         let entry = Entry(step.name)
+        (entry.startedAt, entry.value) = (now, step.value)
         switch step.deadline {
         case .after(let milliseconds): entry.until = now + Int64(milliseconds)
         case .at(let time): entry.until = time.milliseconds
         case nil: break
         }
         switch step.action {
-        case .value(let json): end(entry, as: .done, json)
-        case .error(let json): end(entry, as: .failed, json)
-        case .unstored: end(entry, as: .unstored)
+        case .value: entry.state = .done
+        case .error: entry.state = .failed
+        case .unstored: entry.state = .unstored
         case .sleep: entry.kind = .sleep
-        case .signal(let name, _):
-            (entry.kind, entry.signal) = (.signal, name)
-            guard let oldest = item.run.inbox.firstIndex(where: { $0.name == name }) else { break }
-            note(.signalFromInbox)
-            end(entry, as: .done, item.run.inbox.remove(at: oldest).value)
-        case .child:
-            (entry.kind, entry.child, entry.childBoard) = (.child, child, board)
-            endIfChildHasEnded(entry)
+        case .signal(let name, _): (entry.kind, entry.signal) = (.signal, name)
+        case .child: (entry.kind, entry.child, entry.childBoard) = (.child, child, board)
         }
-        endIfDue(entry)
         if entry.kind != .value { item.run.hasWaited = true }
         if let place = item.run.entries.firstIndex(where: { $0.name == step.name }) {
             item.run.entries[place] = entry
         } else {
             item.run.entries.append(entry)
         }
+        return entry
     }
 
-    func end(_ entry: Entry, as state: JobStep.State, _ value: [UInt8] = []) {
+    func endIfPossible(_ entry: Entry, of item: Item) {
+        if entry.kind == .value { return end(entry, of: item, as: entry.state, entry.value) }
+        if entry.state == .pending, let oldest = item.run.inbox.firstIndex(where: { $0.name == entry.signal }) {
+            note(.signalFromInbox)
+            end(entry, of: item, as: .done, item.run.inbox.remove(at: oldest).value)
+        }
+        endIfChildHasEnded(entry, of: item)
+        endIfDue(entry, of: item)
+    }
+
+    func end(_ entry: Entry, of item: Item, as state: JobStep.State, _ value: [UInt8] = []) {
         (entry.state, entry.value, entry.endedAt) = (state, value, now)
+        if format >= .five { entry.order = 1 + (item.run.entries.map(\.order).max() ?? 0) }
+        for loser in item.run.pending where entry.race != nil && loser.race == entry.race {
+            note(.withdrawn)
+            (loser.state, loser.endedAt) = (.withdrawn, now)
+            if let child = loser.child { unwanted.append(child) }
+        }
     }
 
     // MARK: Waiting
@@ -105,6 +129,7 @@ extension Model {
     private func suspend(_ item: Item, for wait: StepWait) {
         emit(.suspended, item)
         (item.claims, item.expiresAt, item.run.hasWaited) = (item.claims - 1, nil, true)
+        if format >= .five { item.run.fifth.rank = max(1, item.run.fifth.rank) }
         item.run.wait = (item.run.entries.filter { wait.names.contains($0.name) }, wait.needsAll)
         move(item, to: .unclaimed)
         wakeIfDone(item)
@@ -122,14 +147,14 @@ extension Model {
         updateGroup(of: item)
     }
 
-    private func endIfDue(_ entry: Entry) {
+    private func endIfDue(_ entry: Entry, of item: Item) {
         guard entry.state == .pending, let until = entry.until, until <= now else { return }
         note(entry.kind == .sleep ? .sleepEnds : .timeout)
-        end(entry, as: entry.kind == .sleep ? .done : .timedOut)
+        end(entry, of: item, as: entry.kind == .sleep ? .done : .timedOut)
     }
 
     func endWaits(of item: Item) {
-        for entry in item.run.entries { endIfDue(entry) }
+        for entry in item.run.entries.sorted(by: { $0.until ?? 0 < $1.until ?? 0 }) { endIfDue(entry, of: item) }
         wakeIfDone(item)
     }
 
@@ -151,7 +176,7 @@ extension Model {
         }
         note(.signalToWait)
         emit(.signalled, item)
-        end(entry, as: .done, value)
+        end(entry, of: item, as: .done, value)
         wakeIfDone(item)
     }
 
@@ -167,7 +192,7 @@ extension Model {
     /// A claim that sees steps brings back as many jobs as it asks for: by priority, name and position.
     func bringBack(for want: ClaimNext) {
         let fitting = board(want.board).items.filter { item in
-            item.run.isSetAside && want.asks(for: item.name)
+            item.run.isSetAside && !item.run.isMisread(with: want.sight) && want.asks(for: item.name)
                 && (want.priorities.isEmpty || want.priorities.contains(item.priority))
         }
         let sorted = fitting.sorted { ($0.priority, $0.name, $0.position) < ($1.priority, $1.name, $1.position) }
@@ -190,6 +215,10 @@ extension Model {
             try check("the end of step \(step.name)", step.endedOn?.milliseconds, entry.endedAt)
             try check("the child of step \(step.name)", step.child?.position, entry.child?.position)
             try check("the reference of step \(step.name)", step.isReferenced, entry.isReferenced)
+            try check(
+                "the order and race of step \(step.name)", [Int(step.order), Int(step.race)],
+                [entry.order, (entry.race ?? -1) + 1])
+            try check("whether step \(step.name) is unhandled", step.isUnhandled, entry.isUnhandled)
         }
         try check("the signals", job.signals.map(\.name), run.inbox.map { $0.name })
         try check("the signals' values", job.signals.map(\.value), run.inbox.map { $0.value })
@@ -198,5 +227,8 @@ extension Model {
         try check("the caller", job.calledBy?.position, run.caller?.position)
         try check("the hook", job.onTrash, run.hook)
         try check("the job of the hook", job.onTrashJob, run.hookJob)
+        try check("the rank", Int(job.workflow?.values.rank ?? 0), run.fifth.rank)
+        try check("the overcome failures", job.overcomeFailures, run.fifth.overcome.failures)
+        try check("the steps to undo", job.workflow?.values.undone?.map(\.name), run.fifth.undone)
     }
 }

@@ -40,6 +40,8 @@ final class Model {
     var observed: [JobEvent] = []
     /// The trashed jobs whose children have yet to be cancelled.
     var cancelling: [Item] = []
+    /// The children that a caller has stopped waiting for.
+    var unwanted: [Item] = []
     /// The rules that have decided something so far.
     var reached: Set<Rule> = []
 
@@ -99,11 +101,14 @@ final class Model {
         switch command {
         case .post(let name, let jobs): return try post(jobs, on: board(name))
         case .claimNext(let want): return try claimNext(want)
-        case .claim(let name, let id, let who, let lease, let session, let seesSteps):
+        case .claim(let name, let id, let who, let lease, let session, let sight):
             var want = ClaimNext(board: name, who: who, leaseMilliseconds: lease, session: session)
-            want.seesSteps = seesSteps
+            want.sight = sight
             return [try claim(id, want)]
         case .workflow(.record(let want)): try record(want)
+        case .workflow(.continueWith(let claim, let details, let unread)):
+            continueJob(try held(claim), with: details, unread: unread)
+        case .workflow(.windUp(let claim, let steps, let hasEnded)): try windUp(claim, steps, hasEnded: hasEnded)
         case .workflow(.signal(let name, let target, let signal, let value)): try send(signal, value, to: target, on: name)
         case .workflow(.restore(let name, let id, let reset, let revives)):
             let item = try restorable(id, on: name, hasReset: true)
@@ -119,7 +124,7 @@ final class Model {
         case .release(let name, let id, let reason, let toTrash):
             let item = try find(id, on: name)
             try require(item.state == .claimed, else: .notClaimed)
-            if toTrash { trash(item, because: reason) } else { release(item) }
+            if toTrash { trashUnderOwner(item, because: reason) } else { release(item) }
         case .trash(let credential, let reason):
             let item = try find(credential.job, on: credential.board)
             trash(try item.state == .unclaimed && credential.fence == nil ? item : held(credential), because: reason)

@@ -36,6 +36,7 @@ struct ModelRun {
         if seed % 3 != 1, history.last >= .three { limits.completedJobs = 8 }
         if seed % 4 == 0 { (limits.exchangeBytes, limits.exchangeKeptBytes) = (1000, 600) }
         (limits.steps, limits.stepsAtOnce, limits.inboxSignals, limits.callers, limits.copiedResultBytes) = (6, 4, 2, 2, 12)
+        limits.windUpMilliseconds = 5000
         limits.idempotencyMilliseconds = 1...ModelKeys.lifetime
         maker = CommandMaker(seed: seed)
         fixture = BoardFixture(format: format, limits: limits)
@@ -45,6 +46,7 @@ struct ModelRun {
 
     mutating func raise(to format: DataFormat) {
         fixture.machine.raise(to: format)
+        if model.format < .five, format >= .five { model.enterFormatFive() }
         model.format = format
     }
 
@@ -77,7 +79,7 @@ struct ModelRun {
 
     private mutating func run(_ command: Command, key: IdempotencyKey?) throws {
         let invalid = fixture.machine.validate(command).flatMap { $0.code == .unsupported ? nil : $0 }
-        if case .claimNext(let want) = command, want.names.isEmpty, invalid == nil {
+        if case .claimNext(let want) = command, want.names.isEmpty, want.leastRank == 0, invalid == nil {
             let explained = fixture.machine.explain(want).job?.id.low
             try ModelDifference.check("the job that a claim is said to get", explained, model.next(for: want)?.id.low)
         }

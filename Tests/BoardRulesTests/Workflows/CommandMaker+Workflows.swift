@@ -6,6 +6,7 @@ extension CommandMaker {
 
     mutating func workflowCommand() -> Command {
         func isWorkflow(_ job: Job) -> Bool { job.name == "flow" || job.calledBy != nil || !job.steps.isEmpty }
+        if usesRaces(12), let command = windUp() { return command }
         if random.chance(14), let job = trash.filter(isWorkflow).randomElement(using: &random) { return revisit(job) }
         // The newest ones, so that each gets far.
         let jobs = Array(live.filter(isWorkflow).sorted { $0.position > $1.position }.prefix(6))
@@ -20,9 +21,14 @@ extension CommandMaker {
             return .post(board: job.board, jobs: [other])
         }
         guard job.state == .claimed else {
-            return .claim(board: job.board, job: job.id, who: "w1", leaseMilliseconds: nil, seesSteps: random.chance(90))
+            return .claim(board: job.board, job: job.id, who: "w1", leaseMilliseconds: nil, sight: sight(90))
         }
         let owner = ClaimCredential(board: job.board, job: job.id, who: job.owner ?? "w1", fence: job.fence)
+        if usesRaces(job.onTrash == nil ? 3 : 12) { return .cancel(board: job.board, job: job.id) }
+        if usesRaces(12) { return .abandon(owner, delayMilliseconds: random.pick([0, nil]), failure: "again") }
+        if usesRaces(5) {
+            return .workflow(.continueWith(owner, details: Array("3".utf8), unread: Array(Self.stepNames.prefix(6))))
+        }
         guard random.chance(job.calledBy == nil ? 8 : 55) else { return record(for: random.chance(95) ? owner : credential()) }
         return .consume(owner, result: Array(random.pick(["", "7", "[1,2,3,4,5,6,7]", "[1,2,3,4,5,6,7]"]).utf8), followUps: [])
     }
@@ -43,7 +49,18 @@ extension CommandMaker {
         if random.chance(40) { job.onTrash = hook() }
         if random.chance(15) { job.expiresAfterMilliseconds = 6000 }
         if random.chance(15) { job.maxRunMilliseconds = 3000 }
+        if usesRaces(50) { (job.maxFailures, job.isMaxFailuresDefault) = (2, true) }
         return .post(board: board(), jobs: [job])
+    }
+
+    private mutating func windUp() -> Command? {
+        let jobs = (trash + live).filter { $0.workflow?.values.cancelledRun != nil }
+        guard let job = jobs.max(by: { $0.lastModified < $1.lastModified }), let run = job.workflow?.values.cancelledRun else {
+            return nil
+        }
+        let claim = ClaimCredential(board: job.board, job: job.id, who: run.owner, fence: run.fence + (random.chance(90) ? 0 : 1))
+        let steps: [NewStep] = random.chance(70) ? [.value(random.pick(Self.stepNames))] : []
+        return .workflow(.windUp(claim, steps: steps, hasEnded: random.chance(60)))
     }
 
     private mutating func signal(_ job: Job) -> Command {
@@ -76,7 +93,11 @@ extension CommandMaker {
         var names = steps.map(\.name)
         if names.isEmpty || random.chance(15) { names.append(random.pick(Self.stepNames)) }
         let wait = random.chance(65) ? StepWait(names, needsAll: random.chance(65)) : nil
-        return .workflow(.record(StepRequest(owner, steps: steps, childBoard: board, wait: wait)))
+        var want = StepRequest(owner, steps: steps, childBoard: board, wait: wait)
+        want.isRace =
+            steps.count > 1 && steps.allSatisfy { $0.child != nil || $0.signal != nil || $0.deadline != nil } && usesRaces(70)
+        if usesRaces(20) { want.unhandled = (job?.steps ?? []).map(\.name).suffix(2) }
+        return .workflow(.record(want))
     }
 
     private mutating func action(of job: Job?, on board: String) -> NewStep.Action {

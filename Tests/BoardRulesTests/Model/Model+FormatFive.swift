@@ -1,0 +1,163 @@
+import BoardRules
+import Primitives
+
+/// Races, ranks, continuing, and runs that are cancelled.
+extension Model {
+    struct Cancelled {
+        var claim: Claim
+        var until: Int64
+        var holdsRestore: Bool
+        var isReset = false
+        var hookJob: JobID?
+    }
+
+    /// What format 5 adds to a `Run`.
+    struct FormatFive {
+        var rank = 0
+        var needsRaces = false
+        var overcome = (failures: 0, lostClaims: 0)
+        var cancelled: Cancelled?
+        /// The names of the steps that a hook's job keeps.
+        var undone: [String]?
+    }
+
+    // MARK: Recording
+
+    /// The name of the step that wins a race as it is recorded, unless that is a child.
+    func immediateWinner(among steps: [NewStep], of item: Item) -> String? {
+        for signal in item.run.inbox {
+            if let wait = steps.first(where: { $0.signal == signal.name }) { return wait.name }
+        }
+        let due = steps.compactMap { step -> (name: String, time: Int64)? in
+            switch step.deadline {
+            case .after(0): (step.name, now)
+            case .at(let time) where time.milliseconds <= now: (step.name, time.milliseconds)
+            default: nil
+            }
+        }
+        return due.min { $0.time < $1.time }?.name
+    }
+
+    func race(_ entries: [Entry], of item: Item) {
+        let first = item.run.entries.firstIndex { entry in entries.contains { $0 === entry } }
+        for entry in entries { entry.race = first }
+        item.run.fifth.needsRaces = true
+    }
+
+    func noteRecord(of entries: [Entry], by want: StepRequest, of item: Item) {
+        if !entries.isEmpty {
+            (item.run.fifth.overcome, item.run.fifth.rank) = ((item.failures, item.lostClaims), max(1, item.run.fifth.rank))
+            for entry in item.run.entries { entry.isUnhandled = false }
+        }
+        for entry in want.unhandled.compactMap(item.run.entry) where entry.state == .failed || entry.state == .timedOut {
+            entry.isUnhandled = true
+        }
+    }
+
+    func hasGoneOn(_ item: Item, after failed: Entry) -> Bool {
+        item.run.entries.contains { entry in
+            entry.startedAt > failed.endedAt ?? 0
+                || entry.startedAt == failed.endedAt && entry.kind == .value && entry.order > failed.order
+        }
+    }
+
+    func continueJob(_ item: Item, with details: [UInt8], unread: [String]) {
+        note(.continued)
+        emit(.continued, item)
+        let taken = item.run.entries.filter { unread.contains($0.name) && $0.kind == .signal && $0.state == .done }
+        item.run.inbox = taken.sorted { $0.order < $1.order }.map { ($0.signal ?? "", $0.value) } + item.run.inbox
+        unwanted += item.run.pending.compactMap(\.child)
+        (item.run.entries, item.run.hasWaited, item.run.fifth.needsRaces) = ([], true, true)
+        (item.claims, item.expiresAt, item.details, item.checkpoint, item.turn) = (item.claims - 1, nil, details, nil, position)
+        item.run.fifth.overcome = (item.failures, item.lostClaims)
+        if item.run.fifth.rank == 1 { item.run.fifth.rank = 0 }
+        move(item, to: .unclaimed)
+        item.lastProgress = nil
+    }
+
+    // MARK: Ranks
+
+    func promote(_ item: Item, to rank: Int) {
+        guard format >= .five, item.isOnBoard, item.goneAs == nil else { return }
+        for job in [item] + item.dependencies.compactMap(\.job) where job.isOnBoard {
+            job.run.fifth.rank = max(job.run.fifth.rank, rank)
+        }
+    }
+
+    func plainRank(of item: Item) -> Int {
+        let isAwaited = boards.flatMap(\.items).flatMap(\.run.pending).contains { $0.child === item }
+        if item.run.caller != nil || isAwaited { return 2 }
+        return item.run.hasWaited || !item.run.entries.isEmpty && item.turn == nil ? 1 : 0
+    }
+
+    func enterFormatFive() {
+        format = .five
+        for item in boards.flatMap(\.items) {
+            if let hook = unfinishedHook(of: item) { promote(hook, to: 2) }
+            guard item.isOnBoard else { continue }
+            item.run.fifth.rank = max(item.run.fifth.rank, plainRank(of: item))
+            for child in item.run.pending.compactMap(\.child) { promote(child, to: 2) }
+        }
+    }
+
+    /// What a claim with a least rank gets: a job without a group, or else one for the sake of a job in a group.
+    func nextRanked(for want: ClaimNext, at priority: JobPriority) -> Item? {
+        let board = board(want.board)
+        let ranked = board.items.filter { $0.isReady && $0.priority == priority && $0.run.fifth.rank >= want.leastRank }
+        let inOrder = ranked.sorted { lineOrder(of: $0) < lineOrder(of: $1) }
+        let candidates =
+            inOrder.filter { $0.group == nil } + inOrder.compactMap { item in group(of: item).map { head(of: $0) ?? item } }
+        let claimable = claimable(on: board)
+        return candidates.first { item in
+            claimable.contains { $0 === item } && want.asks(for: item.name)
+                && (want.priorities.isEmpty || want.priorities.contains(item.priority))
+        }
+    }
+
+    func lineOrder(of item: Item) -> (Int, UInt64) { (-item.run.fifth.rank, item.turn ?? item.position) }
+
+    // MARK: Cancelled runs
+
+    func unfinishedHook(of item: Item) -> Item? {
+        format < .five ? nil : item.board.items.first { $0.id == item.run.hookJob }
+    }
+
+    func unendedRun(of item: Item) -> Cancelled? { item.run.fifth.cancelled.flatMap { $0.until > now ? $0 : nil } }
+
+    func trashUnderOwner(_ item: Item, because reason: String?) {
+        if let claim = item.claim, claim.seesRaces {
+            let holds = !item.run.entries.isEmpty || item.run.hook != nil
+            item.run.fifth.cancelled = Cancelled(claim: claim, until: now + limits.windUpMilliseconds, holdsRestore: holds)
+        }
+        trash(item, because: reason)
+    }
+
+    func windUp(_ claim: ClaimCredential, _ steps: [NewStep], hasEnded: Bool) throws {
+        let item = try find(claim.job, on: claim.board)
+        let run = try unwrap(unendedRun(of: item), else: .notClaimed)
+        try require(run.claim.owner == claim.who && claim.fence ?? run.claim.fence == run.claim.fence, else: .notClaimed)
+        let new = steps.filter { run.isReset || item.run.entry($0.name) == nil }
+        try require(run.isReset || item.run.entries.count + item.run.inbox.count + new.count <= limits.steps, else: .tooLarge)
+        let hook = run.hookJob.flatMap(item.board.item)
+        if !new.isEmpty {
+            note(.recordedLate)
+            emit(.recordedLate, item)
+            for entry in item.run.entries where !run.isReset && item.state == .trashed && entry.kind == .child {
+                if entry.state == .failed, !hasGoneOn(item, after: entry) { entry.isUnhandled = true }
+            }
+            for step in new where !run.isReset {
+                endIfPossible(add(step, to: item), of: item)
+                (item.run.fifth.rank, item.run.fifth.cancelled!.holdsRestore) = (max(1, item.run.fifth.rank), true)
+            }
+            if let undone = hook?.run.fifth.undone {
+                let all = undone + new.map(\.name).filter { !undone.contains($0) }
+                if all.count <= limits.steps { hook?.run.fifth.undone = all }
+            }
+        }
+        guard hasEnded else { return }
+        item.run.fifth.cancelled = nil
+        if item.delayedUntil == run.until { rearrange(item, delayedUntil: now) }
+        guard let hook, hook.delayedUntil == run.until else { return }
+        rearrange(hook, delayedUntil: hook.postedAt + Int64(item.run.hook?.delayMilliseconds ?? 0))
+    }
+}

@@ -1,0 +1,85 @@
+import Testing
+
+@testable import BoardRules
+@testable import BoardState
+
+/// What an `on_trash` job sees, and when it starts.
+@Suite struct CompensationTests {
+    private var board = BoardFixture()
+    private var hook = JobID(high: 0, low: 0)
+    private var claim = ClaimCredential(board: "default", job: jobID(1), who: "w1")
+
+    private mutating func cancelRun(sight: StepSight = .races) {
+        board.post(newJob(1) { $0.onTrash = newJob(0, "undo") })
+        claim.fence = board.start(1, sight: sight)?.fence
+        board.add(1, .value("reserve"))
+        _ = board.runAndCheck(.cancel(board: "default", job: jobID(1)))
+        hook = board[1]?.onTrashJob ?? hook
+    }
+
+    private mutating func windUp(_ steps: NewStep..., hasEnded: Bool = false) -> Outcome {
+        board.runAndCheck(.workflow(.windUp(claim, steps: steps, hasEnded: hasEnded)))
+    }
+
+    private var stepsToUndo: [String]? { board.machine.parents(of: hook, on: "default")?.first?.steps.map(\.name) }
+
+    @Test mutating func `it starts when the cancelled run has ended, and sees that run's last step`() throws {
+        cancelRun()
+        #expect(board.resume().isEmpty && board.machine.explain(hook, on: "default")?.reasons.map(\.kind) == [.cancelledRun])
+        #expect(board.record(1, [.value("ship")]).code == .notClaimed && windUp(.value("charge")).error == nil)
+        try board.restart()
+        #expect(board.resume().isEmpty && windUp(hasEnded: true).error == nil)
+        #expect(board.resume() == [hook.low] && stepsToUndo == ["reserve", "charge"])
+        #expect(windUp(.value("ship")).code == .notClaimed)
+    }
+
+    @Test mutating func `a late step doesn't keep a restore from calling a cancelled child again`() {
+        claim.fence = board.start(1, sight: .races)?.fence
+        board.add(1, .call(2))
+        _ = board.runAndCheck(.cancel(board: "default", job: jobID(1)))
+        board.wait(1000)
+        #expect(windUp(.value("charge"), hasEnded: true).error == nil && board.restore(1, nil).error == nil)
+        #expect(board[1]?.steps.map(\.state) == [.reopened, .done])
+    }
+
+    @Test mutating func `it starts after a minute if the run never ends, which can then record nothing`() {
+        cancelRun()
+        board.wait(59_000)
+        #expect(windUp(.value("charge")).error == nil && board.resume().isEmpty)
+        board.wait(1000)
+        #expect(windUp(.value("ship")).code == .notClaimed && board.resume() == [hook.low])
+    }
+
+    @Test mutating func `it starts at once under a worker that would never report the end`() {
+        cancelRun(sight: .steps)
+        #expect(board.resume() == [hook.low] && windUp(hasEnded: true).code == .notClaimed)
+    }
+
+    @Test(arguments: [StepReset.afresh, .keepSteps]) mutating func `a restore waits for the run, and takes no step from it`(
+        reset: StepReset
+    ) throws {
+        cancelRun()
+        #expect(board.restore(1, reset).error == nil && board.resume().isEmpty)
+        #expect(windUp(.value("charge"), hasEnded: true).error == nil)
+        #expect(board.steps(1).count == (reset == .afresh ? 0 : 2))
+        board.start(1)
+        board.add(1, .value("of the next run"))
+        board.complete(1)
+        try board.restart()
+        #expect(stepsToUndo == ["reserve", "charge"])
+    }
+
+    @Test mutating func `retention keeps the job until its compensation has ended`() {
+        var settings = BoardSettings()
+        settings.trashedMilliseconds = 1000
+        _ = board.run(.configure(board: "default", settings, resets: false))
+        cancelRun(sight: .steps)
+        board.wait(5000)
+        #expect(stepsToUndo == ["reserve"] && board.resume() == [hook.low])
+        let warnings = board.machine.explain(jobID(1), on: "default")?.purgeWarnings
+        #expect(warnings?.first == "its on_trash job \(hook) still needs its steps")
+        _ = board.runAndCheck(.consume(ClaimCredential(board: "default", job: hook, who: "w1"), result: nil, followUps: []))
+        board.wait(5000)
+        #expect(board[1] == nil)
+    }
+}

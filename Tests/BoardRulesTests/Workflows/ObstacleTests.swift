@@ -1,0 +1,48 @@
+import Testing
+
+@testable import BoardRules
+@testable import BoardState
+
+/// What `explain` and the history say of a workflow.
+@Suite struct ObstacleTests {
+    private var board = BoardFixture()
+
+    private func reason(_ kind: WaitReason.Kind, of number: UInt64) -> WaitReason? {
+        board.machine.explain(jobID(number), on: "default")?.reasons.first { $0.kind == kind }
+    }
+
+    @Test mutating func `it names the descendant that is failing now, and no failure that was overcome`() {
+        board.suspend(1, for: .call(2))
+        board.suspend(2, for: .call(3), on: "other")
+        board.start(3)
+        _ = board.runAndCheck(.abandon(board.owner(3), delayMilliseconds: 500, failure: "no paper"))
+        let failing = reason(.descendantFailing, of: 1)
+        #expect(failing?.waitsFor == [jobID(3)] && failing?.board == "other" && failing?.text == "no paper")
+        #expect(failing?.until == board[3]?.notBefore && failing?.failures == 1)
+        board.wait(500)
+        board.start(3)
+        board.add(3, .value("printed"))
+        #expect(reason(.descendantFailing, of: 1) == nil)
+    }
+
+    @Test mutating func `it names a cycle between two fifo groups`() {
+        var policy = GroupPolicy()
+        policy.order = .fifo
+        _ = board.run(.flow(board: "default", .setGroup(pattern: "*", policy, resets: false)))
+        board.post(newJob(1) { $0.group = "a" })
+        board.post(newJob(2) { $0.group = "b" })
+        board.suspend(1, for: .call(3) { $0.group = "b" })
+        #expect(reason(.cycle, of: 1) == nil)
+        board.suspend(2, for: .call(4) { $0.group = "a" })
+        #expect(reason(.cycle, of: 1)?.waitsFor.map(\.low) == [1, 3, 2, 4])
+    }
+
+    @Test mutating func `events name their steps`() {
+        board.start(1)
+        board.add(1, .value("a"), .value("b"), .value("c"), .value("d"))
+        board.suspend(1, for: .wait("approval"))
+        board.signal(1, "go")
+        #expect(board.events.compactMap(\.step) == ["a, b and 2 more", "approval", "approval"])
+        #expect(board.events.compactMap(\.failure) == ["go"])
+    }
+}

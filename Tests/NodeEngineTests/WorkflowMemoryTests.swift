@@ -1,0 +1,78 @@
+import BoardState
+import Consensus
+import Testing
+import WireFormat
+
+@testable import NodeEngine
+
+@Suite struct WorkflowMemoryTests {
+    private static let limit = 4 << 20
+    private static let large = [34] + [UInt8](repeating: 120, count: limit / 100) + [34]
+
+    private var node: LoneEngine
+    private var machine: BoardMachine { node.engine.state.machine }
+
+    init() throws {
+        node = try LoneEngine { ($0.replica.memoryBytes, $0.limits.completedBytes) = (UInt64(Self.limit), Self.limit / 50) }
+        try node.tick()
+    }
+
+    private static func next(on board: String = "b") -> Command {
+        var want = ClaimNext(board: board, who: "w")
+        want.sight = .races
+        return .claimNext(want)
+    }
+
+    private static func claim(_ job: Job) -> ClaimCredential { ClaimCredential(board: job.board, job: job.id, who: "w") }
+
+    private static func signal(_ job: Job, _ value: [UInt8] = []) -> Command {
+        .workflow(.signal(board: job.board, to: .job(job.id), name: "go", value: value))
+    }
+
+    /// Each root that can be claimed stores a hundredth of the memory, and waits for a signal.
+    private mutating func beginRoots() throws -> [Job] {
+        _ = try node.ask(.post(board: "b", jobs: (1...200).map { StoringNode.job($0) }))
+        var begun: [Job] = []
+        while let job = try node.ask(Self.next()).claimedJobs.first {
+            let steps = [NewStep("a", .value(Self.large)), NewStep("go", .signal("go"))]
+            let answer = try node.ask(.workflow(.record(StepRequest(Self.claim(job), steps: steps, wait: StepWait(["go"])))))
+            try #require(answer.refusal == nil)
+            begun.append(job)
+        }
+        return begun
+    }
+
+    @Test mutating func `new roots wait while those that have begun fill the memory, and start when there is room`() throws {
+        let begun = try beginRoots()
+        #expect((85...95).contains(begun.count))
+        let read = node.request(1, .read(.explain(board: "b", StoringNode.id(200)), fresh: true))
+        try node.turn([read])
+        guard case .explanation(let explanation)? = node.takeReplies().last?.response else {
+            throw JobboardError(.notFound, "no explanation")
+        }
+        #expect(explanation.reasons.map(\.kind).contains(.memory))
+
+        #expect(try node.ask(Self.signal(begun[0])).refusal == nil)
+        #expect(try node.ask(Self.next()).claimedJobs.map(\.id) == [begun[0].id])
+        let parked = node.write(Self.next(), wait: 60_000)
+        try node.turn([parked])
+        try node.tick()
+        #expect(node.engine.leader.claims.parked.count == 1)
+        try node.turn([node.write(.consume(Self.claim(begun[0]), result: nil, followUps: []))])
+        try node.tick()
+        #expect(try node.outcome(of: parked).claimedJobs.map(\.steps) == [[]])
+    }
+
+    @Test mutating func `other boards go on meanwhile`() throws {
+        _ = try beginRoots()
+        #expect(try node.ask(.post(board: "other", jobs: [StoringNode.job(500)])).refusal == nil)
+        let job = try #require(try node.ask(Self.next(on: "other")).claimedJobs.first)
+        #expect(try node.ask(.consume(Self.claim(job), result: Self.large, followUps: [])).refusal == nil)
+    }
+
+    @Test mutating func `unread signals leave the reserve alone, but a signal that a job waits for gets in`() throws {
+        let begun = try beginRoots()
+        #expect(try node.ask(Self.signal(begun[0], Self.large)).refusal == nil)
+        #expect(try node.ask(Self.signal(begun[0], Self.large)).refusal?.code == .readOnly)
+    }
+}
