@@ -184,6 +184,12 @@ extension Job {
         if workflow != nil { self = withoutSteps }
     }
 
+    /// A complete job as reads and lists give it, whether it comes from memory or from its stored copy.
+    package mutating func dropWhatOnlyStoredCopiesHave() {
+        dropCheckpointAndSteps()
+        if state == .complete, onTrash != nil { changeWorkflow { $0.hook = nil } }
+    }
+
     package mutating func setCheckpoint(_ new: [UInt8]?) {
         if new != checkpoint { changeRare { $0.extras = JobExtras.changing($0.extras) { $0.checkpoint = new } } }
     }

@@ -97,7 +97,7 @@ extension BoardMachine {
                 return .needs(query)
             }
             // An `on_trash` job needs the steps of its trashed parent.
-            if found.state == .trashed { found.setCheckpoint(nil) } else { found.dropCheckpointAndSteps() }
+            if found.state == .trashed { found.setCheckpoint(nil) } else { found.dropWhatOnlyStoredCopiesHave() }
             if let undone = job.workflow?.values.undone, found.position == parents.poster?.position {
                 found = found.withoutSteps
                 found.changeWorkflow { ($0.steps, $0.suspension) = (StepList(undone), nil) }

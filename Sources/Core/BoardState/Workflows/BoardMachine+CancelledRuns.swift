@@ -50,6 +50,10 @@ extension BoardMachine {
 
     private mutating func append(late steps: [JobStep], to slot: Slot) {
         var list = slots[slot].steps
+        // A late step doesn't show that the run has handled an error, least of all that of a child cancelled with it.
+        for offset in stepsToReopen(of: slot) where slots[slot].state == .trashed && list[offset].hasFailed {
+            list[offset].isUnhandled = true
+        }
         for step in steps { list.append(numbered(step, among: list)) }
         changeWorkflow(of: slot) { values in
             values.steps = list

@@ -98,7 +98,7 @@ extension Engine {
                 var job = record.job
                 let match = state.machine.match(of: job, at: time)
                 guard match == .inMemory || match == .onlyStored else { continue }
-                job.dropCheckpointAndSteps()
+                job.dropWhatOnlyStoredCopiesHave()
                 job.mayBeOutdated = match == .onlyStored && record.consumed < lost.ranges.last?.lowerBound ?? 0
                 page.jobs.append(job)
             }

@@ -93,7 +93,7 @@ extension Engine {
             }
             if let error = state.machine.deletion(of: job, at: time) { return reply(.failed(error), to: read.client) }
             if case .owner = read.purpose { return reply(.owner(nil), to: read.client) }
-            job.dropCheckpointAndSteps()
+            job.dropWhatOnlyStoredCopiesHave()
             guard case .subject(let query) = read.purpose else { return reply(.job(job), to: read.client) }
             answerRelated(query, of: job, read.client)
         case .parents where read.wanted.isOutline && !records.isEmpty:

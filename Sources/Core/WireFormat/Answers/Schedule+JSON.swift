@@ -67,6 +67,7 @@ package struct ScheduledJob: JSONObject {
         .ifSet("expires_after_ms") { $0.job.expiresAfterMilliseconds },
         .ifSet("lease_ms") { $0.job.leaseMilliseconds },
         .ifSet("max_failures") { $0.job.failureLimit },
+        .ifSet("max_failures_is_default") { $0.job.isMaxFailuresDefault ? true : nil },
         .ifSet("max_lost_claims") { $0.job.lostClaimLimit },
         .ifSet("max_run_ms") { $0.job.maxRunMilliseconds },
         .ifSet("delay_ms") { $0.job.delayMilliseconds },
