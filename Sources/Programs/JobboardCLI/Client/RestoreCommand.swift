@@ -1,5 +1,6 @@
 import ArgumentParser
 import BoardRules
+import CommandSupport
 import Jobboard
 
 /// `jobboard restore`.
@@ -9,7 +10,7 @@ struct RestoreCommand: AsyncParsableCommand, SelectingCommand {
         abstract: "Restore a job from the trash, or all matching jobs.",
         discussion: """
             The job returns to its original position without any delay or backoff. Its counts of failures and lost claims are \
-            reset to 0. It keeps its steps, and calls failed children again. If its --on-trash job was posted, which may \
+            reset to 0. It keeps its steps, and calls again the failed children that it has not handled. If its --on-trash job was posted, which may \
             have undone those steps, you must choose --afresh, --from-step or --keep-steps.
 
             The job no longer expires, and is refused if its key is taken. Children that are called again continue from their \
@@ -53,6 +54,7 @@ struct RestoreCommand: AsyncParsableCommand, SelectingCommand {
 
     func run() async throws {
         try await jobs.run(.restore, withDependants: withDependants) { client, job in
+            for warning in await client.warnings(beforeRestoring: job, resets.first ?? .keepSteps) { Console.warn(warning) }
             if let reset = resets.first { return try await client.restore(job, reset, withDependants: withDependants) }
             do {
                 return try await withDependants ? client.flowControl().restoreWithDependants(job) : client.restore(job)

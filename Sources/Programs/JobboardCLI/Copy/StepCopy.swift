@@ -29,7 +29,27 @@ struct StepCopy: Sendable {
     /// Why a copy can't get these steps; nil if it can.
     func obstacle(for job: NewJob) -> String? {
         if !steps.isEmpty, !job.after.isEmpty || job.afterGroup != nil { return "has steps and waits for other jobs" }
+        if steps.contains(where: { $0.state == .withdrawn && $0.child != nil }) { return "has a race that a child has lost" }
         return steps.contains { $0.state == .reopened } ? "was restored and has not called its failed children again" : nil
+    }
+
+    /// The steps in groups that are recorded together, in an order that lets them be settled as the original's were.
+    var groups: [(steps: [JobStep], order: UInt32)] {
+        var groups: [[JobStep]] = []
+        for step in steps {
+            if let last = groups.last?.last, last.race == step.race, step.race != 0 || last.kind == .child && step.kind == .child
+            {
+                groups[groups.count - 1].append(step)
+            } else {
+                groups.append([step])
+            }
+        }
+        var order: UInt32 = 0
+        let numbered: [(steps: [JobStep], order: UInt32)] = groups.map { steps in
+            order = steps.map(\.order).filter { $0 > 0 }.min() ?? order
+            return (steps, order)
+        }
+        return numbered.sorted { $0.order < $1.order }
     }
 }
 
@@ -86,6 +106,10 @@ extension StepCopy {
             guard let state = JobStep.State.allCases.first(where: { $0.name == stateName }) else { throw Self.invalid("state") }
             var step = JobStep(try string("name"), kind, startedOn: Self.anyTime)
             (step.state, step.value) = (state, self["value"]?.json ?? [])
+            step.order = UInt32(clamping: self["order"]?.value.unsigned ?? 0)
+            step.race = UInt16(clamping: self["race"]?.value.unsigned ?? 0)
+            step.digest = self["digest"]?.value.string.flatMap { UInt64($0, radix: 16) } ?? 0
+            step.isUnhandled = self["unhandled"]?.json == Array("true".utf8)
             if kind == .signal { step.subject = .signal(try string("signal")) }
             guard self["until"] != nil || kind == .sleep else { return step }
             guard let until = RFC3339.parse(try string("until")) else { throw Self.invalid("until") }

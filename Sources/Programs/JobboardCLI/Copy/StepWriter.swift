@@ -50,8 +50,7 @@ struct StepWriter {
         guard Self.mayBeUnfinished(job) else { return }
         if let copy, !copy.steps.isEmpty {
             if job.state == .unclaimed { job = try await client.claim(id, worker: Self.worker, lease: Self.lease, board: board) }
-            try await record(copy.steps, of: job)
-            try await finishChildren(of: copy.steps)
+            try await record(copy, of: job)
             if let checkpoint = copy.checkpoint {
                 _ = try await client.extend(
                     id, worker: Self.worker, fence: job.fence, lease: Self.lease, checkpoint: checkpoint, board: board)
@@ -73,31 +72,64 @@ struct StepWriter {
     }
 
     /// A wait that has taken a signal gets it from the inbox, so the signal is sent just before the wait is recorded.
-    private func record(_ steps: [JobStep], of job: Job) async throws {
-        var (gathered, hasSignal) = ([NewStep](), !job.signals.isEmpty)
+    private func record(_ copy: StepCopy, of job: Job) async throws {
+        let claim = ClaimCredential(board: board, job: job.id, who: Self.worker, fence: job.fence)
+        let recorded = Set(job.steps.map { Array($0.name.utf8) })
+        var (gathered, unsettled, hasSignal) = ([NewStep](), [JobStep](), !job.signals.isEmpty)
         func flush() async throws {
-            for batch in NewStep.batches(gathered) {
-                try await client.record(batch, of: job.id, worker: Self.worker, fence: job.fence, board: board)
-            }
+            for batch in NewStep.batches(gathered) { try await client.perform(.record(StepRequest(claim, steps: batch))) }
             gathered = []
         }
-        for step in steps.dropFirst(job.steps.count) {
-            guard let name = step.signal, step.state == .done else {
-                gathered.append(NewStep(step.name, action(of: step)))
+        func finishChildren(before order: UInt32) async throws {
+            let due = unsettled.filter { $0.order > 0 && $0.order < order }
+            guard !due.isEmpty else { return }
+            try await flush()
+            try await self.finishChildren(of: due.sorted { $0.order < $1.order })
+            unsettled.removeAll { $0.order > 0 && $0.order < order }
+        }
+        for (steps, order) in copy.groups {
+            try await finishChildren(before: order)
+            unsettled += steps.filter { $0.child != nil }
+            let new = steps.filter { !recorded.contains(Array($0.name.utf8)) }
+            let received = new.first { $0.signal != nil && $0.state == .done }
+            guard received != nil || new.first?.race ?? 0 != 0 else {
+                gathered += new.map(newStep)
                 continue
             }
             try await flush()
-            if !hasSignal { try await client.signal(.job(job.id), name, json: step.value, board: board) }
-            hasSignal = false
-            gathered = [NewStep(step.name, .signal(name))]
-            try await flush()
+            if let received, let name = received.signal {
+                if !hasSignal { try await client.signal(.job(job.id), name, json: received.value, board: board) }
+                hasSignal = false
+            }
+            var want = StepRequest(claim, steps: new.map(newStep))
+            want.isRace = new[0].race != 0
+            try await client.perform(.record(want))
         }
         try await flush()
+        try await finishChildren(before: .max)
+        try await self.finishChildren(of: unsettled)
+        var last = StepRequest(claim, steps: [])
+        last.unhandled = copy.steps.filter(\.isUnhandled).map(\.name)
+        if !last.unhandled.isEmpty { try await client.perform(.record(last)) }
+    }
+
+    private func newStep(_ step: JobStep) -> NewStep {
+        var new = NewStep(step.name, action(of: step))
+        new.digest = step.digest
+        return new
     }
 
     private func action(of step: JobStep) -> NewStep.Action {
-        let end: StepDeadline? = step.state == .pending ? step.until.map { .at($0) } : Self.atOnce
+        let end: StepDeadline? =
+            switch step.state {
+            case .pending: step.until.map { .at($0) }
+            case .withdrawn: step.until.map { _ in .after(Self.lease) }
+            case .done where step.kind == .signal: nil
+            default: Self.atOnce
+            }
         if let name = step.signal { return .signal(name, timeout: end) }
+        // The race is won at once again, so this job isn't posted.
+        if step.kind == .child, step.state == .withdrawn { return .child(NewJob(name: "withdrawn child")) }
         if let link = step.child {
             if let child = children[link.id] { return .child(child.job, isDetached: child.isDetached) }
             return .child(NewJob(id: link.id, name: completeChildren[link.id] ?? "forgotten child"))

@@ -49,6 +49,7 @@ struct JobSelection: ParsableArguments {
         guard let job else { return }
         let (confirmation, isPurge) = (options.confirmation, action == .purge)
         let changed = try await options.cluster.withClient(board: options.board.board, key: options.idempotency.key) { client in
+            for warning in isPurge ? await client.warnings(beforePurging: job) : [] { Console.warn(warning) }
             if confirmation.dryRun || (isPurge && !confirmation.yes) {
                 let found = try await client.job(job)
                 let subject = "job \(found.id) (\(found.name), \(found.state.name))"

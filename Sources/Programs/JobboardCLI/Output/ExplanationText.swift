@@ -7,6 +7,8 @@ enum ExplanationText {
     static func text(of explanation: JobExplanation, now: JobTimestamp) -> String {
         var lines = [verdict(explanation.verdict)]
         lines += explanation.reasons.map { "  " + self.reason($0, now) }
+        lines += explanation.restoreWarnings.map { "if restored     " + $0 }
+        lines += explanation.purgeWarnings.map { "if purged       " + $0 }
         if let ahead = explanation.ahead {
             let least = explanation.isAheadExact ? "" : "at least "
             lines.append("jobs ahead      \(least)\(ahead)")
@@ -62,7 +64,10 @@ enum ExplanationText {
         case .suspended: return "suspended: \(jobs) of the board's jobs wait for a time, a signal or children"
         case .needsNewerWorker:
             let subject = reason.jobs == nil ? "it has" : "\(jobs) of the board's jobs have"
-            return "needs_newer_worker: \(subject) steps that workers of 0.3.0 and earlier can't see"
+            return "needs_newer_worker: \(subject) steps that the board's older workers would misread"
+        case .descendantFailing: return failing(reason, now)
+        case .cancelledRun: return "cancelled_run: it waits for a cancelled run to end, at most" + until
+        case .memory: return "memory: there is little left, so the workflows that have begun go first"
         case .delayed where reason.jobs != nil:
             return "delayed: \(jobs) of the board's jobs" + (until.isEmpty ? "" : ", the first" + until)
         case .delayed: return "delayed" + until
@@ -88,6 +93,13 @@ enum ExplanationText {
         // Also what newer nodes say.
         default: return reason.kind.rawValue + until + (reason.text.map { ": \($0)" } ?? "")
         }
+    }
+
+    private static func failing(_ reason: WaitReason, _ now: JobTimestamp) -> String {
+        let job = "\(reason.name ?? "job") \(reason.waitsFor.first?.description ?? "") on \(reason.board ?? "")"
+        let times = reason.failures == 1 ? "once" : "\(reason.failures ?? 0) times"
+        let next = reason.until.map { "; next try \(RFC3339.text($0)), \(span(from: now, to: $0))" } ?? ""
+        return "descendant_failing: \(job) has failed \(times)\(next): \(reason.text ?? "no reason given")"
     }
 
     private static func span(from now: JobTimestamp, to end: JobTimestamp) -> String {

@@ -23,9 +23,9 @@ enum JobCard {
         for field in JobField.outputs { values[field.key] = field.value(of: job).flatMap(text(of:)) }
         values["lease_or_age"] = JobRow.time(of: job, now: now)
         // A counter shares its line with its limit.
-        values["max_failures"] = nil
-        values["max_lost_claims"] = nil
-        values["failures"] = job.failures > 0 || job.maxFailures != nil ? count(job.failures, of: job.maxFailures) : nil
+        for key in ["max_failures", "max_failures_is_default", "overcome_failures", "max_lost_claims"] { values[key] = nil }
+        values["steps_version"] = nil
+        values["failures"] = job.failures > 0 || job.maxFailures != nil ? failures(of: job) : nil
         let lostLimit = job.maxLostClaims ?? NewJob.defaultMaxLostClaims
         values["lost_claims"] = job.lostClaims > 0 || job.maxLostClaims != nil ? count(job.lostClaims, of: lostLimit) : nil
         values["suspended"] = job.suspension.map { StepText.waitAtLength($0, now: now) }
@@ -43,6 +43,15 @@ enum JobCard {
     private static func line(_ key: String, _ value: String) -> String {
         let label = labels[key] ?? key.split(separator: "_").joined(separator: " ")
         return label + String(repeating: " ", count: max(1, labelWidth - label.count)) + Console.printable(value) + "\n"
+    }
+
+    private static func failures(of job: Job) -> String {
+        guard job.overcomeFailures > 0 else { return count(job.failures, of: job.maxFailures) }
+        let recent = job.failures - job.overcomeFailures
+        guard job.isMaxFailuresDefault else {
+            return "\(count(job.failures, of: job.maxFailures)), \(recent) since its last step"
+        }
+        return "\(job.failures), and \(count(recent, of: job.maxFailures)) since its last step"
     }
 
     /// A limit of 0 means none.

@@ -51,6 +51,6 @@ enum StepText {
 }
 
 extension JobEvent {
-    /// The cell of the column FAILURE, in which a signal's name must not look like one.
-    var remark: String { kind == .signalled ? "(signal \(failure ?? ""))" : failure ?? "" }
+    /// The cell of the column FAILURE, in which the name of a signal or a step must not look like one.
+    var remark: String { step.map { "(step \($0))" } ?? (kind == .signalled ? "(signal \(failure ?? ""))" : failure ?? "") }
 }
