@@ -26,6 +26,7 @@ nav:
       - Jobs.md
       - Flow.md
       - Workflows.md
+      - WorkflowRecipes.md
       - Recipes.md
       - Guarantees.md
       - Console.md
