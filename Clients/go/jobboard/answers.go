@@ -12,6 +12,8 @@ type outcome struct {
 	Err    *Error      `json:"error"`
 	Posted []postedJob `json:"posted"`
 	Jobs   []*JobInfo  `json:"jobs"`
+	// LostSignals is set for a consume.
+	LostSignals int `json:"lost_signals"`
 }
 
 type postedJob struct {
@@ -63,7 +65,7 @@ func (a *exchangeAnswer) read(r *jsontext.Reader) {
 func (o *outcome) read(r *jsontext.Reader) {
 	r.Members(func(key []byte) {
 		switch string(key) {
-		case "error":
+		case "error", "lost_signals":
 			r.Member(key, o)
 		case "posted":
 			r.Items(func() {
@@ -138,6 +140,10 @@ func readJob(r *jsontext.Reader) *JobInfo {
 			job.Failures = int(r.Int())
 		case "max_failures":
 			job.MaxFailures = int(r.Int())
+		case markKey:
+			job.MaxFailuresIsDefault = string(r.Raw()) == "true"
+		case "steps_version":
+			job.StepsVersion = int(r.Int())
 		case "lost_claims":
 			job.LostClaims = int(r.Int())
 		case "tags":

@@ -7,11 +7,12 @@ import (
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 )
 
-const sampleAnswer = `{"outcomes":[{"state":"COMPLETE"},{"error":{"code":"paused","message":"a \"b\""}},{"jobs":[]},` +
+const sampleAnswer = `{"outcomes":[{"lost_signals":2},{"error":{"code":"paused","message":"a \"b\""}},{"jobs":[]},` +
 	`{"posted":[{"uuid":"u","position":1},{"uuid":"v","duplicate":true,"tags":["]"]}]},` +
 	`{"jobs":[{"uuid":"u","board":"b","name":"é\u0041\\","state":"CLAIMED","priority":"LOW","details":{"a\\":["}\\\"",1e99]},` +
 	`"book":null,"created_on":"2030-01-02T03:04:05.678Z","last_modified":"2031-01-02T03:04:05Z","position":1,"owner":"o",` +
 	`"fence":2,"session":3,"key":"k","group":"g","traceparent":"t","claims":4,"failures":5,"max_failures":6,"lost_claims":7,` +
+	`"max_failures_is_default":true,"steps_version":2,` +
 	`"tags":["x","y"],"follow_ups":["f"],"max_lost_claims":0,"steps":[{"name":"s","value":[1]}],"later":{"x":1}}]}]}`
 
 func TestAnswersAreReadAsEncodingJSONWould(t *testing.T) {

@@ -155,6 +155,8 @@ func (a *attempt) outgoing(ctx context.Context, token string, wait time.Duration
 	if a.body != nil {
 		header["Content-Type"] = []string{"application/json"}
 		header["Jobboard-Steps"] = []string{"1"}
+		// Both concern claims, and only a worker makes those.
+		header["Jobboard-Steps-Version"] = []string{"2"}
 	}
 	if a.expects {
 		header["Expect"] = []string{"100-continue"}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"slices"
 	"strings"
 	"time"
 
@@ -92,47 +93,30 @@ func (c *Client) post(ctx context.Context, key string, jobs []NewJob) ([]Posted,
 		trace = c.cluster.trace(ctx)
 	}
 	var op operation
-	items := make([][]byte, len(jobs))
+	jobs = slices.Clone(jobs)
 	posted := make([]Posted, len(jobs))
 	for i, job := range jobs {
 		if other := cmp.Or(job.board, c.board); other != board {
 			return nil, invalid("the jobs of one post must be on one board, not on %s and %s", board, other)
 		}
 		if job.fields.UUID == "" && key == "" {
-			job.fields.UUID = newUUID()
-			posted[i].UUID = job.fields.UUID
+			posted[i].UUID = newUUID()
+			jobs[i].fields.UUID = posted[i].UUID
 		}
 		// A post that meets its key's holder leaves no trace of its UUID, so that can't identify a retry.
 		if rule := cmp.Or(job.fields.OnConflict, ConflictSame); job.fields.Key != nil && rule != ConflictRefuse {
 			op.prefersKey = true
 			op.needsKey = op.needsKey || rule != ConflictSame
 		}
-		var err error
-		if items[i], err = job.encode(board, trace); err != nil {
-			return nil, err
+	}
+	if err := c.cluster.withMarks(key != "" || !op.needsKey, func(isMarked bool) (err error) {
+		if op.body, err = postBody(jobs, board, trace, isMarked); err != nil {
+			return err
 		}
-	}
-	if err := checkBoard(board); err != nil {
+		op.outcome = c.cluster.sendPost(ctx, operation{body: op.body, prefersKey: op.prefersKey, needsKey: op.needsKey}, key)
+		return op.Err.orNil()
+	}); err != nil {
 		return nil, err
-	}
-	body := make(jsontext.Object, 0, len(items[0])+len(board)+40).String("action", "post").String("board", board)
-	if len(items) == 1 {
-		op.body = body.Raw("job", items[0]).End()
-	} else {
-		op.body = body.Array("jobs", items).End()
-	}
-	if key == "" {
-		op.outcome = c.cluster.share(ctx, op)
-	} else {
-		op.Err = c.cluster.inTurn(ctx, func() *Error {
-			alone := &operation{body: op.body, needsKey: true}
-			exchange{cluster: c.cluster, key: key, end: time.Now().Add(c.cluster.timeout)}.perform(ctx, []*operation{alone})
-			op.outcome = alone.outcome
-			return alone.Err
-		})
-	}
-	if op.Err != nil {
-		return nil, op.Err
 	}
 	if len(op.Posted) != len(jobs) {
 		return nil, newError(ErrBadAnswer, "a post was answered without its jobs").after(true)
@@ -148,6 +132,33 @@ func (c *Client) post(ctx context.Context, key string, jobs []NewJob) ([]Posted,
 		}
 	}
 	return posted, nil
+}
+
+func postBody(jobs []NewJob, board, trace string, isMarked bool) (body []byte, err error) {
+	items := make([][]byte, len(jobs))
+	for i, job := range jobs {
+		if items[i], err = job.encode(board, trace, isMarked); err != nil {
+			return nil, err
+		}
+	}
+	object := make(jsontext.Object, 0, len(items[0])+len(board)+40).String("action", "post").String("board", board)
+	if len(items) == 1 {
+		return object.Raw("job", items[0]).End(), checkBoard(board)
+	}
+	return object.Array("jobs", items).End(), checkBoard(board)
+}
+
+// sendPost takes the caller's idempotency key, if any.
+func (c *cluster) sendPost(ctx context.Context, op operation, key string) outcome {
+	if key == "" {
+		return c.share(ctx, op)
+	}
+	alone := &operation{body: op.body, needsKey: true}
+	alone.Err = c.inTurn(ctx, func() *Error {
+		exchange{cluster: c, key: key, end: time.Now().Add(c.timeout)}.perform(ctx, []*operation{alone})
+		return alone.Err
+	})
+	return alone.outcome
 }
 
 func (c *cluster) trace(ctx context.Context) string {

@@ -44,7 +44,7 @@ func (c *workerCore) hold(e *ending, now time.Time) {
 func (e *ending) canWait(now time.Time) bool {
 	most := maxRefusals
 	if e.job.MaxFailures > 0 {
-		left := min(e.job.MaxFailures-e.job.Failures, most)
+		left := min(e.job.MaxFailures-e.job.countedFailures(), most)
 		most = min(left*left, most)
 	}
 	hasTime := e.job.MaxRun == 0 || e.job.MaxRun.Duration()-now.Sub(e.work.claimedAt) > holdMargin

@@ -3,11 +3,12 @@
 // A [Task] declares a kind of job. A [Client] posts its jobs and reads their results, and a [Worker] runs them with the
 // handler that [Task.Handle] has set. A job runs at least once, so make its effects safe to repeat.
 //
-// In a handler, [Step], [Sleep], [WaitFor], [Call] and [Parallel] make a workflow that survives its worker.
+// In a handler, [Step], [Sleep], [WaitFor], [Call], [First] and [Parallel] make a workflow that survives its worker.
+// [ContinueWith] starts it again, and [HasVersion] lets its code change while jobs wait.
 // [ReportProgress], [SaveCheckpoint], [FollowUp] and [Parents] also take the handler's context.
 //
 // Values travel as JSON, by the rules of [encoding/json], with three exceptions. HTML is not escaped, a string that is not
 // UTF-8 is refused, and a number in an interface is decoded as a [encoding/json.Number], so that it keeps its digits.
 //
-// The cluster must have format 4. An older one gives [ErrUnsupported].
+// The cluster must have format 4. [First] and [ContinueWith] need format 5. An older one gives [ErrUnsupported].
 package jobboard

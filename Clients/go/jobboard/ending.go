@@ -31,6 +31,9 @@ type ending struct {
 	// Of a consume.
 	result    json.RawMessage
 	followUps []NewJob
+	// unread counts the signals in the inbox, and abandoned names the waits that have taken one in vain.
+	unread    int
+	abandoned []string
 	// holds counts how often it has had to wait in the worker, since the checkpoint can't take it.
 	holds int
 	// isStored is set if an earlier attempt has stored it, and isLastTry if it must not wait again.
@@ -53,14 +56,15 @@ func about(job *JobInfo, action string) jsontext.Object {
 
 // consume takes follow-ups that are known to be valid.
 func consume(job *JobInfo, result json.RawMessage, followUps []NewJob) *ending {
-	body := withOutcome(about(job, "consume"), result, followUps)
-	return &ending{job: job, action: "consume", body: body, result: result, followUps: followUps}
+	body := withOutcome(about(job, "consume"), result, followUps, job.hasFormat5())
+	return &ending{job: job, action: "consume", body: body, result: result, followUps: followUps, unread: len(job.Signals)}
 }
 
-func withOutcome(body jsontext.Object, result json.RawMessage, followUps []NewJob) []byte {
+// withOutcome takes no marks for an outcome that is stored, since an older worker may have to read that.
+func withOutcome(body jsontext.Object, result json.RawMessage, followUps []NewJob, isMarked bool) []byte {
 	items := make([][]byte, len(followUps))
 	for i, job := range followUps {
-		items[i], _ = job.encode("", "")
+		items[i], _ = job.encode("", "", isMarked)
 	}
 	return body.Raw("result", result).Array("post", items).End()
 }
@@ -127,13 +131,18 @@ func recording(job *JobInfo, steps []newStep, awaited []string, needsAll bool) *
 	return &ending{job: job, action: "record", body: body.End(), steps: steps, awaited: awaited, needsAll: needsAll}
 }
 
-// children returns how many of its first steps are children.
+// children returns how many of its steps are children. Except in a race, they come first.
 func (e *ending) children() (count int) {
-	for count < len(e.steps) && e.steps[count].board != "" {
-		count++
+	for _, step := range e.steps {
+		if step.board != "" {
+			count++
+		}
 	}
 	return count
 }
+
+// isAboutSteps reports whether a later run would come to the same ending, without repeating any work.
+func (e *ending) isAboutSteps() bool { return e.action == "record" || e.action == "continue" }
 
 // halved has half of its children. The job wakes when the last of those ends, and can then call the others.
 func (e *ending) halved() *ending {
@@ -153,7 +162,7 @@ func (e *ending) halved() *ending {
 
 func (e *ending) isPostponedBy(err *Error) bool {
 	refusesChildren := e.children() > 0 && err.has(ErrQuotaExceeded, ErrPaused, ErrOverloaded)
-	return refusesChildren || (e.action == "record" && err.has(ErrReadOnly))
+	return refusesChildren || (e.isAboutSteps() && err.has(ErrReadOnly))
 }
 
 // isRefusedBy reports whether its content is not acceptable, so that the claim still stands.
@@ -183,7 +192,7 @@ func (e *ending) next(err *Error, log *slog.Logger) *ending {
 		return nil
 	case isRefused && e.otherwise != nil:
 		return e.otherwise
-	case isRefused && e.action == "record":
+	case isRefused && e.isAboutSteps():
 		return e.unsuspended(err, log)
 	case isRefused && e.holds > 0 && e.mayPassAfter(err):
 		return e.heldAgain(err)
@@ -201,16 +210,24 @@ func (e *ending) next(err *Error, log *slog.Logger) *ending {
 
 // unsuspended relies on the next run, which skips the recorded steps and comes to the same wait.
 func (e *ending) unsuspended(err *Error, log *slog.Logger) *ending {
-	if err.has(ErrQuotaExceeded) && e.children() > 1 {
+	if err.has(ErrQuotaExceeded) && e.children() > 1 && e.steps[0].race == "" {
 		// The quota may never have room for all at once.
 		return e.halved()
 	}
 	if e.isPostponedBy(err) {
-		log.Warn("a job is postponed, since the cluster refused what it waits for")
+		// The loop warns of a full cluster, and less often.
+		if !err.has(ErrReadOnly, ErrQuotaExceeded) {
+			log.Warn("a job is postponed, since the cluster refused what it waits for")
+		}
 		return abandon(e.job, postponement/2+spread(e.job.Fence, postponement/2), true)
 	}
-	log.Error("the cluster refused what a job waits for")
 	text := "the cluster refused what the job waits for: " + err.Message
+	if e.action == "continue" {
+		log.Error("the cluster refused to start a job again")
+		text = "the cluster refused to start the job again: " + err.Message
+	} else {
+		log.Error("the cluster refused what a job waits for")
+	}
 	if err.has(ErrInvalidArgument, ErrTooLarge) {
 		return trash(e.job, text)
 	}
@@ -257,7 +274,7 @@ func (e *ending) unconsumed(err *Error) *ending {
 	if e.isStored {
 		return e.postponed(err)
 	}
-	kept := jsontext.Object{}.Raw(stepsKey, []byte("{}")).Raw(outcomeKey, withOutcome(nil, e.result, e.followUps))
+	kept := jsontext.Object{}.Raw(stepsKey, []byte("{}")).Raw(outcomeKey, withOutcome(nil, e.result, e.followUps, false))
 	save := saving(e.job, kept.End())
 	save.then = e.postponed(err)
 	save.otherwise = e.held(err)
@@ -266,7 +283,7 @@ func (e *ending) unconsumed(err *Error) *ending {
 
 // intoStep stores an outcome that can't be held any longer. If no step takes it either, the task runs again.
 func (e *ending) intoStep() *ending {
-	body := stepBody(outcomeStep, "value").Raw("value", withOutcome(nil, e.result, e.followUps))
+	body := stepBody(outcomeStep, "value").Raw("value", withOutcome(nil, e.result, e.followUps, false))
 	record := recording(e.job, []newStep{{name: outcomeStep, body: body.End()}}, nil, true)
 	record.then = e.postponed(e.refusal)
 	record.otherwise = fail(e.job, "the cluster refused the outcome: "+e.refusal.Message, boardsDelay)

@@ -52,7 +52,7 @@ func FollowUp(ctx context.Context, jobs ...NewJob) error {
 		if job.board != "" && job.board != r.job.Board {
 			return Reject(invalid("a follow-up must be on the board %s, but %s is on %s", r.job.Board, job.Name(), job.board))
 		}
-		if _, err := job.encode(r.job.Board, trace); err != nil {
+		if _, err := job.encode(r.job.Board, trace, false); err != nil {
 			return Reject(err)
 		}
 		traced[i] = job
@@ -64,6 +64,9 @@ func FollowUp(ctx context.Context, jobs ...NewJob) error {
 	defer r.mu.Unlock()
 	if r.hasReturned {
 		return invalid("a follow-up can't be added after the handler has returned")
+	}
+	if r.continuation != nil {
+		return errContinued
 	}
 	before := len(r.followUps)
 	r.followUps = append(r.followUps, traced...)

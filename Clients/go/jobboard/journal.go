@@ -3,13 +3,11 @@ package jobboard
 import (
 	"cmp"
 	"encoding/json"
-	"fmt"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 	"unicode/utf8"
-
-	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 )
 
 const (
@@ -21,7 +19,17 @@ const (
 	maxStepsAtOnce = 1000
 )
 
-var kindNames = map[string]string{"value": "a result", "sleep": "a sleep", "signal": "a wait for a signal", "child": "a call"}
+var kindNames = map[string]string{
+	"value": "a result", "sleep": "a sleep", "signal": "a wait for a signal", "child": "a call", raceKind: "First",
+}
+
+// isInternal reports whether a step is a library's own, and no work of the job.
+func isInternal(name string) bool { return strings.HasPrefix(name, "$") }
+
+// isSettled is false for the zero value, and for the losers of a race.
+func (s StepInfo) isSettled() bool {
+	return s.State != "" && s.State != "pending" && s.State != "withdrawn" && s.State != "reopened"
+}
 
 func checkName(name string) error {
 	if name == "" || len(name) > 255 || !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl) {
@@ -30,72 +38,43 @@ func checkName(name string) error {
 	return nil
 }
 
-// newStep is a step on its way to the cluster.
-type newStep struct {
-	name string
-	body []byte
-	// board is set for a child.
-	board string
-}
-
-func stepBody(name, kind string) jsontext.Object {
-	return jsontext.Object(nil).String("name", name).String("kind", kind)
-}
-
-// stepBatches splits steps into requests, of which there is at least one. The children come first, board by board.
-func stepBatches(steps []newStep) [][]newStep {
-	steps = slices.Clone(steps)
-	slices.SortStableFunc(steps, func(a, b newStep) int { return strings.Compare(b.board, a.board) })
-	batches := [][]newStep{nil}
-	size := 0
-	for _, step := range steps {
-		if last := batches[len(batches)-1]; len(last) > 0 {
-			isOtherBoard := step.board != "" && step.board != last[0].board
-			if isOtherBoard || len(last) == maxStepsAtOnce || size+len(step.body) > maxValueBytes {
-				batches = append(batches, nil)
-				size = 0
-			}
-		}
-		batches[len(batches)-1] = append(batches[len(batches)-1], step)
-		size += len(step.body)
-	}
-	return batches
-}
-
-// withSteps adds a batch to a record.
-func withSteps(body jsontext.Object, job *JobInfo, steps []newStep) jsontext.Object {
-	items := make([][]byte, len(steps))
-	for i, step := range steps {
-		items[i] = step.body
-	}
-	if len(steps) > 0 && steps[0].board != job.Board {
-		body = body.String("child_board", steps[0].board)
-	}
-	return body.Array("steps", items)
-}
-
 // journal is a run's view of its job's steps. It does no I/O, and the run's lock guards it.
 type journal struct {
-	// steps has those that a run must not repeat.
-	steps map[string]StepInfo
-	inbox []SignalInfo
-	// used has the names that this run has taken, and repeats counts the sleeps and waits of each name.
-	used    map[string]bool
-	repeats map[string]int
+	// steps has those that a run must not repeat, and reopened those that it must record again.
+	steps, reopened map[string]StepInfo
+	inbox           []SignalInfo
+	// used has the names that this run has taken, and received the waits whose signals it has given to the handler.
+	used, received map[string]bool
+	series         map[string]*series
+	// earlier has the names of what earlier runs have done, and settled their steps by order. Both lose their used front.
+	earlier []string
+	settled []*StepInfo
+	// All steps are known up to lastOrder. Before format 5, those in front of the offset firstOpen are.
+	lastOrder, firstOpen int
 	// What the steps and signals take, with those that have only begun.
 	count, bytes int
+
+	hasNewWork bool
+	warned     map[string]bool
 }
 
 func newJournal(job *JobInfo) *journal {
-	j := &journal{steps: map[string]StepInfo{}, used: map[string]bool{}, repeats: map[string]int{}}
-	j.inbox = slices.Clone(job.Signals)
+	j := &journal{
+		steps: make(map[string]StepInfo, len(job.Steps)), reopened: map[string]StepInfo{}, inbox: slices.Clone(job.Signals),
+		used: map[string]bool{}, received: map[string]bool{}, series: map[string]*series{}, warned: map[string]bool{},
+	}
 	for _, signal := range job.Signals {
 		j.count++
 		j.bytes += stepOverhead + len(signal.Name) + len(signal.Value)
 	}
-	for _, step := range job.Steps {
-		// A reopened one must be recorded again.
+	for i, step := range job.Steps {
+		j.earlier = append(j.earlier, step.Name)
+		j.see(step, i)
+		if step.Order > 0 && !isInternal(step.Name) {
+			j.settled = append(j.settled, &job.Steps[i])
+		}
 		if step.State == "reopened" {
+			j.reopened[step.Name] = step
 			continue
 		}
 		j.steps[step.Name] = step
@@ -105,12 +84,15 @@ func newJournal(job *JobInfo) *journal {
 			j.bytes += len(step.Child.Board)
 		}
 	}
+	slices.SortFunc(j.settled, func(a, b *StepInfo) int { return cmp.Compare(a.Order, b.Order) })
+	j.addToSeries(job.Steps)
 	// Other libraries keep steps in the checkpoint before format 4, and when a kept error has used the name.
 	kept := envelope(job.Checkpoint)
 	for _, section := range [...][2]string{{unstoredKey, "unstored"}, {errorsKey, "failed"}, {stepsKey, "done"}} {
 		for name, value := range membersOf(kept[section[0]]) {
 			if step, ok := j.steps[name]; !ok || (step.Kind == "value" && step.State != "done") {
 				j.steps[name] = StepInfo{Name: name, Kind: "value", State: section[1], Value: value}
+				j.earlier = append(j.earlier, name)
 			}
 		}
 	}
@@ -152,27 +134,125 @@ func (j *journal) release(name string) {
 	}
 }
 
-// numbered returns the step's name for the next sleep or wait with this name.
-func (j *journal) numbered(name string) string {
-	j.repeats[name]++
-	if j.repeats[name] > 1 {
-		return fmt.Sprintf("%s#%d", name, j.repeats[name])
-	}
-	return name
-}
-
 // note takes a step that the cluster has recorded.
-func (j *journal) note(name, kind, state string, value json.RawMessage) StepInfo {
-	j.steps[name] = StepInfo{Name: name, Kind: kind, State: state, Value: value}
-	j.bytes += len(value)
-	return j.steps[name]
+func (j *journal) note(step StepInfo) StepInfo {
+	// The job may only refer to a child's result.
+	if step.Kind != "child" {
+		j.bytes += len(step.Value) - len(j.steps[step.Name].Value)
+	}
+	j.steps[step.Name] = step
+	return step
 }
 
-func (j *journal) pending(names []string) []string {
-	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
-		step, ok := j.steps[name]
-		return ok && step.State != "pending"
-	})
+func (j *journal) see(step StepInfo, offset int) {
+	j.lastOrder = max(j.lastOrder, step.Order)
+	if offset == j.firstOpen && step.isSettled() {
+		j.firstOpen++
+	}
+}
+
+// learn takes a page of the job's steps, which begins at an offset.
+func (j *journal) learn(steps []StepInfo, offset int) {
+	for i, step := range steps {
+		j.see(step, offset+i)
+		if step.Kind != "value" && step.isSettled() && !j.steps[step.Name].isSettled() {
+			j.note(step)
+		}
+	}
+}
+
+// lookUp also finds a reopened step.
+func (j *journal) lookUp(name string) (StepInfo, bool) {
+	if step, ok := j.steps[name]; ok {
+		return step, true
+	}
+	step, ok := j.reopened[name]
+	return step, ok
+}
+
+// members returns the steps "NAME[0]", "NAME[1]" and so on.
+func (j *journal) members(name string) (steps []StepInfo) {
+	for {
+		step, ok := j.lookUp(memberName(name, len(steps)))
+		if !ok {
+			return steps
+		}
+		steps = append(steps, step)
+	}
+}
+
+// isReplayed reports whether this run has asked for all the work of the earlier ones.
+func (j *journal) isReplayed() bool {
+	for len(j.earlier) > 0 && (j.used[j.earlier[0]] || isInternal(j.earlier[0])) {
+		j.earlier = j.earlier[1:]
+	}
+	return len(j.earlier) == 0
+}
+
+// reaches reports whether this run has asked for all steps before this order. If it is late, it gives up on the others.
+func (j *journal) reaches(order int, isLate bool) bool {
+	for len(j.settled) > 0 && j.settled[0].Order < order {
+		if !isLate && !j.used[j.settled[0].Name] {
+			return false
+		}
+		j.settled = j.settled[1:]
+	}
+	return true
+}
+
+// oldestSignal returns the indexes of the oldest signal that one of the steps waits for, and of that step; or else -1.
+func (j *journal) oldestSignal(steps []newStep) (signal, step int) {
+	for signal, each := range j.inbox {
+		if step := slices.IndexFunc(steps, func(step newStep) bool { return step.signal == each.Name }); step >= 0 {
+			return signal, step
+		}
+	}
+	return -1, -1
+}
+
+func (j *journal) takeSignal(index int) json.RawMessage {
+	signal := j.inbox[index]
+	j.inbox = slices.Delete(j.inbox, index, index+1)
+	j.count--
+	j.bytes -= stepOverhead + len(signal.Name) + len(signal.Value)
+	return signal.Value
+}
+
+// unread returns the waits that have taken a signal, or still may, which the handler has not got.
+func (j *journal) unread(waits []*wait) (steps []StepInfo) {
+	var lastBegun time.Time
+	for _, step := range j.steps {
+		if step.StartedOn.After(lastBegun) {
+			lastBegun = step.StartedOn
+		}
+	}
+	for name, step := range j.steps {
+		// This run has skipped it, but an earlier one has gone on after it.
+		wasPassed := !j.used[name] && step.State == "done" && lastBegun.After(step.EndedOn)
+		if step.Kind == "signal" && !j.received[name] && !wasPassed && (step.State == "done" || step.State == "pending") {
+			steps = append(steps, step)
+		}
+	}
+	// Their record may be on its way.
+	for _, step := range j.missing(waits) {
+		if step.kind == "signal" {
+			steps = append(steps, step.info("pending", nil))
+		}
+	}
+	slices.SortFunc(steps, func(a, b StepInfo) int { return cmp.Or(cmp.Compare(a.State, b.State), cmp.Compare(a.Name, b.Name)) })
+	return steps
+}
+
+// awaited returns the steps of a wait that are not settled. If all are by now, it returns one, which wakes the job at once.
+func (j *journal) awaited(w *wait) []string {
+	if w.kind == raceKind {
+		return w.names
+	}
+	names := slices.DeleteFunc(slices.Clone(w.names), func(name string) bool { return j.steps[name].isSettled() })
+	if len(names) == 0 {
+		return w.names[:1]
+	}
+	return names
 }
 
 func (j *journal) missing(waits []*wait) (steps []newStep) {
@@ -189,16 +269,16 @@ func (j *journal) missing(waits []*wait) (steps []newStep) {
 // suspension returns the ending of a job that has these waits.
 func (j *journal) suspension(job *JobInfo, waits []*wait) *ending {
 	if len(waits) == 1 {
-		names := j.pending(waits[0].names)
-		return suspend(job, j.missing(waits), names[max(len(names)-maxStepsAtOnce, 0):], true)
+		names := j.awaited(waits[0])
+		return suspend(job, j.missing(waits), names[max(len(names)-maxStepsAtOnce, 0):], waits[0].kind != raceKind)
 	}
 	// Each can go on alone, but not before its last step is settled. If they are too many, some children are left out.
 	var names, children []string
 	for _, w := range waits {
-		if pending := j.pending(w.names); w.kind == "child" {
+		if pending := j.awaited(w); w.kind == "child" {
 			children = append(children, pending[len(pending)-1])
 		} else {
-			names = append(names, pending[0])
+			names = append(names, pending...)
 		}
 	}
 	names = append(names, children...)

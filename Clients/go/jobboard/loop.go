@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/testmode"
@@ -26,6 +27,9 @@ type workerLoop struct {
 	answers  chan event
 	requests sync.WaitGroup
 	starts   chan *run
+	// windUps counts the reports of lost runs that are in flight.
+	windUps      sync.WaitGroup
+	warnedOfFull atomic.Pointer[time.Time]
 
 	// These belong to the loop's goroutine.
 	core *workerCore
@@ -56,6 +60,9 @@ func (l *workerLoop) work(ctx context.Context) error {
 	l.claims, l.endClaims = context.WithCancel(l.io)
 	l.startRequest(func() event { l.session.keep(l.io); return nil })
 	l.serve(ctx)
+	late := time.AfterFunc(lastReports, endIO)
+	l.windUps.Wait()
+	late.Stop()
 	endIO()
 	close(l.starts)
 	l.requests.Wait()
@@ -146,6 +153,9 @@ func (l *workerLoop) perform(a action) {
 		// It may never have started.
 		r.cancel(nil)
 		r.ledger.remove(r.job.Fence, a.wasRefused)
+		if a.wasRefused {
+			l.windUpLater(r)
+		}
 	case doStopClaims:
 		l.endClaims()
 	}
@@ -177,6 +187,7 @@ func (l *workerLoop) admit(claims *ledger, jobs []*JobInfo, now time.Time) []*wo
 
 // start prefers a goroutine that has run a job before, since a new one would have to grow its stack.
 func (l *workerLoop) start(r *run) {
+	r.isRunning = true
 	select {
 	case l.starts <- r:
 	default:

@@ -12,12 +12,29 @@ import (
 
 // change makes a write that its key keeps from having a second effect. If the path is invalid, it returns problem.
 func (c *Client) change(ctx context.Context, path string, problem error, body []byte) error {
+	return c.changeInto(ctx, path, problem, body, nil)
+}
+
+func (c *Client) changeInto(ctx context.Context, path string, problem error, body []byte, answer any) error {
 	if problem != nil {
 		return problem
 	}
-	r := &request{method: http.MethodPost, path: path, body: body, key: newKey()}
+	r := &request{method: http.MethodPost, path: path, body: body, key: newKey(), answer: answer}
 	r.needsFormat4 = strings.HasSuffix(path, "/restore-steps")
 	return c.cluster.call(ctx, r)
+}
+
+// changeAndWarn logs what the cluster says that a restore or purge means for the job's workflow.
+func (c *Client) changeAndWarn(ctx context.Context, path string, problem error, body []byte) error {
+	var job struct {
+		UUID     string
+		Warnings []string
+	}
+	err := c.changeInto(ctx, path, problem, body, &job)
+	for _, warning := range job.Warnings {
+		c.Logger().Warn(warning, "job", job.UUID)
+	}
+	return err
 }
 
 // CountQuery selects the jobs to count. Its zero value selects those that are unclaimed or claimed.
@@ -65,7 +82,8 @@ type RestoreOptions struct {
 }
 
 // Restore returns a job from the trash to the board, and resets its count of failures. It fails with [ErrNotTrashed] if the
-// job is not there, and with [ErrDuplicate] if another job has its key by now.
+// job is not there, and with [ErrDuplicate] if another job has its key by now. Like [Client.Purge], it logs the cluster's
+// warnings about the job's workflow.
 func (c *Client) Restore(ctx context.Context, uuid string, o RestoreOptions) error {
 	path, err := c.jobPath(uuid)
 	switch {
@@ -74,17 +92,17 @@ func (c *Client) Restore(ctx context.Context, uuid string, o RestoreOptions) err
 	case o.FromStep != "" || o.Afresh || o.KeepSteps:
 		body := jsontext.Object{}.String("from_step", o.FromStep).Flag("afresh", o.Afresh).Flag("keep_steps", o.KeepSteps)
 		body = body.Flag("with_dependants", o.WithDependants)
-		return c.change(ctx, path+"/restore-steps", cmp.Or(err, checkText("a step's name", o.FromStep)), body.End())
+		return c.changeAndWarn(ctx, path+"/restore-steps", cmp.Or(err, checkText("a step's name", o.FromStep)), body.End())
 	case o.WithDependants:
-		return c.change(ctx, path+"/restore-with-dependants", err, nil)
+		return c.changeAndWarn(ctx, path+"/restore-with-dependants", err, nil)
 	}
-	return c.change(ctx, path+"/restore", err, nil)
+	return c.changeAndWarn(ctx, path+"/restore", err, nil)
 }
 
 // Purge permanently deletes a trashed or complete job. It fails with [ErrNotTrashed] if the job has not ended.
 func (c *Client) Purge(ctx context.Context, uuid string) error {
 	path, err := c.jobPath(uuid)
-	return c.change(ctx, path+"/purge", err, nil)
+	return c.changeAndWarn(ctx, path+"/purge", err, nil)
 }
 
 // PauseOptions says what to pause. Its zero value pauses all claims until [Client.Resume].

@@ -33,7 +33,7 @@ func misfitDetails(job *JobInfo, problem error) error {
 		// A task's post sets it, and its details fit some version of the code.
 		return Reject(problem)
 	case isPlainPost(job.UUID):
-		return RetryAfter(min(time.Second<<min(job.Failures, 4), unknownDelay), problem)
+		return RetryAfter(min(time.Second<<min(job.countedFailures(), 4), unknownDelay), problem)
 	}
 	return leaveToAnother(problem)
 }

@@ -88,6 +88,9 @@ type JobInfo struct {
 	LastFailure   string `json:"last_failure,omitempty"`
 	LostClaims    int    `json:"lost_claims"`
 	MaxLostClaims *int   `json:"max_lost_claims"` // Nil is the cluster's default, and 0 is no limit.
+	// MaxFailuresIsDefault says that the limit leaves out OvercomeFailures: those before the job's last new step.
+	MaxFailuresIsDefault bool `json:"max_failures_is_default,omitempty"`
+	OvercomeFailures     int  `json:"overcome_failures,omitempty"`
 
 	After             []string    `json:"after"` // The jobs that it still waits for.
 	AfterGroup        string      `json:"after_group,omitempty"`
@@ -104,6 +107,8 @@ type JobInfo struct {
 	Steps        []StepInfo   `json:"steps"`
 	Signals      []SignalInfo `json:"signals"`                 // Those that no wait has taken.
 	OmittedSteps int          `json:"omitted_steps,omitempty"` // Lists leave steps and signals out.
+	LostSignals  int          `json:"lost_signals,omitempty"`  // Those that were still in the inbox when it was completed.
+	StepsVersion int          `json:"steps_version,omitempty"` // 2 while its owner may use the workflows of format 5.
 
 	Partial bool `json:"partial,omitempty"` // The answer was a repeat, and lacks some fields.
 	Gone    bool `json:"gone,omitempty"`    // The answer was a repeat, and the board has forgotten the job.
@@ -111,6 +116,10 @@ type JobInfo struct {
 	// MayBeOutdated says that a lost part of the archive may have had a later run of the job, or its purge.
 	MayBeOutdated bool `json:"may_be_outdated,omitempty"`
 }
+
+func (j *JobInfo) hasFormat5() bool { return j.StepsVersion >= 2 }
+
+func (j *JobInfo) path() string { return "/v1/boards/" + j.Board + "/jobs/" + j.UUID }
 
 // LostRange is a run of event positions whose finished jobs no node has any more.
 type LostRange struct {
@@ -134,7 +143,7 @@ type JobLink struct {
 type StepInfo struct {
 	Name       string          `json:"name"`
 	Kind       string          `json:"kind"`  // "value", "sleep", "signal" or "child".
-	State      string          `json:"state"` // "pending", "done", "failed", "timed_out", "unstored" or "reopened".
+	State      string          `json:"state"` // "pending", "done", "failed", "timed_out", "unstored", "reopened" or "withdrawn".
 	Value      json.RawMessage `json:"value"`
 	StartedOn  time.Time       `json:"started_on"`
 	EndedOn    time.Time       `json:"ended_on"`
@@ -142,6 +151,11 @@ type StepInfo struct {
 	Signal     string          `json:"signal,omitempty"`
 	Child      *JobLink        `json:"child"`
 	Referenced bool            `json:"referenced,omitempty"` // The value is a large result, which only Client.Steps has.
+
+	Order     int    `json:"order,omitempty"`     // Its place in the order in which the job's steps were settled, from 1.
+	Digest    string `json:"digest,omitempty"`    // What later runs recognise a wait or a child by.
+	Race      int    `json:"race,omitempty"`      // The same for all steps of one call of First.
+	Unhandled bool   `json:"unhandled,omitempty"` // Its error has ended the job's run.
 }
 
 // SignalInfo is a signal in a job's inbox.
@@ -171,6 +185,7 @@ type Event struct {
 	Owner    string    `json:"owner,omitempty"`
 	Fence    int64     `json:"fence,omitempty"`
 	Failure  string    `json:"failure,omitempty"`
+	Step     string    `json:"step,omitempty"` // The steps that were recorded, waited for or settled.
 	In       *bool     `json:"in,omitempty"`   // Whether a pause or resume concerns posts.
 	Out      *bool     `json:"out,omitempty"`  // Whether it concerns claims.
 	Bulk     int64     `json:"bulk,omitempty"` // The id of a bulk operation.

@@ -23,7 +23,9 @@ type NewJob struct {
 	board, onTrashBoard string
 	// hasTrace is set if an option has decided the trace.
 	hasTrace, isDetached bool
-	err                  error
+	// hasDefaultLimit is set unless an option has decided the limit of failures.
+	hasDefaultLimit bool
+	err             error
 }
 
 type jobFields struct {
@@ -73,8 +75,10 @@ func (j *NewJob) apply(options []Option) {
 }
 
 // MarshalJSON implements [json.Marshaler].
-func (j NewJob) MarshalJSON() ([]byte, error) {
-	object, err := j.object(j.board)
+func (j NewJob) MarshalJSON() ([]byte, error) { return j.marshal(false) }
+
+func (j NewJob) marshal(isMarked bool) ([]byte, error) {
+	object, err := j.object(j.board, isMarked)
 	return object.String("board", j.board).End(), err
 }
 
@@ -82,13 +86,14 @@ func (j NewJob) MarshalJSON() ([]byte, error) {
 func (j *NewJob) UnmarshalJSON(data []byte) error {
 	var all struct {
 		jobFields
-		Details json.RawMessage `json:"details"`
-		Board   string          `json:"board"`
+		Details  json.RawMessage `json:"details"`
+		Board    string          `json:"board"`
+		IsMarked bool            `json:"max_failures_is_default"`
 	}
 	if err := json.Unmarshal(data, &all); err != nil {
 		return err
 	}
-	*j = NewJob{fields: all.jobFields, board: all.Board, hasTrace: all.Traceparent != ""}
+	*j = NewJob{fields: all.jobFields, board: all.Board, hasTrace: all.Traceparent != "", hasDefaultLimit: all.IsMarked}
 	if !jsontext.IsNull(all.Details) {
 		j.details = all.Details
 	}
@@ -96,30 +101,35 @@ func (j *NewJob) UnmarshalJSON(data []byte) error {
 }
 
 // object takes the board that the job goes to, if that is known.
-func (j *NewJob) object(board string) (jsontext.Object, error) {
-	f := &j.fields
+func (j NewJob) object(board string, isMarked bool) (jsontext.Object, error) {
+	f, hook := &j.fields, j.fields.OnTrash
+	f.OnTrash = nil
 	if j.err != nil {
 		return nil, j.err
 	}
 	if board != "" && j.onTrashBoard != "" && j.onTrashBoard != board {
 		return nil, invalid("the OnTrash job of %q must be on the board %s, not on %s", f.Name, board, j.onTrashBoard)
 	}
-	data, err := jsontext.EncodeWithRoom(f, len(j.details)+len(`,"details":`))
-	if err != nil {
-		return nil, invalid("the OnTrash job of %q is invalid: %w", f.Name, err)
-	}
-	if !jsontext.KeepsText(f, data) {
+	data, err := jsontext.EncodeWithRoom(f, len(j.details)+len(`,"":true,"details":`+markKey))
+	if err != nil || !jsontext.KeepsText(f, data) {
 		return nil, invalid("the name and options of the job %q must be UTF-8", f.Name)
 	}
-	return jsontext.Object(data[:len(data)-1]).Raw("details", j.details), nil
+	object := jsontext.Object(data[:len(data)-1]).Flag(markKey, isMarked && j.hasDefaultLimit)
+	if hook != nil {
+		if data, err = hook.marshal(isMarked); err != nil {
+			return nil, invalid("the OnTrash job of %q is invalid: %w", f.Name, err)
+		}
+		object = object.Raw("on_trash", data)
+	}
+	return object.Raw("details", j.details), nil
 }
 
 // encode returns the job as it is posted, in the trace unless it has its own.
-func (j NewJob) encode(board, trace string) ([]byte, error) {
+func (j NewJob) encode(board, trace string, isMarked bool) ([]byte, error) {
 	if !j.hasTrace {
 		j.fields.Traceparent = trace
 	}
-	object, err := j.object(board)
+	object, err := j.object(board, isMarked)
 	return object.End(), err
 }
 

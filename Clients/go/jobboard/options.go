@@ -108,8 +108,11 @@ func MaxRun(d time.Duration) Option {
 	return setLimit("MaxRun", d, func(f *jobFields, ms *int64) { f.MaxRun = ms })
 }
 
-// MaxFailures trashes the job after this many failures; 0 is no limit. Default: 20.
-func MaxFailures(count int) Option { return set(func(f *jobFields) { f.MaxFailures = count }) }
+// MaxFailures trashes the job after this many failures; 0 is no limit. Default: 20, which from format 5 count from the
+// job's last new step.
+func MaxFailures(count int) Option {
+	return Option{func(j *NewJob) { j.fields.MaxFailures, j.hasDefaultLimit = count, false }}
+}
 
 // MaxLostClaims trashes the job after this many expired leases or sessions; 0 is no limit. Default: 16.
 func MaxLostClaims(count int) Option { return set(func(f *jobFields) { f.MaxLostClaims = &count }) }

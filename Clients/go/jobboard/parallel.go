@@ -3,14 +3,12 @@ package jobboard
 import (
 	"context"
 	"errors"
-	"time"
+	"fmt"
 )
 
-// earlyStart is the time after which waits are recorded although other branches keep the claim.
-const earlyStart = 50 * time.Millisecond
-
-// Parallel runs branches of a workflow in goroutines, and returns when all have. A branch that has to wait doesn't hold up
-// the steps of the others, and the job wakes as soon as any can go on. Give the steps of each branch their own names.
+// Parallel runs branches of a workflow in goroutines, and returns when all have. A wait in one branch doesn't hold up the
+// steps of the others, and ends while they work. Once all have to wait, the job is suspended until any can go on.
+// Give the steps and calls of each branch their own names.
 //
 // If branches fail or panic, Parallel returns their errors, joined. Otherwise it returns [ErrSuspended] while any has to wait.
 func Parallel(ctx context.Context, branches ...func(ctx context.Context) error) error {
@@ -18,64 +16,84 @@ func Parallel(ctx context.Context, branches ...func(ctx context.Context) error) 
 	if err != nil {
 		return err
 	}
-	r := s.run
-	r.mu.Lock()
-	_, err = s.admit(ctx)
-	r.mu.Unlock()
-	if err != nil {
+	parent, scopes, err := s.fork(ctx, len(branches))
+	if err != nil || len(branches) == 0 {
 		return err
 	}
-	scopes := make([]scope, len(branches))
 	errs := make([]error, len(branches))
 	ended := make(chan int)
 	for i, branch := range branches {
-		scopes[i] = scope{run: r, step: s.step}
-		call := func() error { return branch(context.WithValue(ctx, scopeKey{}, &scopes[i])) }
+		call := func() (err error) {
+			directly(func() { err = branch(context.WithValue(ctx, scopeKey{}, &scopes[i])) })
+			return err
+		}
 		go protect(call, func(err error) { errs[i] = err; ended <- i })
 	}
-	var awaited []*wait
-	var early <-chan time.Time
-	for left := len(branches); left > 0; {
-		select {
-		case i := <-ended:
-			left--
-			r.mu.Lock()
-			if waits := scopes[i].awaited; len(waits) > 0 {
-				awaited = append(awaited, waits...)
-				errs[i] = nil
-				if early == nil {
-					early = time.After(earlyStart)
-				}
-			}
-			r.mu.Unlock()
-		case <-early:
-			early = nil
-			r.startEarly(ctx, awaited)
-		}
-	}
-	if err := errors.Join(errs...); err != nil || len(awaited) == 0 {
-		return err
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	s.awaited = append(s.awaited, awaited...)
-	return ErrSuspended
-}
-
-// startEarly lets clocks and children run. The ending has to deal with any refusal.
-func (r *run) startEarly(ctx context.Context, waits []*wait) {
-	r.mu.Lock()
-	steps := r.journal.missing(waits)
-	r.mu.Unlock()
-	for _, batch := range stepBatches(steps) {
-		body := withSteps(about(r.job, "record"), r.job, batch).String("who", r.loop.session.who).End()
-		if len(batch) == 0 || r.loop.cluster.share(ctx, operation{body: body, isPatient: true}).Err != nil {
-			return
-		}
+	r := s.run
+	for left := len(branches) - 1; left >= 0; left-- {
+		i := <-ended
 		r.mu.Lock()
-		for _, step := range batch {
-			r.journal.note(step.name, "", "pending", nil)
+		r.activity.block(&scopes[i].own, 1)
+		if left == 0 {
+			r.activity.block(parent, -1)
 		}
+		r.afterWork()
 		r.mu.Unlock()
 	}
+	return s.join(scopes, errs)
+}
+
+// fork blocks the caller's branch, and makes the scopes of the new ones.
+func (s *scope) fork(ctx context.Context, count int) (parent *branch, scopes []scope, err error) {
+	r := s.run
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if err := s.admit(ctx); err != nil || count == 0 {
+		return nil, nil, err
+	}
+	parent = s.branch()
+	fork := s.own.fork
+	if fork == 0 && s.step == "" {
+		r.activity.forks++
+		fork = r.activity.forks
+	}
+	position := parent.next("")
+	scopes = make([]scope, count)
+	for i := range scopes {
+		own := branch{fork: fork, anchor: fmt.Sprintf("%s[%d]", position, i), isPositional: true, blocked: 1}
+		scopes[i] = scope{run: r, step: s.step, own: own}
+		r.activity.block(&scopes[i].own, -1)
+	}
+	r.activity.block(parent, 1)
+	return parent, scopes, nil
+}
+
+// join takes the errors of branches that have ended.
+func (s *scope) join(scopes []scope, errs []error) error {
+	r := s.run
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	var awaited []*wait
+	var continues bool
+	for i := range scopes {
+		awaited = append(awaited, scopes[i].awaited...)
+		continues = continues || errors.Is(errs[i], errContinued)
+		if len(scopes[i].awaited) > 0 || errors.Is(errs[i], errContinued) {
+			errs[i] = nil
+		}
+	}
+	switch err := errors.Join(errs...); {
+	case err != nil:
+		if continues {
+			// Starting again would drop the work that has failed.
+			r.continuation = nil
+		}
+		return err
+	case continues:
+		return errContinued
+	case len(awaited) > 0:
+		s.awaited = append(s.awaited, awaited...)
+		return ErrSuspended
+	}
+	return nil
 }

@@ -99,8 +99,13 @@ func (l *workerLoop) report(asked *reportRequest) {
 		exchange{cluster: l.cluster, who: l.session.who, end: time.Now().Add(l.cluster.timeout)}.perform(l.io, ops)
 		l.session.notice(claims, claim.Err)
 		errs := make([]*Error, len(asked.endings))
-		for i := range errs {
+		for i, e := range asked.endings {
 			errs[i] = all[i].Err
+			if e.isAboutSteps() {
+				l.warnIfFull(e.job, errs[i])
+			} else if e.action == "consume" && errs[i] == nil {
+				e.warnOfSignals(all[i].LostSignals, l.log)
+			}
 		}
 		return func(now time.Time) []action {
 			defer arrived()

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
@@ -25,14 +26,26 @@ type run struct {
 	misfit  misfit
 	// work belongs to the core.
 	work work
+	// hasProgressed is set once it has recorded a step.
+	hasProgressed atomic.Bool
+	versioning    sync.Mutex
 
 	// mu guards the rest, the journal and the scopes, since a handler may have several goroutines.
 	mu          sync.Mutex
 	followUps   []NewJob
 	journal     *journal
 	hasReturned bool
+	activity    activity
+	blocking    blocking
+	// continuation has the details with which the job starts again.
+	continuation *json.RawMessage
+	failedSteps  []failedSteps
+	// stepErrors has the errors of steps' functions, which are not recorded.
+	stepErrors []error
+	// isRunning is set until the handler's ending is known, and isUnreported if the cluster has not taken that.
+	isRunning, isUnreported bool
 	// openSteps has the steps whose functions are running. stepsEnded, if set, is closed when there are none left.
-	openSteps  map[string]bool
+	openSteps  map[string]openStep
 	stepsEnded chan struct{}
 	// saving orders the writes of the checkpoint, each of which replaces all of it.
 	saving     sync.Mutex
@@ -45,6 +58,9 @@ type scope struct {
 	step string
 	// awaited has the waits that keep it from going on.
 	awaited []*wait
+	// own is the branch that it was made for, and goroutines has those that were started there, by id.
+	own        branch
+	goroutines map[string]*branch
 }
 
 type scopeKey struct{}
@@ -78,6 +94,7 @@ func (r *run) execute() {
 	}
 	protect(func() error { return r.call(ctx, r.loop.config.Middleware) }, func(err error) {
 		cause := context.Cause(ctx)
+		r.leaveWaits(err)
 		r.awaitSteps()
 		release()
 		// The error's methods and the predicate are users' code too.
@@ -94,6 +111,7 @@ func (r *run) execute() {
 // finish takes nil if the claim is lost.
 func (r *run) finish(e *ending) {
 	r.cancel(nil)
+	r.leave(func() { r.isRunning = false })
 	r.loop.finished <- finishedRun{&r.work, e}
 }
 
@@ -101,7 +119,9 @@ func (r *run) call(ctx context.Context, middleware []Middleware) error {
 	if len(middleware) > 0 {
 		return middleware[0](ctx, r.job, func(ctx context.Context) error { return r.call(ctx, middleware[1:]) })
 	}
-	result, err := r.handler.call(ctx, r.job)
+	var result any
+	var err error
+	directly(func() { result, err = r.handler.call(ctx, r.job) })
 	if err != nil {
 		r.mu.Lock()
 		defer r.mu.Unlock()
@@ -122,14 +142,14 @@ func (r *run) decide(err, cause error) *ending {
 		return r.verdict(cause)
 	}
 	// What a handler or a middleware makes of a wait that has not ended is no result.
-	if e := r.suspension(); e != nil {
+	if e := r.suspension(err); e != nil {
 		if !errors.Is(err, ErrSuspended) {
 			r.logger().Warn("the job is suspended, although its handler has not returned ErrSuspended", "error", err)
 		}
 		return e
 	}
 	if err == nil {
-		return consume(r.job, r.result, r.followUps)
+		return r.completed()
 	}
 	text := fmt.Sprint(err)
 	if retry := (*retryError)(nil); errors.As(err, &retry) {
@@ -139,13 +159,13 @@ func (r *run) decide(err, cause error) *ending {
 		if retry.cause == nil {
 			return abandon(r.job, retry.delay, false)
 		}
-		return r.failed(text, retry.delay)
+		return r.withUnhandled(err, r.failed(text, retry.delay))
 	}
 	if errors.As(err, &rejection{}) || (r.handler.retryIf != nil && !r.handler.retryIf(err)) {
 		r.logger().Error("a job has failed, and goes to the trash without a retry", "error", text)
-		return trash(r.job, text)
+		return r.withUnhandled(err, trash(r.job, text))
 	}
-	return r.failed(text, r.handler.delay(r.job.Failures))
+	return r.withUnhandled(err, r.failed(text, r.handler.delay(r.failures())))
 }
 
 func (r *run) misfitted(text string) *ending {
@@ -168,7 +188,7 @@ func (r *run) verdict(cause error) *ending {
 	case ErrWorkerStopped:
 		return abandon(r.job, boardsDelay, false)
 	}
-	return fail(r.job, r.timeoutText(), r.handler.delay(r.job.Failures))
+	return fail(r.job, r.timeoutText(), r.handler.delay(r.failures()))
 }
 
 func (r *run) logVerdict(cause error) {
@@ -190,7 +210,7 @@ func (r *run) failed(text string, delay time.Duration) *ending {
 
 func (r *run) logFailure(text string) {
 	message := "a job has failed, and will run again"
-	if r.job.MaxFailures > 0 && r.job.Failures+1 >= r.job.MaxFailures {
+	if r.job.MaxFailures > 0 && r.failures()+1 >= r.job.MaxFailures {
 		message = "a job has failed, and goes to the trash"
 	}
 	r.logger().Error(message, "failures", r.job.Failures+1, "error", text)
@@ -216,5 +236,9 @@ func (r *run) insist(ctx context.Context, call func() *Error) error {
 // perform applies an operation that has begun with `about`. It must be safe to repeat.
 func (r *run) perform(ctx context.Context, body jsontext.Object) error {
 	op := operation{body: body.String("who", r.loop.session.who).End()}
-	return r.insist(ctx, func() *Error { return r.loop.cluster.share(ctx, op).Err })
+	return r.insist(ctx, func() *Error {
+		err := r.loop.cluster.share(ctx, op).Err
+		r.loop.warnIfFull(r.job, err)
+		return err
+	})
 }

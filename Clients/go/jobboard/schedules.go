@@ -92,11 +92,22 @@ func (c *Client) SetSchedule(ctx context.Context, name string, s Schedule) (*Sch
 	if s.Job.board != "" && s.Job.board != c.board {
 		return nil, invalid("the job of the schedule %q is for the board %s; use WithBoard", name, s.Job.board)
 	}
-	path, problem := c.schedulePath(name)
-	job, err := s.Job.encode(c.board, "")
-	if err = cmp.Or(problem, err); err != nil {
+	path, err := c.schedulePath(name)
+	if err != nil {
 		return nil, err
 	}
+	answer := &scheduleAnswer{}
+	return answer.info(c.cluster.withMarks(true, func(isMarked bool) error {
+		job, err := s.Job.encode(c.board, "", isMarked)
+		if err != nil {
+			return err
+		}
+		r := &request{method: http.MethodPost, path: path + "/set", body: s.body(job), key: newKey(), answer: answer}
+		return c.cluster.call(ctx, r)
+	}))
+}
+
+func (s Schedule) body(job []byte) []byte {
 	body := jsontext.Object{}.Raw("job", job).String("cron", s.Cron).String("tz", s.TimeZone)
 	body = body.String("overlap", string(s.Overlap)).String("catch_up", string(s.CatchUp))
 	if s.Every != 0 {
@@ -105,9 +116,7 @@ func (c *Client) SetSchedule(ctx context.Context, name string, s Schedule) (*Sch
 	if s.Jitter != 0 {
 		body = body.Int("jitter_ms", milliseconds(s.Jitter))
 	}
-	answer := &scheduleAnswer{}
-	r := &request{method: http.MethodPost, path: path + "/set", body: body.End(), key: newKey(), answer: answer}
-	return answer.info(c.cluster.call(ctx, r))
+	return body.End()
 }
 
 // Schedule reads a schedule.

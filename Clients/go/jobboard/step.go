@@ -18,7 +18,8 @@ const stepGrace = time.Minute
 
 var errLeftRunning = errors.New("jobboard: the handler has returned while a step was running")
 
-// StepError is a step's error that is stored with the job; see [Keep].
+// StepError is a step's error that is stored with the job; see [Keep]. It doesn't wrap the original error, which later
+// runs wouldn't have: branch on its Type and Message.
 type StepError struct {
 	Step    string `json:"-"`
 	Type    string `json:"type"` // The original error's type, such as "*fs.PathError".
@@ -62,57 +63,84 @@ func Step[T any](ctx context.Context, name string, function func(ctx context.Con
 		if json.Unmarshal(step.Value, failure) != nil {
 			failure.Message = string(step.Value)
 		}
-		return result, Reject(failure)
+		return result, s.run.stepsFailed(failure, name)
 	case step.State == "unstored":
 		const text = "the step %q has run before, but that run couldn't store its result; to repeat it, run: %s"
 		return result, Reject(newError(ErrTooLarge, text, name, restoreCommand(s.run.job, name)))
 	}
-	return stepValue[T](step)
+	err = readValue(step, &result)
+	return result, err
 }
 
-func stepValue[T any](step StepInfo) (T, error) {
-	value, err := decodeValue[T](step.Value, fmt.Sprintf("the value of the step %q", step.Name))
-	if err != nil {
-		// This code has just made it, or someone has sent it: no other worker would do better.
-		if step.StartedOn.IsZero() || step.Kind == "signal" {
-			return value, Reject(err)
-		}
-		return value, leaveToAnother(err)
+func readValue(step StepInfo, into any) error {
+	problem := jsontext.Decode(step.Value, into)
+	if problem == nil {
+		return nil
 	}
-	return value, nil
+	err := invalid("can't read the value of the step %q: %w", step.Name, problem)
+	// Someone has sent it, or this code has just made it: no other worker would do better.
+	switch {
+	case step.Kind == "signal":
+		err.cause = errors.Join(problem, ErrSignalType)
+		return Reject(err)
+	case step.StartedOn.IsZero():
+		return Reject(err)
+	}
+	return leaveToAnother(err)
 }
 
-// admit returns the journal if the scope may go on to a step. The caller holds the run's lock.
-func (s *scope) admit(ctx context.Context) (*journal, error) {
+// admit says whether the scope may go on to a step, and makes sure that there is a journal. The caller holds the run's lock.
+func (s *scope) admit(ctx context.Context) error {
 	r := s.run
+	r.activity.last = time.Now()
 	switch {
+	case r.continuation != nil && s.step == "":
+		return errContinued
 	case len(s.awaited) > 0:
-		return nil, ErrSuspended
+		return ErrSuspended
 	case ctx.Err() != nil:
-		return nil, interrupted(ctx)
+		return interrupted(ctx)
 	case r.ctx.Err() != nil:
-		return nil, interrupted(r.ctx)
+		return interrupted(r.ctx)
 	case r.hasReturned && (s.step == "" || len(r.openSteps) == 0):
-		return nil, invalid("a step can't begin after the handler has returned")
+		return invalid("a step can't begin after the handler has returned")
 	case r.journal == nil:
 		r.journal = newJournal(r.job)
-		r.openSteps = map[string]bool{}
+		r.openSteps = map[string]openStep{}
 	}
-	return r.journal, nil
+	return nil
+}
+
+// openStep is a step whose function is running. It has no branch if it is inside another step.
+type openStep struct {
+	branch *branch
+	began  time.Time
 }
 
 // beginStep returns the step if it is recorded, and otherwise counts it as open.
 func (s *scope) beginStep(ctx context.Context, name string) (step StepInfo, isRecorded bool, err error) {
-	s.run.mu.Lock()
-	defer s.run.mu.Unlock()
-	j, err := s.admit(ctx)
-	if err != nil {
+	r := s.run
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if err := s.admit(ctx); err != nil {
 		return step, false, err
 	}
-	if isRecorded, err = j.take(name, "value", ""); err == nil && !isRecorded {
-		s.run.openSteps[name] = true
+	if isRecorded, err = r.journal.take(name, "value", ""); err != nil {
+		return step, false, Reject(err)
 	}
-	return j.steps[name], isRecorded, Reject(err)
+	open := openStep{began: r.activity.last}
+	if s.step == "" {
+		open.branch = s.branch()
+		open.branch.pass(name)
+	}
+	if !isRecorded {
+		r.openSteps[name] = open
+	}
+	if !isRecorded && !isInternal(name) {
+		r.warnOfNewerCode()
+	}
+	r.review()
+	return r.journal.steps[name], isRecorded, nil
 }
 
 func (s *scope) runStep(ctx context.Context, name string, function func(context.Context) (any, error)) (StepInfo, error) {
@@ -121,15 +149,14 @@ func (s *scope) runStep(ctx context.Context, name string, function func(context.
 		return step, err
 	}
 	r := s.run
-	defer func() {
-		r.mu.Lock()
-		defer r.mu.Unlock()
+	defer r.leave(func() {
 		r.journal.release(name)
 		delete(r.openSteps, name)
 		if len(r.openSteps) == 0 && r.stepsEnded != nil {
 			close(r.stepsEnded)
 		}
-	}()
+		r.afterWork()
+	})
 	result, err := function(context.WithValue(ctx, scopeKey{}, &scope{run: r, step: name}))
 	kind, state := "value", "done"
 	// An error that comes from the end of the run says nothing about the step.
@@ -137,6 +164,11 @@ func (s *scope) runStep(ctx context.Context, name string, function func(context.
 		kind, state = "error", "failed"
 		result = StepError{Type: fmt.Sprintf("%T", kept.error), Message: failureText(err.Error())}
 	} else if err != nil {
+		if ctx.Err() == nil && !errors.Is(err, ErrSuspended) {
+			r.mu.Lock()
+			defer r.mu.Unlock()
+			r.stepErrors = append(r.stepErrors, err)
+		}
 		return step, err
 	}
 	// The work is done, so the end of a context must not keep it from being recorded.
@@ -203,10 +235,19 @@ func (r *run) warnOfOpenSteps(message string, attributes ...any) {
 }
 
 func (r *run) record(ctx context.Context, name string, body jsontext.Object, state string, value []byte) (StepInfo, error) {
-	if err := r.perform(ctx, about(r.job, "record").Array("steps", [][]byte{body.End()})); err != nil {
+	steps := [][]byte{body.End()}
+	err := r.perform(ctx, about(r.job, "record").Array("steps", steps))
+	if err != nil && r.job.hasFormat5() && (errors.Is(err, ErrClaimLost) || context.Cause(r.ctx) == ErrClaimLost) {
+		// The work is done, so the job's compensation and its next run must know of it.
+		if refusal := r.windUp(ctx, jsontext.Object{}.Array("steps", steps)); refusal.has(ErrTooLarge) {
+			err = errors.Join(err, refusal)
+		}
+	}
+	if err != nil {
 		return StepInfo{}, err
 	}
+	r.noteProgress(name)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.journal.note(name, "value", state, value), nil
+	return r.journal.note(StepInfo{Name: name, Kind: "value", State: state, Value: value}), nil
 }

@@ -26,7 +26,7 @@ func (t Task[D, R]) Name() string { return t.name }
 // Job returns a job of the task, for [Client.Post], [FollowUp], [CallAll], [OnTrash] or a schedule.
 // Later changes to the details have no effect on it.
 func (t Task[D, R]) Job(details D, options ...Option) NewJob {
-	job := NewJob{fields: jobFields{Name: t.name, MaxFailures: defaultMaxFailures}}
+	job := NewJob{fields: jobFields{Name: t.name, MaxFailures: defaultMaxFailures}, hasDefaultLimit: true}
 	job.details, job.err = encodeValue(details, "the details")
 	job.apply(t.options)
 	job.apply(options)

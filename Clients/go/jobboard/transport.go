@@ -42,6 +42,9 @@ type cluster struct {
 	// A proxy may ignore or refuse "Expect: 100-continue". These are set once it was met, and once it was refused.
 	meetsExpect, refusesExpect atomic.Bool
 
+	// markRefused is when a node last refused the mark of a default limit.
+	markRefused atomic.Pointer[time.Time]
+
 	// life ends when the client is closed. mu orders that with the start of work that Close waits for.
 	life context.Context
 	end  context.CancelCauseFunc

@@ -2,6 +2,7 @@ package jobboard
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -16,190 +17,279 @@ var (
 	ErrSuspended = errors.New("jobboard: the job has to wait")
 	// ErrWaitTimeout says that a signal has not come in time. It trashes the job if the handler returns it.
 	ErrWaitTimeout = errors.New("jobboard: the signal has not come in time")
+	// ErrSignalType says that a signal's value doesn't fit its type. The signal is used up, so the handler can wait again.
+	// The error also matches [ErrInvalidArgument], and trashes the job if the handler returns it.
+	ErrSignalType = errors.New("jobboard: a signal has a value of the wrong type")
 )
 
-// wait is one sleep, wait for a signal, or call of children. It is over when all its steps are settled.
+// wait is one sleep, wait for a signal, call of children, or race. The run's lock guards it.
 type wait struct {
+	ctx        context.Context
+	scope      *scope
+	branch     *branch
 	kind       string
 	names      []string
 	unrecorded []newStep
-}
 
-// add takes a name, and makes its step unless the job has it.
-func (w *wait) add(j *journal, name, subject string, members func(jsontext.Object) (jsontext.Object, error)) error {
-	isRecorded, err := j.take(name, w.kind, subject)
-	w.names = append(w.names, name)
-	if isRecorded || err != nil {
-		return err
-	}
-	body, err := members(stepBody(name, w.kind))
-	step := newStep{name: name, body: body.End()}
-	if w.kind == "child" {
-		step.board = subject
-	}
-	w.unrecorded = append(w.unrecorded, step)
-	return err
+	isSettled bool
+	// order is its place among the settled steps, or 0 if it needn't keep one.
+	order int
+
+	// These are for the time in which it is blocked.
+	since    time.Time
+	ended    chan struct{}
+	hasEnded bool
+	err      error
 }
 
 // beginWait calls fill with the run's lock.
-func beginWait(ctx context.Context, kind string, fill func(*run, *wait) error) (*scope, *wait, error) {
+func beginWait(ctx context.Context, kind string, fill func(*wait) error) (*wait, error) {
 	s, err := handlerScope(ctx, kindNames[kind])
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	if s.step != "" {
-		return nil, nil, Reject(invalid("a job can't wait inside the step %q, whose work would be repeated", s.step))
+		return nil, Reject(invalid("a job can't wait inside the step %q, whose work would be repeated", s.step))
 	}
 	s.run.mu.Lock()
 	defer s.run.mu.Unlock()
-	if _, err := s.admit(ctx); err != nil {
-		return nil, nil, err
+	if err := s.admit(ctx); err != nil {
+		return nil, err
 	}
-	w := &wait{kind: kind}
-	return s, w, Reject(fill(s.run, w))
+	w := &wait{ctx: ctx, scope: s, branch: s.branch(), kind: kind}
+	if err := fill(w); err != nil {
+		return nil, err
+	}
+	if len(w.unrecorded) > 0 {
+		s.run.warnOfNewerCode()
+	}
+	return w, nil
 }
 
-// settled returns the wait's steps, or suspends the scope.
-func (s *scope) settled(w *wait) ([]StepInfo, error) {
-	s.run.mu.Lock()
-	defer s.run.mu.Unlock()
-	j := s.run.journal
-	if len(j.pending(w.names)) > 0 {
-		s.awaited = append(s.awaited, w)
-		return nil, ErrSuspended
+// choose returns the name of the recorded wait that is meant, or a new one.
+func (w *wait) choose(wanted *wish) (string, error) {
+	r, b := w.scope.run, w.branch
+	wanted.digest = digestOf([]byte(b.next(wanted.name)))
+	s := r.journal.seriesOf(wanted.name)
+	isSequential := b.isHandler() && !r.activity.hasGoroutines
+	isSure := func() bool { _, _, isSure := s.best(wanted, b, isSequential); return isSure }
+	if !isSequential && !b.hasYielded && !isSure() {
+		if err := w.scope.letOthersReplay(w.ctx, b, isSure); err != nil {
+			return "", err
+		}
+		b.hasYielded = !isSure()
 	}
+	name, isAmbiguous := s.take(wanted, b, isSequential)
+	if isAmbiguous {
+		r.warnOnce("concurrent waits are ambiguous, and may be swapped between runs; give each its own name", "step", name)
+	}
+	return name, nil
+}
+
+// add takes the step's name, and keeps the step for recording unless the job has it. job is for a child.
+func (w *wait) add(step newStep, digest string, job *NewJob, trace string) error {
+	r := w.scope.run
+	isRecorded, err := r.journal.take(step.name, step.kind, step.signal+step.board)
+	w.names = append(w.names, step.name)
+	if isRecorded || err != nil {
+		return Reject(err)
+	}
+	body := stepBody(step.name, step.kind)
+	switch step.kind {
+	case "sleep":
+		body = step.deadline.addTo(body, "delay_ms")
+	case "signal":
+		body, err = step.deadline.addTo(body.String("signal", step.signal), "timeout_ms"), checkName(step.signal)
+	case "child":
+		body, err = withChild(body, *job, step.board, trace, r.job.hasFormat5())
+	}
+	if r.job.hasFormat5() {
+		body = body.String("digest", digest)
+	}
+	step.body = body.End()
+	w.unrecorded = append(w.unrecorded, step)
+	return Reject(err)
+}
+
+// update looks at its steps. A race is settled with any of them, and other waits with all.
+func (w *wait) update(j *journal) {
+	count := 0
+	for _, name := range w.names {
+		if step := j.steps[name]; step.isSettled() {
+			count++
+			if !w.branch.isHandler() {
+				w.order = max(w.order, step.Order)
+			}
+		}
+	}
+	w.isSettled = count == len(w.names) || (w.kind == raceKind && count > 0)
+}
+
+// steps returns its steps once it is settled.
+func (w *wait) steps() ([]StepInfo, error) {
+	if err := w.await(); err != nil {
+		return nil, err
+	}
+	r := w.scope.run
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	steps := make([]StepInfo, len(w.names))
 	for i, name := range w.names {
-		steps[i] = j.steps[name]
+		steps[i] = r.journal.steps[name]
+		if steps[i].Kind == "signal" {
+			r.journal.received[name] = true
+		}
 	}
 	return steps, nil
 }
 
-// suspension returns nil if the handler has nothing to wait for.
-func (r *run) suspension() *ending {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if len(r.root.awaited) == 0 {
+// receive records a wait for a signal that came with the claim. Only this run can take it, so the wait's value is known,
+// as long as such waits are recorded one at a time. The oldest signal also wins a race.
+func (w *wait) receive() error {
+	r := w.scope.run
+	if !slices.ContainsFunc(w.unrecorded, func(step newStep) bool { return step.signal != "" }) {
 		return nil
 	}
-	return r.journal.suspension(r.job, r.root.awaited)
-}
-
-// Sleep suspends the handler's job for a duration, during which it holds no worker. It returns [ErrSuspended] until then.
-//
-// A name that sleeps or waits have used in this run gets a number, as in "poll#2", so loops work.
-// Like [WaitFor] and [Call], it can't be used inside a step.
-func Sleep(ctx context.Context, name string, d time.Duration) error {
-	delay := milliseconds(max(d, 0))
-	return sleepStep(ctx, name, func(body jsontext.Object) jsontext.Object { return body.Int("delay_ms", delay) })
-}
-
-// SleepUntil is [Sleep] with a time.
-func SleepUntil(ctx context.Context, name string, t time.Time) error {
-	return sleepStep(ctx, name, func(body jsontext.Object) jsontext.Object { return body.String("until", timestamp(t)) })
-}
-
-func sleepStep(ctx context.Context, name string, deadline func(jsontext.Object) jsontext.Object) error {
-	s, w, err := beginWait(ctx, "sleep", func(r *run, w *wait) error {
-		return w.add(r.journal, r.journal.numbered(name), "", func(body jsontext.Object) (jsontext.Object, error) {
-			if r.loop.isTest {
-				return body.Int("delay_ms", 0), nil
-			}
-			return deadline(body), nil
-		})
-	})
-	if err == nil {
-		_, err = s.settled(w)
-	}
-	return err
-}
-
-// WaitOption changes what [WaitFor] waits for.
-type WaitOption struct{ apply func(*waitOptions) }
-
-type waitOptions struct {
-	signal, until string
-	timeout       *int64
-}
-
-// WaitTimeout limits how long the job waits.
-func WaitTimeout(d time.Duration) WaitOption {
-	return WaitOption{func(o *waitOptions) { o.timeout, o.until = pointer(milliseconds(max(d, 0))), "" }}
-}
-
-// WaitUntil limits until when the job waits.
-func WaitUntil(t time.Time) WaitOption {
-	return WaitOption{func(o *waitOptions) { o.timeout, o.until = nil, timestamp(t) }}
-}
-
-// SignalName names the signal, if it isn't named like the step.
-func SignalName(name string) WaitOption { return WaitOption{func(o *waitOptions) { o.signal = name }} }
-
-// WaitFor returns the value of the oldest signal with this name that the handler's job has not yet received, and
-// [ErrSuspended] until there is one. After a timeout, this run and all later ones get [ErrWaitTimeout].
-// A value that doesn't fit T is received too, and gives [ErrInvalidArgument].
-func WaitFor[T any](ctx context.Context, name string, options ...WaitOption) (value T, err error) {
-	o := waitOptions{signal: name}
-	for _, option := range options {
-		if option.apply != nil {
-			option.apply(&o)
+	return r.keepBusy(func() error {
+		r.saving.Lock()
+		defer r.saving.Unlock()
+		r.mu.Lock()
+		signal, winner := r.journal.oldestSignal(w.unrecorded)
+		r.mu.Unlock()
+		if signal < 0 {
+			return nil
 		}
-	}
-	step, err := awaitSignal(ctx, name, o)
-	if err != nil {
-		return value, err
-	}
-	if step.State == "timed_out" {
-		return value, Reject(fmt.Errorf("%w: %s", ErrWaitTimeout, o.signal))
-	}
-	return stepValue[T](step)
+		if err := r.perform(context.WithoutCancel(w.ctx), withSteps(about(r.job, "record"), r.job, w.unrecorded)); err != nil {
+			return err
+		}
+		r.noteProgress(w.names[0])
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		for _, step := range w.unrecorded {
+			r.journal.note(step.info("withdrawn", nil))
+		}
+		r.journal.note(w.unrecorded[winner].info("done", r.journal.takeSignal(signal)))
+		return nil
+	})
 }
 
-func awaitSignal(ctx context.Context, name string, o waitOptions) (StepInfo, error) {
-	s, w, err := beginWait(ctx, "signal", func(r *run, w *wait) error {
-		j := r.journal
-		return w.add(j, j.numbered(name), o.signal, func(body jsontext.Object) (jsontext.Object, error) {
-			body = body.String("signal", o.signal).String("until", o.until)
-			if o.timeout != nil {
-				body = body.Int("timeout_ms", *o.timeout)
-			}
-			return body, checkName(o.signal)
-		})
-	})
-	if err == nil && len(w.unrecorded) > 0 {
-		err = s.run.receive(ctx, w.unrecorded[0], o.signal)
+// deadline is when a sleep or a wait ends: after a delay, at a time, or never.
+type deadline struct {
+	delay Milliseconds
+	at    time.Time
+	isSet bool
+}
+
+func deadlineAfter(d time.Duration) deadline {
+	return deadline{delay: Milliseconds(milliseconds(max(d, 0))), isSet: true}
+}
+
+func deadlineAt(t time.Time) deadline {
+	// The cluster takes no time before 1970.
+	return deadline{at: time.UnixMilli(max(t.UnixMilli(), 0)), isSet: true}
+}
+
+func (d deadline) addTo(body jsontext.Object, delayKey string) jsontext.Object {
+	switch {
+	case !d.isSet:
+		return body
+	case d.at.IsZero():
+		return body.Int(delayKey, int64(d.delay))
 	}
+	return body.String("until", timestamp(d.at))
+}
+
+// from returns the zero time if there is no deadline.
+func (d deadline) from(start time.Time) time.Time {
+	if d.isSet && d.at.IsZero() {
+		return start.Add(d.delay.Duration())
+	}
+	return d.at
+}
+
+func (d deadline) fits(step StepInfo) bool { return d.from(step.StartedOn).Equal(step.Until) }
+
+func (d deadline) terms() string { return string(d.addTo(nil, "delay_ms")) }
+
+// awaitOne returns the settled step of a sleep or of a wait for a signal.
+func awaitOne(ctx context.Context, step newStep) (StepInfo, error) {
+	w, err := beginWait(ctx, step.kind, func(w *wait) (err error) {
+		if step.kind == "sleep" && w.scope.run.loop.isTest {
+			step.deadline = deadlineAfter(0)
+		}
+		wanted := &wish{name: step.name, kind: step.kind, signal: step.signal}
+		wanted.terms, wanted.fits = step.deadline.terms(), step.deadline.fits
+		if step.name, err = w.choose(wanted); err != nil {
+			return err
+		}
+		return w.add(step, wanted.digest, nil, "")
+	})
 	if err != nil {
 		return StepInfo{}, err
 	}
-	steps, err := s.settled(w)
+	steps, err := w.steps()
 	if err != nil {
 		return StepInfo{}, err
 	}
 	return steps[0], nil
 }
 
-// receive records a wait for a signal that came with the claim. Only this run can take it, so the wait's value is known,
-// as long as such waits are recorded one at a time.
-func (r *run) receive(ctx context.Context, step newStep, signal string) error {
-	r.saving.Lock()
-	defer r.saving.Unlock()
-	r.mu.Lock()
-	j := r.journal
-	i := slices.IndexFunc(j.inbox, func(each SignalInfo) bool { return each.Name == signal })
-	r.mu.Unlock()
-	if i < 0 {
-		return nil
+// Sleep suspends the handler's job for a duration, during which it holds no worker. It returns [ErrSuspended] until then.
+// A negative duration is none. While other goroutines of the handler run steps, it blocks instead, as all waits do.
+//
+// A name that sleeps or waits have used in this run gets a number, as in "poll#2", so loops work.
+// Like [WaitFor] and [Call], it can't be used inside a step.
+func Sleep(ctx context.Context, name string, d time.Duration) error {
+	_, err := awaitOne(ctx, newStep{name: name, kind: "sleep", deadline: deadlineAfter(d)})
+	return err
+}
+
+// SleepUntil is [Sleep] with a time.
+func SleepUntil(ctx context.Context, name string, t time.Time) error {
+	_, err := awaitOne(ctx, newStep{name: name, kind: "sleep", deadline: deadlineAt(t)})
+	return err
+}
+
+// WaitOption changes what [WaitFor] waits for.
+type WaitOption struct{ apply func(*newStep) }
+
+// WaitTimeout limits how long the job waits.
+func WaitTimeout(d time.Duration) WaitOption {
+	return WaitOption{func(step *newStep) { step.deadline = deadlineAfter(d) }}
+}
+
+// WaitUntil limits until when the job waits.
+func WaitUntil(t time.Time) WaitOption {
+	return WaitOption{func(step *newStep) { step.deadline = deadlineAt(t) }}
+}
+
+// SignalName names the signal, if it isn't named like the step.
+func SignalName(name string) WaitOption {
+	return WaitOption{func(step *newStep) { step.signal = name }}
+}
+
+// WaitFor returns the value of the oldest signal with this name that the handler's job has not yet received, and
+// [ErrSuspended] until there is one. After a timeout, this run and all later ones get [ErrWaitTimeout].
+// A value that doesn't fit T is received too, and gives [ErrSignalType].
+func WaitFor[T any](ctx context.Context, name string, options ...WaitOption) (value T, err error) {
+	wanted := newStep{name: name, kind: "signal", signal: name}
+	for _, option := range options {
+		if option.apply != nil {
+			option.apply(&wanted)
+		}
 	}
-	if err := r.perform(context.WithoutCancel(ctx), withSteps(about(r.job, "record"), r.job, []newStep{step})); err != nil {
-		return err
+	step, err := awaitOne(ctx, wanted)
+	if err != nil {
+		return value, err
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	value := j.inbox[i].Value
-	j.inbox = slices.Delete(j.inbox, i, i+1)
-	j.count--
-	j.bytes -= stepOverhead + len(signal) + len(value)
-	j.note(step.name, "signal", "done", value)
-	return nil
+	if step.State == "timed_out" {
+		return value, scopeOf(ctx).run.stepsFailed(fmt.Errorf("%w: %s", ErrWaitTimeout, wanted.signal), step.Name)
+	}
+	err = readValue(step, &value)
+	return value, err
+}
+
+// info returns the step as the cluster has just recorded it.
+func (s newStep) info(state string, value json.RawMessage) StepInfo {
+	return StepInfo{Name: s.name, Kind: s.kind, State: state, Value: value, Signal: s.signal, Until: s.deadline.from(time.Now())}
 }

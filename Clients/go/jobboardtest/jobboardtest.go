@@ -85,8 +85,9 @@ func NewClient(t testing.TB) *jobboard.Client {
 	return client
 }
 
-// RunUntilIdle runs the worker until no job is running or ready, including follow-ups and children. Sleeps end at once.
-// Jobs that wait for a signal, a delay or a backoff stay on the board; call it again when they can go on.
+// RunUntilIdle runs the worker until no job is running or ready, including follow-ups and children. Sleeps end at once, but
+// timeouts and the deadlines of [jobboard.First] don't. Jobs that wait for a signal, a delay or a backoff stay on the board;
+// call it again when they can go on.
 func RunUntilIdle(t testing.TB, worker *jobboard.Worker) {
 	t.Helper()
 	if err := worker.Run(testmode.With(context.Background())); err != nil {

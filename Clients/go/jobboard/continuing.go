@@ -1,0 +1,70 @@
+package jobboard
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
+)
+
+// errContinued matches ErrSuspended, which middleware knows not to be a failure.
+var errContinued = fmt.Errorf("%w for its next round", ErrSuspended)
+
+// ContinueWith starts the handler's job again with other details, and without its steps and checkpoint. The job keeps its
+// id, key, callers, [OnTrash] job and the signals that it has not received. Children that it still waits for are cancelled.
+//
+// The handler should return the error, which matches [ErrSuspended]. Steps that are running end first, and no other starts.
+// It can't be used inside a step, or after [FollowUp]. It needs a cluster of format 5, and otherwise gives [ErrUnsupported].
+func ContinueWith(ctx context.Context, details any) error {
+	s, err := handlerScope(ctx, "ContinueWith")
+	if err != nil {
+		return err
+	}
+	if s.step != "" {
+		return Reject(invalid("a job can't continue inside the step %q; do so afterwards", s.step))
+	}
+	data, problem := encodeValue(details, "the details")
+	r := s.run
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if err := s.admit(ctx); err != nil {
+		return err
+	}
+	if !r.job.hasFormat5() {
+		return needsFormat5("ContinueWith")
+	}
+	if problem != nil {
+		return Reject(problem)
+	}
+	// A signal that another branch has used in an earlier run must not count as unread.
+	if err := s.letOthersReplay(ctx, s.branch(), r.journal.isReplayed); err != nil {
+		return err
+	}
+	if len(r.followUps) > 0 {
+		return Reject(invalid("a job can't continue after FollowUp, since those jobs would be lost; post them in a step"))
+	}
+	r.continuation = &data
+	for _, w := range r.blocking.waits {
+		w.end(errContinued)
+	}
+	return errContinued
+}
+
+// ContinueWith starts the handler's job again, which must be a job of the task; see [ContinueWith].
+func (t Task[D, R]) ContinueWith(ctx context.Context, details D) error {
+	if job := CurrentJob(ctx); job != nil && job.Name != t.name {
+		return Reject(invalid("a job of the task %q can't continue as one of %q", job.Name, t.name))
+	}
+	return ContinueWith(ctx, details)
+}
+
+// continuing takes the waits whose signals go back to the inbox.
+func continuing(job *JobInfo, details json.RawMessage, unread []StepInfo) *ending {
+	var names [][]byte
+	for _, step := range unread[:min(len(unread), maxStepsAtOnce)] {
+		names = append(names, jsontext.Must(step.Name))
+	}
+	body := about(job, "continue").Raw("details", details).Array("unread", names)
+	return &ending{job: job, action: "continue", body: body.End()}
+}

@@ -1,0 +1,224 @@
+package jobboard_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/jobboard"
+)
+
+var refund = jobboard.NewTask[any, []string]("refund")
+
+// compensate makes the worker answer a job's trashing with the names of its steps.
+func (it *trial) compensate() {
+	refund.Handle(it.worker, func(ctx context.Context, _ *jobboard.Job[any]) (names []string, err error) {
+		for _, step := range collect(jobboard.Parents(ctx))[0].Steps {
+			names = append(names, step.Name)
+		}
+		return names, nil
+	})
+}
+
+// isReleased reports whether the job no longer waits for a cancelled run, and has not just outlasted it.
+func (it *trial) isReleased(uuid string) bool {
+	job := must(it.client.Job(it.ctx, uuid))
+	return job.NotBefore.Before(job.CreatedOn.Add(50*time.Second)) && time.Since(job.CreatedOn) < 50*time.Second
+}
+
+func TestCompensationSeesTheStepThatACancelHasMet(t *testing.T) {
+	for _, how := range []string{"the record is refused", "a heartbeat tells", "the worker stops"} {
+		t.Run(how, func(t *testing.T) {
+			begun, cancelled := make(chan struct{}), make(chan struct{})
+			var seen error
+			it := newTrial(t, func(ctx context.Context, _ *job) (any, error) {
+				seen = do(ctx, "charge", func() {
+					close(begun)
+					<-cancelled
+					if how != "the record is refused" {
+						<-ctx.Done()
+					}
+				})
+				return nil, seen
+			})
+			handle := it.run(t, nil, jobboard.OnTrash(refund.Job(nil)))
+			<-begun
+			is(t, handle.Cancel(it.ctx), nil)
+			close(cancelled)
+			hook := must(handle.Job(it.ctx)).OnTrashJob
+			it.compensate()
+			if how == "the worker stops" {
+				it.stop()
+				equal(t, it.isReleased(hook), true)
+				start(t, it.worker)
+			}
+			equal(t, must(refund.Lookup(it.client, hook).Result(it.ctx)), []string{"charge"})
+			equal(t, it.isReleased(hook), true)
+			it.stop()
+			is(t, seen, jobboard.ErrClaimLost)
+		})
+	}
+}
+
+func TestOnlyAWorkflowReportsThatItsEndingCameTooLate(t *testing.T) {
+	for want, options := range [][]jobboard.Option{nil, {jobboard.OnTrash(refund.Job(nil))}} {
+		t.Run(fmt.Sprint(want), func(t *testing.T) {
+			var reports atomic.Int64
+			var it *trial
+			cancelled := make(chan error)
+			it = newTrial(t, func(_ context.Context, job *job) (any, error) {
+				cancelled <- it.client.Cancel(it.ctx, job.UUID)
+				return nil, nil
+			}, throughLater(t, func(w http.ResponseWriter, r *http.Request, node http.Handler) {
+				if strings.HasSuffix(r.URL.Path, "/wind-up") {
+					reports.Add(1)
+				}
+				node.ServeHTTP(w, r)
+			}))
+			it.compensate()
+			it.run(t, nil, options...)
+			is(t, <-cancelled, nil)
+			it.stop()
+			equal(t, reports.Load() > 0, want > 0)
+		})
+	}
+}
+
+func TestACancelledRunDoesNotActOnItsCancelledChild(t *testing.T) {
+	begun, saw := make(chan struct{}), make(chan error, 1)
+	it := newTrial(t, func(ctx context.Context, _ *job) (any, error) {
+		return nil, jobboard.Parallel(ctx,
+			func(ctx context.Context) error { return do(ctx, "long", func() { close(begun); <-ctx.Done() }) },
+			func(ctx context.Context) error {
+				<-begun
+				_, err := echo.Call(ctx, "card", nil, jobboard.Delay(time.Hour))
+				saw <- err
+				return err
+			})
+	})
+	handle := it.run(t, nil)
+	it.awaitStep(t, handle, "card", "pending")
+	is(t, handle.Cancel(it.ctx), nil)
+	is(t, <-saw, jobboard.ErrClaimLost)
+}
+
+func TestARestoreReopensOnlyTheErrorsThatHaveEndedTheJob(t *testing.T) {
+	var isRestored atomic.Bool
+	it := newTrial(t, func(ctx context.Context, job *job) (any, error) {
+		if job.CalledBy != nil {
+			return "paid", map[bool]error{false: jobboard.Reject(errBoom)}[isRestored.Load()]
+		}
+		_, handled := echo.Call(ctx, "card", nil)
+		_, children := jobboard.CallAll[any](ctx, "parts", []jobboard.NewJob{echo.Job(1), echo.Job(2)})
+		limit := map[bool]time.Duration{true: time.Hour}[isRestored.Load()]
+		approval := awaitAny(ctx, "approval", jobboard.WaitTimeout(limit))
+		if err := errors.Join(children, approval, do(ctx, "invoice", nothing)); err != nil {
+			return nil, fmt.Errorf("wrapped: %w", err)
+		}
+		return errors.As(handled, new(*jobboard.JobError)), nil
+	})
+	handle := it.run(t, nil)
+	trashed(it.ctx, t, handle)
+	isRestored.Store(true)
+	is(t, it.client.Restore(it.ctx, handle.UUID, jobboard.RestoreOptions{}), nil)
+	is(t, handle.Signal(it.ctx, "approval", nil), nil)
+	equal(t, must(handle.Result(it.ctx)), true)
+}
+
+func TestTheWarningsOfARestoreAndAPurgeAreLogged(t *testing.T) {
+	it := newTrial(t, func(ctx context.Context, job *job) (any, error) {
+		if job.CalledBy != nil {
+			return nil, nil
+		}
+		_, child := echo.Call(ctx, "child", nil)
+		_, err := jobboard.Step(ctx, "declined", func(context.Context) (any, error) { return nil, jobboard.Keep(errBoom) })
+		return nil, errors.Join(child, err)
+	})
+	handle := it.run(t, nil)
+	trashed(it.ctx, t, handle)
+	it.stop()
+	is(t, it.client.Restore(it.ctx, handle.UUID, jobboard.RestoreOptions{}), nil)
+	equal(t, it.log.count("level=WARN"), 1)
+	is(t, errors.Join(handle.Cancel(it.ctx), it.client.Purge(it.ctx, handle.UUID)), nil)
+	equal(t, it.log.count("level=WARN"), 2)
+}
+
+func TestOnlyTheDefaultLimitCountsFromTheLastNewStep(t *testing.T) {
+	it := newTrial(t, func(ctx context.Context, job *job) (any, error) {
+		for i := range 22 {
+			if job.Failures == i {
+				return nil, errBoom
+			}
+			if err := do(ctx, fmt.Sprint(i), nothing); err != nil {
+				return nil, err
+			}
+		}
+		return nil, nil
+	})
+	must(it.run(t, nil).Result(it.ctx))
+	equal(t, it.log.count("goes to the trash"), 0)
+	equal(t, trashed(it.ctx, t, must(echo.Post(it.ctx, it.client, nil, jobboard.MaxFailures(20)))).Failures, 20)
+}
+
+func TestAnOlderNodeGetsJobsWithoutTheMarkOfTheDefault(t *testing.T) {
+	const mark = "max_failures_is_default"
+	for name, send := range map[string]func(context.Context, *jobboard.Client, jobboard.NewJob) error{
+		"Post": func(ctx context.Context, c *jobboard.Client, job jobboard.NewJob) error {
+			_, err := c.Post(ctx, job)
+			return err
+		},
+		"PostOnce": func(ctx context.Context, c *jobboard.Client, job jobboard.NewJob) error {
+			_, err := c.PostOnce(ctx, c.Board(), job)
+			return err
+		},
+		"SetSchedule": func(ctx context.Context, c *jobboard.Client, job jobboard.NewJob) error {
+			_, err := c.SetSchedule(ctx, "daily", jobboard.Schedule{Job: job, Every: 24 * time.Hour})
+			return err
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			var marked atomic.Int64
+			ctx, client := setUp(t, through(t, func(w http.ResponseWriter, r *http.Request, node http.Handler) {
+				// The node refuses this key as an older one refuses the mark.
+				body := bytes.ReplaceAll(must(io.ReadAll(r.Body)), []byte(mark), []byte("old."+mark))
+				if bytes.Contains(body, []byte(mark)) {
+					marked.Add(1)
+				}
+				r.Body, r.ContentLength = io.NopCloser(bytes.NewReader(body)), int64(len(body))
+				node.ServeHTTP(w, r)
+			}))
+			job := echo.Job(nil, jobboard.MaxFailures(3), jobboard.OnTrash(echo.Job(nil)))
+			is(t, send(ctx, client, job), nil)
+			refused := marked.Load()
+			is(t, send(ctx, client, job), nil)
+			equal(t, refused > 0 && marked.Load() == refused, true)
+			equal(t, bytes.Contains(must(job.MarshalJSON()), []byte(mark)), false)
+		})
+	}
+}
+
+func TestChildrenBeyondAQuotaAreReportedButNotEachTime(t *testing.T) {
+	it := newTrial(t, func(ctx context.Context, job *job) (any, error) {
+		if job.CalledBy != nil {
+			return nil, nil
+		}
+		var jobs []jobboard.NewJob
+		for i := range 8 {
+			jobs = append(jobs, echo.Job(i, jobboard.Group("small"), jobboard.Delay(time.Hour)))
+		}
+		return jobboard.CallAll[any](ctx, "parts", jobs)
+	})
+	administer(t, it.client, "/groups/set", `{"pattern": "small", "max_jobs": 1}`)
+	suspended(it.ctx, t, it.run(t, nil))
+	// 8, 4 and 2 children were refused.
+	warnings := it.log.count("memory or quota")
+	equal(t, 0 < warnings && warnings < 3, true)
+}

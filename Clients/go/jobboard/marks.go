@@ -1,0 +1,61 @@
+package jobboard
+
+import (
+	"errors"
+	"strings"
+	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/marked"
+)
+
+const (
+	// markKey says that a job's limit of failures is the default, which counts from the job's last new step.
+	markKey = "max_failures_is_default"
+	// unmarkedTime is how long a client leaves it out after a node has refused it.
+	unmarkedTime = time.Minute
+)
+
+func init() {
+	marked.JSON = func(job any) ([]byte, error) { return job.(NewJob).marshal(true) }
+}
+
+// withMarks sends a request with new jobs, and again without their marks if the node is too old for them.
+// isRepeatable says that it does no harm if an earlier copy was applied.
+func (c *cluster) withMarks(isRepeatable bool, send func(isMarked bool) error) error {
+	if refused := c.markRefused.Load(); refused != nil && time.Since(*refused) < unmarkedTime {
+		return send(false)
+	}
+	err := send(true)
+	var refusal *Error
+	if !errors.As(err, &refusal) || !refusal.has(ErrInvalidArgument) || !strings.HasSuffix(refusal.Key, markKey) {
+		return err
+	}
+	c.markRefused.Store(pointer(time.Now()))
+	if refusal.mayHaveActed() && !isRepeatable {
+		return newError(ErrUnavailable, "the answer was lost, and an older node can't repeat it").after(true)
+	}
+	return send(false)
+}
+
+// countedFailures returns the failures that count towards the job's limit and its backoff.
+func (j *JobInfo) countedFailures() int {
+	if j.MaxFailuresIsDefault {
+		return j.Failures - j.OvercomeFailures
+	}
+	return j.Failures
+}
+
+// noteProgress takes a step that this run has recorded.
+func (r *run) noteProgress(name string) {
+	if !isInternal(name) {
+		r.hasProgressed.Store(true)
+	}
+}
+
+// failures is the job's countedFailures by now.
+func (r *run) failures() int {
+	if r.job.MaxFailuresIsDefault && r.hasProgressed.Load() {
+		return 0
+	}
+	return r.job.countedFailures()
+}

@@ -1,0 +1,134 @@
+package jobboard_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"jobboard.example/jobboard.git/Clients/go/jobboard"
+)
+
+func TestChildrenAreRecognisedInAnotherOrder(t *testing.T) {
+	var runs atomic.Int64
+	it := newTrial(t, func(ctx context.Context, job *job) (any, error) {
+		if job.CalledBy != nil {
+			return job.Details, nil
+		}
+		files := []string{"a", "b", "b", "c", "old"}
+		if runs.Add(1) > 1 {
+			files = []string{"new", "c", "b", "a", "b"}
+		}
+		var jobs []jobboard.NewJob
+		for _, file := range files {
+			jobs = append(jobs, echo.Job(file))
+		}
+		return jobboard.CallAll[any](ctx, "resize", jobs)
+	})
+	equal(t, must(it.run(t, nil).Result(it.ctx)), []any{"old", "c", "b", "a", "b"})
+	equal(t, it.log.count("matches no recorded child"), 1)
+}
+
+func TestEveryRunGetsTheSameErrorOfChildrenAndOfAStep(t *testing.T) {
+	var seen []string
+	it := newTrial(t, func(ctx context.Context, job *job) (any, error) {
+		if job.CalledBy != nil {
+			return nil, jobboard.Reject(fmt.Errorf("no %v", job.Details))
+		}
+		jobs := []jobboard.NewJob{echo.Job(1), echo.Job(2)}
+		if len(seen)%2 == 1 {
+			slices.Reverse(jobs)
+		}
+		_, failure := jobboard.CallAll[any](ctx, "all", jobs)
+		_, kept := jobboard.Step(ctx, "pay", func(context.Context) (any, error) { return nil, jobboard.Keep(errBoom) })
+		if errors.Is(kept, jobboard.ErrSuspended) {
+			return nil, kept
+		}
+		if seen = append(seen, fmt.Sprint(failure, kept, errors.Is(kept, errBoom))); len(seen) == 1 {
+			return nil, jobboard.Retry(0)
+		}
+		return seen[0] == seen[1], nil
+	})
+	equal(t, must(it.run(t, nil).Result(it.ctx)), true)
+}
+
+func TestGoroutinesGetTheirSignalsInTheOrderOfTheFirstRun(t *testing.T) {
+	var runs atomic.Int64
+	it := newTrial(t, func(ctx context.Context, _ *job) (any, error) {
+		racing, cancel := context.WithCancel(ctx)
+		defer cancel()
+		type ending struct {
+			name string
+			err  error
+		}
+		endings := make(chan ending, 2)
+		for _, name := range []string{"ship", "refund"} {
+			go func() { endings <- ending{name, awaitAny(racing, name)} }()
+		}
+		first := <-endings
+		cancel()
+		if first.err != nil {
+			return nil, first.err
+		}
+		if err := errors.Join(do(ctx, "do "+first.name, nothing), awaitAny(ctx, "end")); err != nil || runs.Add(1) > 10 {
+			return first.name, err
+		}
+		return nil, jobboard.Retry(0)
+	})
+	handle := it.run(t, nil)
+	suspended(it.ctx, t, handle)
+	is(t, handle.Signal(it.ctx, "ship", nil), nil)
+	it.awaitStep(t, handle, "end", "pending")
+	is(t, errors.Join(handle.Signal(it.ctx, "refund", nil), handle.Signal(it.ctx, "end", nil)), nil)
+	equal(t, must(handle.Result(it.ctx)), "ship")
+	isRefund := func(step jobboard.StepInfo) bool { return step.Name == "do refund" }
+	equal(t, slices.ContainsFunc(collect(it.client.Steps(it.ctx, handle.UUID)), isRefund), false)
+}
+
+func TestASignalThatAnAbandonedWaitHasTakenIsReported(t *testing.T) {
+	signalled := make(chan struct{})
+	abandon := make(chan context.CancelFunc, 1)
+	it := newTrial(t, func(ctx context.Context, _ *job) (any, error) {
+		waiting, cancel := context.WithCancel(ctx)
+		return nil, do(ctx, "work", func() {
+			go awaitAny(waiting, "stop")
+			abandon <- cancel
+			<-signalled
+		})
+	})
+	handle := it.run(t, nil)
+	it.awaitStep(t, handle, "stop", "pending")
+	(<-abandon)()
+	is(t, handle.Signal(it.ctx, "stop", nil), nil)
+	close(signalled)
+	must(handle.Result(it.ctx))
+	it.stop()
+	equal(t, []int{it.log.count("not received"), it.log.count("First")}, []int{1, 1})
+}
+
+func TestSignalsThatAreLeftInTheInboxAreReported(t *testing.T) {
+	for _, when := range []string{"before the claim", "during the run", "never"} {
+		t.Run(when, func(t *testing.T) {
+			var changes []func(*jobboard.Config)
+			signals := []string{"deposit"}
+			if when == "before the claim" {
+				changes, signals = append(changes, inFormat4(t)), append(signals, "deposit")
+			}
+			var it *trial
+			var once sync.Once
+			it = newTrial(t, func(ctx context.Context, job *job) (any, error) {
+				if when == "during the run" {
+					once.Do(func() { _ = it.client.Signal(ctx, job.UUID, "deposit", 1) })
+				}
+				return nil, awaitAny(ctx, "deposit")
+			}, changes...)
+			must(it.run(t, signals).Result(it.ctx))
+			it.stop()
+			want := map[bool]int{true: 0, false: 1}[when == "never"]
+			equal(t, []int{it.log.count("not received"), it.log.count("ContinueWith")}, []int{want, want})
+		})
+	}
+}

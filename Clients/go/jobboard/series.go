@@ -1,0 +1,167 @@
+package jobboard
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// series has the sleeps, waits and races that share a name, as "poll", "poll#2" and so on. Branches may ask for them in
+// another order in each run, so a wait gets the recorded one that is most like it.
+type series struct {
+	// unused has those that came with the claim and that this run has not asked for, by number.
+	unused []*numberedStep
+	// kinds has the numbers of all that came with the claim, and taken those that this run has used.
+	kinds map[int]string
+	taken map[int]bool
+	// No number up to lastFull is free.
+	lastFull int
+	uses     []seriesUse
+}
+
+// numberedStep stands for a race too, with the kind "first" and the name that its members begin with.
+type numberedStep struct {
+	StepInfo
+	number int
+}
+
+// wish is a sleep, wait or race that a branch asks for.
+type wish struct {
+	name, kind, signal string
+	// terms has its duration or its members as text, and fits reports whether a recorded one has the same.
+	terms string
+	fits  func(StepInfo) bool
+	// digest tells its branch from others.
+	digest string
+}
+
+// likeness is why a recorded wait is taken for a wish. A higher one is a better reason.
+type likeness int
+
+const (
+	unlike likeness = iota
+	byPosition
+	byBranchPosition
+	byTerms
+	byTermsAndBranchPosition
+	byAnchor
+)
+
+type seriesUse struct {
+	branch              *branch
+	kind, signal, terms string
+	likeness            likeness
+}
+
+func numbered(name string, number int) string {
+	if number > 1 {
+		return fmt.Sprintf("%s#%d", name, number)
+	}
+	return name
+}
+
+func splitNumber(name string) (base string, number int) {
+	if i := strings.LastIndexByte(name, '#'); i >= 0 {
+		if number, err := strconv.Atoi(name[i+1:]); err == nil && number > 1 && name[i+1] > '0' {
+			return name[:i], number
+		}
+	}
+	return name, 1
+}
+
+func (j *journal) seriesOf(name string) *series {
+	if j.series[name] == nil {
+		j.series[name] = &series{kinds: map[int]string{}, taken: map[int]bool{}}
+	}
+	return j.series[name]
+}
+
+// addToSeries takes the steps of the claim.
+func (j *journal) addToSeries(steps []StepInfo) {
+	races := map[string]*numberedStep{}
+	for _, step := range steps {
+		if i := strings.LastIndexByte(step.Name, '['); step.Race != 0 && i >= 0 {
+			name := step.Name[:i]
+			if races[name] == nil {
+				races[name] = j.addNumbered(StepInfo{Name: name, Kind: raceKind})
+			}
+			if step.Kind != "child" {
+				races[name].Digest = step.Digest
+			}
+		} else if step.Kind == "sleep" || step.Kind == "signal" {
+			j.addNumbered(step)
+		}
+	}
+	for _, s := range j.series {
+		slices.SortStableFunc(s.unused, func(a, b *numberedStep) int { return cmp.Compare(a.number, b.number) })
+	}
+}
+
+func (j *journal) addNumbered(step StepInfo) *numberedStep {
+	base, number := splitNumber(step.Name)
+	s, added := j.seriesOf(base), &numberedStep{step, number}
+	s.unused, s.kinds[number] = append(s.unused, added), step.Kind
+	return added
+}
+
+// best returns the index of the unused wait that is most like the wish. isSure says that no other branch has a better right.
+func (s *series) best(w *wish, b *branch, isSequential bool) (index int, best likeness, isSure bool) {
+	for i, step := range s.unused {
+		if step.Kind != w.kind || step.Signal != w.signal {
+			continue
+		}
+		isOwn := step.Digest == w.digest
+		if isOwn && !b.isPositional {
+			return i, byAnchor, true
+		}
+		// A computed timeout may happen to equal a later one, which must not reorder the signals of a loop.
+		fits := (isSequential && w.kind != "sleep") || w.fits(step.StepInfo)
+		found := byPosition
+		switch {
+		case fits && isSequential && step.Digest == "" && best < byTerms:
+			return i, byTerms, true
+		case fits && isOwn:
+			found = byTermsAndBranchPosition
+		case fits:
+			found = byTerms
+		case isOwn:
+			found = byBranchPosition
+		}
+		if found > best {
+			index, best, isSure = i, found, fits && (isOwn || step.Digest == "")
+		}
+	}
+	return index, best, isSure || best == unlike
+}
+
+// take returns the step's name for a wish, and whether it may have been another branch's in an earlier run.
+func (s *series) take(w *wish, b *branch, isSequential bool) (name string, isAmbiguous bool) {
+	index, found, _ := s.best(w, b, isSequential)
+	for s.taken[s.lastFull+1] {
+		s.lastFull++
+	}
+	number := s.lastFull + 1
+	if found != unlike {
+		number = s.unused[index].number
+	}
+	// Without branches, a wait of another kind in this place is a mistake, which the journal reports.
+	for found == unlike && (s.taken[number] || s.kinds[number] == w.kind || (s.kinds[number] != "" && !isSequential)) {
+		number++
+	}
+	s.taken[number] = true
+	if index = slices.IndexFunc(s.unused, func(step *numberedStep) bool { return step.number == number }); index >= 0 {
+		s.unused = slices.Delete(s.unused, index, index+1)
+	}
+	use := seriesUse{b, w.kind, w.signal, w.terms, found}
+	isAmbiguous = !isSequential && slices.ContainsFunc(s.uses, use.mayBeSwappedWith)
+	s.uses = append(s.uses, use)
+	return numbered(w.name, number), isAmbiguous
+}
+
+func (u seriesUse) mayBeSwappedWith(other seriesUse) bool {
+	isGuess := func(l likeness) bool { return l != unlike && l != byAnchor && (l < byTerms || u.terms == other.terms) }
+	isAlike := u.branch.mayRunBeside(other.branch) && u.kind == other.kind && u.signal == other.signal
+	return isAlike && (isGuess(u.likeness) || isGuess(other.likeness))
+}

@@ -1,0 +1,51 @@
+package jobboard
+
+import (
+	"log/slog"
+	"time"
+)
+
+// fullInterval is the shortest time between two warnings that the cluster is full.
+const fullInterval = 10 * time.Second
+
+// warnOnce logs each message once in a run. The caller holds the run's lock.
+func (r *run) warnOnce(message string, attributes ...any) {
+	if !r.journal.warned[message] {
+		r.journal.warned[message] = true
+		r.logger().Warn(message, attributes...)
+	}
+}
+
+func (r *run) warnOfOtherChild(step string) {
+	r.warnOnce("a call matches no recorded child, and gets the outcome of one with other details", "step", step)
+}
+
+// warnIfFull takes the error of a request that records steps.
+func (l *workerLoop) warnIfFull(job *JobInfo, err *Error) {
+	if !err.has(ErrReadOnly, ErrQuotaExceeded) {
+		return
+	}
+	now := time.Now()
+	last := l.warnedOfFull.Load()
+	if (last == nil || now.Sub(*last) >= fullInterval) && l.warnedOfFull.CompareAndSwap(last, &now) {
+		const text = "the cluster has refused a step or a child for lack of memory or quota; such jobs are postponed"
+		l.log.Warn(text, "task", job.Name, "job", job.UUID, "error", err)
+	}
+}
+
+// warnOfSignals is for a consume that has succeeded. lost is the cluster's count, which includes signals that came late.
+func (e *ending) warnOfSignals(lost int, log *slog.Logger) {
+	unread := max(lost, e.unread)
+	if unread == 0 && len(e.abandoned) == 0 {
+		return
+	}
+	text := "a job is complete, but some of its signals were not received"
+	if unread > 0 {
+		text += "; a loop keeps its signals with ContinueWith"
+	}
+	if len(e.abandoned) > 0 {
+		text += "; a wait that was abandoned has taken one, which the losers of First don't"
+		log = log.With("steps", e.abandoned)
+	}
+	log.Warn(text, "task", e.job.Name, "job", e.job.UUID, "signals", unread+len(e.abandoned))
+}
