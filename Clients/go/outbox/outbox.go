@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
+	"jobboard.example/jobboard.git/Clients/go/internal/marked"
 	"jobboard.example/jobboard.git/Clients/go/jobboard"
 )
 
@@ -31,8 +32,8 @@ const (
 	SQLite                        // Its placeholder is a question mark.
 )
 
-// defaultOptions are those of a row without any, in Go as in Python.
-const defaultOptions = `{"max_failures":20}`
+// defaultOptions are those of a row without any, in Go as in Python. Older relays ignore the second one.
+const defaultOptions = `{"max_failures":20,"max_failures_is_default":true}`
 
 var tableName = regexp.MustCompile(`^[A-Za-z_]\w*(\.[A-Za-z_]\w*)?$`)
 
@@ -151,7 +152,7 @@ type members map[string]json.RawMessage
 
 func newRow(job jobboard.NewJob) (row, error) {
 	var options members
-	data, err := job.MarshalJSON()
+	data, err := marked.JSON(job)
 	if err == nil {
 		err = json.Unmarshal(data, &options)
 	}

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"jobboard.example/jobboard.git/Clients/go/internal/marked"
 	"jobboard.example/jobboard.git/Clients/go/jobboard"
 )
 
@@ -27,7 +28,7 @@ func TestEachDialectHasItsPlaceholders(t *testing.T) {
 	for dialect, want := range map[Dialect][2]string{PostgreSQL: {"$1, $2", "$3"}, MySQL: {"?, ?", "?"}, SQLite: {"?, ?", "?"}} {
 		var got statements
 		box := Outbox{Dialect: dialect, Table: "app.box"}
-		err := box.Post(context.Background(), &got, mail.Job("<?>"), mail.Job(nil, jobboard.Key("k")))
+		err := box.Post(context.Background(), &got, mail.Job("<?>"), mail.Job(nil, jobboard.Key("k"), jobboard.MaxFailures(20)))
 		insert := "INSERT INTO app.box (id, task, arguments) VALUES (" + want[0] + ", " + want[1] + ") "
 		if err != nil || !slices.Equal(got, statements{
 			insert + `[mail "<?>"]`,
@@ -62,6 +63,19 @@ func TestARowKeepsEverythingOfItsJob(t *testing.T) {
 	want, _ := job.MarshalJSON()
 	if got, _ := e.job.MarshalJSON(); err != nil || string(got) != string(want) || !e.hasIdentity {
 		t.Errorf("got %s, %v; want %s", got, err, want)
+	}
+}
+
+func TestARowKeepsWhetherItsLimitIsTheDefault(t *testing.T) {
+	for want, job := range []jobboard.NewJob{
+		mail.Job(1, jobboard.MaxFailures(20)), mail.Job(1), mail.Job(1, jobboard.OnTrash(mail.Job(2))),
+	} {
+		r, _ := newRow(job)
+		e, _ := r.entry(time.Hour)
+		posted, err := marked.JSON(e.job)
+		if strings.Count(string(posted), "max_failures_is_default") != want || (r.options == defaultOptions) != (want == 1) {
+			t.Errorf("%s became %s, %v", r.options, posted, err)
+		}
 	}
 }
 
