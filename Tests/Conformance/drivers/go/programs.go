@@ -3,10 +3,12 @@ package main
 // Interprets generated programs. Tests/Conformance/programs/README.md defines the instructions.
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,7 +20,7 @@ import (
 
 var (
 	// knownCalls says which of "first", "continue" and "version" the interpreter knows.
-	knownCalls = []string{}
+	knownCalls = []string{"first", "continue", "version"}
 	gates      sync.Map
 	// Children get their details as they came, so that all languages post the same.
 	programTask = jobboard.NewTask[json.RawMessage, string]("program")
@@ -26,15 +28,15 @@ var (
 
 // statement is an instruction of a generated program, or the details of one of its jobs.
 type statement struct {
-	Do, At, Name, Signal, Key         string
-	Hold, Keep, Once, Detach, Shuffle bool
-	Fails                             int
-	MS                                ms
-	Timeout                           *ms `json:"timeout_ms"`
-	Job                               json.RawMessage
-	Jobs                              []json.RawMessage
-	Body, Catch, Waits                []statement
-	Branches, Sides                   [][]statement
+	Do, At, Name, Signal, Key                string
+	Hold, Keep, Once, Detach, Shuffle, Group bool
+	Fails                                    int
+	MS                                       ms
+	Timeout                                  *ms `json:"timeout_ms"`
+	Job                                      json.RawMessage
+	Jobs                                     []json.RawMessage
+	Body, Catch, Waits                       []statement
+	Branches, Sides                          [][]statement
 }
 
 func handlePrograms(worker *jobboard.Worker) {
@@ -102,7 +104,17 @@ func (s statement) run(ctx context.Context) error {
 		for _, branch := range s.Branches {
 			branches = append(branches, func(ctx context.Context) error { return runBlock(ctx, branch) })
 		}
+		if s.Group {
+			return inGoroutines(ctx, branches)
+		}
 		return jobboard.Parallel(ctx, branches...)
+	case "continue":
+		return programTask.ContinueWith(ctx, s.Job)
+	case "version":
+		if os.Getenv("DRIVER_OLD_CODE") == "1" {
+			s.note(ctx, "passed", "")
+			return runBlock(ctx, s.Sides[0])
+		}
 	case "reject":
 		if s.Once && s.hold(ctx) {
 			return nil
@@ -111,6 +123,18 @@ func (s statement) run(ctx context.Context) error {
 		return jobboard.Reject(errors.New("as planned"))
 	}
 	return s.observe(ctx)
+}
+
+// inGoroutines is an errgroup without a context of its own.
+func inGoroutines(ctx context.Context, branches []func(context.Context) error) (first error) {
+	ended := make(chan error)
+	for _, branch := range branches {
+		go func() { ended <- branch(ctx) }()
+	}
+	for range branches {
+		first = cmp.Or(first, <-ended)
+	}
+	return first
 }
 
 func (s statement) observe(ctx context.Context) error {
@@ -140,8 +164,14 @@ func (s statement) perform(ctx context.Context) (string, error) {
 	if s.Do == "step" {
 		return jobboard.Step(ctx, s.Name, s.work)
 	}
+	if s.Do == "version" {
+		has, err := jobboard.HasVersion(ctx, s.Name)
+		return map[bool]string{false: "0", true: "1"}[has], err
+	}
 	s.note(ctx, "asked", "")
 	switch s.Do {
+	case "first":
+		return s.first(ctx)
 	case "sleep":
 		return "slept", jobboard.Sleep(ctx, s.Name, s.MS.Duration())
 	case "wait":
@@ -156,6 +186,26 @@ func (s statement) perform(ctx context.Context) (string, error) {
 		return s.callAll(ctx)
 	}
 	return "", jobboard.Reject(fmt.Errorf("unknown instruction %s", s.Do))
+}
+
+func (s statement) first(ctx context.Context) (string, error) {
+	value := "slept"
+	var waits []jobboard.Wait
+	for _, each := range s.Waits {
+		switch each.Do {
+		case "sleep":
+			waits = append(waits, jobboard.ForDuration(each.MS.Duration()))
+		case "wait":
+			waits = append(waits, jobboard.ForSignal(each.Signal, &value))
+		default:
+			waits = append(waits, jobboard.ForChild(each.child(each.Job), &value))
+		}
+	}
+	index, err := jobboard.First(ctx, s.Name, waits...)
+	if err == nil {
+		s.Waits[index].note(ctx, "saw", value)
+	}
+	return strconv.Itoa(index), err
 }
 
 func (s statement) child(details json.RawMessage) jobboard.NewJob {
