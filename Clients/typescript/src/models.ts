@@ -43,8 +43,11 @@ export interface Step {
   name: string;
   /** Which call has made it: `step`, `sleep`, `waitFor` or `call`. */
   kind: "value" | "sleep" | "signal" | "child";
-  /** `unstored`: its work was done, but the result couldn't be stored. `reopened`: a failed child is to be called again. */
-  state: "pending" | "done" | "failed" | "timed_out" | "unstored" | "reopened";
+  /**
+   * `unstored`: its work was done, but the result couldn't be stored. `reopened`: a restore has made the job try it again.
+   * `withdrawn`: it has lost a race of `first`.
+   */
+  state: "pending" | "done" | "failed" | "timed_out" | "unstored" | "reopened" | "withdrawn";
   /** The result, the signal's value, or the error of a failed step. */
   value: unknown;
   /** When it was recorded. */
@@ -59,6 +62,14 @@ export interface Step {
   child?: JobLink;
   /** The child's result is too large for `value`. `JobHandle.steps` has it. */
   referenced?: boolean;
+  /** It rises with each step of the job that is settled. */
+  order?: number;
+  /** What later runs recognise it by. For a child, it is a hash of the name and the details. */
+  digest?: string;
+  /** The same for all waits of one `first`. */
+  race?: number;
+  /** Its error has ended the job, so a restore reopens it. */
+  unhandled?: boolean;
 }
 
 /** A job that the cluster will post: for a schedule, or when another is trashed. `JobOptions` describes the fields. */
@@ -73,6 +84,7 @@ export interface JobTemplate {
   leaseMs?: number;
   maxRunMs?: number;
   maxFailures?: number;
+  maxFailuresIsDefault?: boolean;
   maxLostClaims?: number;
   tags?: string[];
   group?: string;
@@ -129,6 +141,8 @@ export interface Job<Result = unknown> {
   fence?: number;
   /** The session that owns the claim, which then has no lease. */
   session?: number;
+  /** 2 while its worker knows `first`, `continueWith` and `version`, and the cluster has format 5. */
+  stepsVersion?: number;
   /** The lease of claims that name none. */
   leaseMs?: number;
   /** When the current claim's lease ends. */
@@ -143,6 +157,10 @@ export interface Job<Result = unknown> {
   failures: number;
   /** It is trashed after this many failures. */
   maxFailures?: number;
+  /** `maxFailures` is a library's default, which doesn't count `overcomeFailures`. */
+  maxFailuresIsDefault?: boolean;
+  /** How many of its failures came before its last new step. */
+  overcomeFailures?: number;
   /** Why it last failed, or was trashed. */
   lastFailure?: string;
   /** How many of its leases or sessions have expired. */
@@ -191,6 +209,8 @@ export interface Job<Result = unknown> {
   omittedSteps?: number;
   /** The signals that no wait has taken yet. */
   signals?: { name: string; value: unknown; sentOn: Date }[];
+  /** How many signals were still in its inbox when it became complete. */
+  lostSignals?: number;
   /** A lost part of the archive may have had a later run of the job, or its purge. */
   mayBeOutdated?: boolean;
 }
@@ -224,7 +244,9 @@ export type EventKind =
   | "MISSED"
   | "SUSPENDED"
   | "WOKEN"
-  | "SIGNALLED";
+  | "SIGNALLED"
+  | "CONTINUED"
+  | "RECORDED_LATE";
 
 /** A change of a job or a board. */
 export interface BoardEvent {
@@ -248,6 +270,8 @@ export interface BoardEvent {
   fence?: number;
   /** Why the job failed or was trashed; or the name of a signal. */
   failure?: string;
+  /** The steps that were recorded, waited for or settled. */
+  step?: string;
   /** Whether a pause or resume affects posts. */
   in?: boolean;
   /** Whether a pause or resume affects claims. */

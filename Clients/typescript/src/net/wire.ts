@@ -35,19 +35,21 @@ export interface WireJob {
   lease_until: string | null; session: number | null; not_before: string | null; expires_on: string | null; key: string | null;
   claims: number | null; failures: number | null; max_failures: number | null; last_failure: string | null; result: unknown;
   lost_claims: number | null; max_lost_claims: number | null; tags: string[]; progress: unknown; last_progress: unknown;
-  traceparent: string | null; key_until: string | null; follow_ups: string[]; lease_ms?: number | null; group?: string | null;
-  after?: string[] | null; after_group?: string | null; after_failed?: "trash" | "run" | "wait" | null; schedule?: string | null;
+  traceparent: string | null; key_until: string | null; follow_ups: string[]; lease_ms?: number | null;
+  max_failures_is_default?: boolean | null; steps_version?: number | null; group?: string | null; after?: string[] | null;
+  after_group?: string | null; after_failed?: "trash" | "run" | "wait" | null; schedule?: string | null;
   scheduled_for?: string | null; max_run_ms?: number | null; run_until?: string | null; checkpoint?: unknown;
   parents?: string[] | null; parent_group?: string | null; after_unknown_group?: boolean | null; posted_by?: string | null;
   on_trash?: WireTrashHook | null; on_trash_job?: string | null; called_by?: WireJobLink | null;
   suspended?: WireSuspension | null; steps?: WireStep[] | null; signals?: WireSignal[] | null; omitted_steps?: number | null;
-  duplicate?: boolean | null; partial?: boolean | null; gone?: boolean | null; may_be_outdated?: boolean | null;
+  overcome_failures?: number | null; lost_signals?: number | null; warnings?: string[] | null; duplicate?: boolean | null;
+  partial?: boolean | null; gone?: boolean | null; may_be_outdated?: boolean | null;
 }
 
 export interface WireOutcome {
   error?: WireError | null; posted?: WirePostedJob[] | null; jobs?: WireJob[] | null;
   state?: "UNCLAIMED" | "CLAIMED" | "COMPLETE" | "TRASHED" | null; follow_ups?: string[] | null; lease_until?: string | null;
-  job?: WireJob | null;
+  lost_signals?: number | null; job?: WireJob | null;
 }
 
 export interface WireGroupPolicy {
@@ -74,16 +76,17 @@ export interface WireSchedule {
 
 export interface WireStep {
   name: string; kind: "value" | "sleep" | "signal" | "child";
-  state: "pending" | "done" | "failed" | "timed_out" | "unstored" | "reopened"; value: unknown; started_on: string;
+  state: "pending" | "done" | "failed" | "timed_out" | "unstored" | "reopened" | "withdrawn"; value: unknown; started_on: string;
   ended_on: string | null; until?: string | null; signal?: string | null; child?: WireJobLink | null; referenced?: boolean | null;
+  order?: number | null; digest?: string | null; race?: number | null; unhandled?: boolean | null;
 }
 
 export interface WireEvent {
   position: number; event: "POSTED" | "CLAIMED" | "EXTENDED" | "ABANDONED" | "FAILED" | "LEASE_EXPIRED" | "CONSUMED" | "TRASHED" |
   "RESTORED" | "PURGED" | "PAUSED" | "RESUMED" | "CHANGED" | "REPLACED" | "BULK_STARTED" | "BULK_DONE" | "MISSED" | "SUSPENDED" |
-  "WOKEN" | "SIGNALLED"; at: string; board: string; uuid: string | null; job: string | null; name: string | null;
-  owner: string | null; fence: number | null; failure: string | null; in?: boolean | null; out?: boolean | null;
-  bulk?: number | null; cursor: string;
+  "WOKEN" | "SIGNALLED" | "CONTINUED" | "RECORDED_LATE"; at: string; board: string; uuid: string | null; job: string | null;
+  name: string | null; owner: string | null; fence: number | null; failure: string | null; step?: string | null;
+  in?: boolean | null; out?: boolean | null; bulk?: number | null; cursor: string;
 }
 
 export interface WireBook {
@@ -93,8 +96,8 @@ export interface WireBook {
 export interface WireTrashHook {
   name: string; priority?: "VERY_HIGH" | "HIGH" | "NORMAL" | "LOW" | "VERY_LOW" | null; details?: unknown; book?: WireBook | null;
   not_before?: string | null; max_failures?: number | null; max_lost_claims?: number | null; tags?: string[] | null;
-  lease_ms?: number | null; group?: string | null; max_run_ms?: number | null; delay_ms?: number | null;
-  expires_after_ms?: number | null;
+  lease_ms?: number | null; max_failures_is_default?: boolean | null; group?: string | null; max_run_ms?: number | null;
+  delay_ms?: number | null; expires_after_ms?: number | null;
 }
 
 export interface WireJobLink {
@@ -115,10 +118,11 @@ export interface WireNewJob {
   uuid?: string | null; name: string; priority?: "VERY_HIGH" | "HIGH" | "NORMAL" | "LOW" | "VERY_LOW" | null; details?: unknown;
   book?: WireBook | null; not_before?: string | null; key?: string | null; max_failures?: number | null;
   max_lost_claims?: number | null; tags?: string[] | null; traceparent?: string | null; key_until?: string | null;
-  lease_ms?: number | null; group?: string | null; after?: string[] | null; after_group?: string | null;
-  after_failed?: "trash" | "run" | "wait" | null; max_run_ms?: number | null; on_trash?: WireTrashHook | null;
-  key_for_ms?: number | null; on_conflict?: "same" | "refuse" | "replace" | "extend_delay" | null; delay_ms?: number | null;
-  expires_after_ms?: number | null; max_delay_ms?: number | null;
+  lease_ms?: number | null; max_failures_is_default?: boolean | null; group?: string | null; after?: string[] | null;
+  after_group?: string | null; after_failed?: "trash" | "run" | "wait" | null; max_run_ms?: number | null;
+  on_trash?: WireTrashHook | null; key_for_ms?: number | null;
+  on_conflict?: "same" | "refuse" | "replace" | "extend_delay" | null; delay_ms?: number | null; expires_after_ms?: number | null;
+  max_delay_ms?: number | null;
 }
 
 export interface WireScheduleOutcome {

@@ -1,0 +1,42 @@
+// Which recorded step belongs to which child. A list that is made from a set or a query may have another order in each run.
+
+import { Buffer } from "node:buffer";
+import { createHash } from "node:crypto";
+import type { NewJob } from "../new-job.js";
+import { parseJson } from "../values/json.js";
+
+/** The form that all libraries hash. */
+function canonical(value: unknown): string {
+  if (typeof value === "bigint" || Number.isInteger(value)) return String(BigInt(value as number));
+  if (typeof value !== "object" || value === null) return JSON.stringify(value);
+  if (Array.isArray(value)) return `[${value.map(canonical).join(",")}]`;
+  const entries = Object.entries(value).sort(([a], [b]) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
+  return `{${entries.map(([key, item]) => `${JSON.stringify(key)}:${canonical(item)}`).join(",")}}`;
+}
+
+export function digestOf({ name, details }: NewJob): string {
+  const text = `${name}\n${canonical(parseJson(details))}`;
+  return createHash("sha256").update(text).digest("hex").slice(0, 16);
+}
+
+/**
+ * The position of each child's step. `recorded` has the digest at each position, if any, and is at least as long as `digests`.
+ * A child that matches no step keeps its own position if that is free.
+ */
+export function positions(digests: readonly string[], recorded: readonly (string | undefined)[]): number[] {
+  const found = digests.map((digest, index) => (recorded[index] === digest ? index : undefined));
+  const free = new Set([...recorded.keys()].filter((index) => found[index] === undefined));
+  const byDigest = new Map<string | undefined, number[]>();
+  for (const index of [...free].reverse()) {
+    if (!byDigest.get(recorded[index])?.push(index)) byDigest.set(recorded[index], [index]);
+  }
+  const rest = free.values();
+  const choices = [(index: number) => byDigest.get(digests[index])?.pop(), (index: number) => index, () => rest.next().value];
+  for (const choose of choices) {
+    for (const index of found.keys()) {
+      const position = found[index] === undefined ? choose(index) : undefined;
+      if (free.delete(position)) found[index] = position;
+    }
+  }
+  return found as number[];
+}

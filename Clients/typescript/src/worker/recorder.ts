@@ -1,0 +1,143 @@
+import type { Answers, WireStep } from "../net/wire.js";
+import { hasCode, isLoss, JobboardError } from "../values/error.js";
+import { byteLength, messageOf, shown } from "../values/text.js";
+import { hasFormatFive } from "./claimed-job.js";
+import type { Host } from "./host.js";
+import type { Journal } from "./journal.js";
+import { isRace, MAX_AT_ONCE, MAX_BYTES, type NewStep, recordMembers } from "./steps.js";
+
+interface Request {
+  /** Without any, it only reads. */
+  readonly steps: readonly NewStep[];
+  /** Its steps are settled by the record. The others are waits, which the run's ending can still record. */
+  readonly isKnown: boolean;
+  isAlone: boolean;
+  resolve(): void;
+  reject(error: unknown): void;
+}
+
+/**
+ * Records a run's steps, and finds out which of its waits have ended. It makes one request at a time, so that the journal gets
+ * the steps in the cluster's order. Results that pile up meanwhile share the next request.
+ */
+export class Recorder {
+  /** Whether it can still learn that a wait has ended. */
+  canRead = true;
+  readonly #host: Host;
+  readonly #journal: Journal;
+  readonly #onSettled: () => void;
+  readonly #queue: Request[] = [];
+  #isWorking = false;
+
+  constructor(host: Host, journal: Journal, onSettled: () => void) {
+    this.#host = host;
+    this.#journal = journal;
+    this.#onSettled = onSettled;
+  }
+
+  /** The steps must fit into one request. */
+  record(steps: readonly NewStep[]): Promise<void> {
+    const isKnown = steps.some(({ known }) => known.state !== "pending");
+    const isAlone = !isKnown || isRace(steps);
+    if (!this.#isWorking) void this.#host.busy(() => this.#work());
+    return new Promise((resolve, reject) => this.#queue.push({ steps, isKnown, isAlone, resolve, reject }));
+  }
+
+  /** It never rejects. */
+  refresh(): Promise<void> {
+    return this.record([]);
+  }
+
+  /** Reads the results of children that the steps only refer to. */
+  async resolve(names: readonly string[]): Promise<void> {
+    const { steps } = this.#journal;
+    for (const name of names) {
+      if (!steps.get(name)?.referenced) continue;
+      for (const step of (await this.#page({ cursor: this.#journal.offset(name), limit: MAX_AT_ONCE })).steps) {
+        if (steps.get(step.name)?.referenced) steps.set(step.name, step);
+      }
+      if (steps.get(name)?.referenced)
+        throw new JobboardError("not_found", `the result of the step ${shown(name)} can't be read`);
+    }
+  }
+
+  async #work(): Promise<void> {
+    this.#isWorking = true;
+    await undefined;
+    while (this.#queue.length > 0) await this.#send(this.#take());
+    this.#isWorking = false;
+  }
+
+  #take(): Request[] {
+    let bytes = 0;
+    const end = this.#queue.findIndex(({ steps, isAlone }, index) => {
+      bytes += byteLength(steps[0]?.text ?? "");
+      return isAlone || index === MAX_AT_ONCE || bytes > MAX_BYTES;
+    });
+    return this.#queue.splice(0, end < 0 ? this.#queue.length : Math.max(end, 1));
+  }
+
+  async #send(requests: Request[]): Promise<void> {
+    const steps = requests.flatMap((request) => request.steps);
+    try {
+      const { board } = this.#host.claimed;
+      if (steps.length > 0) await this.#host.write("record", recordMembers(steps, board), requests[0]?.isKnown);
+    } catch (error) {
+      if (isLoss(error) || hasCode(error, "claim_lost", "worker_stopped")) await this.#host.recordLate(steps);
+      else if (requests.length > 1 && !this.#host.abortion) {
+        // The refusal may be for one of them.
+        this.#queue.unshift(...requests.map((request) => ({ ...request, isAlone: true })));
+        return;
+      }
+      for (const request of requests) request.reject(error);
+      return;
+    }
+    if (steps.some(({ name }) => !name.startsWith("$"))) this.#host.progressed();
+    this.#journal.add(steps);
+    // A wait may have ended before these steps, and must then be seen first.
+    if (this.#journal.pending.size > 0 && this.canRead) await this.#read();
+    this.#journal.number(steps);
+    for (const request of requests) request.resolve();
+    this.#onSettled();
+  }
+
+  async #read(): Promise<void> {
+    try {
+      const settled = await (hasFormatFive(this.#host.claimed) ? this.#settledSince() : this.#settledAmongPending());
+      // A child also fails when it is cancelled with this job, and the handler must not act on that.
+      if (settled.some(({ kind, state }) => kind === "child" && state === "failed")) await this.#host.write("extend", "");
+      for (const step of settled) this.#journal.settle(step);
+    } catch (error) {
+      this.canRead = false;
+      if (!this.#host.abortion && !isLoss(error))
+        this.#host.warn(`can't read its steps, so its waits end only after a suspension: ${messageOf(error)}`);
+    }
+  }
+
+  async #settledSince(): Promise<WireStep[]> {
+    const found: WireStep[] = [];
+    for (;;) {
+      const after = found.at(-1)?.order ?? this.#journal.lastOrder;
+      const { steps, cursor } = await this.#page({ settled_after: after, limit: MAX_AT_ONCE });
+      found.push(...steps);
+      if (cursor === null) return found;
+    }
+  }
+
+  async #settledAmongPending(): Promise<WireStep[]> {
+    const found: WireStep[] = [];
+    const sought = new Set(this.#journal.pending);
+    const offsets = [...sought].map((name) => this.#journal.offset(name));
+    const [first, last] = [Math.min(...offsets), Math.max(...offsets)];
+    for (let cursor: string | null = String(first); cursor !== null && sought.size > 0; ) {
+      const page: Answers["listSteps"] = await this.#page({ cursor, limit: Math.min(last - first + 1, MAX_AT_ONCE) });
+      found.push(...page.steps.filter(({ name, state }) => sought.delete(name) && state !== "pending" && state !== "reopened"));
+      cursor = page.cursor;
+    }
+    return found.sort((a, b) => Date.parse(a.ended_on ?? "") - Date.parse(b.ended_on ?? ""));
+  }
+
+  #page(query: Record<string, unknown>): Promise<Answers["listSteps"]> {
+    return this.#host.read("steps", query);
+  }
+}

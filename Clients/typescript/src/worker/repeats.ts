@@ -1,0 +1,98 @@
+// Sleeps, waits and races may repeat their name. Their steps are NAME, NAME#2 and so on, and a race's members NAME#2[0].
+
+import type { WireStep } from "../net/wire.js";
+
+/** What a run asks for in one wait, or in one member of a race. */
+export interface Wanted {
+  readonly kind: string;
+  readonly signal?: string;
+  /** Whether the step has its duration, time or digest. */
+  isLike(step: WireStep): boolean;
+}
+
+/** The steps of one recorded wait or race. */
+interface Entry {
+  readonly number: number;
+  readonly isRace: boolean;
+  readonly steps: WireStep[];
+}
+
+interface Series {
+  /** In the order of their numbers. */
+  unused: Entry[];
+  readonly taken: Set<number>;
+  /** All lower numbers are taken. */
+  lowest: number;
+  /** The last recorded one that was taken. */
+  previous?: Entry;
+}
+
+export interface Choice {
+  readonly name: string;
+  /** The recorded steps of a wait that can't be told from this one, and of the one that it has got, if any. */
+  readonly twin?: WireStep | undefined;
+  readonly own?: WireStep | undefined;
+}
+
+export class Repeats {
+  readonly #recorded = new Map<string, Entry>();
+  /** The numbers above 1 that are recorded for each name. */
+  readonly #numbers = new Map<string, Set<number>>();
+  readonly #series = new Map<string, Series>();
+
+  constructor(steps: readonly WireStep[]) {
+    for (const step of steps) {
+      const isRace = Boolean(step.race);
+      if (!isRace && step.kind !== "sleep" && step.kind !== "signal") continue;
+      const name = isRace ? step.name.replace(/\[\d+\]$/, "") : step.name;
+      const [, given, digits] = /^(.+)#([1-9]\d*)$/s.exec(name) ?? [];
+      if (given) this.#numbers.set(given, (this.#numbers.get(given) ?? new Set()).add(Number(digits)));
+      const entry = this.#recorded.get(name);
+      if (entry) entry.steps.push(step);
+      else this.#recorded.set(name, { number: 1, isRace, steps: [step] });
+    }
+  }
+
+  /** Branches may ask in another order than they did, so a wait prefers the step that is most like it. */
+  choose(given: string, wanted: readonly Wanted[], isRace: boolean): Choice {
+    const series = this.#seriesOf(given);
+    const all = ({ steps }: Entry, test: (one: Wanted, step: WireStep) => boolean) =>
+      wanted.every((one, index) => !steps[index] || test(one, steps[index] as WireStep));
+    const hasKinds = (entry: Entry) => entry.isRace === isRace && all(entry, (one, step) => one.kind === step.kind);
+    const fits = (entry: Entry) => hasKinds(entry) && all(entry, (one, step) => one.signal === (step.signal ?? undefined));
+    const isSame = (entry: Entry) => fits(entry) && all(entry, (one, step) => one.isLike(step));
+    const { unused, taken, previous } = series;
+    const same = unused.find(isSame);
+    let entry = same ?? (wanted.some((one) => one.signal) ? unused.find(fits) : undefined);
+    let number = entry?.number ?? series.lowest;
+    // By position, since a duration may be computed. But another signal's step is never this wait's.
+    for (; !entry; number++) {
+      if (taken.has(number)) continue;
+      const there = unused.find((each) => each.number === number);
+      if (there && hasKinds(there) && !fits(there)) continue;
+      entry = there;
+      break;
+    }
+    if (entry) unused.splice(unused.indexOf(entry), 1);
+    series.previous = entry ?? previous;
+    for (taken.add(number); taken.has(series.lowest); ) series.lowest++;
+    const twin = (same && unused.find(isSame)) ?? (previous && isSame(previous) ? previous : undefined);
+    return { name: numbered(given, number), twin: twin?.steps[0], own: entry?.steps[0] };
+  }
+
+  #seriesOf(given: string): Series {
+    let series = this.#series.get(given);
+    if (!series) {
+      const numbers = [...new Set([1, ...(this.#numbers.get(given) ?? [])])].sort((a, b) => a - b);
+      const unused = numbers.flatMap((number) => {
+        const entry = this.#recorded.get(numbered(given, number));
+        return entry ? [{ ...entry, number }] : [];
+      });
+      series = { unused, taken: new Set(), lowest: 1 };
+      this.#series.set(given, series);
+    }
+    return series;
+  }
+}
+
+const numbered = (name: string, number: number): string => (number === 1 ? name : `${name}#${number}`);

@@ -1,0 +1,50 @@
+import type { Cluster } from "../net/cluster.js";
+import { after } from "../values/time.js";
+import { ignore } from "../values/waiting.js";
+import type { ClaimName } from "./ledger.js";
+
+/** The cluster waits this long for a cancelled run, and a worker that stops waits this long for the cluster. */
+const [BOUND, CLOSING_TIME] = [60_000, 3000];
+
+/** A worker's requests about runs whose jobs may have been cancelled. Their compensation waits for these. */
+export class WindUps {
+  /** The worker's name. */
+  who = "";
+  readonly #cluster: Cluster;
+  readonly #inFlight = new Map<AbortController, Promise<unknown>>();
+  readonly #deferred: ClaimName[] = [];
+  #timeout = BOUND;
+
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster;
+  }
+
+  /** `members`: the body's others, each after a comma. */
+  send({ board, uuid, fence }: ClaimName, members: string): Promise<unknown> {
+    const controller = new AbortController();
+    const path = `/v1/boards/${board}/jobs/${uuid}/wind-up`;
+    const body = `{"who":${JSON.stringify(this.who)},"fence":${fence}${members}}`;
+    const request = this.#cluster.send({ method: "POST", path, body, timeout: this.#timeout, signal: controller.signal });
+    this.#inFlight.set(controller, request);
+    return request.finally(() => this.#inFlight.delete(controller));
+  }
+
+  /** `isHeld`: closing the session ends the claim, and the job can be cancelled until then. */
+  ended(claim: ClaimName, isHeld: boolean): void {
+    if (isHeld && this.#timeout === BOUND) this.#deferred.push(claim);
+    else this.send(claim, ',"ended":true').catch(ignore);
+  }
+
+  /** To be called after the session is closed. */
+  async close(): Promise<void> {
+    this.#timeout = CLOSING_TIME;
+    for (const claim of this.#deferred.splice(0)) this.ended(claim, false);
+    if (this.#inFlight.size === 0) return;
+    const requests = new Map(this.#inFlight);
+    const cancelTimer = after(CLOSING_TIME, () => {
+      for (const controller of requests.keys()) controller.abort();
+    });
+    await Promise.allSettled(requests.values());
+    cancelTimer();
+  }
+}
