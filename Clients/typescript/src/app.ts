@@ -69,16 +69,19 @@ export class App {
   task<Input, Output, Result>(
     name: string,
     options: TaskOptions & { schema: StandardSchema<Input, Output> },
-    handler: Handler<Output, Result>,
+    handler: Handler<Output, Result, Input>,
   ): Task<Input, Stored<Awaited<Result>>>;
   /** Defines a task with options. Its details have the type of the handler's parameter, and are not checked at run time. */
   task<Details = void, Result = unknown>(
     name: string,
     options: TaskOptions & { schema?: undefined },
-    handler: Handler<Details, Result>,
+    handler: Handler<Details, Result, Details>,
   ): Task<Details, Stored<Awaited<Result>>>;
   /** Defines a task without options. */
-  task<Details = void, Result = unknown>(name: string, handler: Handler<Details, Result>): Task<Details, Stored<Awaited<Result>>>;
+  task<Details = void, Result = unknown>(
+    name: string,
+    handler: Handler<Details, Result, Details>,
+  ): Task<Details, Stored<Awaited<Result>>>;
   /** Declares a task that another program runs, so that this one can post and call it. */
   task<Details = unknown, Result = unknown>(
     name: string,

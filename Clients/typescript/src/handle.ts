@@ -58,16 +58,16 @@ export class JobHandle<Result = unknown> {
     await this.#link.once(`${this.#path}/cancel`, "{}", { signal });
   }
 
-  /** Returns the job from the trash to its board. Throws `not_trashed` if it isn't there. */
+  /** Returns the job from the trash to its board. It logs the cluster's warnings. Throws `not_trashed` if it isn't there. */
   async restore(options: RestoreOptions = {}): Promise<void> {
     const { route, body } = restoration(options);
-    await this.#link.once(`${this.#path}/${route}`, body, { signal: options.signal });
+    await this.#manage(route, body, options.signal);
   }
 
-  /** Deletes a trashed or complete job permanently. Throws `not_trashed` if it has not ended. */
+  /** Deletes a trashed or complete job permanently. It logs the cluster's warnings. Throws `not_trashed` if it has not ended. */
   async purge(options: CallOptions = {}): Promise<void> {
     const { signal } = checkKeys(options, ["signal"]);
-    await this.#link.once(`${this.#path}/purge`, "{}", { signal });
+    await this.#manage("purge", "{}", signal);
   }
 
   /** Sends up to 64 KiB of JSON to the job's `waitFor`, now or later. Throws `unclaimable` if the job has ended. */
@@ -86,6 +86,11 @@ export class JobHandle<Result = unknown> {
   parents(options: CallOptions = {}): AsyncIterable<Job> {
     const { signal } = checkKeys(options, ["signal"]);
     return this.#link.list(`${this.#path}/parents`, "jobs", {}, signal);
+  }
+
+  async #manage(route: string, body: string, signal: AbortSignal | undefined): Promise<void> {
+    const { warnings } = await this.#link.once<WireJob>(`${this.#path}/${route}`, body, { signal });
+    for (const warning of warnings ?? []) this.#link.log.warn(`job ${this.uuid}: ${warning}`);
   }
 }
 

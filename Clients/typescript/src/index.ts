@@ -30,8 +30,9 @@ export type {
   WatchOptions,
   WorkOptions,
 } from "./options.js";
-export type { ChildOptions, Handler, Middleware, ResultsOf, Run, StepOptions, WaitOptions } from "./run.js";
+export type { Handler, Middleware, ResultsOf, Run, StepOptions, WaitOptions } from "./run.js";
 export type { StandardSchema } from "./schema.js";
 export type { Task } from "./task.js";
 export { type Duration, toMilliseconds } from "./values/durations.js";
 export { parseJson, stringifyJson } from "./values/json.js";
+export { type ChildOptions, Wait, type Winner } from "./wait.js";

@@ -1,6 +1,7 @@
 import type { Book } from "./models.js";
 import { type JobFields, type JobSettings, NewJob } from "./new-job.js";
 import type { JobOptions } from "./options.js";
+import { MARK, MARK_KEY } from "./values/default-mark.js";
 import { timestamp, toMilliseconds } from "./values/durations.js";
 import { invalid } from "./values/error.js";
 import { members } from "./values/json.js";
@@ -83,8 +84,9 @@ export class Settings implements JobSettings {
       const field = FIELDS[option as keyof JobOptions];
       if (field && value !== undefined) this.fields[field[0]] = value === null ? null : field[1](value as never, option);
     }
-    const { board: _board, uuid: _uuid, traceparent: _trace, on_trash: _hook, ...plain } = this.fields;
+    if (options.maxFailures !== undefined) this.fields[MARK_KEY] = undefined;
+    const { board: _board, uuid: _uuid, traceparent: _trace, on_trash: _hook, [MARK_KEY]: isDefault, ...plain } = this.fields;
     for (const key in plain) plain[key] ??= undefined;
-    this.text = `"name":${JSON.stringify(name)}${members(plain)}`;
+    this.text = `"name":${JSON.stringify(name)}${members(plain)}${isDefault ? MARK : ""}`;
   }
 }

@@ -38,6 +38,8 @@ export class NewJob<Result = unknown> {
   readonly check: Promise<unknown> | undefined;
   /** @internal Its name, options and details as JSON members. Other copies of the package read it too. */
   readonly text: string;
+  /** @internal Its details as JSON. */
+  readonly details: string;
   readonly #hook: string;
 
   /** @internal */
@@ -56,6 +58,7 @@ export class NewJob<Result = unknown> {
     this.name = settings.name;
     this.fields = settings.fields;
     this.home = home;
+    this.details = json;
     this.check = verdict instanceof Promise || hook?.check ? handled(Promise.all([verdict, hook?.check])) : undefined;
     this.text = json === "null" ? settings.text : `${settings.text},"details":${json}`;
     this.#hook = hook ? `,"on_trash":{${hook.text}}` : "";

@@ -3,33 +3,36 @@ import type { NewJob } from "./new-job.js";
 import type { JobOptions } from "./options.js";
 import type { Task } from "./task.js";
 import type { Duration } from "./values/durations.js";
+import type { ChildOptions, Wait, Winner } from "./wait.js";
 
-/** Does a job's work. What it returns is the job's result, and what it throws is a failure. */
-export type Handler<Details, Result> = (details: Details, run: Run) => Result;
+/** Keeps a type out of the inference. */
+type Given<T> = [T][T extends unknown ? 0 : never];
 
-/** Wraps every run. `next` calls the handler, and rejects with its error, or with `Suspended` if the job has to wait. */
+/** Does a job's work. What it returns is the job's result, and what it throws is a failure. `Input` is what a post takes. */
+export type Handler<Details, Result, Input = unknown> = (details: Details, run: Run<Given<Input>>) => Result;
+
+/** Wraps every run. `next` calls the handler, and rejects with its error, or with `Suspended` if it waits or continues. */
 export type Middleware = (run: Run, next: () => Promise<void>) => unknown;
 
 /** The options of `Run.step`. */
 export interface StepOptions {
-  /** Whether to store an error. This run and all later ones then get `step_failed`. By default, a retry repeats the step. */
+  /**
+   * Whether to store an error. This run and all later ones then get `step_failed`. By default, a retry repeats the step.
+   *
+   * Branch on that error's `details.type` and `details.message`. Its `cause` is the original only in the first run; later, it is
+   * a plain `Error` with that name and message.
+   */
   keepIf?: ((error: unknown) => boolean) | undefined;
 }
 
 /** The options of `Run.waitFor`. */
 export interface WaitOptions {
-  /** How long to wait. Default: forever. */
+  /** How long to wait; less than 0 counts as 0. Default: forever. */
   timeout?: Duration | undefined;
   /** When to give up; instead of `timeout`. */
   until?: Date | undefined;
   /** The signal to wait for. Default: the step's name. */
   signalName?: string | undefined;
-}
-
-/** The options of `Run.call` and `Run.callAll`. */
-export interface ChildOptions {
-  /** Let the child go on if this job is trashed. By default, it is cancelled. */
-  detach?: boolean | undefined;
 }
 
 /** The results of some jobs, in order. */
@@ -40,10 +43,11 @@ export type ResultsOf<Jobs extends readonly NewJob[]> = {
 /**
  * One run of a job: what its handler can see and do.
  *
- * `sleep`, `waitFor`, `call` and `callAll` suspend the job if they have to wait. Their promise then never settles, and a later
- * run starts from the top and gets the outcome at once.
+ * `sleep`, `waitFor`, `call`, `callAll` and `first` suspend the job once no step is open. Their promise then never settles, and
+ * a later run starts from the top. In format 5, every run gets the outcomes in the same order, so `Promise.race` has the same
+ * winner and `Promise.all` the same error.
  */
-export interface Run {
+export interface Run<Input = unknown> {
   /** The job as it was claimed. */
   readonly job: Job;
   /** Increases with every claim. Pass it to the systems that you write to, so that they can refuse an earlier owner. */
@@ -70,7 +74,7 @@ export interface Run {
   /** Calls `work` and stores its result with the job. A later run gets that result without the call. */
   step<Result>(name: string, work: () => Result, options?: StepOptions): Promise<Stored<Awaited<Result>>>;
 
-  /** Suspends the job for a duration, or until a time. Unlike a step, it can repeat its name in a loop. */
+  /** Suspends the job for a duration, or until a time. If that is past, it ends at once. It can repeat its name. */
   sleep(name: string, time: Duration | Date): Promise<void>;
 
   /** Suspends the job until a signal comes, and gives its value unchecked. Throws `timeout`. It can repeat its name too. */
@@ -80,8 +84,7 @@ export interface Run {
   call<Details, Result>(
     name: string,
     task: Task<Details, Result>,
-    // This keeps the details out of the inference, so that wrong ones are an error.
-    details: [Details][Details extends unknown ? 0 : never],
+    details: Given<Details>,
     options?: JobOptions & ChildOptions,
   ): Promise<Result>;
   /** The same for a task without details. */
@@ -91,4 +94,19 @@ export interface Run {
 
   /** Calls children side by side, as the steps `NAME[0]`, `NAME[1]`…. Once all have ended, throws for the first failure. */
   callAll<Jobs extends readonly NewJob[] | []>(name: string, jobs: Jobs, options?: ChildOptions): Promise<ResultsOf<Jobs>>;
+
+  /**
+   * Waits for the first of some signals, sleeps and children, as the steps `NAME[0]`, `NAME[1]`…. The other waits take no signal,
+   * and the other children are cancelled. Throws `job_failed` if a trashed child wins. It can repeat its name. Needs format 5.
+   */
+  first<Waits extends readonly Wait[]>(name: string, ...waits: Waits): Promise<Winner<Waits>>;
+
+  /**
+   * Starts the job again with these details, once no step is open. It drops the steps, the checkpoint and pending children, and
+   * keeps the id, key, callers, `onTrash` and all signals that the handler hasn't got. It never returns. Needs format 5.
+   */
+  continueWith(details: Input): Promise<never>;
+
+  /** False for a job that had passed this point before the call was deployed, and true for others. The answer is recorded. */
+  version(name: string): Promise<boolean>;
 }

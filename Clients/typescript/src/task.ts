@@ -6,6 +6,7 @@ import type { AppOptions, CallOptions, JobOptions, TaskOptions } from "./options
 import { post } from "./posting.js";
 import type { StandardSchema } from "./schema.js";
 import { shareClass } from "./values/copies.js";
+import { MARK_KEY } from "./values/default-mark.js";
 import { withFinalErrors } from "./values/error.js";
 import { checkedName } from "./values/text.js";
 
@@ -36,7 +37,8 @@ export class Task<Details = unknown, Result = unknown> {
   constructor(app: Home, name: string, options: TaskOptions, rules: PostRules) {
     const { timeout } = rules;
     // The worker's limit comes first. The cluster's ends the claim of a handler that blocks forever.
-    const defaults = { max_failures: 20, max_run_ms: timeout && Math.min(Math.round(1.05 * timeout) + 15_000, LONGEST_RUN) };
+    const maxRun = timeout && Math.min(Math.round(1.05 * timeout) + 15_000, LONGEST_RUN);
+    const defaults = { max_failures: 20, [MARK_KEY]: true, max_run_ms: maxRun };
     this.name = checkedName(name, "a task's name");
     this.#settings = new Settings(name, options, ["schema", "timeout", "backoff", "retryIf"], defaults);
     this.#rules = rules;

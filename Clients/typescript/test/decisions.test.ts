@@ -135,7 +135,8 @@ test("a checkpoint keeps the steps of older workers, and a value that looks like
 });
 
 test("a step is refused before its work if the job has no room for it", () => {
-  const journal = new Journal({ steps: Array.from({ length: 9999 }, (_, index) => ({ name: `s${index}`, state: "done" })) });
+  const step = { kind: "value", state: "done", value: null, started_on: "", ended_on: "" } as const;
+  const journal = new Journal({ steps: Array.from({ length: 9999 }, (_, index) => ({ ...step, name: `s${index}` })) });
   journal.reserve("last");
   assert.throws(() => journal.reserve("more"), hasCode("too_large"));
   journal.release("last");

@@ -143,10 +143,10 @@ test("other open steps are still awaited, with a warning", async () => {
 test("a raced step that keeps its job from being suspended is named", async () => {
   const { result, hung, warnings, signal } = await withHungStep(async (step, run) => {
     await Promise.race([step(), "fallback"]);
-    await run.sleep("nap", 0);
+    await run.waitFor("never");
   });
   assert.match(warnings.join(), /can't be suspended while the step "quote" is open/);
   hung.open("late");
   await once(signal, "abort");
-  assert.equal(await result(), null);
+  await assert.rejects(result(), hasCode("timeout", /its step "never"/));
 });

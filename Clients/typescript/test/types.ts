@@ -1,6 +1,6 @@
 // What the compiler must infer and refuse. This is compiled, and never run.
 
-import { App, type JobHandle, type Run, type StandardSchema } from "jobboard";
+import { App, type JobHandle, type Run, type StandardSchema, Wait } from "jobboard";
 
 type Same<A, B> = (<T>() => T extends A ? 1 : 2) extends <T>() => T extends B ? 1 : 2 ? true : false;
 declare function is<Expected>(): <Actual>(value: Actual, ...proof: Same<Actual, Expected> extends true ? [] : [never]) => void;
@@ -26,6 +26,19 @@ export async function check(run: Run): Promise<void> {
   is<number>()(await run.call("b", remote.job({ url: "" })));
   is<[number, bigint]>()(await run.callAll("c", [remote.job({ url: "" }), checked.job({ day: "" })]));
 
+  const winner = await run.first("e", Wait.signal<string>("ok"), Wait.sleep("1d"), Wait.call(remote.job({ url: "" })));
+  is<0 | 1 | 2>()(winner.index);
+  if (winner.index === 0) is<string>()(winner.value);
+  else if (winner.index === 1) is<undefined>()(winner.value);
+  else is<number>()(winner.value);
+  is<{ index: number; value: null }>()(await run.first("f", ...[1].map(() => Wait.call(bare.job()))));
+  const loop = app.task("loop", async ({ n }: { n: number }, run) => (n > 9 ? "done" : await run.continueWith({ n: n + 1 })));
+  is<string>()(await (await loop.post({ n: 0 })).result());
+  app.task("next day", { schema: Day }, (_, run) => run.continueWith({ day: "2027-01-06" }));
+  is<JobHandle<number>>()(await app.task("untyped run", ({ n }: { n: number }, _: Run) => n).post({ n: 1 }));
+
+  // @ts-expect-error: the next round needs the task's details
+  app.task("wrong loop", ({ n }: { n: number }, run) => run.continueWith({ m: n }));
   // @ts-expect-error: the details are missing
   await plain.post();
   // @ts-expect-error: a post takes the schema's input

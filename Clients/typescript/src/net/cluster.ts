@@ -1,5 +1,6 @@
 import { randomUUID } from "node:crypto";
 import type { AppOptions, Logger } from "../options.js";
+import { refusesMark, unmarked } from "../values/default-mark.js";
 import { toMilliseconds } from "../values/durations.js";
 import { variable } from "../values/environment.js";
 import { invalid, isDenied, isTransient, JobboardError } from "../values/error.js";
@@ -18,6 +19,8 @@ export const WAIT_SLICE = 2000;
 /** How long the addresses get to say which cluster they belong to, and the least for the rest once that is settled. */
 const [SURVEY_TIME, SURVEY_GRACE] = [1000, 50];
 const SURVEY_INTERVAL = 15_000;
+/** How long the mark of a default limit is left out after an older node has refused it. */
+const UNMARKED_TIME = 60_000;
 
 /** The cluster keeps keys with this prefix apart, so that they don't displace those that users give. */
 export function automaticKey(): string {
@@ -64,6 +67,7 @@ export class Cluster {
   readonly #races: Races;
   #choosing: Promise<void> | undefined;
   #surveyedAt = 0;
+  #unmarkedUntil = -Infinity;
 
   constructor(options: AppOptions, log: Logger) {
     this.timeout = toMilliseconds(options.timeout ?? 10_000, "timeout");
@@ -98,6 +102,7 @@ export class Cluster {
       const shortcut = request.url || wait || count === 1 ? undefined : this.#shortcut(began);
       const allowed = Math.max(Math.min(limit, end - began), 10);
       credentials.reload();
+      const mayBeMarked = began >= this.#unmarkedUntil;
       const [token, pinned] = [credentials.token, this.pin.history];
       const { attempt, reply, isOverdue } = await this.#race(shortcut ?? next ?? nodes.usual(began), request, wait, allowed);
       const { url, progress } = attempt;
@@ -116,6 +121,11 @@ export class Cluster {
       if (!(answer instanceof JobboardError)) return answer as Answer;
 
       const spent = now() - began;
+      if (mayBeMarked && refusesMark(answer)) {
+        this.#unmarkedUntil = now() + UNMARKED_TIME;
+        end += spent;
+        continue;
+      }
       if (!isTransient(answer)) {
         if (request.hasLooseCopy && request.key !== undefined && !isDenied(answer)) {
           end += spent;
@@ -172,12 +182,13 @@ export class Cluster {
     const isCopy = kind === "copy";
     const { method, path, key, omitsExpect, signal } = request;
     const { token, caFile } = this.credentials;
-    const headers: Record<string, string> = { Accept: "application/json", "Jobboard-Steps": "1" };
+    const headers: Record<string, string> = { Accept: "application/json", "Jobboard-Steps": "1", "Jobboard-Steps-Version": "2" };
     if (token) headers.Authorization = `Bearer ${token}`;
     if (key !== undefined) headers["Idempotency-Key"] = key;
     if (kind !== "survey" && this.pin.history) headers["Jobboard-Cluster"] = this.pin.history.text;
     const target = method === "GET" ? path + queryText({ ...request.query, wait_ms: wait || undefined }) : path;
-    const body = typeof request.body === "function" ? request.body(wait, isCopy) : request.body;
+    const text = typeof request.body === "function" ? request.body(wait, isCopy) : request.body;
+    const body = text && now() < this.#unmarkedUntil ? unmarked(text) : text;
     if (!wait && !isCopy) this.nodes.asked(url, now());
     const progress = new Progress(now(), wait, limit, request.claim?.overtime);
     const ca = caFile?.content;

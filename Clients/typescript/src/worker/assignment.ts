@@ -1,19 +1,23 @@
 import { type Receiver, Repeat } from "../net/operation.js";
+import type { WireOutcome } from "../net/wire.js";
 import type { Rules } from "../rules.js";
-import { JobboardError } from "../values/error.js";
-import { messageOf } from "../values/text.js";
+import { hasCode, isLoss, JobboardError } from "../values/error.js";
+import { messageOf, shown } from "../values/text.js";
 import { outcomeStep, withOutcome } from "./checkpoint.js";
-import type { ClaimedJob } from "./claimed-job.js";
+import { type ClaimedJob, hasFormatFive } from "./claimed-job.js";
 import { type Action, Work } from "./core/actions.js";
 import type { WorkerCore } from "./core/core.js";
 import { type Consume, type Ending, operation, operationOf } from "./endings.js";
 import { Execution, type Observer, type Surroundings } from "./execution.js";
+import type { Journal } from "./journal.js";
 import type { Claim, Ledger } from "./ledger.js";
 import type { Session } from "./session.js";
-import { recordMembers } from "./steps.js";
+import { type NewStep, newStep, recordMembers } from "./steps.js";
+import type { WindUps } from "./wind-ups.js";
 
 /** What an assignment needs of its worker. */
 export interface WorkerCallbacks extends Surroundings {
+  readonly windUps: WindUps;
   /** Gives the core an event, and performs its actions. */
   tell(event: (core: WorkerCore<Assignment>, now: number) => Action<Assignment>[]): void;
 }
@@ -23,12 +27,17 @@ export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Rec
   readonly #worker: WorkerCallbacks;
   readonly #ledger: Ledger;
   #execution: Execution | undefined;
+  #journal: Journal | undefined;
+  /** Why the job may have been cancelled without an ending of ours, and whether the cluster has been told of the run's end. */
+  #doubt: "lost" | "stopped" | undefined;
+  #isWoundUp = false;
 
   constructor(worker: WorkerCallbacks, { ledger, isLive }: Session, job: ClaimedJob) {
     super(job, job.gone === true || !isLive || !ledger.admits(job.fence));
     this.#worker = worker;
     this.#ledger = ledger;
     if (!this.isVoid) ledger.claims.set(job.fence, this);
+    else this.#windUp("lost");
   }
 
   get fence(): number {
@@ -43,6 +52,7 @@ export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Rec
   }
 
   end(reason: JobboardError): void {
+    if (reason.code === "worker_stopped") this.#doubt ??= "stopped";
     this.#execution?.abort(reason);
   }
 
@@ -56,12 +66,16 @@ export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Rec
       : operation(this.job, "extend", `,"checkpoint":${withOutcome(ending)}`);
     this.#worker.exchange.submit(request, Repeat.Fenced, {
       resolve: () => this.#worker.tell((core, now) => core.kept(this, undefined, now)),
-      reject: (error) => this.#worker.tell((core, now) => core.kept(this, asOwn(error), now)),
+      reject: (error) => {
+        if (isLoss(error)) this.#windUp("lost");
+        this.#worker.tell((core, now) => core.kept(this, asOwn(error), now));
+      },
     });
   }
 
   forget(isDoubted: boolean): void {
     this.#ledger.remove(this.fence, isDoubted);
+    if (isDoubted) this.#windUp(this.#doubt ?? "lost");
   }
 
   /** The worker has ended, and no timer of this run may keep the process alive. */
@@ -72,6 +86,7 @@ export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Rec
   // The core's events
 
   lose(reason: string): void {
+    if (!this.isEnding) this.#windUp("lost");
     this.#worker.tell((core, now) => core.lost(this, reason, now));
   }
 
@@ -79,17 +94,71 @@ export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Rec
     this.#worker.tell((core, now) => core.timedOut(this, verdict, reason, now));
   }
 
-  finished(ending: Ending): void {
+  progressed(): void {
+    if (!this.hasProgressed) this.#worker.tell((core) => core.progressed(this));
+  }
+
+  lacksRoom(error: JobboardError): void {
+    this.#worker.tell((core, now) => core.lacksRoom(this, error, now));
+  }
+
+  finished(ending: Ending, journal?: Journal): void {
     this.#execution = undefined;
+    this.#journal = journal;
+    if (this.#doubt) this.#windUp(this.#doubt);
     this.#worker.tell((core, now) => core.finished(this, ending, now));
   }
 
-  resolve(): void {
+  resolve(outcome: WireOutcome): void {
+    if (this.ending?.action === "consume") this.#warnOfSignals(outcome.lost_signals ?? 0);
     this.#worker.tell((core, now) => core.reported(this, undefined, now));
   }
 
   reject(error: unknown): void {
+    if (isLoss(error)) this.#windUp("lost");
     this.#worker.tell((core, now) => core.reported(this, asOwn(error), now));
+  }
+
+  // What a run leaves behind
+
+  async recordLate(steps: readonly NewStep[]): Promise<void> {
+    const results = steps.filter(({ known }) => known.kind === "value");
+    if (results.length === 0 || !hasFormatFive(this.job)) return;
+    const send = (list: NewStep[]) => this.#worker.windUps.send(this.job, recordMembers(list, this.job.board));
+    try {
+      await send(results).catch((error) => {
+        if (!hasCode(error, "too_large", "invalid_argument", "read_only")) throw error;
+        return send(results.map(({ name }) => newStep(name, "unstored")));
+      });
+    } catch (error) {
+      if (isLoss(error) || hasCode(error, "not_found")) return;
+      this.#warn(`has lost its claim, and can't record the step ${shown(results[0]?.name)}: ${messageOf(error)}`);
+    }
+  }
+
+  /** Lets the compensation or the restore of a cancelled job go ahead, once this run is over. */
+  #windUp(doubt: "lost" | "stopped"): void {
+    this.#doubt = doubt;
+    if (this.#execution || this.#isWoundUp || !hasFormatFive(this.job)) return;
+    this.#isWoundUp = true;
+    const { on_trash: hook, steps } = this.job;
+    if (hook || steps?.length || this.#journal) this.#worker.windUps.ended(this.job, doubt === "stopped");
+  }
+
+  /** `reported`: how many the cluster has found in the inbox, which it says only in format 5. */
+  #warnOfSignals(reported: number): void {
+    if (!this.#journal && !this.job.signals && !reported) return;
+    const inbox = Math.max(reported, (this.#journal?.inbox ?? this.job.signals ?? []).length);
+    const taken = this.#journal?.unread.filter(({ state }) => state === "done") ?? [];
+    const losses = [
+      inbox > 0 && `${inbox} in its inbox (a loop keeps them with run.continueWith)`,
+      taken[0] && `${taken.length} in waits that it has left behind, such as ${shown(taken[0].name)} (race with run.first)`,
+    ].filter(Boolean);
+    if (losses.length > 0) this.#warn(`is complete, but has not received all its signals: ${losses.join(", and ")}`);
+  }
+
+  #warn(message: string): void {
+    this.#worker.link.log.warn(`${this.title} ${message}`);
   }
 }
 

@@ -1,11 +1,10 @@
 // Reads and writes the parts of a checkpoint's envelope.
 
-import type { WireStep } from "../net/wire.js";
 import { closed, type Envelope, isEnvelope, isObject, isOfSchema, without } from "../values/envelope.js";
 import { encode, stringifyJson } from "../values/json.js";
 import { byteLength } from "../values/text.js";
 import { type Consume, consume } from "./endings.js";
-import { type NewStep, newStep } from "./steps.js";
+import { type NewStep, newStep, type RecordedStep } from "./steps.js";
 
 const CHECKPOINT_BYTES = 64 << 10;
 /** The step for a refused outcome that the checkpoint can't hold. */
@@ -16,8 +15,6 @@ export interface Checkpointed {
   readonly checkpoint?: unknown;
   readonly steps?: readonly { readonly name: string; readonly state: string; readonly value?: unknown }[] | null;
 }
-
-export type RecordedStep = Pick<WireStep, "name" | "kind" | "state" | "value" | "signal" | "child" | "referenced">;
 
 /** The envelope from which a save starts. */
 function opened({ checkpoint, steps }: Checkpointed): Envelope {
@@ -46,6 +43,11 @@ export function storedStep({ checkpoint }: Checkpointed, name: string): Recorded
     if (isObject(section) && Object.hasOwn(section, name)) return { name, kind: "value", state, value: section[name] };
   }
   return undefined;
+}
+
+export function storedNames({ checkpoint }: Checkpointed): string[] {
+  if (!isEnvelope(checkpoint)) return [];
+  return [checkpoint.$steps, checkpoint.$errors, checkpoint.$unstored].filter(isObject).flatMap(Object.keys);
 }
 
 /** The checkpoint as JSON, with a new value of the task's. */

@@ -5,12 +5,14 @@ import { createHash } from "node:crypto";
 import type { NewJob } from "../new-job.js";
 import { parseJson } from "../values/json.js";
 
+const bytes = (text: string) => Buffer.from(text).toString("latin1");
+
 /** The form that all libraries hash. */
 function canonical(value: unknown): string {
   if (typeof value === "bigint" || Number.isInteger(value)) return String(BigInt(value as number));
   if (typeof value !== "object" || value === null) return JSON.stringify(value);
   if (Array.isArray(value)) return `[${value.map(canonical).join(",")}]`;
-  const entries = Object.entries(value).sort(([a], [b]) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
+  const entries = Object.entries(value).sort(([a], [b]) => (bytes(a) < bytes(b) ? -1 : 1));
   return `{${entries.map(([key, item]) => `${JSON.stringify(key)}:${canonical(item)}`).join(",")}}`;
 }
 
@@ -35,7 +37,7 @@ export function positions(digests: readonly string[], recorded: readonly (string
   for (const choose of choices) {
     for (const index of found.keys()) {
       const position = found[index] === undefined ? choose(index) : undefined;
-      if (free.delete(position)) found[index] = position;
+      if (position !== undefined && free.delete(position)) found[index] = position;
     }
   }
   return found as number[];

@@ -2,15 +2,17 @@ import { type Job, modelOf } from "../models.js";
 import type { Answers } from "../net/wire.js";
 import { checkedJob, type NewJob } from "../new-job.js";
 import type { JobOptions } from "../options.js";
-import type { ChildOptions, Run, StepOptions, WaitOptions } from "../run.js";
+import type { Run, StepOptions, WaitOptions } from "../run.js";
 import { Task } from "../task.js";
 import type { Duration } from "../values/durations.js";
 import { invalid, withFinalErrors } from "../values/error.js";
 import { encode, parseJson } from "../values/json.js";
 import { checkedName, checkKeys, shown } from "../values/text.js";
 import { handled } from "../values/waiting.js";
+import type { ChildOptions, Wait, Winner } from "../wait.js";
 import type { CheckpointWriter } from "./checkpoint-writer.js";
 import type { Host } from "./host.js";
+import type { Children } from "./planner.js";
 import type { Workflow } from "./workflow.js";
 
 const PROGRESS_BYTES = 1 << 10;
@@ -20,6 +22,7 @@ interface ContextHost extends Host {
   readonly workflow: Workflow;
   readonly checkpoints: CheckpointWriter;
   followUp(job: NewJob): void;
+  nextRound(details: unknown): NewJob;
 }
 
 /** What a handler sees of its execution. None of its promises can become an unhandled rejection. */
@@ -103,25 +106,38 @@ export class Context implements Run {
   }
 
   waitFor<Value>(name: string, options: WaitOptions = {}): Promise<Value> {
-    return handled(this.#execution.workflow.waitFor(name, options)) as Promise<Value>;
+    return this.#execution.workflow.waitFor(name, options) as Promise<Value>;
   }
 
   call<Result>(name: string, what: unknown, third?: unknown, fourth?: unknown): Promise<Result> {
-    const plan = () => {
+    const plan = (): Children => {
       const { detach, ...options } = ((what instanceof Task ? fourth : third) ?? {}) as JobOptions & ChildOptions;
       if (!(what instanceof Task)) checkKeys((third ?? {}) as object, ["detach"]);
-      return { names: [name], jobs: [what instanceof Task ? what.job(third, options) : checkedJob(what)], detach };
+      const job = what instanceof Task ? what.job(third, options) : checkedJob(what);
+      return [(position) => (position === 0 ? name : undefined), [job], detach];
     };
     return handled(this.#execution.workflow.call(plan).then(([result]) => result as Result));
   }
 
   callAll<Results>(name: string, jobs: readonly NewJob[], options: ChildOptions = {}): Promise<Results> {
-    const plan = () => {
+    const plan = (): Children => {
       checkKeys(options, ["detach"]);
       checkedName(name, "a step's name");
       if (!Array.isArray(jobs)) throw invalid(`callAll takes an array of jobs; got ${shown(jobs)}`);
-      return { names: jobs.map((_, index) => `${name}[${index}]`), jobs: Array.from(jobs, checkedJob), detach: options.detach };
+      return [(position) => `${name}[${position}]`, Array.from(jobs, checkedJob), options.detach];
     };
     return handled(this.#execution.workflow.call(plan)) as Promise<Results>;
+  }
+
+  first<Waits extends readonly Wait[]>(name: string, ...waits: Waits): Promise<Winner<Waits>> {
+    return handled(this.#execution.workflow.first(name, waits)) as Promise<Winner<Waits>>;
+  }
+
+  continueWith(details: unknown): Promise<never> {
+    return handled(this.#execution.workflow.continueWith(() => this.#execution.nextRound(details)));
+  }
+
+  version(name: string): Promise<boolean> {
+    return this.#execution.workflow.version(name);
   }
 }

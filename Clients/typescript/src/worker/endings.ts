@@ -6,7 +6,7 @@ import { hasCode, isFinal, type JobboardError } from "../values/error.js";
 import { members } from "../values/json.js";
 import { describe, failureText } from "../values/text.js";
 import type { ClaimName } from "./ledger.js";
-import { MAX_AT_ONCE, type NewStep, recordMembers } from "./steps.js";
+import { isRace, MAX_AT_ONCE, type NewStep, recordMembers } from "./steps.js";
 
 /** A job that this worker's code doesn't know is offered again after this long. */
 export const UNKNOWN_DELAY = 10_000;
@@ -36,7 +36,13 @@ export interface Suspend {
   readonly needsAll: boolean;
 }
 
-export type Ending = Consume | Abandon | Suspend | { readonly action: "trash"; readonly reason: string | undefined };
+export interface Continue {
+  readonly action: "continue";
+  /** The details and the unread waits as JSON members, each after a comma. */
+  readonly members: string;
+}
+
+export type Ending = Consume | Abandon | Suspend | Continue | { readonly action: "trash"; readonly reason: string | undefined };
 
 export function abandon(fields: Omit<Abandon, "action"> = {}): Abandon {
   return { ...fields, action: "abandon", failure: fields.failure && failureText(fields.failure) };
@@ -65,7 +71,7 @@ export function operation({ board, uuid, fence }: ClaimName, action: string, res
 }
 
 export function operationOf(claim: ClaimName, ending: Ending): string {
-  if (ending.action === "consume") return operation(claim, "consume", ending.members);
+  if (ending.action === "consume" || ending.action === "continue") return operation(claim, ending.action, ending.members);
   if (ending.action !== "record") return operation(claim, ending.action, members({ ...ending, action: undefined }));
   const suspend = { [ending.needsAll ? "all" : "any"]: ending.names };
   return operation(claim, "record", recordMembers(ending.steps, claim.board) + members({ suspend }));
@@ -90,7 +96,7 @@ const childrenOf = (ending: Ending) => (ending.action === "record" ? ending.step
 
 /** The job should give up its claim and come back later, without a failure. */
 export function isPostponedBy(ending: Ending, error: JobboardError): boolean {
-  if (ending.action !== "record") return false;
+  if (ending.action !== "record" && ending.action !== "continue") return false;
   return (
     error.code === "read_only" || (childrenOf(ending).length > 0 && hasCode(error, "quota_exceeded", "paused", "overloaded"))
   );
@@ -123,12 +129,13 @@ export function mayPass(ending: Consume, refusal: JobboardError): boolean {
 export function instead(ending: Ending, refusal: JobboardError, jitter = 0): Ending | undefined {
   const failure = `the cluster refused the outcome: ${refusal.message}`;
   if (ending.action === "consume") return trash(`the task has run, but ${failure}`);
-  if (ending.action !== "record")
+  if (ending.action === "trash" || ending.action === "abandon")
     return ending.action === "trash" || ending.delay_ms !== undefined ? abandon({ failure }) : undefined;
   // The quota may never have room for all at once.
-  if (refusal.code === "quota_exceeded" && childrenOf(ending).length > 1) return halved(ending);
+  if (ending.action === "record" && refusal.code === "quota_exceeded" && childrenOf(ending).length > 1 && !isRace(ending.steps))
+    return halved(ending);
   if (isPostponedBy(ending, refusal)) return abandon({ delay_ms: Math.round(POSTPONEMENT * (1 - jitter / 2)), unstarted: true });
-  const text = `the cluster refused what the job waits for: ${refusal.message}`;
+  const text = `the cluster refused what the job ${ending.action === "record" ? "waits for" : "continues with"}: ${refusal.message}`;
   return hasCode(refusal, "invalid_argument", "too_large") ? trash(text) : abandon({ failure: text });
 }
 

@@ -1,8 +1,9 @@
+import { setImmediate } from "node:timers";
 import { Suspended } from "../errors.js";
 import type { Link } from "../link.js";
 import type { Exchange } from "../net/exchange.js";
 import { Repeat } from "../net/operation.js";
-import type { NewJob } from "../new-job.js";
+import { NewJob } from "../new-job.js";
 import type { Rules } from "../rules.js";
 import type { Middleware, Run } from "../run.js";
 import { final, hasCode, invalid, isLoss, isTransient, JobboardError } from "../values/error.js";
@@ -11,16 +12,20 @@ import { messageOf, shown } from "../values/text.js";
 import { afterRealTime, backoff } from "../values/time.js";
 import { handled, ignore, pause } from "../values/waiting.js";
 import { CheckpointWriter } from "./checkpoint-writer.js";
-import type { ClaimedJob } from "./claimed-job.js";
+import { type ClaimedJob, encodedFor } from "./claimed-job.js";
 import { Context } from "./context.js";
 import { checkedDetails } from "./details.js";
 import { abandon, consume, type Ending, endingFor, operation, trash } from "./endings.js";
 import type { Host, Skipped } from "./host.js";
+import type { Journal } from "./journal.js";
+import { throughMiddleware } from "./middleware.js";
+import type { NewStep } from "./steps.js";
 import { Workflow } from "./workflow.js";
 
 const MAX_FOLLOW_UPS = 4096;
 /** Open steps get this long after the handler has failed or raced them. They may be waiting for the part that has failed. */
 const STEP_GRACE = 60_000;
+const NO_FOLLOW_UPS = "a run that continues can't have follow-ups, since only a result posts them; post the job in a step";
 
 /** What the runs of one worker share. */
 export interface Surroundings {
@@ -31,12 +36,18 @@ export interface Surroundings {
 }
 
 export interface Observer {
+  /** The failures that count towards the job's limit and backoff. */
+  readonly failures: number;
+  progressed(): void;
+  recordLate(steps: readonly NewStep[]): Promise<void>;
+  /** A step or child was refused for memory or a quota. */
+  lacksRoom(error: JobboardError): void;
   /** A request has found that the claim is gone. Answered by `abort`, like the next. */
   lose(reason: string): void;
   /** This is the run's ending, whatever its handler does. */
   timedOut(verdict: Ending, reason: JobboardError): void;
   /** The handler and its steps are over. */
-  finished(ending: Ending): void;
+  finished(ending: Ending, journal?: Journal): void;
 }
 
 /** One run of a job's handler, up to the choice of its ending. Most jobs use little of it, so its parts are made on demand. */
@@ -89,6 +100,7 @@ export class Execution implements Host {
   cancelTimers(): void {
     this.#cancelTimeout();
     this.#cancelGrace();
+    this.#steps?.cancelTimers();
   }
 
   get signal(): AbortSignal {
@@ -105,11 +117,18 @@ export class Execution implements Host {
     if (job.fields.board && this.link.boardOf(job) !== board) {
       throw invalid(`a follow-up must be on the board ${board}, but ${job.name} is on ${job.fields.board}`);
     }
+    if (this.#steps?.next !== undefined) throw invalid(NO_FOLLOW_UPS);
     this.#followUps ??= [];
-    this.#followUps.push({ job, text: job.encode(undefined, this.trace()) });
+    this.#followUps.push({ job, text: encodedFor(this.claimed, job, undefined, this.trace()) });
     if (this.#followUps.length === MAX_FOLLOW_UPS + 1)
       this.warn(`has over ${MAX_FOLLOW_UPS} follow-ups, which the cluster will refuse after the run; post a batch instead`);
     if (job.check) void this.busy(() => job.check as Promise<unknown>).catch((error) => this.#refuse(error));
+  }
+
+  /** Checks the details of `continueWith` as a post would. */
+  nextRound(details: unknown): NewJob {
+    if (this.#followUps) throw invalid(NO_FOLLOW_UPS);
+    return new NewJob({ name: this.claimed.name, fields: {}, text: "" }, details, undefined, this.#rules.schema);
   }
 
   get link(): Link {
@@ -146,6 +165,14 @@ export class Execution implements Host {
     } catch (error) {
       throw error instanceof JobboardError && error.details.reason === "forgotten" ? final(error) : error;
     }
+  }
+
+  recordLate(steps: readonly NewStep[]): Promise<void> {
+    return this.#observer.recordLate(steps);
+  }
+
+  progressed(): void {
+    this.#observer.progressed();
   }
 
   trace(): string | undefined {
@@ -199,6 +226,7 @@ export class Execution implements Host {
         return await call();
       } catch (error) {
         if (isLoss(error)) this.#observer.lose(messageOf(error));
+        if (hasCode(error, "read_only", "quota_exceeded")) this.#observer.lacksRoom(error as JobboardError);
         if (!isTransient(error) && !(waitsForRoom && hasCode(error, "read_only"))) throw error;
         if (this.abortion) throw this.abortion;
         await pause(backoff(5));
@@ -208,7 +236,7 @@ export class Execution implements Host {
 
   #timeOut(timeout: number): void {
     const reason = new JobboardError("timeout", `the task exceeded its timeout of ${timeout / 1000} s`);
-    this.#observer.timedOut(abandon({ failure: reason.message, delay_ms: this.#rules.delay(this.claimed.failures) }), reason);
+    this.#observer.timedOut(abandon({ failure: reason.message, delay_ms: this.#rules.delay(this.#observer.failures) }), reason);
   }
 
   /** An asynchronous schema has refused a follow-up. */
@@ -243,32 +271,18 @@ export class Execution implements Host {
     else this.#conclude(hasSucceeded, value);
   }
 
-  async #throughMiddleware(): Promise<unknown> {
-    let handling: Promise<unknown> | undefined;
-    const from = async (index: number): Promise<void> => {
-      const middleware = this.#around.middleware[index];
-      if (middleware) return void (await middleware(this.#run, () => handled(from(index + 1))));
-      if (handling) throw final(invalid("a middleware has called next twice"));
-      // A middleware that has returned must not start a handler for a job that is over.
-      if (this.isPastHandler) return;
-      handling = new Promise((resolve, reject) => {
+  #throughMiddleware(): Promise<unknown> {
+    const start = () =>
+      new Promise((resolve, reject) => {
         this.#toMiddleware = (hasSucceeded, value) => (hasSucceeded ? resolve(value) : reject(value));
         this.#invoke();
       });
-      await handling;
-    };
-    try {
-      this.#isInMiddleware = true;
-      await from(0);
-    } catch (error) {
-      // The run isn't over while its handler goes on, as after a race with a timer.
-      await handling?.catch(ignore);
-      throw error;
-    } finally {
+    const leave = () => {
       this.#isInMiddleware = false;
-    }
-    // A middleware that catches an error to log it must not turn it into a success.
-    return await handling;
+    };
+    this.#isInMiddleware = true;
+    // A middleware that has returned must not start a handler for a job that is over.
+    return throughMiddleware(this.#around.middleware, this.#run, () => (this.isPastHandler ? undefined : start()), leave);
   }
 
   #conclude(hasSucceeded: boolean, value: unknown): void {
@@ -281,14 +295,20 @@ export class Execution implements Host {
         this.#onCalm = undefined;
         this.#cancelGrace();
         // What follows the last step comes first.
-        setTimeout(() => this.#conclude(hasSucceeded, value));
+        setImmediate(() => this.#conclude(hasSucceeded, value));
       };
       return;
     }
     this.cancelTimers();
     if (this.#whyGivenUp) this.abort(this.#whyGivenUp);
-    if (this.abortion instanceof Suspended) void this.workflow.ending().then((ending) => this.#observer.finished(ending));
-    else this.#observer.finished(this.#endingOf(hasSucceeded, value));
+    const steps = this.#steps;
+    const finish = (ending: Ending) => this.#observer.finished(ending, steps?.journal);
+    if (!steps) finish(this.#endingOf(hasSucceeded, value));
+    else if (this.abortion instanceof Suspended || (hasSucceeded && steps.next !== undefined)) void steps.ending().then(finish);
+    else {
+      const ending = this.#endingOf(hasSucceeded, value);
+      void steps.prepare(ending, hasSucceeded ? undefined : value).then(() => finish(ending));
+    }
   }
 
   /** Stops waiting for the steps that the handler has raced. After a failure, the others are told to end. */
@@ -307,7 +327,7 @@ export class Execution implements Host {
   }
 
   #endingOf(hasSucceeded: boolean, value: unknown): Ending {
-    if (!hasSucceeded) return endingFor(value, this.#rules, this.claimed.failures);
+    if (!hasSucceeded) return endingFor(value, this.#rules, this.#observer.failures);
     if (this.#steps?.hasWaits) this.unawaited("a sleep, wait or call");
     try {
       const result = encode(value, "the result");

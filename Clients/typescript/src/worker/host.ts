@@ -1,5 +1,6 @@
 import type { Link } from "../link.js";
 import type { ClaimedJob } from "./claimed-job.js";
+import type { NewStep } from "./steps.js";
 
 /** The kinds of waits that a test lets end at once. */
 export interface Skipped {
@@ -22,6 +23,10 @@ export interface Host {
   /** Sends an operation on the claim. It outlasts an outage for as long as the claim does, and by default a lack of room. */
   write(action: string, members: string, waitsForRoom?: boolean): Promise<unknown>;
   read<Answer>(route: string, query: Record<string, unknown>): Promise<Answer>;
+  /** The claim is gone. If the job was cancelled, its compensation must still see these results. It never rejects. */
+  recordLate(steps: readonly NewStep[]): Promise<void>;
+  /** A new step of the handler's was recorded. */
+  progressed(): void;
   trace(): string | undefined;
   /** Logs a warning, after the job's name and id. */
   warn(message: string): void;

@@ -1,8 +1,10 @@
-import type { WireSignal } from "../net/wire.js";
+import type { WireSignal, WireStep } from "../net/wire.js";
 import { final, invalid, JobboardError } from "../values/error.js";
 import { stringifyJson } from "../values/json.js";
 import { byteLength, shown } from "../values/text.js";
-import { type Checkpointed, type RecordedStep, storedStep } from "./checkpoint.js";
+import { storedStep } from "./checkpoint.js";
+import { type ClaimedJob, hasFormatFive } from "./claimed-job.js";
+import type { NewStep, RecordedStep } from "./steps.js";
 
 /** A job's room for steps and signals, and what each takes besides its names and value. */
 const MAX_STEPS = 10_000;
@@ -20,35 +22,108 @@ function sizeOf({ name, value, signal, child }: Partial<RecordedStep> & { name: 
   return OVERHEAD + byteLength(name + (child?.board ?? signal ?? "") + text);
 }
 
+type Recorded = Pick<ClaimedJob, "checkpoint" | "steps" | "signals" | "steps_version">;
+
 /** A run's view of its job's steps: which are recorded, which names it has used, and how much room is left. */
 export class Journal {
-  readonly #job: Checkpointed;
+  readonly #job: Recorded;
   /** Those that the cluster has. A reopened one must be recorded again. */
   readonly steps = new Map<string, RecordedStep>();
-  readonly #inbox: WireSignal[];
+  readonly pending = new Set<string>();
+  /** For each signal that a wait has given out. */
+  readonly receipts = new Map<string, { readonly isReceived: boolean }>();
+  /** The signals that came with the claim, and that no wait has taken. */
+  readonly inbox: WireSignal[];
+  /** Whether the order of all settled steps is known. */
+  readonly isOrdered: boolean;
+  /** It knows of every step that was settled up to this order. Before format 5, the numbers are this run's own. */
+  lastOrder = 0;
+  /** Whether a step has begun that the job didn't have. */
+  hasNewWork = false;
+  /** The least offset that each step can have in the job's list. */
+  readonly #offsets = new Map<string, number>();
   readonly #used = new Set<string>();
-  readonly #repeats = new Map<string, number>();
   /** What the steps and signals take, with those that have only begun. The bytes are counted when the first one begins. */
   #count: number;
   #bytes: number | undefined;
 
-  constructor(job: Checkpointed & { readonly signals?: readonly WireSignal[] | null }) {
+  constructor(job: Recorded) {
     this.#job = job;
-    for (const step of job.steps ?? []) if (step.state !== "reopened") this.steps.set(step.name, step as RecordedStep);
-    this.#inbox = [...(job.signals ?? [])];
-    this.#count = this.steps.size + this.#inbox.length;
+    this.isOrdered = hasFormatFive(job);
+    for (const step of job.steps ?? []) {
+      this.#offsets.set(step.name, this.#offsets.size);
+      if (step.state === "reopened") continue;
+      this.steps.set(step.name, step);
+      if (step.order) this.lastOrder = Math.max(this.lastOrder, step.order);
+      else if (step.state === "pending") this.pending.add(step.name);
+      else if (step.state !== "withdrawn") this.isOrdered = false;
+    }
+    this.inbox = [...(job.signals ?? [])];
+    this.#count = this.steps.size + this.inbox.length;
   }
 
-  /** A wait that `take` has found settled. */
+  /** A step that is known to be recorded. */
   recorded(name: string): RecordedStep {
     return this.steps.get(name) as RecordedStep;
   }
 
-  /** The step's name for a sleep or wait, which may repeat its own. */
-  numbered(name: string): string {
-    const count = (this.#repeats.get(name) ?? 0) + 1;
-    this.#repeats.set(name, count);
-    return count === 1 ? name : `${name}#${count}`;
+  /** The step as it came with the claim, even if it is reopened. */
+  claimed(name: string): WireStep | undefined {
+    return this.#job.steps?.[this.#offsets.get(name) ?? Infinity];
+  }
+
+  offset(name: string): number {
+    return this.#offsets.get(name) ?? 0;
+  }
+
+  isSettled(name: string): boolean {
+    return this.steps.has(name) && !this.pending.has(name);
+  }
+
+  isUsed(name: string): boolean {
+    return this.#used.has(name);
+  }
+
+  /** The waits that have taken a signal which the handler hasn't got, and then those that may still take one. */
+  get unread(): RecordedStep[] {
+    const waits = [...this.steps.values()].filter(({ name, kind }) => kind === "signal" && !this.receipts.get(name)?.isReceived);
+    return ["done", "pending"].flatMap((state) => waits.filter((step) => step.state === state));
+  }
+
+  /** This run has recorded them. */
+  add(steps: readonly NewStep[]): void {
+    for (const { name, known } of steps) {
+      this.steps.set(name, known);
+      if (!this.#offsets.has(name)) this.#offsets.set(name, this.#offsets.size);
+      if (known.state === "pending") this.pending.add(name);
+    }
+  }
+
+  /** Gives an order to the settled steps of a record, unless the cluster's is known. */
+  number(steps: readonly NewStep[]): void {
+    for (const { name } of steps) {
+      const step = this.recorded(name);
+      if (step.state !== "pending" && step.state !== "withdrawn") step.order ??= ++this.lastOrder;
+    }
+  }
+
+  /** Takes a settled step that was read from the cluster. */
+  settle(step: WireStep): void {
+    const own = this.steps.get(step.name);
+    this.lastOrder = step.order ?? this.lastOrder + 1;
+    if (!this.pending.delete(step.name)) {
+      if (own) own.order ??= this.lastOrder;
+      return;
+    }
+    this.steps.set(step.name, { ...step, order: this.lastOrder });
+    // A child's result is referenced where it doesn't fit.
+    if (step.kind === "signal" && this.#bytes !== undefined) this.#bytes += sizeOf(step) - sizeOf({ ...step, value: null });
+    for (const name of own?.race ? this.pending : []) {
+      const rival = this.recorded(name);
+      if (rival.race !== own?.race) continue;
+      this.pending.delete(name);
+      this.steps.set(name, { ...rival, state: "withdrawn" });
+    }
   }
 
   /** Uses up a name. Returns its step, if that is recorded. */
@@ -67,13 +142,17 @@ export class Journal {
   /** Keeps room for a step without its value, so that it can at least be marked as unstored. `subject`: its signal or board. */
   reserve(name: string, subject = ""): void {
     const size = sizeOf({ name, signal: subject });
-    const bytes = this.#bytes ?? [...this.steps.values(), ...this.#inbox].reduce((sum: number, each) => sum + sizeOf(each), 0);
+    const bytes = this.#bytes ?? [...this.steps.values(), ...this.inbox].reduce((sum: number, each) => sum + sizeOf(each), 0);
     if (this.#count >= MAX_STEPS || bytes + size > MAX_BYTES) {
       const limit = `a job has room for ${MAX_STEPS} steps and signals, and ${MAX_BYTES >> 20} MiB`;
       throw final(
-        new JobboardError("too_large", `the step ${shown(name)} was not started: ${limit}; go on in a child or a follow-up`),
+        new JobboardError(
+          "too_large",
+          `the step ${shown(name)} was not started: ${limit}; go on in a child, or with continueWith`,
+        ),
       );
     }
+    this.hasNewWork = true;
     this.#count++;
     this.#bytes = bytes + size;
   }
@@ -89,12 +168,12 @@ export class Journal {
     this.#free(name);
   }
 
-  /** The oldest signal of this name that came with the claim. Only this run can take it, so a wait's value is known. */
-  takeSignal(name: string): WireSignal | undefined {
-    const index = this.#inbox.findIndex((signal) => signal.name === name);
-    if (index < 0) return undefined;
-    this.#free(name);
-    return this.#inbox.splice(index, 1)[0];
+  /** The oldest signal in the inbox that has one of these names. */
+  takeSignal(names: readonly string[]): WireSignal | undefined {
+    const index = this.inbox.findIndex((signal) => names.includes(signal.name));
+    const [signal] = index < 0 ? [] : this.inbox.splice(index, 1);
+    if (signal) this.#free(signal.name);
+    return signal;
   }
 
   #free(name: string): void {

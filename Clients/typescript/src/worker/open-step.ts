@@ -1,5 +1,8 @@
 import { ignore } from "../values/waiting.js";
 
+/** `caller` was made in a call of `then`. `Promise.all` subscribes just as a race does; only the frame tells them apart. */
+export const isRace = (caller: Error): boolean => /\bat (\w+\.)?(race|any)\b/.test(String(caller.stack).split("\n")[2] ?? "");
+
 /**
  * A step whose function is running. A run doesn't end before it, since the next run would do it a second time. But a handler
  * that has raced it against a timer may have given it up, and it may never end.
@@ -14,9 +17,7 @@ export class OpenStep {
 
   constructor(readonly name: string) {}
 
-  /** `Promise.all` subscribes just as a race does, but needs the step. Only the caller's frame tells them apart. */
   get isRaced(): boolean {
-    const isRace = ({ stack }: Error) => /\bat (\w+\.)?(race|any)\b/.test(String(stack).split("\n")[2] ?? "");
     return this.#subscribers.some(isRace) || this.outer?.isRaced === true;
   }
 

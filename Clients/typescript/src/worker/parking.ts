@@ -50,15 +50,15 @@ export class Parking {
 
   /** Other work keeps the claim. So it records the new waits, that their clocks and children run, and looks for their end. */
   attend(): void {
-    if (this.#isAsking) return;
+    if (this.#isAsking || this.#host.abortion) return;
     if (this.#hasNew) {
       this.#hasNew = false;
       this.#pause = FIRST_PAUSE;
       this.#host.heldUp();
-      if (this.#missing.length > 0) return this.#ask();
       this.stop();
+      if (this.#missing.length > 0) this.#ask();
     }
-    if (this.#recorder.canRead) this.#cancelTimer ??= afterRealTime(this.#nextPause(), () => this.#ask());
+    if (!this.#isAsking && this.#recorder.canRead) this.#cancelTimer ??= afterRealTime(this.#nextPause(), () => this.#ask());
   }
 
   stop(): void {

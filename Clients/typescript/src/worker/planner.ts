@@ -144,7 +144,11 @@ export class Planner {
     }
     if (known.length > 0 && !stepAt(0)?.race) throw invalid(`the step ${shown(name)} was not recorded as a race; rename it`);
     const chosen = known.length > 0 ? known : all;
-    return this.#plan("race", Array.from(chosen.keys(), (index) => `${name}[${index}]`), chosen);
+    return this.#plan(
+      "race",
+      Array.from(chosen.keys(), (index) => `${name}[${index}]`),
+      chosen,
+    );
   }
 
   #numbered(given: string, wanted: Member[], isRace: boolean): string {

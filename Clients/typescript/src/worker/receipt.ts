@@ -1,7 +1,7 @@
 import { isRace } from "./open-step.js";
 
 /** Unlike a user's callback, the function that resolves a promise takes a thenable for its value. */
-const isResolver = (callback: () => void) => callback.name === "" && String(callback).includes("[native code]");
+const isResolver = (callback: { name: string }) => callback.name === "" && String(callback).includes("[native code]");
 
 /** Whether the handler has got the value of a wait for a signal. A promise that has only lost a race gives it to no code. */
 export class Receipt {
@@ -18,7 +18,7 @@ export class Receipt {
   watch<T>(promise: Promise<T>): Promise<T> {
     const then: Promise<T>["then"] = (onValue, onError) => {
       let callback = onValue;
-      if (typeof onValue === "function" && onError && isResolver(onValue as () => void) && isRace(new Error())) {
+      if (typeof onValue === "function" && onError && isResolver(onValue) && isRace(new Error())) {
         this.#isRaced = true;
         // The race has read the constructor, and `then` will.
         this.#uses -= 2;

@@ -1,9 +1,46 @@
 // The errors of steps that every run would get.
 
-import { final, JobboardError } from "../values/error.js";
+import { final, isError, JobboardError, jobFailed } from "../values/error.js";
 import { messageOf, shown } from "../values/text.js";
-import type { RecordedStep } from "./checkpoint.js";
 import type { ClaimedJob } from "./claimed-job.js";
+import type { RecordedStep } from "./steps.js";
+
+/** The steps whose recorded failure each error stands for. */
+const origins = new WeakMap<Error, string[]>();
+
+function recorded(error: JobboardError, steps: string[]): JobboardError {
+  origins.set(error, steps);
+  return final(error);
+}
+
+/** The failed steps behind an error, its causes and the members of its groups. */
+export function stepsBehind(thrown: unknown): string[] {
+  const [errors, steps] = [new Set([thrown]), new Set<string>()];
+  try {
+    for (const error of errors) {
+      if (!isError(error) || errors.size > 10_000) continue;
+      for (const step of origins.get(error) ?? []) steps.add(step);
+      const { cause, errors: members } = error as { cause?: unknown; errors?: unknown };
+      for (const inner of [cause, ...(Array.isArray(members) ? members : [])]) errors.add(inner);
+    }
+  } catch {
+    // A getter of the user's error has thrown.
+  }
+  return [...steps];
+}
+
+export function timedOut({ name, signal }: RecordedStep): JobboardError {
+  const message = `the signal ${shown(signal)} has not come in time`;
+  return recorded(new JobboardError("timeout", message, { details: { step: name } }), [name]);
+}
+
+/** It describes the first of them. */
+export function childFailed(failed: readonly RecordedStep[]): JobboardError {
+  const { name: step, child, value } = failed[0] as RecordedStep;
+  const uuid = child?.uuid;
+  const names = failed.map(({ name }) => name);
+  return recorded(jobFailed(`the child ${uuid} of the step ${shown(step)}`, value, { step, uuid }), names);
+}
 
 /** A plain restore or retry doesn't repeat a step that has run. */
 function remedy(step: string, { uuid, board }: ClaimedJob): string {
@@ -16,7 +53,9 @@ export function stepFailed(step: string, kept: unknown, options: { cause?: unkno
   const fields: { type?: unknown; message?: unknown } = typeof kept === "object" && kept !== null ? kept : { message: kept };
   const { type = "an error", message = "" } = fields;
   const text = `the step ${shown(step)} has thrown ${messageOf(type)}: ${messageOf(message)}`;
-  return final(new JobboardError("step_failed", text, { ...options, details: { step, type, message } }));
+  // A later run has only what was kept.
+  const cause = "cause" in options ? options.cause : Object.assign(new Error(messageOf(message)), { name: messageOf(type) });
+  return recorded(new JobboardError("step_failed", text, { cause, details: { step, type, message } }), [step]);
 }
 
 export function unstored(step: string, refusal: JobboardError, job: ClaimedJob): JobboardError {

@@ -1,11 +1,17 @@
 // Steps on their way to the cluster.
 
+import type { WireStep } from "../net/wire.js";
 import { byteLength } from "../values/text.js";
 
 /** The steps of one request, and the names that a job can wait for. */
 export const MAX_AT_ONCE = 1000;
 /** A request takes no further step beyond this, which is what proxies accept. */
-const MAX_BYTES = 1 << 20;
+export const MAX_BYTES = 1 << 20;
+
+export type RecordedStep = Omit<WireStep, "started_on" | "ended_on"> & {
+  /** When a wait that this run has recorded ends, by this machine's clock. */
+  due?: number;
+};
 
 export interface NewStep {
   readonly name: string;
@@ -13,15 +19,33 @@ export interface NewStep {
   readonly text: string;
   /** Set for a child. */
   readonly board?: string;
+  /** What this run knows of it once it is recorded. */
+  readonly known: RecordedStep;
 }
+
+const RESULTS: Record<string, RecordedStep["state"]> = { value: "done", error: "failed", unstored: "unstored" };
 
 /** `members`: its other members as JSON, each after a comma. */
 export function newStep(name: string, kind: string, members = ""): NewStep {
-  return { name, text: `{"name":${JSON.stringify(name)},"kind":"${kind}"${members}}` };
+  const state = RESULTS[kind] ?? "pending";
+  const known = { name, kind: (state === "pending" ? kind : "value") as RecordedStep["kind"], state, value: null };
+  return { name, text: `{"name":${JSON.stringify(name)},"kind":"${kind}"${members}}`, known };
 }
 
-/** Splits steps into requests, of which there is at least one. The children come first, board by board. */
+/** Splits steps into requests. Each race has its own, in its place, since the oldest wait takes a signal. */
 export function batches(steps: readonly NewStep[]): NewStep[][] {
+  const runs: NewStep[][] = [];
+  for (const [index, step] of steps.entries()) {
+    if (index === 0 || step.known.race !== steps[index - 1]?.known.race) runs.push([]);
+    runs.at(-1)?.push(step);
+  }
+  return runs.flatMap((run) => (isRace(run) ? [run] : byBoardAndSize(run)));
+}
+
+export const isRace = (steps: readonly NewStep[]): boolean => steps[0]?.known.race !== undefined;
+
+/** The children come first, board by board. */
+function byBoardAndSize(steps: readonly NewStep[]): NewStep[][] {
   const boards = [...new Set(steps.flatMap((step) => step.board ?? [])), undefined];
   let batch: NewStep[] = [];
   let size = 0;
@@ -42,7 +66,7 @@ export function batches(steps: readonly NewStep[]): NewStep[][] {
 
 /** The members of a record for a job on `board`. */
 export function recordMembers(steps: readonly NewStep[], board: string): string {
-  const childBoard = steps[0]?.board ?? board;
+  const childBoard = steps.find((step) => step.board)?.board ?? board;
   const list = steps.length ? `,"steps":[${steps.map((step) => step.text).join(",")}]` : "";
-  return childBoard === board ? list : `${list},"child_board":"${childBoard}"`;
+  return `${list}${isRace(steps) ? ',"first":true' : ""}${childBoard === board ? "" : `,"child_board":"${childBoard}"`}`;
 }

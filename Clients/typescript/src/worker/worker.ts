@@ -23,12 +23,14 @@ import type { Skipped } from "./host.js";
 import type { Session } from "./session.js";
 import { type ServedApp, settingsOf, type WorkerSettings } from "./settings.js";
 import { WaitingClaims } from "./waiting-claims.js";
+import { WindUps } from "./wind-ups.js";
 
 /** The shell of a `WorkerCore`: it performs the core's actions, and tells it what happens. */
 export class Worker implements WorkerCallbacks {
   readonly link: Link;
   readonly middleware: readonly Middleware[];
   readonly skipped: Skipped;
+  readonly windUps: WindUps;
   /** Its own, so that large jobs don't hold up the app's posts. It is replaced once the worker's name is known. */
   exchange: Exchange;
   readonly #app: ServedApp;
@@ -53,6 +55,7 @@ export class Worker implements WorkerCallbacks {
     this.link = app.link;
     this.middleware = app.middleware;
     this.skipped = skipped;
+    this.windUps = new WindUps(app.link.cluster);
     this.exchange = app.link.exchange;
     this.#waitingClaims = new WaitingClaims(app.link.cluster, this.#stopping.signal);
   }
@@ -67,7 +70,7 @@ export class Worker implements WorkerCallbacks {
     });
     stopListening();
     await this.#connecting;
-    const closing = [this.#session?.close()];
+    const closing = [this.#session?.close().then(() => this.windUps.close())];
     if (this.exchange !== this.link.exchange) {
       this.exchange.abort(new JobboardError("worker_stopped", "the worker has stopped"));
       closing.push(this.exchange.close());
@@ -143,6 +146,7 @@ export class Worker implements WorkerCallbacks {
     };
     if (this.#who === undefined) {
       this.#who = this.#settings.who ?? (await defaultName(cluster, signal));
+      this.windUps.who = this.#who;
       this.exchange = new Exchange(cluster, { who: this.#who });
     }
     await abortable(heartbeats.ready, signal);

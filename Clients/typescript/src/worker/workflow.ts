@@ -1,54 +1,64 @@
 // The steps and waits of one run.
 //
-// A wait that isn't over never settles. If it threw instead, every `catch` would take that for a failure, and a branch that
-// is not being awaited yet would end the process with an unhandled rejection.
+// A wait that the job is suspended for never settles. If it threw instead, every `catch` would take that for a failure, and a
+// branch that is not being awaited yet would end the process with an unhandled rejection.
 
 import { AsyncLocalStorage } from "node:async_hooks";
-import { randomUUID } from "node:crypto";
 import { setImmediate } from "node:timers";
-import { types } from "node:util";
-import type { Answers } from "../net/wire.js";
 import type { NewJob } from "../new-job.js";
 import type { StepOptions, WaitOptions } from "../run.js";
-import { type Duration, timestamp, toMilliseconds } from "../values/durations.js";
-import { final, hasCode, invalid, isError, JobboardError, jobFailed, withFinalErrors } from "../values/error.js";
+import type { Duration } from "../values/durations.js";
+import { final, hasCode, invalid, isError, JobboardError, withFinalErrors } from "../values/error.js";
 import { encode, members, parseJson } from "../values/json.js";
 import { checkedName, checkKeys, failureText, messageOf, shown } from "../values/text.js";
 import { handled, ignore } from "../values/waiting.js";
-import type { Suspend } from "./endings.js";
+import type { Wait } from "../wait.js";
+import { demandFormatFive, hasFormatFive } from "./claimed-job.js";
+import type { Ending } from "./endings.js";
 import type { Host } from "./host.js";
 import { Journal } from "./journal.js";
 import { OpenStep } from "./open-step.js";
-import { resultOf, stepFailed, unstored } from "./step-errors.js";
-import { batches, MAX_AT_ONCE, type NewStep, newStep, recordMembers } from "./steps.js";
-
-/** Waits are recorded after this long if other steps keep the claim, so that their clocks and children run. */
-const EARLY = 50;
+import { Parking } from "./parking.js";
+import { type Children, type Plan, Planner } from "./planner.js";
+import { Receipt } from "./receipt.js";
+import { Recorder } from "./recorder.js";
+import { childFailed, resultOf, stepFailed, stepsBehind, timedOut, unstored } from "./step-errors.js";
+import { MAX_AT_ONCE, newStep, type RecordedStep } from "./steps.js";
+import { Turns } from "./turns.js";
+import { hasPassed, skippedVersion, VERSION_STEP } from "./versions.js";
 
 /** The step whose function is running. It slows down promises, but only in a process that uses steps. */
 const runningStep = new AsyncLocalStorage<OpenStep>();
 
-/** One call of `sleep`, `waitFor`, `call` or `callAll` that isn't over. */
-interface Wait {
-  readonly pending: string[];
-  /** Its steps that the cluster lacks. */
-  missing: NewStep[];
-  readonly isOfChildren: boolean;
-}
+const never = (): Promise<never> => new Promise(ignore);
 
 export class Workflow {
-  readonly #host: Host;
-  readonly #journal: Journal;
-  readonly #parked: Wait[] = [];
+  readonly journal: Journal;
   readonly open = new Set<OpenStep>();
-  #isRecordingEarly = false;
+  /** The details with which the job is to start again, as JSON. */
+  next: string | undefined;
+  readonly #host: Host;
+  readonly #turns = new Turns(() => this.consider());
+  readonly #recorder: Recorder;
+  readonly #planner: Planner;
+  readonly #parking: Parking;
+  readonly #versions = new Map<string, Promise<boolean>>();
   /** Changes whenever a branch shows that it is going on. */
   #activity = 0;
-  #signalTaken: Promise<unknown> = Promise.resolve();
+  #isConsidering = false;
+  #hasCheckedVersions = false;
+  /** The calls whose callers can't have had their outcome yet. */
+  #freshCalls = 0;
 
   constructor(host: Host) {
     this.#host = host;
-    this.#journal = new Journal(host.claimed);
+    this.journal = new Journal(host.claimed);
+    this.#recorder = new Recorder(host, this.journal, () => {
+      this.#parking.review();
+      this.consider();
+    });
+    this.#planner = new Planner(host, this.journal, () => this.#freshCalls > 1 || this.hasWaits || this.open.size > 0);
+    this.#parking = new Parking(host, this.journal, this.#recorder);
   }
 
   /** The name of the step whose function has made the current call. */
@@ -58,7 +68,7 @@ export class Workflow {
   }
 
   get hasWaits(): boolean {
-    return this.#parked.length > 0;
+    return !this.#parking.isEmpty;
   }
 
   step(name: string, work: () => unknown, options: StepOptions): Promise<unknown> {
@@ -74,145 +84,175 @@ export class Workflow {
       checkKeys(options, ["keepIf"]);
       if (typeof work !== "function")
         throw invalid('a step takes a name and a function, as in step("charge", () => charge(order))');
-      return this.#journal.take(checkedName(name, "a step's name"), "value");
+      return this.journal.take(checkedName(name, "a step's name"), "value");
     });
+    if (recorded?.order) await this.#turns.take(recorded.order);
     if (recorded) return resultOf(recorded, this.#host.claimed);
-    this.#journal.reserve(name);
-    return await this.#host.busy(async () => {
-      this.open.add(step);
-      let result: unknown;
-      try {
-        result = await step.outcome(runningStep.run(step, work));
-      } catch (error) {
-        if (!step.isGivenUp) this.#host.unawaited(`the step ${shown(name)}, which has failed: ${messageOf(error)}`);
-        // An error that comes from the end of the run says nothing about the step.
-        if (this.#host.abortion || step.isGivenUp || !options.keepIf?.(error)) {
-          this.#journal.release(name);
-          throw error;
-        }
-        const kept = { type: isError(error) ? error.constructor.name : "Error", message: failureText(messageOf(error)) };
-        throw stepFailed(name, await this.#store(name, "error", kept), { cause: error });
-      } finally {
-        this.open.delete(step);
+    this.journal.reserve(name);
+    this.consider();
+    try {
+      return await this.#host.busy(() => this.#perform(step, work, options));
+    } finally {
+      // An error that isn't recorded comes after all that is.
+      await this.#turns.take(this.journal.steps.get(name)?.order ?? Infinity);
+    }
+  }
+
+  async #perform(step: OpenStep, work: () => unknown, options: StepOptions): Promise<unknown> {
+    const { name } = step;
+    this.open.add(step);
+    let result: unknown;
+    try {
+      result = await step.outcome(runningStep.run(step, work));
+    } catch (error) {
+      if (!step.isGivenUp) this.#host.unawaited(`the step ${shown(name)}, which has failed: ${messageOf(error)}`);
+      // An error that comes from the end of the run says nothing about the step.
+      if (this.#host.abortion || step.isGivenUp || !options.keepIf?.(error)) {
+        this.journal.release(name);
+        throw error;
       }
-      return await this.#store(name, "value", result);
-    });
-  }
-
-  async sleep(given: string, time: Duration | Date): Promise<void> {
-    if (this.#host.isPastHandler) return this.#host.tooLate();
-    const wait = this.#beginWait(() => {
-      const name = this.#numbered(given);
-      return this.#waitOf("sleep", [name], () => {
-        const end = types.isDate(time) ? { until: timestamp(time, "the time") } : { delay_ms: toMilliseconds(time) };
-        this.#journal.reserve(name);
-        return newStep(name, "sleep", members(this.#host.skipped.sleeps ? { delay_ms: 0 } : end));
-      });
-    });
-    if (wait.pending.length > 0) await this.#park(wait);
-  }
-
-  async waitFor(given: string, options: WaitOptions): Promise<unknown> {
-    if (this.#host.isPastHandler) return this.#host.tooLate();
-    let name = given;
-    let signal = given;
-    const wait = this.#beginWait(() => {
-      checkKeys(options, ["timeout", "until", "signalName"]);
-      const { timeout, until, signalName = given } = options;
-      if (timeout !== undefined && until !== undefined) throw invalid("pass either timeout or until");
-      name = this.#numbered(given);
-      signal = checkedName(signalName, "a signal's name");
-      return this.#waitOf("signal", [name], () => {
-        let end = {};
-        if (timeout !== undefined) end = { timeout_ms: toMilliseconds(timeout, "timeout") };
-        if (until !== undefined) end = { until: timestamp(until, "until") };
-        if (this.#host.skipped.timeouts && (timeout ?? until) !== undefined) end = { timeout_ms: 0 };
-        this.#journal.reserve(name, signal);
-        return newStep(name, "signal", members({ signal, ...end }));
-      });
-    });
-    const arrived = wait.missing.length > 0 && this.#journal.takeSignal(signal);
-    if (arrived) {
-      // One after the other, so that the cluster pairs waits and signals as this run does.
-      this.#signalTaken = handled(this.#signalTaken.then(() => this.#record(wait.missing)));
-      await this.#host.busy(() => this.#signalTaken);
-      return arrived.value;
+      const kept = { type: isError(error) ? error.constructor.name : "Error", message: failureText(messageOf(error)) };
+      throw stepFailed(name, await this.#store(name, "error", kept), { cause: error });
+    } finally {
+      this.open.delete(step);
     }
-    if (wait.pending.length > 0) await this.#park(wait);
-    const step = this.#journal.recorded(name);
-    if (step.state === "done") return step.value;
-    throw final(new JobboardError("timeout", `the signal ${shown(signal)} has not come in time`, { details: { step: name } }));
+    return await this.#store(name, "value", result);
   }
 
-  /** `plan` gives each child's step name and job, and whether they are detached. */
-  async call(plan: () => { names: string[]; jobs: NewJob[]; detach: boolean | undefined }): Promise<unknown[]> {
+  async sleep(name: string, time: Duration | Date): Promise<void> {
     if (this.#host.isPastHandler) return this.#host.tooLate();
-    const { link } = this.#host;
-    const { names, jobs, detach } = this.#beginWait(plan);
-    const checks: Promise<unknown>[] = [];
-    const trace = this.#host.trace();
-    const wait = this.#begin(() =>
-      this.#waitOf("child", names, (name, index) => {
-        const job = jobs[index] as NewJob;
-        const board = link.boardOf(job);
-        if (job.check) checks.push(job.check);
-        this.#journal.reserve(name, board);
-        return {
-          ...newStep(name, "child", `,"job":${job.encode(randomUUID(), trace)}${detach ? ',"detach":true' : ""}`),
-          board,
-        };
-      }),
-    );
-    if (checks.length > 0) await this.#host.busy(() => Promise.all(checks)).catch((error) => Promise.reject(final(error)));
-    if (wait.pending.length > 0) await this.#park(wait);
-    const steps = () => names.map((name) => this.#journal.recorded(name));
-    const failed = steps().find((step) => step.state === "failed");
-    if (failed) {
-      const { name: step, child } = failed;
-      const uuid = child?.uuid;
-      throw final(jobFailed(`the child ${uuid} of the step ${shown(step)}`, failed.value, { step, uuid }));
-    }
-    if (steps().some((step) => step.referenced)) await this.#host.busy(() => this.#resolve(names));
-    return steps().map((step) => step.value);
+    const over = this.#over(this.#beginWait(() => this.#planner.sleep(name, time)));
+    if (over) await over;
   }
 
-  /** Suspends the job once all branches wait. The host calls it whenever it is no longer busy. */
+  waitFor(name: string, options: WaitOptions): Promise<unknown> {
+    const receipt = new Receipt();
+    return receipt.watch(handled(this.#waitFor(name, options, receipt)));
+  }
+
+  async #waitFor(name: string, options: WaitOptions, receipt: Receipt): Promise<unknown> {
+    if (this.#host.isPastHandler) return this.#host.tooLate();
+    const plan = this.#beginWait(() => this.#planner.waitFor(name, options));
+    const over = this.#over(plan);
+    if (over) await over;
+    const step = this.journal.recorded(plan.names[0] as string);
+    if (step.state !== "done") throw timedOut(step);
+    return this.#delivered(step, receipt);
+  }
+
+  async call(prepare: () => Children): Promise<unknown[]> {
+    if (this.#host.isPastHandler) return this.#host.tooLate();
+    const plan = this.#beginWait(() => this.#planner.call(prepare()));
+    const over = this.#over(plan);
+    if (over) await over;
+    const steps = plan.names.map((name) => this.journal.recorded(name));
+    const failed = steps.filter((step) => step.state === "failed");
+    if (failed.length > 0) throw childFailed(failed);
+    return steps.map((step) => step.value);
+  }
+
+  async first(name: string, waits: readonly Wait[]): Promise<{ index: number; value: unknown }> {
+    if (this.#host.isPastHandler) return this.#host.tooLate();
+    demandFormatFive(this.#host.claimed, "first");
+    const plan = this.#beginWait(() => this.#planner.first(name, waits));
+    await this.#over(plan);
+    const index = plan.names.findIndex((each) => this.journal.recorded(each).state !== "withdrawn");
+    if (!waits[index]) throw final(invalid(`the race ${shown(name)} was won by a wait that it no longer has`));
+    const step = this.journal.recorded(plan.names[index] as string);
+    if (step.state === "failed") throw childFailed([step]);
+    if (step.state !== "done") throw timedOut(step);
+    if (step.kind === "signal") return { index, value: await this.#delivered(step, new Receipt()) };
+    return { index, value: step.kind === "sleep" ? undefined : step.value };
+  }
+
+  async continueWith(prepare: () => NewJob): Promise<never> {
+    if (this.#host.isPastHandler) return this.#host.tooLate();
+    demandFormatFive(this.#host.claimed, "continueWith");
+    const { details, check } = this.#beginWait(prepare);
+    if (check) await this.#checked([check]);
+    this.next ??= details;
+    this.consider();
+    return never();
+  }
+
+  version(name: string): Promise<boolean> {
+    const known = this.#versions.get(name) ?? handled(this.#version(name));
+    this.#versions.set(name, known);
+    known.catch(() => this.#versions.delete(name));
+    return known;
+  }
+
+  async #version(given: string): Promise<boolean> {
+    if (this.#host.isPastHandler && this.enclosingStep === undefined) return this.#host.tooLate();
+    const name = this.#begin(() => checkedName(VERSION_STEP + checkedName(given, "a version's name"), "a step's name"));
+    const recorded = this.#begin(() => this.journal.take(name, "value"));
+    const decide = async () => {
+      const isNew = !(await hasPassed(this.#host.claimed, this.journal, this.#turns));
+      this.journal.reserve(name);
+      const stored = this.#store(name, "value", isNew);
+      if (!isNew) this.#turns.hold(stored);
+      return await stored;
+    };
+    const isNew = (recorded ? resultOf(recorded, this.#host.claimed) : await this.#host.busy(decide)) === true;
+    // The old code's steps were settled before this one, so false must not hold them up.
+    const order = isNew && this.journal.steps.get(name)?.order;
+    if (order) await this.#turns.take(order);
+    return isNew;
+  }
+
+  /** Acts once all branches are idle. The host calls it whenever it is no longer busy. */
   consider(): void {
     const seen = ++this.#activity;
-    if (!this.hasWaits) return;
+    if (this.#isConsidering) return;
+    this.#isConsidering = true;
     setImmediate(() => {
-      if (seen !== this.#activity || this.#host.isPastHandler) return;
-      if (!this.#host.isBusy) this.#host.suspend();
-      else if (!this.#isRecordingEarly) {
-        this.#isRecordingEarly = true;
-        setTimeout(() => this.#recordEarly(), EARLY);
-        this.#host.heldUp();
-      }
+      this.#isConsidering = false;
+      if (!this.#turns.isEmpty) this.#turns.release();
+      else if (seen !== this.#activity) this.consider();
+      else if (!this.#host.isPastHandler) this.#onIdle();
     });
   }
 
-  /** The ending that suspends the job. It first records whatever doesn't fit into that. */
-  async ending(): Promise<Suspend> {
-    const all = batches(this.#parked.flatMap((wait) => wait.missing));
-    const steps = all.pop() as NewStep[];
-    for (const batch of all) {
-      try {
-        await this.#record(batch);
-      } catch {
-        // The ending meets the same refusal, and the worker knows what to do about that.
-        return { action: "record", steps: batch, names: batch.slice(-1).map((step) => step.name), needsAll: true };
-      }
+  #onIdle(): void {
+    if (this.journal.hasNewWork && !this.#hasCheckedVersions) {
+      this.#hasCheckedVersions = true;
+      const name = skippedVersion(this.#host.claimed, this.journal);
+      if (name) this.#host.warn(`has passed the version ${shown(name)}, which this worker's code doesn't ask for; is it older?`);
     }
-    const [only, second] = this.#parked;
-    if (only && !second) return { action: "record", steps, names: only.pending.slice(-MAX_AT_ONCE), needsAll: true };
-    // Each can go on alone, but not before its last step is settled. If they are too many, some children are left out.
-    const waits = [...this.#parked].sort((a, b) => Number(a.isOfChildren) - Number(b.isOfChildren)).slice(0, MAX_AT_ONCE);
-    return { action: "record", steps, names: waits.flatMap((wait) => wait.pending.slice(-1)), needsAll: false };
+    if (!this.hasWaits && this.next === undefined) return;
+    if (!this.#host.isBusy) this.#host.suspend();
+    else if (this.next === undefined) this.#parking.attend();
+  }
+
+  cancelTimers(): void {
+    this.#parking.stop();
+  }
+
+  /** The ending of a run that was left at its waits, or at `continueWith`. */
+  async ending(): Promise<Ending> {
+    if (this.next === undefined) return await this.#parking.ending();
+    const unread = this.journal.unread.map(({ name }) => name).slice(0, MAX_AT_ONCE);
+    return { action: "continue", members: `,"details":${this.next}${members(unread.length > 0 ? { unread } : {})}` };
+  }
+
+  /** What must precede the ending of a handler that has returned, or has thrown `error`. It never rejects. */
+  async prepare(ending: Ending, error: unknown): Promise<void> {
+    if (ending.action === "consume") {
+      // A wait that the handler has left behind may have taken a signal since.
+      if (this.journal.unread.some(({ state }) => state === "pending")) await this.#recorder.refresh();
+    } else if (hasFormatFive(this.#host.claimed) && (ending.action !== "abandon" || ending.failure)) {
+      const unhandled = stepsBehind(error).slice(0, MAX_AT_ONCE);
+      if (unhandled.length > 0) await this.#host.write("record", members({ unhandled }), false).catch(ignore);
+    }
   }
 
   /** What `prepare` throws is a mistake that every run would make. */
   #begin<T>(prepare: () => T): T {
     if (this.#host.abortion) throw this.#host.abortion;
+    if (!this.journal.isOrdered) {
+      this.#freshCalls++;
+      void Promise.resolve().then(() => this.#freshCalls--);
+    }
     return withFinalErrors(prepare);
   }
 
@@ -222,78 +262,53 @@ export class Workflow {
     throw final(invalid(`a job can't wait inside the step ${shown(step)}, whose work would be repeated; wait after it`));
   }
 
-  #numbered(name: string): string {
-    return this.#journal.numbered(checkedName(name, "a step's name"));
+  #checked(checks: Promise<unknown>[]): Promise<unknown> {
+    return this.#host.busy(() => Promise.all(checks)).catch((error) => Promise.reject(final(error)));
   }
 
-  #waitOf(kind: string, names: string[], make: (name: string, index: number) => NewStep): Wait {
-    const wait: Wait = { pending: [], missing: [], isOfChildren: kind === "child" };
-    names.forEach((name, index) => {
-      const recorded = this.#journal.take(checkedName(name, "a step's name"), kind);
-      if (!recorded) wait.missing.push(make(name, index));
-      if (!recorded || recorded.state === "pending") wait.pending.push(name);
-    });
-    return wait;
-  }
-
-  #park(wait: Wait): Promise<never> {
-    this.#parked.push(wait);
+  /** Settles when the wait is over and its turn has come. Undefined if it was settled without an order, which takes no turn. */
+  #over(plan: Plan): Promise<unknown> | undefined {
+    if (plan.names.every((name) => this.journal.isSettled(name))) return this.#turnOf(plan);
+    if (plan.checks.length > 0) return this.#checked(plan.checks.splice(0)).then(() => this.#over(plan));
+    if (plan.missing.some(({ known }) => known.state !== "pending"))
+      return this.#recorder.record(plan.missing).then(() => this.#turnOf(plan));
     this.consider();
-    return new Promise(ignore);
+    return new Promise((resolve) => this.#parking.add(plan, () => resolve(this.#turnOf(plan))));
   }
 
-  /** The ending has to deal with any refusal. */
-  #recordEarly(): void {
-    const missing = this.#parked.flatMap((wait) => wait.missing);
-    if (this.#host.isPastHandler || this.#host.abortion || missing.length === 0) {
-      this.#isRecordingEarly = false;
-      return;
-    }
-    const record = async () => {
-      await this.#signalTaken;
-      for (const batch of batches(missing)) {
-        await this.#record(batch);
-        const sent = new Set(batch);
-        for (const wait of this.#parked) wait.missing = wait.missing.filter((step) => !sent.has(step));
-      }
-      this.#isRecordingEarly = false;
-      this.consider();
-    };
-    this.#host.busy(record).catch(ignore);
+  #turnOf({ names }: Plan): Promise<unknown> | undefined {
+    const steps = names.map((name) => this.journal.recorded(name));
+    const order = steps.reduce((last, step) => Math.max(last, step.order ?? 0), 0);
+    const isIncomplete = steps.some((step) => step.referenced) && !steps.some((step) => step.state === "failed");
+    if (!isIncomplete) return order ? this.#turns.take(order) : undefined;
+    const loading = this.#host.busy(() => this.#recorder.resolve(names));
+    if (!order) return loading;
+    this.#turns.hold(loading);
+    return this.#turns.take(order).then(() => loading);
   }
 
-  #record(steps: readonly NewStep[]): Promise<unknown> {
-    return this.#host.write("record", recordMembers(steps, this.#host.claimed.board));
+  /** A job that is about to continue leaves the signal to its next round. */
+  #delivered(step: RecordedStep, receipt: Receipt): unknown {
+    if (this.next !== undefined) return never();
+    receipt.isReleased = !this.#host.isPastHandler;
+    this.journal.receipts.set(step.name, receipt);
+    return step.value;
   }
 
   /** Returns the value as a later run will get it. */
   async #store(name: string, kind: "value" | "error", value: unknown): Promise<unknown> {
     try {
       const text = encode(value, "the result");
-      await this.#record([newStep(name, kind, `,"value":${text}`)]);
-      this.#journal.grow(text);
+      await this.#recorder.record([newStep(name, kind, `,"value":${text}`)]);
+      this.journal.grow(text);
       return parseJson(text);
     } catch (error) {
       if (!(error instanceof JobboardError && hasCode(error, "invalid_argument", "too_large"))) {
-        this.#journal.release(name);
+        this.journal.release(name);
         throw error;
       }
-      await this.#record([newStep(name, "unstored")]).catch(ignore);
+      await this.#recorder.record([newStep(name, "unstored")]).catch(ignore);
       throw unstored(name, error, this.#host.claimed);
-    }
-  }
-
-  /** Reads the results of children that the steps only refer to. */
-  async #resolve(names: string[]): Promise<void> {
-    const { steps } = this.#journal;
-    for (const name of names) {
-      if (!steps.get(name)?.referenced) continue;
-      const cursor = this.#host.claimed.steps?.findIndex((step) => step.name === name);
-      for (const step of (await this.#host.read<Answers["listSteps"]>("steps", { cursor, limit: 1000 })).steps) {
-        if (steps.get(step.name)?.referenced) steps.set(step.name, step);
-      }
-      if (steps.get(name)?.referenced)
-        throw new JobboardError("not_found", `the result of the step ${shown(name)} can't be read`);
     }
   }
 }

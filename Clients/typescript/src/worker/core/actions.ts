@@ -17,7 +17,8 @@ export interface CoreSettings {
 }
 
 type JobFacts = Pick<ClaimedJob, "uuid" | "board" | "name" | "failures"> &
-  Partial<Pick<ClaimedJob, "max_failures" | "max_run_ms" | "checkpoint" | "steps" | "partial">>;
+  Partial<Pick<ClaimedJob, "max_failures" | "max_failures_is_default" | "overcome_failures" | "max_run_ms">> &
+  Partial<Pick<ClaimedJob, "checkpoint" | "steps" | "partial">>;
 
 /** A claimed job, until the cluster has its ending and its handler has returned. Only the core changes it. */
 export class Work<Job extends JobFacts = JobFacts> {
@@ -37,6 +38,8 @@ export class Work<Job extends JobFacts = JobFacts> {
   /** That may have taken effect, so a heartbeat that lacks the claim shows no loss. */
   isEnding = false;
   isForgotten = false;
+  /** The run has recorded a new step. */
+  hasProgressed = false;
 
   /** `isVoid`: the claim had ended when its answer arrived. */
   constructor(
@@ -44,6 +47,13 @@ export class Work<Job extends JobFacts = JobFacts> {
     readonly isVoid = false,
   ) {
     this.key = job.uuid + job.board;
+  }
+
+  /** The failures that count towards the limit and the backoff. A default limit counts from the last new step. */
+  get failures(): number {
+    const { failures, max_failures_is_default: isDefault, overcome_failures: overcome } = this.job;
+    if (!isDefault) return failures;
+    return this.hasProgressed ? 0 : failures - (overcome ?? 0);
   }
 
   get title(): string {
@@ -89,7 +99,7 @@ export type Action<W extends Work = Work> =
 /** Collects the actions of an event from the parts of the core. */
 export class Actions<W extends Work> {
   #list: Action<W>[] = [];
-  #warnedAt = -Infinity;
+  readonly #warnedAt = { outage: -Infinity, room: -Infinity };
   #jitter: number;
 
   constructor(seed = 0) {
@@ -106,8 +116,17 @@ export class Actions<W extends Work> {
 
   /** An outage gets a line now and then, however many requests fail. */
   warnOfOutage(message: string, now: number): void {
-    if (now - this.#warnedAt < WARNING_INTERVAL) return;
-    this.#warnedAt = now;
+    this.#warnRarely("outage", message, now);
+  }
+
+  /** So does a lack of memory or a full quota. */
+  warnOfRoom(message: string, now: number): void {
+    this.#warnRarely("room", message, now);
+  }
+
+  #warnRarely(topic: "outage" | "room", message: string, now: number): void {
+    if (now - this.#warnedAt[topic] < WARNING_INTERVAL) return;
+    this.#warnedAt[topic] = now;
     this.log("warn", message);
   }
 

@@ -147,6 +147,17 @@ export class WorkerCore<W extends Work = Work> {
     return this.#changed(now);
   }
 
+  /** A request of the run was refused for memory or a quota. */
+  lacksRoom(work: W, error: JobboardError, now: number): Action<W>[] {
+    this.#actions.warnOfRoom(`${work.title} has to wait, since the cluster refuses to store more: ${error.message}`, now);
+    return this.#changed(now);
+  }
+
+  progressed(work: W): Action<W>[] {
+    work.hasProgressed = true;
+    return [];
+  }
+
   reported(work: W, error: JobboardError | undefined, now: number): Action<W>[] {
     if (this.#reports.reported(work, error, now)) this.#stop(now, { error });
     return this.#changed(now);

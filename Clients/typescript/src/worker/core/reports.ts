@@ -56,7 +56,7 @@ export class Reports<W extends Work> {
   report(work: W, ending: Ending | undefined): void {
     if (ending?.action === "trash") this.#actions.log("error", `${work.title} goes to the trash: ${ending.reason ?? "rejected"}`);
     if (ending?.action === "abandon" && ending.failure) {
-      const { failures, max_failures: limit } = work.job;
+      const [failures, limit] = [work.failures, work.job.max_failures];
       const fate = limit && failures + 1 >= limit ? "goes to the trash" : "will run again";
       const count = `failure ${failures + 1}${limit ? ` of ${limit}` : ""}`;
       this.#actions.log("error", `${work.title} failed and ${fate} (${count}): ${ending.failure}`);
@@ -126,8 +126,9 @@ export class Reports<W extends Work> {
   #refused(work: W, ending: Ending, error: JobboardError, now: number): void {
     const isWaiting = this.#waiting.has(work);
     const isPassing = ending.action === "consume" && mayPass(ending, error);
-    if (!(isWaiting && isPassing))
-      this.#actions.log("warn", `the cluster has refused the outcome of ${work.title}: ${error.message}`);
+    const message = `the cluster has refused the outcome of ${work.title}: ${error.message}`;
+    if (isPostponedBy(ending, error)) this.#actions.warnOfRoom(message, now);
+    else if (!(isWaiting && isPassing)) this.#actions.log("warn", message);
     if (!isPassing) this.send(work, instead(ending, error, this.#actions.jitter()));
     else if (work.isReplayed) this.#fail(work, error, true);
     else if (isWaiting || !canKeep(ending)) this.#wait(work, error, now);
@@ -149,8 +150,8 @@ export class Reports<W extends Work> {
   /** Keeps the claim and the outcome for a while. A job with few failures left waits less, as it would with a checkpoint. */
   #wait(work: W, refusal: JobboardError, now: number): void {
     const { refusals = 0, isLastTry = false } = this.#waiting.get(work) ?? {};
-    const { failures, max_failures: limit, max_run_ms: maxRun } = work.job;
-    const most = Math.min(limit ? (limit - failures) ** 2 : Infinity, MAX_REFUSALS);
+    const { max_failures: limit, max_run_ms: maxRun } = work.job;
+    const most = Math.min(limit ? (limit - work.failures) ** 2 : Infinity, MAX_REFUSALS);
     if (isLastTry || refusals + 1 >= most || (maxRun && work.claimedAt + maxRun - now <= MARGIN)) this.#keep(work, refusal, true);
     else {
       this.#waiting.set(work, { refusals: refusals + 1, isLastTry });

@@ -1,0 +1,194 @@
+// Workflows that are cancelled, restored, fail often or lack room.
+
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { test } from "node:test";
+import { type JobHandle, Reject, type Run } from "jobboard";
+import { posted, withMock } from "./mock.js";
+import { setUp, stepsOf } from "./on-node.js";
+import { hasCode } from "./support.js";
+import { refusal, VirtualWorker, work } from "./virtual-worker.js";
+
+/** An order whose compensation returns the names of the steps that it sees. */
+function withRefund(handler: (run: Run, own: JobHandle) => Promise<unknown>) {
+  const made = setUp();
+  const { app } = made;
+  const refund = app.task("refund", async (_, run) => (await run.parents())[0]?.steps?.map(({ name }) => name));
+  const order = app.task("order", { onTrash: refund }, (_, run) => handler(run, app.handle(run.job.uuid)));
+  const refundOf = async (job: JobHandle) => app.handle((await job.get()).onTrashJob as string);
+  return { ...made, order, refundOf };
+}
+
+for (const isNoticed of [false, true]) {
+  test(`compensation waits for a step that ends after a cancel that is ${isNoticed ? "" : "not yet "}noticed`, async () => {
+    let seen: unknown;
+    const { board, order, refundOf } = withRefund(async (run, own) => {
+      const charge = async () => {
+        await own.cancel();
+        if (isNoticed && !run.signal.aborted) await once(run.signal, "abort");
+      };
+      seen = await run.step("charge", charge).catch((error) => error.code);
+    });
+    const job = await order.post();
+    await board.runUntilIdle({ concurrency: 2 });
+    await board.runUntilIdle();
+    assert.deepEqual([await (await refundOf(job)).result({ timeout: 0 }), seen], [["charge"], "not_claimed"]);
+  });
+}
+
+const ENDS: Record<string, (run: Run) => unknown> = {
+  returns: () => {},
+  throws: () => assert.fail(),
+  rejects: () => Promise.reject(new Reject()),
+  waits: (run) => run.waitFor("never"),
+  continues: (run) => run.continueWith(null),
+};
+for (const [how, end] of Object.entries(ENDS)) {
+  test(`compensation starts when a run ${how} without having noticed its cancel`, async () => {
+    const { board, order, refundOf } = withRefund((run, own) => own.cancel().then(() => end(run)));
+    const job = await order.post();
+    await board.runUntilIdle();
+    assert.equal((await (await refundOf(job)).get()).notBefore, undefined);
+  });
+}
+
+test("compensation starts when a cancelled run ends with its worker", async () => {
+  const stop = new AbortController();
+  const { app, order, refundOf } = withRefund(async (run, own) => {
+    await own.cancel();
+    stop.abort();
+    if (!run.signal.aborted) await once(run.signal, "abort");
+  });
+  const job = await order.post();
+  await app.work({ signal: stop.signal, grace: 0 });
+  assert.equal((await (await refundOf(job)).get()).notBefore, undefined);
+});
+
+test("a cancelled run doesn't handle the failure of the child that was cancelled with it", async () => {
+  const effects: string[] = [];
+  const { app, board, order } = withRefund(async (run, own) => {
+    const call = run.call("card", app.job("card", null, { delay: "1d" })).catch(() => effects.push("invoice"));
+    await run.step("long", async () => {
+      while (!(await stepsOf(own)).card);
+      await own.cancel();
+      if (!run.signal.aborted) await once(run.signal, "abort");
+    });
+    await call;
+  });
+  await order.post();
+  await board.runUntilIdle();
+  assert.deepEqual(effects, []);
+});
+
+test("a restore leaves a handled failure alone, and warns of a child whose caller was compensated", async () => {
+  let [cards, isBroken] = [0, true];
+  const { app, board, order, warnings } = withRefund(async (run) => {
+    const paid = await run.call("card", app.job("card")).catch(() => run.step("invoice", () => "invoice"));
+    if (isBroken) throw new Reject("later");
+    return paid;
+  });
+  app.task("card", () => Promise.reject(new Reject(`declined ${++cards}`)));
+  const job = await order.post();
+  await board.runUntilIdle();
+  const child = app.handle((await stepsOf(job)).card?.child?.uuid as string);
+  await child.restore();
+  assert.match(warnings.join("\n"), RegExp(`^job ${child.uuid}: .*${job.uuid}`));
+  await child.cancel();
+  isBroken = false;
+  await job.restore({ keepSteps: true });
+  await board.runUntilIdle();
+  assert.deepEqual([await job.result({ timeout: 0 }), cards], ["invoice", 1]);
+});
+
+const WRAPPERS: [string, boolean, (error: unknown) => unknown][] = [
+  ["itself", true, (error) => error],
+  ["as a cause", true, (cause) => new Reject("no answer", { cause: new Error("inner", { cause }) })],
+  ["in a group", true, (error) => new AggregateError([new Error(), error])],
+  ["not at all", false, () => new Reject("something else")],
+];
+for (const [how, isReopened, wrap] of WRAPPERS) {
+  test(`a restore ${isReopened ? "reopens" : "keeps"} a timeout that has ended the job ${how}`, async () => {
+    const { app, board } = setUp();
+    const wait = (run: Run) => run.waitFor("approval", { timeout: "1d" }).catch((error) => Promise.reject(wrap(error)));
+    const job = await app.task("approval", { maxFailures: 1 }, (_, run) => wait(run)).post();
+    await board.runUntilIdle({ skipTimeouts: true });
+    await job.restore();
+    await job.signal("approval", "ann");
+    await board.runUntilIdle();
+    assert.equal(await job.result({ timeout: 0 }).catch(({ code }) => code), isReopened ? "ann" : "job_failed");
+  });
+}
+
+test("all failed children of callAll are reopened, even after a step for the clean-up", async () => {
+  const { app, board } = setUp();
+  const flaky = app.task("flaky", (_, run) => (run.job.claims > 1 ? 7 : Promise.reject(new Reject("boom"))));
+  const task = app.task("all", (_, run) =>
+    run.callAll("all", [flaky.job(), flaky.job()]).finally(() => run.step("log", () => {})),
+  );
+  const job = await task.post();
+  await board.runUntilIdle();
+  await job.restore();
+  await board.runUntilIdle();
+  assert.deepEqual(await job.result({ timeout: 0 }), [7, 7]);
+});
+
+test("the default limit counts from the last new step, and an explicit 20 from the start", async () => {
+  const errors: string[] = [];
+  const { app, board } = setUp(errors);
+  const task = app.task("bumpy", { backoff: 0 }, async (_, run) => {
+    for (let index = 0; index < 22; index++) await run.step(`${index}`, () => assert.ok(run.job.failures > index));
+  });
+  const [marked, explicit] = await app.postAll([task.job(), task.job(undefined, { maxFailures: 20 })]);
+  await board.runUntilIdle();
+  assert.equal(await marked.result({ timeout: 0 }), null);
+  await assert.rejects(explicit.result({ timeout: 0 }), hasCode("job_failed"));
+  const counts = errors.filter((line) => line.includes(marked.uuid)).map((line) => /failed and .*?\)/.exec(line)?.[0]);
+  assert.deepEqual(new Set(counts), new Set(["failed and will run again (failure 1 of 20)"]));
+});
+
+test("an older node gets jobs without the mark of the default limit, and with their details unchanged", async () => {
+  const [details, marks] = [{ a: 1, max_failures_is_default: true }, [] as unknown[]];
+  const error = { code: "invalid_argument", outcome: "not_applied", key: "operations[0].job.max_failures_is_default" };
+  await withMock(
+    (body) => {
+      const { job } = body.operations[0];
+      assert.deepEqual([job.details, job.max_failures], [details, 20]);
+      marks.push(job.max_failures_is_default);
+      return job.max_failures_is_default ? [400, { error }] : posted(body);
+    },
+    async (app) => {
+      for (const name of ["a", "b"]) await app.task(name).post(details);
+    },
+  );
+  assert.deepEqual(marks, [true, undefined, undefined]);
+});
+
+test("a child that a quota refuses while a step is open is reported, and called once there is room", async () => {
+  const { app, board, said } = setUp();
+  const child = app.task("child", { group: "full" }, () => 7);
+  const task = app.task("parent", (_, run) => {
+    const call = run.call("child", child);
+    return run.step("long", async () => {
+      await said(/refuses to store more/);
+      await app.deleteGroup("full");
+      return await call;
+    });
+  });
+  const job = await task.post();
+  await app.setGroup("full", { maxJobs: 1 });
+  await app.post("blocker", null, { group: "full", delay: "1d" });
+  await board.runUntilIdle({ concurrency: 2 });
+  assert.equal(await job.result({ timeout: 0 }), 7);
+});
+
+test("refusals for lack of room are logged now and then, and a job that can't continue tries again later", () => {
+  const worker = new VirtualWorker({ concurrency: 2 });
+  const works = [work("a"), work("b")];
+  worker.give(...works);
+  for (const each of works) {
+    worker.tell((core, now) => core.lacksRoom(each, refusal("read_only"), now));
+    worker.tell((core, now) => core.finished(each, { action: "continue", members: "" }, now));
+    assert.match(worker.tell((core, now) => core.reported(each, refusal("read_only"), now)).join(), /^abandon unstarted \d+/);
+  }
+  assert.equal(worker.logged.length, 1);
+});
