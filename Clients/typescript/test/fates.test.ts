@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
 import { type JobHandle, Reject, type Run } from "jobboard";
-import { posted, withMock } from "./mock.js";
+import { type Answerer, type Wire, withMock } from "./mock.js";
 import { setUp, stepsOf } from "./on-node.js";
 import { hasCode } from "./support.js";
 import { refusal, VirtualWorker, work } from "./virtual-worker.js";
@@ -146,22 +146,26 @@ test("the default limit counts from the last new step, and an explicit 20 from t
   assert.deepEqual(new Set(counts), new Set(["failed and will run again (failure 1 of 20)"]));
 });
 
-test("an older node gets jobs without the mark of the default limit, and with their details unchanged", async () => {
-  const [details, marks] = [{ a: 1, max_failures_is_default: true }, [] as unknown[]];
-  const error = { code: "invalid_argument", outcome: "not_applied", key: "operations[0].job.max_failures_is_default" };
-  await withMock(
-    (body) => {
-      const { job } = body.operations[0];
-      assert.deepEqual([job.details, job.max_failures], [details, 20]);
-      marks.push(job.max_failures_is_default);
-      return job.max_failures_is_default ? [400, { error }] : posted(body);
-    },
-    async (app) => {
-      for (const name of ["a", "b"]) await app.task(name).post(details);
-    },
-  );
-  assert.deepEqual(marks, [true, undefined, undefined]);
-});
+for (const idempotencyKey of [undefined, "key"]) {
+  const how = idempotencyKey ? "request" : "operation";
+  test(`after an older node has refused one ${how}, jobs have no mark of a default, and the same details`, async () => {
+    const [details, sent] = [{ a: 1, max_failures_is_default: true }, [] as Wire[]];
+    const error = { code: "invalid_argument", outcome: "not_applied", key: "max_failures_is_default" };
+    const older: Answerer = (body) => {
+      const job = body.operations?.[0].jobs[0] ?? body[0];
+      sent.push([job.max_failures_is_default, job.max_failures, job.details]);
+      if (!body.operations) return job.max_failures_is_default ? [400, { error }] : [200, { jobs: [job] }];
+      return [200, { outcomes: [job.max_failures_is_default ? { error } : { posted: [job] }] }];
+    };
+    await withMock(older, async (app) => {
+      for (const name of ["a", "b"]) await app.postAll([app.task(name).job(details)], { idempotencyKey });
+    });
+    assert.deepEqual(
+      sent,
+      [true, undefined, undefined].map((mark) => [mark, 20, details]),
+    );
+  });
+}
 
 test("a child that a quota refuses while a step is open is reported, and called once there is room", async () => {
   const { app, board, said } = setUp();

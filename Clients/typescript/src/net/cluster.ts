@@ -82,6 +82,11 @@ export class Cluster {
     this.connections.close();
   }
 
+  /** A node has refused the mark of a default limit. */
+  omitMark(): void {
+    this.#unmarkedUntil = now() + UNMARKED_TIME;
+  }
+
   /** Returns the answer's JSON, which is trusted to be an `Answer` of `wire.ts`. Tries all nodes in turn until the timeout. */
   async send<Answer = unknown>(request: Request): Promise<Answer> {
     const { nodes, credentials } = this;
@@ -122,7 +127,7 @@ export class Cluster {
 
       const spent = now() - began;
       if (mayBeMarked && refusesMark(answer)) {
-        this.#unmarkedUntil = now() + UNMARKED_TIME;
+        this.omitMark();
         end += spent;
         continue;
       }

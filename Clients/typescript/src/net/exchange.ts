@@ -1,6 +1,7 @@
 // Posts, signals, claims and endings are the operations of exchanges, which the cluster applies once however often they are sent.
 
 import { clearImmediate, setImmediate } from "node:timers";
+import { MARK, refusesMark, unmarked } from "../values/default-mark.js";
 import { errorOf, hasCode, isTransient, JobboardError } from "../values/error.js";
 import { after, backoff, now } from "../values/time.js";
 import { ignore } from "../values/waiting.js";
@@ -153,7 +154,7 @@ export class Exchange {
       }
       this.#answeredAt = now();
       if (outcomes.some(hadEffect)) this.#numbering.hadEffect(sequence, sent);
-      this.#deliver(batch, outcomes, request.wasRepeated === true && !sequence && !request.key);
+      this.#deliver(batch, outcomes, request.wasRepeated === true, sequence !== undefined || request.key !== undefined);
     } catch (error) {
       if (sequence && hasCode(error, "session_expired")) {
         this.#numbering.drop();
@@ -198,7 +199,7 @@ export class Exchange {
     }
   }
 
-  #deliver(batch: Operation[], outcomes: WireOutcome[], mayBeSecond: boolean): void {
+  #deliver(batch: Operation[], outcomes: WireOutcome[], wasRepeated: boolean, isRecognised: boolean): void {
     const [leftOver, refused]: [Operation[], Operation[]] = [[], []];
     for (const [index, operation] of batch.entries()) {
       const outcome = outcomes[index] as WireOutcome;
@@ -208,8 +209,15 @@ export class Exchange {
       }
       const error = errorOf(outcome.error);
       const hasTime = now() + 100 < this.#deadline(operation);
+      const isOfOlderNode = refusesMark(error) && operation.text.includes(MARK);
+      if (isOfOlderNode) {
+        this.#cluster.omitMark();
+        operation.text = unmarked(operation.text);
+      }
+      // An older node refuses the mark without asking whether a newer one has applied the operation.
+      const mayBeSecond = wasRepeated && (!isRecognised || isOfOlderNode);
       operation.wasRepeated ||= mayBeSecond || (isTransient(error) && error.outcome !== "not_applied");
-      if (error.details.reason === "exchange_full") leftOver.push(operation);
+      if (error.details.reason === "exchange_full" || (isOfOlderNode && operation.mayRepeat)) leftOver.push(operation);
       else if (isTransient(error) && operation.mayRepeat && hasTime) refused.push(operation);
       else operation.fail(error);
     }
