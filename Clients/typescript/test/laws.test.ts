@@ -57,6 +57,15 @@ test("a wait that asks out of turn gets the step with its duration or signal, an
   assert.equal((await stepsOf(job))["answer#3"]?.signal, "c");
 });
 
+test("a new sleep leaves a pending one of its name to the branch with that duration", async () => {
+  const { app, board } = setUp();
+  const task = app.task("mails", (_, run) => Promise.race([0, "30d"].map((time) => run.sleep("delay", time).then(() => time))));
+  const job = await task.post();
+  await leftBy(job, [{ name: "delay", kind: "sleep", delay_ms: 30 * 86_400_000 }]);
+  await board.runUntilIdle();
+  assert.equal(await job.result({ timeout: 0 }), 0);
+});
+
 test("a sleep whose duration is computed keeps its step", async () => {
   const { app, board } = setUp();
   let runs = 0;

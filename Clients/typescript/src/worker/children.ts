@@ -16,9 +16,19 @@ function canonical(value: unknown): string {
   return `{${entries.map(([key, item]) => `${JSON.stringify(key)}:${canonical(item)}`).join(",")}}`;
 }
 
+/** Every run of a job asks for the digests of all its earlier children again. Only short texts are kept. */
+const recent = new Map<string, string>();
+const [MAX_RECENT, MAX_RECENT_LENGTH] = [10_000, 256];
+
 export function digestOf({ name, details }: NewJob): string {
+  const key = `${name}\n${details}`;
+  let digest = recent.get(key);
+  if (digest) return digest;
   const text = `${name}\n${canonical(parseJson(details))}`;
-  return createHash("sha256").update(text).digest("hex").slice(0, 16);
+  digest = createHash("sha256").update(text).digest("hex").slice(0, 16);
+  if (recent.size === MAX_RECENT) recent.clear();
+  if (key.length <= MAX_RECENT_LENGTH) recent.set(key, digest);
+  return digest;
 }
 
 /**

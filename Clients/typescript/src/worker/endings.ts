@@ -135,7 +135,8 @@ export function instead(ending: Ending, refusal: JobboardError, jitter = 0): End
   if (ending.action === "record" && refusal.code === "quota_exceeded" && childrenOf(ending).length > 1 && !isRace(ending.steps))
     return halved(ending);
   if (isPostponedBy(ending, refusal)) return abandon({ delay_ms: Math.round(POSTPONEMENT * (1 - jitter / 2)), unstarted: true });
-  const text = `the cluster refused what the job ${ending.action === "record" ? "waits for" : "continues with"}: ${refusal.message}`;
+  const verb = ending.action === "record" ? "waits for" : "continues with";
+  const text = `the cluster refused what the job ${verb}: ${refusal.message}`;
   return hasCode(refusal, "invalid_argument", "too_large") ? trash(text) : abandon({ failure: text });
 }
 

@@ -48,7 +48,7 @@ export class Parking {
     }
   }
 
-  /** Other work keeps the claim. So it records the new waits, that their clocks and children run, and looks for their end. */
+  /** Other work keeps the claim. It records the new waits, so that their clocks and children run, and polls them. */
   attend(): void {
     if (this.#isAsking || this.#host.abortion) return;
     if (this.#hasNew) {

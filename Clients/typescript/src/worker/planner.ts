@@ -98,8 +98,10 @@ export class Planner {
     this.#hasCompany = hasCompany;
   }
 
-  sleep(given: string, time: Duration | Date): Plan {
+  /** Undefined if the other branches should have their choice first. */
+  sleep(given: string, time: Duration | Date, mayGuess: boolean): Plan | undefined {
     const member = sleepOf(time);
+    if (!mayGuess && this.#repeats.isGuess(checkedName(given, "a step's name"), member)) return undefined;
     return this.#plan("single", [this.#numbered(given, [member], false)], [member]);
   }
 
@@ -121,11 +123,11 @@ export class Planner {
     const recorded: (string | undefined)[] = [];
     while (recorded.length < jobs.length || stepAt(recorded.length)) recorded.push(stepAt(recorded.length)?.digest ?? undefined);
     const digests = recorded.some(Boolean) ? children.map((child) => child.digest?.() as string) : [];
-    const areInPlace = digests.every((digest, index) => digest === recorded[index]);
-    const places = areInPlace ? [...jobs.keys()] : positions(digests, recorded);
-    const stranger = places.find((place, index) => recorded[place] !== undefined && recorded[place] !== digests[index]);
+    const areUnmoved = digests.every((digest, index) => digest === recorded[index]);
+    const chosen = areUnmoved ? [...jobs.keys()] : positions(digests, recorded);
+    const stranger = chosen.find((at, index) => recorded[at] !== undefined && recorded[at] !== digests[index]);
     if (stranger !== undefined) this.#warnOfStranger(nameAt(stranger) as string);
-    return this.#plan("children", places.map(nameAt) as string[], children);
+    return this.#plan("children", chosen.map(nameAt) as string[], children);
   }
 
   first(given: string, waits: readonly Wait[]): Plan {

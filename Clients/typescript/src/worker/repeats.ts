@@ -53,6 +53,13 @@ export class Repeats {
     }
   }
 
+  /** Whether this would get a pending step only by its position, although another branch may yet ask for exactly that one. */
+  isGuess(given: string, wanted: Wanted): boolean {
+    const { unused } = this.#seriesOf(given);
+    const isLike = ({ steps }: Entry) => steps.some((step) => step.kind === wanted.kind && wanted.isLike(step));
+    return unused[0]?.steps[0]?.state === "pending" && !unused.some(isLike);
+  }
+
   /** Branches may ask in another order than they did, so a wait prefers the step that is most like it. */
   choose(given: string, wanted: readonly Wanted[], isRace: boolean): Choice {
     const series = this.#seriesOf(given);

@@ -32,7 +32,7 @@ export function newStep(name: string, kind: string, members = ""): NewStep {
   return { name, text: `{"name":${JSON.stringify(name)},"kind":"${kind}"${members}}`, known };
 }
 
-/** Splits steps into requests. Each race has its own, in its place, since the oldest wait takes a signal. */
+/** Splits steps into requests. Each race has its own, and keeps its turn, since the oldest wait takes a signal. */
 export function batches(steps: readonly NewStep[]): NewStep[][] {
   const runs: NewStep[][] = [];
   for (const [index, step] of steps.entries()) {

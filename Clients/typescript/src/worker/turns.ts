@@ -1,6 +1,6 @@
 import process from "node:process";
 
-/** Node runs a tick only once no promise callback is left. Elsewhere, and under fake timers, `release` has other callers. */
+/** Node runs a tick only once no promise callback is left. Elsewhere, and under fake timers, `onChange` leads to a release. */
 const nextTick = process.versions.bun || process.versions.deno ? undefined : process.nextTick;
 
 /**

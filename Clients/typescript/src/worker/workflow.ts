@@ -121,7 +121,8 @@ export class Workflow {
 
   async sleep(name: string, time: Duration | Date): Promise<void> {
     if (this.#host.isPastHandler) return this.#host.tooLate();
-    const over = this.#over(this.#beginWait(() => this.#planner.sleep(name, time)));
+    const plan = (mayGuess: boolean) => this.#beginWait(() => this.#planner.sleep(name, time, mayGuess));
+    const over = this.#over(plan(false) ?? ((await this.#turns.take(0).then(() => plan(true))) as Plan));
     if (over) await over;
   }
 
