@@ -141,6 +141,8 @@ class Player:
     def works(self, jobs, options):
         fields = {key: int(options.get(key, 0)) for key in ("failures", "max_failures", "lost_claims")}
         fields |= {"board": "b", "name": options.get("name", next(iter(self.app.tasks))), "owner": "w", "state": "CLAIMED"}
+        if "overcome" in options:
+            fields |= {"max_failures_is_default": True, "overcome_failures": int(options["overcome"])}
         if seconds := int(options.get("max_run", 0)):
             fields |= {"max_run_ms": seconds * 1000, "run_until": (self.wall_clock() + timedelta(seconds=seconds)).isoformat()}
         if (place := options.get("outcome")) == "checkpoint":

@@ -224,6 +224,7 @@ func (w *virtualWorker) works(e transcriptEvent) (works []*work) {
 		job := &JobInfo{UUID: uuid, Name: cmp.Or(e.options["name"], w.tasks[0])}
 		job.Failures, job.MaxFailures = e.number("failures", 0), e.number("max_failures", 0)
 		job.MaxRun, job.LostClaims = Milliseconds(1000*e.number("max_run", 0)), e.number("lost_claims", 0)
+		job.MaxFailuresIsDefault, job.OvercomeFailures = e.options["overcome"] != "", e.number("overcome", 0)
 		if place := e.options["outcome"]; place == "checkpoint" {
 			job.Checkpoint = []byte(`{"$steps": {}, "$outcome": {"result": 7}}`)
 		} else if place != "" {

@@ -108,6 +108,7 @@ class Player {
     const step = { name: "$refused outcome", kind: "value", value: { result: 7 }, started_on: "", ended_on: "" } as const;
     const work = new Work({
       ...{ uuid, name, board: "b", failures: Number(failures), max_failures: Number(limit), max_run_ms: Number(maxRun) * 1000 },
+      ...{ max_failures_is_default: options.overcome !== undefined, overcome_failures: Number(options.overcome ?? 0) },
       checkpoint: outcome === "checkpoint" ? { $steps: {}, $outcome: step.value } : null,
       steps: outcome === "done" || outcome === "reopened" ? [{ ...step, state: outcome }] : [],
     });
