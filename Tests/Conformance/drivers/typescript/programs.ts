@@ -1,11 +1,12 @@
 // Interprets generated programs. Tests/Conformance/programs/README.md defines the instructions.
 
+import { env } from "node:process";
 import { setTimeout } from "node:timers/promises";
-import { type App, JobboardError, type NewJob, Reject, type Run, type Task } from "jobboard";
+import { type App, JobboardError, type NewJob, Reject, type Run, type Task, Wait } from "jobboard";
 import { type Given, say } from "./spelling.js";
 
 /** Which of `first`, `continue` and `version` it knows. */
-export const CALLS: string[] = [];
+export const CALLS = ["first", "continue", "version"];
 const gates = new Map<string, (isRestored: boolean) => void>();
 
 class Declined extends Error {}
@@ -43,7 +44,11 @@ class Interpreter {
   async block(instructions: Given[]): Promise<void> {
     for (const given of instructions) {
       if (given.do === "parallel") await Promise.all(given.branches.map((branch: Given[]) => this.block(branch)));
-      else if (given.do !== "reject") await this.#observe(given);
+      else if (given.do === "continue") await this.#run.continueWith(given.job);
+      else if (given.do === "version" && env.DRIVER_OLD_CODE === "1") {
+        this.note("passed", given);
+        await this.block(given.sides[0]);
+      } else if (given.do !== "reject") await this.#observe(given);
       else if (!(given.once && (await this.#hold(given)))) {
         this.note("rejected", given);
         throw new Reject("as planned");
@@ -68,6 +73,7 @@ class Interpreter {
   async #perform(given: Given): Promise<string> {
     const [run, name] = [this.#run, given.name];
     if (given.do === "step") return await run.step(name, () => this.#work(given), { keepIf: (e) => e instanceof Declined });
+    if (given.do === "version") return (await run.version(name)) ? "1" : "0";
     this.note("asked", given);
     switch (given.do) {
       case "sleep":
@@ -86,9 +92,21 @@ class Interpreter {
       }
       case "race":
         return String(await this.#race(given));
+      case "first":
+        return String(await this.#first(given));
       default:
         throw new Reject(`unknown instruction ${given.do}`);
     }
+  }
+
+  async #first({ name, waits }: Given): Promise<number> {
+    const waitOf = (wait: Given): Wait => {
+      if (wait.do === "call") return Wait.call(this.#child(wait.job, wait), { detach: wait.detach });
+      return wait.do === "sleep" ? Wait.sleep(wait.ms) : Wait.signal(wait.signal);
+    };
+    const { index, value } = await this.#run.first(name, ...(waits as Given[]).map(waitOf));
+    this.note("saw", waits[index], waits[index].do === "sleep" ? "slept" : String(value));
+    return index;
   }
 
   async #race({ waits, errors }: Given): Promise<number> {
