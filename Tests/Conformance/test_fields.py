@@ -32,13 +32,33 @@ def add_workflow(board):
     steps = [
         {"name": "value", "value": {"id": 7}},
         {"name": "error", "kind": "error", "value": {"type": "Declined", "message": "no"}},
-        {"name": "child", "kind": "child", "job": {"name": "child", "uuid": child}},
+        {"name": "child", "kind": "child", "job": {"name": "child", "uuid": child}, "digest": "0123456789abcdef"},
         {"name": "sleep", "kind": "sleep", "until": LATER},
         {"name": "wait", "kind": "signal", "signal": "approval"},
     ]
     board.act(uuid, "record", steps=steps, suspend={"all": ["sleep", "wait"]})
     board.act(child, "consume", result="x" * 20_000)
     board.signal(uuid, "early", {"by": "Ann"})
+
+
+def add_interrupted_workflows(board):
+    def claimed(new):
+        uuid = board.post(new)
+        board.ask(f"jobs/{uuid}/claim", JUDGE | {"lease_ms": HOUR_MS}, steps_version=2)
+        return uuid
+
+    bumpy = claimed({"name": "bumpy", "max_failures": 20, "max_failures_is_default": True})
+    board.ask(f"jobs/{bumpy}/abandon", JUDGE | {"failure": "boom"})
+    board.act(bumpy, "continue", details=2)
+    board.ask(f"jobs/{bumpy}/claim", JUDGE | {"lease_ms": HOUR_MS}, steps_version=2)
+    race = [{"name": "race[0]", "kind": "sleep", "until": LATER}, {"name": "race[1]", "kind": "signal", "timeout_ms": 0}]
+    board.ask(f"jobs/{bumpy}/record", JUDGE | {"steps": race, "first": True})
+    board.ask(f"jobs/{bumpy}/record", JUDGE | {"unhandled": ["race[1]"]})
+    cancelled = claimed({"name": "cancelled"})
+    board.ask(f"jobs/{cancelled}/cancel", {})
+    board.ask(f"jobs/{cancelled}/wind-up", JUDGE | {"steps": [{"name": "late"}], "ended": True})
+    board.signal(hasty := board.post({"name": "hasty"}), "unread")
+    board.act(hasty, "consume")
 
 
 def add_schedules(board):
@@ -57,7 +77,7 @@ def add_schedules(board):
 def exhibit(node):
     """A board that no longer changes, on which every field is set somewhere."""
     board = Board(node)
-    for add in (add_ordinary_jobs, add_workflow, add_schedules):
+    for add in (add_ordinary_jobs, add_workflow, add_interrupted_workflows, add_schedules):
         add(board)
     board.post({"name": "bulk"})
     board.ask("bulk", {"action": "trash", "filter": "name=bulk"})
@@ -81,6 +101,7 @@ def samples(driver):
         # The other fields of steps have entries of their own.
         if "steps" in true:
             true["steps"] = [{"name": step["name"]} for step in true["steps"]]
+        if "suspended" in true:
             true["suspended"]["step"] = {"name": true["suspended"]["step"]["name"]}
         yield "Job", true, read
 

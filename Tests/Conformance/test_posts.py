@@ -34,6 +34,11 @@ def sets_time(field, time, given=lambda board: {}):
     return check
 
 
+def check_default_mark(client):
+    """It is no option. A library sets it on its own default, and not on an equal limit that it is given."""
+    assert "max_failures_is_default" not in stored(client, max_failures=20)
+
+
 def a_key(_):
     return {"key": new_uuid()}
 
@@ -95,6 +100,7 @@ OPTIONS = {field: comes_back(field, value) for field, value in PLAIN.items()} | 
     "delay_ms": sets_time("delay_ms", "not_before"),
     "expires_after_ms": sets_time("expires_after_ms", "expires_on"),
     "key_for_ms": sets_time("key_for_ms", "key_until", given=a_key),
+    "max_failures_is_default": check_default_mark,
     "uuid": check_uuid,
     "key": check_key,
     "after": check_after,
