@@ -30,6 +30,9 @@ static const unsigned char format_js[] = {
 static const unsigned char groups_js[] = {
 #embed "Files/groups.js"
 };
+static const unsigned char hook_js[] = {
+#embed "Files/hook.js"
+};
 static const unsigned char index_html[] = {
 #embed "Files/index.html"
 };
@@ -63,6 +66,9 @@ static const unsigned char steps_js[] = {
 static const unsigned char ui_js[] = {
 #embed "Files/ui.js"
 };
+static const unsigned char warnings_js[] = {
+#embed "Files/warnings.js"
+};
 static const unsigned char workflow_js[] = {
 #embed "Files/workflow.js"
 };
@@ -80,6 +86,7 @@ static const struct jobboard_console_file files[] = {
     {"events.js", events_js, sizeof events_js},
     {"format.js", format_js, sizeof format_js},
     {"groups.js", groups_js, sizeof groups_js},
+    {"hook.js", hook_js, sizeof hook_js},
     {"index.html", index_html, sizeof index_html},
     {"job.js", job_js, sizeof job_js},
     {"jobs.js", jobs_js, sizeof jobs_js},
@@ -91,6 +98,7 @@ static const struct jobboard_console_file files[] = {
     {"states.js", states_js, sizeof states_js},
     {"steps.js", steps_js, sizeof steps_js},
     {"ui.js", ui_js, sizeof ui_js},
+    {"warnings.js", warnings_js, sizeof warnings_js},
     {"workflow.js", workflow_js, sizeof workflow_js},
     {"workers.js", workers_js, sizeof workers_js},
 };

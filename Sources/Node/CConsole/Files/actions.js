@@ -1,8 +1,10 @@
 // What people can do from here. Each action is one request that a program could send as well, and one command.
-import { useEffect, useState } from './preact-10.27.2-htm-3.1.1.min.js';
+import { useEffect, useRef, useState } from './preact-10.27.2-htm-3.1.1.min.js';
 import { address, boardPath, caller, exactly, known, now, post, settings, useData } from './data.js';
 import { commandLine, count, duration, escaped, html, milliseconds, plural, wholeNumber, words } from './format.js';
 import { Command, Field, Lost, Problem, lossesOf, note, openDialog, options } from './ui.js';
+import { hookFields, hookOf, hookWarning } from './hook.js';
+import { useWarnings, warningsOf } from './warnings.js';
 
 // MARK: What is wrong with the text of a field, if anything
 
@@ -29,14 +31,18 @@ export function checkJSON(text) {
 /**
  * A form that says what will happen, asks for what is needed, and shows the command that does the same.
  *
- * `fields`: those of `Field`, and `name`, `initial`, `isOptional`, `isKept`: in this browser, `check`: says why a text won't do
+ * `fields`: those of `Field`, and `name`, `initial`, `isOptional`, `isKept`: in this browser, `check`: says why a text won't do,
+ *     `follows`: makes its text from what was typed into the others, until it is edited
  * `preview`: what to show below them, for their values
  */
 export function Form({ label, fields = [], preview, command, send, isDangerous, isReady = true, close, children }) {
   const [typed, setTyped] = useState({});
   const [error, setError] = useState(null);
   const [progress, setProgress] = useState(null);
-  const valueOf = ({ name, isKept, initial }) => typed[name] ?? ((isKept && settings.get(name)) || initial || '');
+  const valueOf = ({ name, isKept, initial, follows }) => typed[name] ?? ((isKept && settings.get(name)) || initial
+    || follows?.(Object.fromEntries(fields.filter((one) => !one.follows).map((one) => [one.name, valueOf(one)]))) || '');
+  const button = useRef(null);
+  useEffect(() => { if (isReady && !fields.length) button.current.focus(); }, [isReady]);
   const problemOf = (field) => valueOf(field) && field.check?.(valueOf(field));
   const isComplete = fields.every((field) => !problemOf(field) && (field.isOptional || valueOf(field)));
   const form = Object.fromEntries(fields.map((field) => [field.name, valueOf(field) || undefined]));
@@ -64,7 +70,7 @@ export function Form({ label, fields = [], preview, command, send, isDangerous, 
       ${error && html`<${Problem} error=${error} />`}
       <div class="buttons">
         <button type="button" onClick=${close}>${label.startsWith('Cancel') ? 'Back' : 'Cancel'}</button>
-        <button class="main ${isDangerous ? 'danger' : ''}" autofocus=${!fields.length} disabled=${!isReady || !isComplete || progress}>
+        <button ref=${button} class="main ${isDangerous ? 'danger' : ''}" autofocus=${!fields.length} disabled=${!isReady || !isComplete || progress}>
           ${progress ?? label}</button>
       </div>
     </form>`;
@@ -97,16 +103,17 @@ const dependants = {
   children: options([['stay', 'stay in the trash'], ['return', 'are restored too']]),
 };
 
-/** A restore that says what becomes of the steps. `reset`: its key in the request, with its value. */
-const restoring = (label, [key, value], fits, effect) => ({
-  verb: 'restore-steps', command: 'restore', label, done: 'restored', effect, fields: [dependants],
+/** A restore that says what becomes of the steps, in this key of the request. `drops`: how the warnings begin that it makes moot. */
+const restoring = (label, [key, value], fits, effect, drops) => ({
+  verb: 'restore-steps', command: 'restore', label, done: 'restored', effect, drops, fields: [dependants],
   fits: (job) => job.state === 'TRASHED' && !known.nodes.some((node) => node.status?.format < 4) && fits(job),
   body: (job, form) => ({ [key]: value, with_dependants: form.dependants === 'return' }),
   options: (job, form) => ({ [key.replace('_', '-')]: value, 'with-dependants': form.dependants === 'return' }),
 });
 
 export const restoreFrom = (step) => restoring('Restore from a step', ['from_step', step], () => true,
-  () => `It goes back to the board without the step ${step} and those after it, which will run again.`);
+  () => `It goes back to the board without the step ${step} and those after it, which will run again.`,
+  ({ steps = [] }) => steps.slice(Math.max(0, steps.findIndex(({ name }) => name === step))).map(({ name }) => `step '${name}' `));
 
 /**
  * What can be done to jobs, in the order of the buttons. A new action needs an entry here and nothing else.
@@ -186,7 +193,7 @@ export const actions = [
   restoring('Restore with its steps', ['keep_steps', true], (job) => Boolean(job.on_trash_job),
     () => 'Finished steps will not run again, although the on_trash job may have undone them.'),
   restoring('Restore afresh', ['afresh', true], (job) => Boolean(job.on_trash_job ?? job.steps ?? job.omitted_steps ?? job.checkpoint),
-    () => 'The steps, the checkpoint and the last progress are dropped, so all work is done again.'),
+    () => 'The steps, the checkpoint and the last progress are dropped, so all work is done again.', () => ["step '"]),
   {
     verb: 'purge', label: 'Purge', done: 'purged', isDangerous: true, fits: (job) => ['TRASHED', 'COMPLETE'].includes(job.state),
     bulk: { action: 'purge', states: ['TRASHED', 'COMPLETE'] },
@@ -223,10 +230,11 @@ export { runNow };
 /** A retry also brings back the jobs that were trashed because of these, unless the cluster is known to be too old for that. */
 export const retrying = () => (known.nodes.some((node) => node.status?.format < 3) ? restore : restoreAll);
 
-/** One click and no question: it only lets a job that has failed run again. For a cancelled job, it asks. */
+/** One click and no question: it only lets a job that has failed run again. For a cancelled job, or with a warning, it asks. */
 export function Retry({ job, changed }) {
   const action = [retrying(), job.failures + job.lost_claims > 0 && runNow].find((one) => one && one.fits(job));
-  const retry = () => (isCancelled(job) ? openAction(action, [job], changed)
+  const mustAsk = () => isCancelled(job) || (action !== runNow && warningsOf(action, job).then((all) => all.length, () => true));
+  const retry = async () => (await mustAsk() ? openAction(action, [job], changed)
     : run(action, [job]).catch((error) => note(error.message, { isBad: true })).then(changed));
   return action && html`<button class="quiet" aria-label="Retry ${job.uuid.slice(0, 8)}" onClick=${retry}>Retry</button>`;
 }
@@ -239,8 +247,10 @@ function ActionForm({ action, jobs, changed, close }) {
   const send = async (form, progress) => {
     try { await run(action, jobs, form, progress); } finally { changed(); }
   };
+  const { isChecked, warnings } = useWarnings(action, jobs);
   return html`
-    <${Form} ...${action} fields=${fields} command=${command} send=${send} close=${close}>
+    <${Form} ...${action} fields=${fields} command=${command} send=${send} isReady=${isChecked} close=${close}>
+      ${warnings}
       ${action.verb.startsWith('restore') && html`<${Revived} number=${jobs.filter(isCancelled).length} />`}
       <p>${action.effect(jobs)}${jobs.length > 1 && ' The command for the first job:'}</p><//>`;
 }
@@ -291,6 +301,7 @@ function BulkForm({ action, boards, filter, changed, close }) {
   const cancelled = usePreview(action.bulk.action === 'restore' ? boards : [], { action: 'restore', filter: `${filter} failure~cancelled` });
   const unseen = cancelled.number - cancelled.sample.length;
   const isCounted = preview.isComplete && Boolean(cancelled.isComplete || cancelled.error);
+  const { isChecked, warnings } = useWarnings(action, preview.isComplete ? preview.sample : null, number);
   const affected = number ? preview.boards : boards.slice(0, 1);
   const place = number || boards.length === 1 ? affected.join(', ') : 'any board';
   // What is posted from now on is no part of what the count showed.
@@ -311,7 +322,7 @@ function BulkForm({ action, boards, filter, changed, close }) {
   };
   if (preview.error) return html`<${Problem} error=${preview.error} /><div class="buttons"><button onClick=${close}>Close</button></div>`;
   return html`
-    <${Form} label=${action.label} isDangerous=${action.isDangerous} isReady=${isCounted && number > 0} fields=${fields}
+    <${Form} label=${action.label} isDangerous=${action.isDangerous} isReady=${isCounted && isChecked && number > 0} fields=${fields}
       command=${command} send=${send} close=${close}>
       <p role="status">
         ${isCounted ? html`<b>${plural(number, 'job')}</b> of ${place} ${number === 1 ? 'matches' : 'match'} <code>${filter}</code>. ` : html`
@@ -319,6 +330,7 @@ function BulkForm({ action, boards, filter, changed, close }) {
         ${action.effect({ length: number })}
       </p>
       <${Lost} ranges=${preview.lost_ranges} />
+      ${warnings}
       <${Revived} number=${cancelled.sample.filter(isCancelled).length + unseen} isBound=${unseen > 0} /><//>`;
 }
 
@@ -380,6 +392,14 @@ export const openResume = (board, name, changed) => openDialog(`Resume ${name ? 
 
 const parentsOf = (job) => job.parents ?? job.after ?? (job.posted_by && !job.parent_group ? [job.posted_by] : undefined);
 
+/** Only in format 5 does the stored copy of a complete job keep its on_trash, and only there do jobs get these marks. */
+const mayLackHook = (job) => job.state === 'COMPLETE' && !job.on_trash && !job.max_failures_is_default && !job.steps?.some((step) => step.order);
+
+export const detailsField = (details, rows) => ({
+  name: 'details', label: 'Details', hint: 'JSON, optional', isOptional: true, tag: 'textarea', check: checkJSON,
+  initial: details === null ? '' : escaped(JSON.stringify(details)), input: { rows, spellcheck: false },
+});
+
 /**
  * @param {object} from a job to begin with
  * @param {{title?: string, warning?: string}} texts
@@ -388,16 +408,15 @@ export const openPost = (from = {}, { title = 'Post a job', warning } = {}) => o
   label: 'Post',
   children: html`
     ${warning && html`<p class="late">${warning}</p>`}
+    ${from.state === 'COMPLETE' && (warning || mayLackHook(from)) && html`<p class="lost-hook">If it had an on_trash job, the copy ${
+      warning ? 'lacks it' : 'may lack it: jobs that finished before format 5 are stored without it'}.</p>`}
     ${from.parent_group && html`<p class="late">The jobs of group ${from.parent_group} will not be its parents.
       If it adds up their results, it will find none, and may succeed with a wrong result.</p>`}
     ${parentsOf(from) && html`<p>It gets the same ${from.parent_group ? 'other ' : ''}parents, and waits for those that are not complete.</p>`}`,
   fields: [
     { name: 'name', label: 'Name', initial: from.name, check: checkName },
     { name: 'board', label: 'Board', initial: from.board ?? caller.boards?.[0] ?? 'default', check: checkBoard },
-    {
-      name: 'details', label: 'Details', hint: 'JSON, optional', isOptional: true, tag: 'textarea', check: checkJSON,
-      initial: from.details === null ? '' : escaped(JSON.stringify(from.details)), input: { rows: 5, spellcheck: false },
-    },
+    detailsField(from.details, 5), ...hookFields(from, detailsField(null, 3)),
     { ...priority, initial: from.priority ?? 'NORMAL' },
     { name: 'delay', label: 'Delay', hint: 'such as 5m', isOptional: true, check: checkTime },
     { name: 'failures', label: 'Failures allowed', isOptional: true, check: checkNumber, initial: from.max_failures && String(from.max_failures) },
@@ -405,19 +424,21 @@ export const openPost = (from = {}, { title = 'Post a job', warning } = {}) => o
     { name: 'tags', label: 'Tags', hint: 'such as urgent, customer:7', isOptional: true, check: checkTags, initial: from.tags?.join(', ') },
     { name: 'group', label: 'Group', isOptional: true, initial: from.group },
   ],
+  preview: (form) => hookWarning(from, form),
   command: (form) => commandLine(['post', form.name ?? 'NAME'], {
     details: form.details, ...(form.priority !== 'NORMAL' && priorityOption(form)), delay: form.delay, key: form.key, tag: tagsOf(form.tags),
     'max-failures': form.failures && wholeNumber(form.failures), 'max-lost-claims': from.max_lost_claims?.toString(),
     book: from.book && `${from.book.uuid}:${from.book.name}`, group: form.group, lease: duration(from.lease_ms),
     'max-run': duration(from.max_run_ms), after: parentsOf(from), 'after-failed': parentsOf(from) && from.after_failed,
-    'on-trash': from.on_trash && JSON.stringify(from.on_trash), board: form.board,
+    'on-trash': from.on_trash && JSON.stringify(hookOf(from, form)), board: form.board,
   }),
   send: async (form) => {
     const job = await post(`${boardPath(form.board)}/jobs`, {
       name: form.name, priority: form.priority, details: form.details && exactly(form.details), delay_ms: form.delay && milliseconds(form.delay),
       key: form.key, tags: tagsOf(form.tags), max_failures: form.failures && wholeNumber(form.failures), max_lost_claims: from.max_lost_claims,
       book: from.book, group: form.group, lease_ms: from.lease_ms, max_run_ms: from.max_run_ms,
-      after: parentsOf(from), after_failed: parentsOf(from) && from.after_failed, on_trash: from.on_trash,
+      after: parentsOf(from), after_failed: parentsOf(from) && from.after_failed, on_trash: hookOf(from, form),
+      max_failures_is_default: form.failures === String(from.max_failures) ? from.max_failures_is_default : undefined,
     });
     note(job.duplicate ? `Nothing was posted: ${job.name} holds this key` : `${job.name} posted`,
       { isBad: job.duplicate, href: `#/jobs/${job.board}/${job.uuid}`, link: 'show it' });

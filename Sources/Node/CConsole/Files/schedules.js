@@ -1,8 +1,9 @@
 // A board's schedules: when they run, what they have left out, and the forms that change them.
 import { address, boardLink, boardPath, everyState, exactly, get, getExactly, linkTo, now, post, useBoards, useData } from './data.js';
-import { clock, commandLine, count, duration, escaped, html, milliseconds, plural } from './format.js';
+import { clock, commandLine, count, duration, html, milliseconds, plural } from './format.js';
 import { Age, BoardHeading, Empty, Loaded, Sign, State, Table, note, openDialog, options, short } from './ui.js';
-import { Form, checkJSON, checkName, checkTime, priority, priorityOption } from './actions.js';
+import { Form, checkName, checkTime, detailsField, priority, priorityOption } from './actions.js';
+import { hookFields, hookOf, hookWarning } from './hook.js';
 
 /**
  * @typedef {object} Schedule as in `openapi.json`
@@ -52,24 +53,25 @@ function openSchedule(board, changed, from) {
       { name: 'name', label: 'Job name', hint: 'default: the schedule', isOptional: true, check: checkName, initial: job.name },
       { ...priority, initial: job.priority ?? 'NORMAL' },
       { name: 'group', label: 'Group', isOptional: true, initial: job.group },
-      {
-        name: 'details', label: 'Details', hint: 'JSON, optional', isOptional: true, tag: 'textarea', check: checkJSON,
-        initial: escaped(JSON.stringify(job.details)), input: { rows: 2, spellcheck: false },
-      },
+      detailsField(job.details, 2), ...hookFields(job, detailsField(null, 2)),
     ],
-    preview: (form) => html`<${NextTimes} board=${board} timing=${timingOf(form)} />`,
+    preview: (form) => html`${hookWarning(job, form)}<${NextTimes} board=${board} timing=${timingOf(form)} />`,
     command: (form) => {
       const { cron, tz, every_ms: interval } = timingOf(form);
       return commandLine(['schedule', 'set', nameOf(form)], {
         cron, tz, every: duration(interval), overlap: form.overlap !== 'allow' && form.overlap, 'catch-up': form.late !== 'once' && form.late,
         jitter: form.jitter, name: form.name, ...(form.priority !== 'NORMAL' && priorityOption(form)), group: form.group,
         details: form.details, tag: job.tags, 'expires-after': duration(job.expires_after_ms), lease: duration(job.lease_ms),
-        'max-run': duration(job.max_run_ms), 'max-failures': job.max_failures?.toString(), 'max-lost-claims': job.max_lost_claims?.toString(), board,
+        'max-run': duration(job.max_run_ms), 'max-failures': job.max_failures?.toString(), 'max-lost-claims': job.max_lost_claims?.toString(),
+        'on-trash': job.on_trash && JSON.stringify(hookOf(job, form)), board,
       });
     },
     send: (form) => post(`${pathOf(board, nameOf(form))}/set`, {
       ...timingOf(form), overlap: form.overlap, catch_up: form.late, jitter_ms: form.jitter && milliseconds(form.jitter),
-      job: { ...job, name: form.name ?? nameOf(form), priority: form.priority, group: form.group, details: form.details && exactly(form.details) },
+      job: {
+        ...job, name: form.name ?? nameOf(form), priority: form.priority, group: form.group,
+        details: form.details && exactly(form.details), on_trash: hookOf(job, form),
+      },
     }).then(changed),
   });
 }
