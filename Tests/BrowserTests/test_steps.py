@@ -136,6 +136,8 @@ class StepTests(ConsoleCase):
         self.find(".timeline", "SIGNALLED")
         self.check_page("steps")
         self.cluster.post(f"v1/boards/hostile/jobs/{job}/cancel", {})
+        # The driver would leave it under the strip at the top.
+        self.browser.execute_script("scrollTo(0, 0)")
         self.press(".steps li:nth-child(4) button")
         self.find("dialog", "a\\u202Eb")
         self.check_page("restore-from")

@@ -12,6 +12,9 @@ static const unsigned char app_css[] = {
 static const unsigned char app_js[] = {
 #embed "Files/app.js"
 };
+static const unsigned char axis_js[] = {
+#embed "Files/axis.js"
+};
 static const unsigned char charts_js[] = {
 #embed "Files/charts.js"
 };
@@ -23,6 +26,9 @@ static const unsigned char data_js[] = {
 };
 static const unsigned char events_js[] = {
 #embed "Files/events.js"
+};
+static const unsigned char family_js[] = {
+#embed "Files/family.js"
 };
 static const unsigned char format_js[] = {
 #embed "Files/format.js"
@@ -54,6 +60,9 @@ static const unsigned char preact_10_27_2_htm_3_1_1_min_js[] = {
 static const unsigned char related_js[] = {
 #embed "Files/related.js"
 };
+static const unsigned char relatives_js[] = {
+#embed "Files/relatives.js"
+};
 static const unsigned char schedules_js[] = {
 #embed "Files/schedules.js"
 };
@@ -80,10 +89,12 @@ static const struct jobboard_console_file files[] = {
     {"actions.js", actions_js, sizeof actions_js},
     {"app.css", app_css, sizeof app_css},
     {"app.js", app_js, sizeof app_js},
+    {"axis.js", axis_js, sizeof axis_js},
     {"charts.js", charts_js, sizeof charts_js},
     {"cluster.js", cluster_js, sizeof cluster_js},
     {"data.js", data_js, sizeof data_js},
     {"events.js", events_js, sizeof events_js},
+    {"family.js", family_js, sizeof family_js},
     {"format.js", format_js, sizeof format_js},
     {"groups.js", groups_js, sizeof groups_js},
     {"hook.js", hook_js, sizeof hook_js},
@@ -94,6 +105,7 @@ static const struct jobboard_console_file files[] = {
     {"overview.js", overview_js, sizeof overview_js},
     {"preact-10.27.2-htm-3.1.1.min.js", preact_10_27_2_htm_3_1_1_min_js, sizeof preact_10_27_2_htm_3_1_1_min_js},
     {"related.js", related_js, sizeof related_js},
+    {"relatives.js", relatives_js, sizeof relatives_js},
     {"schedules.js", schedules_js, sizeof schedules_js},
     {"states.js", states_js, sizeof states_js},
     {"steps.js", steps_js, sizeof steps_js},

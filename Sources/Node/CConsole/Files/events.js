@@ -37,15 +37,22 @@ async function readOn(path, signal, { events, next }) {
 
 /** Events in groups, since people don't look for one of so many kinds. */
 const groups = {
-  Posted: 'POSTED,REPLACED', Claimed: 'CLAIMED,EXTENDED,ABANDONED', Consumed: 'CONSUMED', Failed: 'FAILED,LEASE_EXPIRED,TRASHED', Missed: 'MISSED',
+  Posted: 'POSTED,REPLACED', Claimed: 'CLAIMED,EXTENDED,ABANDONED,CONTINUED,RECORDED_LATE',
+  Consumed: 'CONSUMED', Failed: 'FAILED,LEASE_EXPIRED,TRASHED', Missed: 'MISSED',
   Suspended: 'SUSPENDED,WOKEN,SIGNALLED', Manual: 'RESTORED,PURGED,CHANGED,PAUSED,RESUMED,BULK_STARTED,BULK_DONE',
 };
 
 export const Kind = ({ of }) => html`<span class="what ${of.toLowerCase()}">${of.replace('_', ' ')}</span>`;
 
-/** The text of an event is a failure, or the name of a signal. */
-export const EventText = ({ event }) =>
-  (event.event === 'SIGNALLED' ? short(event.failure && `signal ${event.failure}`) : html`<${Failure} text=${event.failure} />`);
+const stepVerbs = { EXTENDED: 'recorded', SUSPENDED: 'waits for', WOKEN: 'woken by', RECORDED_LATE: 'was cancelled, but had finished' };
+
+/** The text of an event is a failure, or names steps or a signal. */
+export function EventText({ event: { event: kind, step, failure, uuid } }) {
+  if (kind === 'CONTINUED') return 'started the job again with new details, without its steps';
+  if (kind === 'MISSED' && uuid) return html`<span class="late">The job ended with unread signals: ${failure}</span>`;
+  if (kind === 'SIGNALLED') return short(failure && `signal ${failure}`);
+  return step ? short(`${stepVerbs[kind] ?? 'step'} ${step}`) : html`<${Failure} text=${failure} />`;
+}
 
 const columns = [
   ['Position', (event) => count(event.position), 'number muted'],
@@ -55,7 +62,7 @@ const columns = [
   ['Job', (event) => (event.uuid ? html`<${JobName} job=${event} />`
     : html`<span class="muted">${event.name ? short(`jobs named ${event.name}`) : 'the whole board'}</span>`), 'name'],
   ['Owner', (event) => short(event.owner), 'wraps'],
-  ['Failure', (event) => html`<${EventText} event=${event} />`, 'text'],
+  ['Step or failure', (event) => html`<${EventText} event=${event} />`, 'text'],
 ];
 
 export function Events({ query }) {

@@ -2,8 +2,8 @@
 import { useEffect } from './preact-10.27.2-htm-3.1.1.min.js';
 import { boardLink, boardPath, caller, getExactly, linkTo, now, useData, useRecent } from './data.js';
 import { clock, count, html, plural, precise, rate, span, words } from './format.js';
-import { Age, Copy, Empty, Facts, Failure, JSONText, JobLink, Loaded, Outdated, State } from './ui.js';
-import { withState } from './states.js';
+import { Age, Copy, Empty, Facts, Failure, JSONText, JobLink, JobName, Loaded, Outdated, State } from './ui.js';
+import { countedFailures, isFinished, isOvercome, withState } from './states.js';
 import { Workflow } from './workflow.js';
 import { Inbox, Steps, ownCheckpoint } from './steps.js';
 import { EventText, Kind } from './events.js';
@@ -16,7 +16,7 @@ const jobLinks = (board, uuids, steps = []) => html`${uuids.slice(0, 5).map((uui
   ${index > 0 && ', '}<${JobLink} to=${steps.find(({ child }) => child?.uuid === uuid)?.child ?? { board, uuid }} />`)}${uuids.length > 5 && ' and others'}`;
 
 /** A reason in words. Those of newer nodes are shown by their names. */
-function inWords({ reason, until, failures, text, jobs, waits_for: uuids }, job) {
+function inWords({ reason, until, failures, text, jobs, waits_for: uuids, board: place, name }, job) {
   const { board } = job;
   const group = groupLink(board, text), others = uuids && html`: ${jobLinks(board, uuids, job.steps)}`;
   const wait = until && html`${clock(until)}, in <${Age} at=${until} ahead />`;
@@ -35,10 +35,29 @@ function inWords({ reason, until, failures, text, jobs, waits_for: uuids }, job)
     case 'signal': return html`It waits for the signal <b>${text}</b>${wait && html`, at most until ${wait}`}.`;
     case 'children': return html`It waits for ${plural(jobs, 'child', 'children')}${others}.`;
     case 'needs_newer_worker': return 'A worker has skipped it, since it is too old to see the steps. It needs a worker with a newer library.';
+    case 'descendant_failing':
+      return html`Its descendant <${JobName} job=${{ board: place, uuid: uuids[0], name: name ?? 'job' }} />${place !== board && ` on ${place}`} has failed ${
+        plural(failures, 'time')}. ${wait ? html`The next try is at ${wait}.` : 'It is running again, or waits for a worker.'}`;
+    case 'cycle':
+      return html`These jobs wait for each other, so cancel one of them: ${[...uuids, uuids[0]].map((uuid, index) =>
+        html`${index > 0 && ' → '}${jobLinks(board, [uuid], job.steps)}`)}.`;
+    case 'cancelled_run': return html`It waits for a cancelled run to record its last steps and end, at most until ${wait}.`;
+    case 'memory':
     case 'pinned_results': return `${text[0].toUpperCase()}${text.slice(1)}`;
     case 'no_claim_waits': return 'No worker is waiting for a job like this.';
     default: return html`It is ${words(reason)}${wait && html` until ${wait}`}${text && `: ${text}`}.`;
   }
+}
+
+/** Reasons that lie further down in the workflow, and hold for a running job too. */
+const isObstacle = ({ reason }) => reason === 'descendant_failing' || reason === 'cycle';
+
+function Obstacles({ reasons = [], job }) {
+  const failing = reasons.filter(({ reason }) => reason === 'descendant_failing');
+  return html`
+    ${reasons.filter(isObstacle).map((one) => html`
+      <div class="problem"><p>${inWords(one, job)}</p>${failing.includes(one) && html`<${Failure} text=${one.text} />`}</div>`)}
+    ${failing[0]?.jobs > failing.length && html`<p>In all, ${count(failing[0].jobs)} descendants are failing.</p>`}`;
 }
 
 const Suspension = ({ since, count: number, all }) => html`
@@ -50,9 +69,9 @@ function Waiting({ from, job, consumed }) {
   if (!from.data) return html`<p class="muted">${from.error ? `Can't reach the leader: ${from.error.message}` : 'Asking the leader…'}</p>`;
   const { reasons, ahead, ahead_is_exact: isExact, last_claim: last } = from.data;
   // Its place in line says nothing while something else holds it back.
-  const isHeld = job.suspended || reasons.some(({ reason }) => /^(after$|group_|needs_newer_worker$)/.test(reason));
+  const isHeld = job.suspended || reasons.some(({ reason }) => /^(after$|group_|needs_newer_worker$|memory$|cancelled_run$)/.test(reason));
   return html`
-    ${reasons.map((reason) => html`<p>${inWords(reason, job)}</p>`)}
+    ${reasons.filter((one) => !isObstacle(one)).map((reason) => html`<p>${inWords(reason, job)}</p>`)}
     <p>
       ${isHeld ? '' : ahead ? `${isExact ? '' : 'At least '}${plural(ahead, 'job')} on this board ${ahead === 1 ? 'is' : 'are'} ahead of it. ` : 'It is first in line. '}
       ${!isHeld && ahead > 0 && consumed > 0.05 && `The cluster finishes ${rate(consumed)} jobs per second. `}
@@ -71,8 +90,8 @@ function summary(job) {
     case 'TRASHED':
       if (job.last_failure === 'dependency failed') return 'A job that it waited for was trashed. To retry both, restore that job with its dependants.';
       if (job.last_failure === 'cancelled') return 'It was cancelled.';
-      return job.max_failures && job.failures >= job.max_failures
-        ? `It failed ${plural(job.failures, 'time')}, which is its limit.` : `It expired${job.schedule ? ', gave way to a later run,' : ''} or was trashed manually.`;
+      return job.max_failures && countedFailures(job) >= job.max_failures
+        ? `It failed ${plural(countedFailures(job), 'time')}, which is its limit.` : `It expired${job.schedule ? ', gave way to a later run,' : ''} or was trashed manually.`;
     default:
       return `Finished at ${clock(job.last_modified)}, ${span(at(job.last_modified) - at(job.created_on))} after it was posted`
         + `${job.claims > 1 ? `, with claim number ${job.claims}` : ''}.`;
@@ -83,6 +102,8 @@ const headings = { CLAIMED: 'It is running', TRASHED: 'Why is it in the trash?',
 
 /** What a job does after an event, for the column of lengths. */
 const phases = { CLAIMED: 'ran', EXTENDED: 'ran', SUSPENDED: 'suspended', CONSUMED: '', TRASHED: '' };
+/** These change nothing about what the job does. */
+const isAside = ({ event }) => ['SIGNALLED', 'RECORDED_LATE', 'MISSED'].includes(event);
 
 const Timeline = ({ events, isWhole, mayBeOutdated }) => html`
   <section class="panel">
@@ -91,9 +112,8 @@ const Timeline = ({ events, isWhole, mayBeOutdated }) => html`
     <ol class="timeline">
       ${!isWhole && html`<li class="muted">Earlier events are no longer kept.</li>`}
       ${events.map((event, index) => {
-        // A signal changes nothing about what the job does.
-        const before = events.findLast((one, place) => place < index && one.event !== 'SIGNALLED');
-        const phase = before && event.event !== 'SIGNALLED' && (phases[before.event] ?? 'waited');
+        const before = events.findLast((one, place) => place < index && !isAside(one));
+        const phase = before && !isAside(event) && (phases[before.event] ?? 'waited');
         const length = before && Date.parse(event.at) - Date.parse(before.at);
         return html`<li key=${event.position}>
           <time title="Position ${event.position}">${clock(event.at, { milliseconds: true })}</time>
@@ -132,12 +152,22 @@ const facts = (job) => [
   job.tags?.length > 0 && ['Tags', job.tags.join(', ')],
   job.book && ['Book', `${job.book.name} (${job.book.uuid})`],
   ['Claims', count(job.claims)],
-  ['Failures', `${job.failures}${job.max_failures ? ` of ${job.max_failures}` : ''}`],
+  ['Failures', `${countedFailures(job)}${job.max_failures ? ` of ${job.max_failures}` : ''}`],
+  job.overcome_failures && ['Failures overcome', count(job.overcome_failures)],
   job.lost_claims > 0 && ['Lost claims', `${job.lost_claims}${job.max_lost_claims ? ` of ${job.max_lost_claims}` : ''}`],
 ];
 
 const Document = ({ title, value }) => value !== null && value !== undefined && html`
   <section class="panel"><h2>${title} <${Copy} text=${() => JSON.stringify(value)} what=${title.toLowerCase()} /></h2><${JSONText} value=${value} /></section>`;
+
+/** Its code is loaded on demand, to keep the first visit short. */
+function Family({ job, reasons = [] }) {
+  const isKin = job.steps ?? job.called_by ?? job.posted_by ?? job.on_trash_job;
+  const { data, error } = useData(isKin && 'family.js', null, () => import('./family.js'));
+  const failing = reasons.filter(isObstacle).flatMap((one) => one.waits_for);
+  return data ? html`<${data.Family} job=${job} failing=${failing} />`
+    : error && html`<p class="late small">Reload the page to see the job's family.</p>`;
+}
 
 /** Workers count crashes in the progress. */
 const ownProgress = (value) => (typeof value?.$crashes === 'number' ? value.progress : value);
@@ -146,7 +176,7 @@ export function Job({ board, id }) {
   const path = `${boardPath(board)}/jobs/${encodeURIComponent(id)}`;
   const answer = useData(`${path}?fresh=false`, 5, getExactly);
   const history = useData(`${path}/history?limit=500&fresh=false`, 5);
-  const explanation = useData(answer.data?.state === 'UNCLAIMED' && `${path}/explain`, 5);
+  const explanation = useData((answer.data?.state === 'UNCLAIMED' || (answer.data?.state === 'CLAIMED' && answer.data.steps)) && `${path}/explain`, 5);
   // The board drops the arguments and steps of a complete job, and the disks keep them.
   const stored = useData(answer.data?.state === 'COMPLETE' && `${path}/stored`, 0, getExactly);
   const recent = useRecent();
@@ -168,7 +198,9 @@ export function Job({ board, id }) {
     const paused = explanation.data?.reasons.some(({ reason }) => reason === 'paused');
     const isLimited = explanation.data?.reasons.some(({ reason }) => ['group_limit', 'group_rate', 'group_order'].includes(reason));
     const job = withState(stored.data?.position === plain.position ? stored.data : plain, paused ? [{ out: true, name: null }] : [], isLimited);
-    const isFinished = ['COMPLETE', 'TRASHED'].includes(job.state);
+    // A job that is trashed without a reason keeps its old failure.
+    const isPast = isOvercome(job) || (job.state === 'TRASHED' && job.overcome_failures >= job.failures
+      && history.data?.events.findLast(({ event }) => event === 'TRASHED')?.failure === null);
     const lack = job.details === null && stored.error && `Its arguments can't be read: ${
       stored.error.code === 'unsupported' ? 'nodes store them only once the cluster is finalized' : stored.error.message}.`;
     return html`
@@ -180,20 +212,22 @@ export function Job({ board, id }) {
           ${actions.filter((action) => action.fits(job)).map((action) => html`
             <button onClick=${() => openAction(action, [job], reload)}>${action.label}…</button>`)}
           <button disabled=${job.state === 'COMPLETE' && !stored.data && !stored.error}
-            onClick=${() => openPost(job, { title: isFinished ? 'Run again, as a new job' : 'Post a copy', warning: lack })}>
-            ${isFinished ? 'Run again…' : 'Post a copy…'}</button>
+            onClick=${() => openPost(job, { title: isFinished(job) ? 'Run again, as a new job' : 'Post a copy', warning: lack })}>
+            ${isFinished(job) ? 'Run again…' : 'Post a copy…'}</button>
         </span>
       </div>
       ${job.may_be_outdated && html`<${Outdated} subject="This job" />`}
       <section class="panel why ${job.shown.toLowerCase()}">
         <h2>${headings[job.state] ?? 'Why is it not running?'}</h2>
+        ${!isFinished(job) && html`<${Obstacles} reasons=${explanation.data?.reasons} job=${job} />`}
         ${job.shown === 'SUSPENDED' && html`<${Suspension} ...${job.suspended} />`}
         ${job.state === 'UNCLAIMED' ? html`<${Waiting} from=${explanation} job=${job} consumed=${recent.consumed?.at(-1)} />` : html`<p>${summary(job)}</p>`}
         ${job.on_trash_job && html`<p>Its on_trash job was posted: ${jobLinks(board, [job.on_trash_job])}.</p>`}
-        ${job.last_failure && job.last_failure !== 'cancelled' && (job.state === 'COMPLETE'
-          ? html`<p class="muted">An earlier attempt failed:</p><${Failure} text=${job.last_failure} />`
+        ${job.lost_signals && html`<p class="late">It never received ${plural(job.lost_signals, 'signal')} in its inbox.</p>`}
+        ${job.last_failure && job.last_failure !== 'cancelled' && (isPast ? html`<${Failure} text=${job.last_failure} isPast />`
           : html`<p class="muted">Last failure:</p><pre class="failure">${job.last_failure}</pre>`)}
       </section>
+      <${Family} job=${job} reasons=${explanation.data?.reasons} />
       <${Workflow} job=${job} />
       <div class="columns">
         <div>

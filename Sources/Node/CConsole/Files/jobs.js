@@ -3,7 +3,7 @@ import { useEffect, useRef, useState } from './preact-10.27.2-htm-3.1.1.min.js';
 import { address, allBoards, boardLink, boardPath, caller, everyState, get, getBoards, getExactly, go, isPaused, isSuspended, linkTo, settings, stateLink, useBoards, useCell, useData } from './data.js';
 import { clock, count, escaped, html, plural, words } from './format.js';
 import { Age, BoardHeading, Empty, Failure, FilterBar, JobName, Loaded, Lost, Outdated, State, Table, brief, lossesOf, short } from './ui.js';
-import { holdsOf, readyOf, suspendedOf, waitingOf, withState, withStates } from './states.js';
+import { countedFailures, holdsOf, isOvercome, readyOf, suspendedOf, waitingOf, withState, withStates } from './states.js';
 import { Operations, Retry, actions, openAction, openBulk, openPause, openPost, openResume, retrying, runNow } from './actions.js';
 
 const pageLength = 100;
@@ -122,8 +122,9 @@ const columns = [
   ['Owner', (job) => short(job.owner), 'wraps'],
   ['Priority', (job) => job.priority !== 'NORMAL' && words(job.priority)],
   ['Age', (job) => html`<${Age} at=${job.created_on} />`, 'number'],
-  ['Failures', (job) => job.failures > 0 && html`<span class="late">${job.failures}${job.max_failures && `/${job.max_failures}`}</span>`, 'number'],
-  ['Last failure', (job) => html`<${Failure} text=${job.last_failure} />`, 'text'],
+  ['Failures', (job) => countedFailures(job) > 0 && html`
+    <span class=${isOvercome(job) ? 'muted' : 'late'}>${countedFailures(job)}${job.max_failures && `/${job.max_failures}`}</span>`, 'number'],
+  ['Last failure', (job) => html`<${Failure} text=${job.last_failure} isPast=${isOvercome(job)} />`, 'text'],
 ];
 
 const boardColumn = ['Board', (job) => html`<a href=${boardLink(job.board)}>${short(job.board)}</a>`, 'wraps'];

@@ -20,6 +20,16 @@ export function withState(job, pauses = [], isLimited = false) {
   return { ...job, isDelayed, shown: job.state === 'UNCLAIMED' ? unclaimed : job.state };
 }
 
+/** @type {(job: Job) => boolean} */
+export const isFinished = (job) => ['COMPLETE', 'TRASHED'].includes(job.state);
+
+/** @type {(job: Job) => boolean} Whether the job has got further since its last failure. */
+export const isOvercome = (job) => job.state === 'COMPLETE'
+  || (job.state !== 'TRASHED' && Boolean(job.suspended || job.overcome_failures >= job.failures));
+
+/** @type {(job: Job) => number} The failures that count towards its limit. */
+export const countedFailures = (job) => job.failures - ((job.max_failures_is_default && job.overcome_failures) || 0);
+
 /** @type {(group: object) => number} How many of a group's jobs workers could claim now, as the board counts them. */
 export function readyIn({ ready, claimed, limited_by: reason, policy }) {
   if (reason || !policy) return reason ? 0 : ready;

@@ -2,6 +2,7 @@
 import { useState } from './preact-10.27.2-htm-3.1.1.min.js';
 import { clock, count, html, span } from './format.js';
 import { Age, Copy, JSONText, JobLink, Sign, brief } from './ui.js';
+import { isFinished } from './states.js';
 import { openAction, restoreFrom } from './actions.js';
 
 /**
@@ -36,21 +37,25 @@ function Value({ value }) {
       <summary><code>${line}</code></summary>${isOpen && html`<${JSONText} value=${value} />`}</details>`;
 }
 
-const signs = { pending: 'SUSPENDED', done: 'COMPLETE', failed: 'TRASHED', timed_out: 'WAITING', unstored: 'TRASHED', reopened: 'READY' };
+export const stepSigns = {
+  pending: 'SUSPENDED', done: 'COMPLETE', failed: 'TRASHED', timed_out: 'WAITING', unstored: 'TRASHED', reopened: 'READY',
+  withdrawn: 'WAITING',
+};
 
 /** @type {(step: Step, job: Job) => any} What the sign and the value leave unsaid. */
 function remark({ kind, state, until, signal, child, referenced }, job) {
   const isPending = state === 'pending';
-  if (isPending && ['COMPLETE', 'TRASHED'].includes(job.state)) return html`${child && html`child <${JobLink} to=${child} /> `}was pending when the job ended`;
+  const end = isPending ? isFinished(job) && 'was pending when the job ended'
+    : { withdrawn: 'lost its race, and was withdrawn', reopened: child ? 'will be called again' : 'will run again' }[state];
+  if (end) return html`${child && html`child <${JobLink} to=${child} /> `}${end}`;
   switch (kind) {
     case 'sleep': return `${isPending ? 'sleeps' : 'slept'} until ${clock(until)}`;
     case 'signal':
       if (isPending) return `waits for the signal ${signal}${until ? `, until ${clock(until)}` : ''}`;
       return state === 'done' ? `got the signal ${signal}` : `timed out without the signal ${signal}`;
     case 'child':
-      return html`child <${JobLink} to=${child} /> ${{
-        pending: 'has not ended', failed: 'was trashed', reopened: 'will be called again',
-      }[state] ?? (referenced ? 'has a large result' : 'is complete')}`;
+      return html`child <${JobLink} to=${child} /> ${{ pending: 'has not ended', failed: 'was trashed' }[state]
+        ?? (referenced ? 'has a large result' : 'is complete')}`;
     default: return { failed: 'failed with a kept error', unstored: 'ran, but its result could not be stored' }[state];
   }
 }
@@ -58,7 +63,7 @@ function remark({ kind, state, until, signal, child, referenced }, job) {
 /** @type {(step: Step, job: Job) => any} */
 function times({ kind, started_on: start, ended_on: end }, job) {
   if (!start) return null;
-  const soFar = ['UNCLAIMED', 'CLAIMED'].includes(job.state) && html`<${Age} at=${start} /> so far`;
+  const soFar = !isFinished(job) && html`<${Age} at=${start} /> so far`;
   const length = kind !== 'value' && (end ? span(Date.parse(end) - Date.parse(start)) : soFar);
   return html`<time datetime=${start} title=${clock(start, { milliseconds: true })}>${clock(start)}</time>${length && html`, ${length}`}`;
 }
@@ -89,7 +94,7 @@ export function Steps({ job, changed }) {
     <section class="panel steps">
       <h2>Steps <${Copy} text=${() => JSON.stringify(steps)} what="steps" /></h2>
       <${Pages} items=${steps} first=${Math.max(0, steps.findIndex(({ state }) => state === 'pending'))}>${(step) => html`
-        <span><${Sign} state=${signs[step.state] ?? 'WAITING'} /> ${step.name}</span>
+        <span><${Sign} state=${stepSigns[step.state] ?? 'WAITING'} /> ${step.name}</span>
         <div><p>${remark(step, job)}</p><${Value} value=${step.value} /></div>
         <div class="when muted"><p>${times(step, job)}</p>${restoreFrom(step.name).fits(job) && restore(step)}</div>`}<//>
     </section>`;

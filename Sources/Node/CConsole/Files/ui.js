@@ -25,11 +25,12 @@ export const JobLink = ({ to: { board, uuid } }) => html`
 export const short = (text) => text && html`<span class="short" title=${escaped(text)}>${text}</span>`;
 
 /** One line of a failure, which opens to all of it. Python has the cause in the last line. */
-export function Failure({ text }) {
+export function Failure({ text, isPast }) {
   if (!text) return null;
   const lines = text.trim().split(/\r?\n/);
-  return lines.length === 1 && text.length < 60 ? html`<span class="failure">${text}</span>` : html`
-    <details class="failure"><summary>${lines.at(/^Traceback/.test(text) ? -1 : 0)}</summary><pre>${text}</pre></details>`;
+  const [look, start] = isPast ? ['failure muted', 'Overcome: '] : ['failure'];
+  return lines.length === 1 && text.length < 60 ? html`<span class=${look}>${start}${text}</span>` : html`
+    <details class=${look}><summary>${start}${lines.at(/^Traceback/.test(text) ? -1 : 0)}</summary><pre>${text}</pre></details>`;
 }
 
 /** How long ago something was, or how long it still takes; goes on by itself. */
