@@ -42,7 +42,7 @@ import Testing
         for file in ConsoleFile.all where file.name.hasSuffix(".js") && !file.name.contains(".min.") {
             let text = try Self.text(file.name)
             #expect(text.firstMatch(of: /\bstyle="|innerHTML|\beval\(|new Function/) == nil, "\(file.name)")
-            named.formUnion(text.matches(of: /from '\.\/([^']+)'/).map { String($0.1) })
+            named.formUnion(text.matches(of: /(?:from |import\()'\.\/([^']+)'/).map { String($0.1) })
         }
         #expect(named == Set(ConsoleFile.all.map(\.name)).subtracting([ConsoleFile.page]))
     }
