@@ -1,20 +1,37 @@
 import Jobboard
 import JobboardTesting
+import Logging
 import Testing
 
 /// A worker on an in-memory board whose clock stands still. The handler under test is registered for the name `flow`.
 struct WorkflowBench: Sendable {
     typealias Context = JobboardWorker.Context
 
+    private struct NotingHandler: LogHandler {
+        let lines: Notes
+        var metadata = Logger.Metadata()
+        var logLevel = Logger.Level.warning
+
+        subscript(metadataKey key: String) -> Logger.Metadata.Value? {
+            get { metadata[key] }
+            set { metadata[key] = newValue }
+        }
+
+        func log(event: LogEvent) { lines.add("\(event.message)") }
+    }
+
     let board: InMemoryJobBoard
     let worker: JobboardWorker
     let notes = Notes()
+    private let log = Notes()
 
     init(isFinalized: Bool = true, middleware: [any JobboardWorker.Middleware] = []) {
         board = InMemoryJobBoard(isFinalized: isFinalized)
         var configuration = JobboardWorker.Configuration()
         (configuration.lease, configuration.otherBoards) = (.seconds(4 * 3600), ["other"])
-        worker = JobboardWorker(board: board, name: "w", configuration: configuration, middleware: middleware, clock: board.clock)
+        let logger = Logger(label: "bench", factory: { [log] _ in NotingHandler(lines: log) })
+        worker = JobboardWorker(
+            board: board, name: "w", configuration: configuration, middleware: middleware, logger: logger, clock: board.clock)
         worker.register("double", Int.self) { (number: Int, _: Context) async throws -> Int in
             guard number >= 0 else { throw JobboardWorker.Reject("\(number) is negative") }
             return 2 * number
@@ -63,6 +80,10 @@ struct WorkflowBench: Sendable {
     }
 
     func finish(_ id: JobID) async throws -> Job { try await working { try await ended(id) } }
+
+    func warnings(with words: String) -> [String] { log.all.filter { $0.contains(words) } }
+
+    func events(of id: JobID) async throws -> [JobEvent.Kind] { try await board.history(of: id).events.map(\.kind) }
 
     /// Does to the job what another worker might have done.
     func prepare(_ id: JobID, steps: [NewStep] = [], checkpoint: String? = nil) async throws {

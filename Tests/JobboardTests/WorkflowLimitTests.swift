@@ -197,7 +197,7 @@ import Testing
             return try await bench.ended(id)
         }
         #expect(try done.result(as: Int.self) == 2)
-        #expect(done.claims == 1 && done.failures == 0)
+        #expect(done.claims == 1 && done.failures == 0 && bench.warnings(with: "lack of room").count == 1)
     }
 
     @Test func `a fan-out that exceeds a quota is called in parts`() async throws {

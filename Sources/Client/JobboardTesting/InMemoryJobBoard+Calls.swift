@@ -169,7 +169,7 @@ extension InMemoryJobBoard {
         lease.map { UInt32(clamping: $0.clampedMilliseconds) }
     }
 
-    private func wait(for wish: InMemoryState.Waiting.Wish, upTo limit: Duration) async throws(JobboardError) -> [Job] {
+    func wait(for wish: InMemoryState.Waiting.Wish, upTo limit: Duration) async throws(JobboardError) -> [Job] {
         guard !Task.isCancelled else { throw JobboardError(.cancelled, "the calling task was cancelled") }
         let deadline = clock.now.elapsed + limit
         let ticket = UInt64.random(in: 1 ... .max)

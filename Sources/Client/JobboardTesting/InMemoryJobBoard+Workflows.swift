@@ -51,3 +51,27 @@ extension InMemoryJobBoard {
         try change(Command.workflow(.restore(board: board ?? name, job: id, reset, revives: withDependants)))
     }
 }
+
+extension InMemoryJobBoard: RacingJobBoard {
+    package func claimSeeingRaces(
+        worker: String, count: Int, wait: Duration, session: JobSession, priorities: JobPriorities, name: String?, board: String?
+    ) async throws(JobboardError) -> [Job] {
+        var want = ClaimNext(
+            board: board ?? self.name, who: worker, count: UInt32(clamping: count), priorities: priorities, name: name,
+            session: session.secret)
+        want.sight = .races
+        return try await self.wait(for: .claim(want), upTo: wait)
+    }
+
+    @discardableResult
+    package func perform(_ command: WorkflowCommand, timeout: Duration? = nil) async throws(JobboardError) -> Job {
+        try change(Command.workflow(command))
+    }
+
+    package func stepsPage(
+        of id: JobID, settledAfter order: UInt64, limit: Int, board: String?, timeout: Duration?
+    ) async throws(JobboardError) -> StepsPage {
+        let query = FlowQuery.steps(id, from: FlowQuery.settledPrefix + "\(order)", limit: UInt32(clamping: limit))
+        return StepsPage(try related(query, on: board ?? name))
+    }
+}

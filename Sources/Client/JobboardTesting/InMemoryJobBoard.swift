@@ -40,8 +40,8 @@ public final class InMemoryJobBoard: NotifyingJobBoard {
         }
     }
 
-    package func finalize() {
-        change { $0.finalize() }
+    package func finalize(onlyFormatFour: Bool = false) {
+        change { $0.finalize(onlyFormatFour: onlyFormatFour) }
     }
 
     /// False after `close`.

@@ -62,6 +62,8 @@ final class CheckpointStore: Sendable {
 
     func result(of step: String) -> [UInt8]? { state.withLockedValue { $0.envelope.result(of: step) } }
 
+    var stepNames: [String] { state.withLockedValue { $0.envelope.stepNames } }
+
     func isUnstored(_ step: String) -> Bool { state.withLockedValue { $0.envelope.isUnstored(step) } }
 
     /// Makes sure that at least the mark of a step can be stored, before any work is done.

@@ -1,4 +1,5 @@
 import BoardRules
+import Logging
 import NIOConcurrencyHelpers
 
 /// The calls to the board that steps need.
@@ -12,6 +13,7 @@ extension JobLoop {
     }
 
     private static let timeToRemember = Duration.seconds(10)
+    private static let timeBetweenWarnings = Duration.seconds(10)
 
     /// Finds out before any work is done. A record without steps is always refused, and the kind of refusal is the answer.
     /// - Parameter mayRemember: whether a recent no will do.
@@ -39,8 +41,69 @@ extension JobLoop {
         } catch {
             // A backup of an older format may have replaced the cluster.
             if error.code == .unsupported, !steps.isEmpty { records.withLockedValue { $0 = .unknown } }
+            warnIfFull(error, job)
             return error
         }
+    }
+
+    func record(_ request: SuspensionPlan.Request, of job: Job, suspendingFor wait: StepWait?) async throws(JobboardError) {
+        guard request.isRace else {
+            _ = try await board.record(
+                request.steps, of: job.id, worker: worker, fence: job.fence ?? 0, childBoard: request.childBoard,
+                suspendingFor: wait, board: job.board, timeout: nil)
+            return
+        }
+        var race = StepRequest(credential(of: job), steps: request.steps, childBoard: request.childBoard, wait: wait)
+        race.isRace = true
+        if let refusal = await attempt(.record(race)) { throw refusal }
+    }
+
+    func credential(of job: Job) -> ClaimCredential {
+        ClaimCredential(board: job.board, job: job.id, who: worker, fence: job.fence ?? 0)
+    }
+
+    /// Sends a command of format 5. Returns the refusal, if there is one.
+    func attempt(_ command: WorkflowCommand) async -> JobboardError? {
+        guard let racing = board as? any RacingJobBoard else { return lackOfRaces("this call") }
+        do throws(JobboardError) {
+            try await racing.perform(command, timeout: nil)
+            return nil
+        } catch {
+            return error
+        }
+    }
+
+    /// In a task of its own, since the run's is usually cancelled.
+    func windUp(_ job: Job, with steps: [NewStep], hasEnded: Bool) async -> JobboardError? {
+        await Task { await attempt(.windUp(credential(of: job), steps: steps, hasEnded: hasEnded)) }.value
+    }
+
+    /// Why a job without `ownerSeesRaces` can't do this.
+    func lackOfRaces(_ what: String) -> JobboardError {
+        guard !(board is any RacingJobBoard) else { return .needsFormatFive(what) }
+        return JobboardError(.unsupported, "\(what) needs a JobboardClient or an InMemoryJobBoard, not \(type(of: board))")
+    }
+
+    /// Returns whether steps or children were refused for lack of room. Many jobs may meet that again and again.
+    @discardableResult
+    func warnIfFull(_ error: JobboardError, _ job: Job) -> Bool {
+        guard error.code == .readOnly || error.code == .quotaExceeded else { return false }
+        let isDue = lastWarningOfRoom.withLockedValue { [now = clock.now] (last: inout Duration?) -> Bool in
+            if let last, now - last < Self.timeBetweenWarnings { return false }
+            last = now
+            return true
+        }
+        let details: Logger.Metadata = ["jobboard.job": "\(job.id)", "jobboard.error": "\(error)"]
+        if isDue { logger.warning("steps or children are refused for lack of room, retrying", metadata: details) }
+        return true
+    }
+
+    func warn(ofLostSignals count: Int, _ job: Job) {
+        guard count > 0 else { return }
+        let call = configuration.runsScripts ? "'jobboard step continue-with'" : "continueWith"
+        logger.warning(
+            "the job is complete, but signals were not received; a loop keeps them with \(call)",
+            metadata: ["jobboard.job": "\(job.id)", "jobboard.signals": "\(count)"])
     }
 
     /// Writes a step.

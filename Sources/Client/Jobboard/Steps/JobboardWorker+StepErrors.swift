@@ -1,17 +1,21 @@
 public import BoardRules
 
 extension JobboardWorker {
-    /// Unwinds a handler whose job must wait. Let it pass. All later steps throw it too. The job is suspended whatever the
-    /// handler does after it, unless a step has thrown before and the handler ends with another error.
+    /// Unwinds a handler whose job must wait, or start again. Let it pass. All later steps throw it too. The job is suspended
+    /// whatever the handler does after it, unless a step has thrown before and the handler ends with another error.
     public struct Suspend: Error, Sendable, CustomStringConvertible {
-        /// Set by a handler that has recorded its steps in another way.
-        let wait: StepWait?
-        /// Set by such a handler if its children are refused for now. The job comes back after it, and the claim doesn't count.
-        let delay: Duration?
+        /// Set by a handler that records its steps in another way.
+        var report: JobLoop.Report?
 
-        package init(wait: StepWait? = nil, delay: Duration? = nil) {
-            self.wait = wait
-            self.delay = delay
+        init() {}
+
+        package init(wait: StepWait) { report = .suspend(SuspensionPlan(wait)) }
+
+        /// For children that are refused for now. The job comes back after the delay, and the claim doesn't count.
+        package init(delay: Duration) { report = .unstarted(delay: delay) }
+
+        package init(continuingWith details: [UInt8], unread: [String]) {
+            report = .continueWith(details: details, unread: unread)
         }
 
         /// What the error means.
@@ -43,7 +47,8 @@ extension JobboardWorker {
         public var description: String { "child '\(step)' (job \(child.id)) was trashed" + (failure.map { ": \($0)" } ?? "") }
     }
 
-    /// The error that a step has kept. Every later run gets this too, so the job is trashed if its handler throws it.
+    /// The error that a step has kept. Every later run gets this too, so the job is trashed if its handler throws it. Branch on
+    /// its `type` and `message`, which are the same in each run.
     public struct StepFailed: Error, Sendable, Equatable, CustomStringConvertible {
         /// The name of the step.
         public let step: String
@@ -57,7 +62,15 @@ extension JobboardWorker {
     }
 }
 
-extension JobboardWorker.StepFailed {
+/// The recorded outcome of a step.
+protocol StepError: Error {
+    var step: String { get }
+}
+
+extension JobboardWorker.SignalTimedOut: StepError {}
+extension JobboardWorker.ChildFailed: StepError {}
+
+extension JobboardWorker.StepFailed: StepError {
     /// The Python worker stores the same form.
     private struct Stored: Codable {
         var type: String

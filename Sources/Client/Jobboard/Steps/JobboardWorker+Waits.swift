@@ -5,16 +5,16 @@ public import BoardRules
 extension JobboardWorker.Context {
     /// Suspends the job for a time. It holds no worker meanwhile, and its handler then runs again from the start.
     ///
-    /// In a loop, the further steps of one name are `NAME#2`, `NAME#3` and so on.
+    /// In a loop, the further steps of one name are `NAME#2`, `NAME#3` and so on. A negative duration counts as 0.
     /// - Throws: `Suspend` until the time is over; `Reject` inside another step, if the job has no space, or if the name is
     ///   invalid or used by another step; `JobboardError` with `unsupported` before format 4; `CancellationError`.
     public func sleep(_ name: String, for duration: Duration) async throws {
-        _ = try await settle([NewStep(steps.numbered(name), .sleep(.after(duration)))], .sleep)
+        _ = try await settle(NewStep(name, .sleep(.after(duration))))
     }
 
     /// Suspends the job until a time; see the other `sleep`.
     public func sleep(_ name: String, until time: JobTimestamp) async throws {
-        _ = try await settle([NewStep(steps.numbered(name), .sleep(.at(time)))], .sleep)
+        _ = try await settle(NewStep(name, .sleep(.at(time))))
     }
 
     /// Takes the job's oldest signal of a name, and suspends the job while there is none.
@@ -26,7 +26,7 @@ extension JobboardWorker.Context {
     /// In a loop, the further steps of one name are `NAME#2`, `NAME#3` and so on, and each takes the next signal.
     /// - Parameter signal: the signal's name; nil for `name`.
     /// - Throws: `SignalTimedOut`; `JobboardError` with `invalid_argument` if the value can't be decoded, and the signal is taken
-    ///   all the same; the errors of `sleep`.
+    ///   all the same, so catch it and wait again; the errors of `sleep`.
     public func waitFor<Value: Decodable>(
         _ name: String, as type: Value.Type, signal: String? = nil, timeout: Duration? = nil
     ) async throws -> Value {
@@ -59,65 +59,77 @@ extension JobboardWorker.Context {
     public func call<Output: Decodable>(
         _ name: String, _ child: NewJob, as type: Output.Type, board: String? = nil, detach: Bool = false
     ) async throws -> Output {
-        try await results(of: try await run([(name, child)], board, detach), as: type)[0]
+        try await results(of: try await run(name, [child], board, detach, isList: false), as: type)[0]
     }
 
     /// Calls a child and ignores its result; see the other `call`.
     public func call(_ name: String, _ child: NewJob, board: String? = nil, detach: Bool = false) async throws {
-        _ = try await run([(name, child)], board, detach)
+        _ = try await run(name, [child], board, detach, isList: false)
     }
 
     /// Calls several children at once, as the steps `NAME[0]`, `NAME[1]` and so on, and waits until all have ended; see `call`.
+    /// In format 5, a later run may list them in another order, since each is recognised by its name and details.
     /// - Returns: their results, in the same order.
     /// - Throws: `ChildFailed` for the first of them that was trashed.
     public func callAll<Output: Decodable>(
         _ name: String, _ children: [NewJob], as type: Output.Type, board: String? = nil, detach: Bool = false
     ) async throws -> [Output] {
-        try await results(of: try await run(Self.named(children, name), board, detach), as: type)
+        try await results(of: try await run(name, children, board, detach, isList: true), as: type)
     }
 
     /// Calls several children and ignores their results; see the other `callAll`.
     public func callAll(_ name: String, _ children: [NewJob], board: String? = nil, detach: Bool = false) async throws {
-        _ = try await run(Self.named(children, name), board, detach)
-    }
-
-    private static func named(_ children: [NewJob], _ name: String) -> [(name: String, job: NewJob)] {
-        children.indices.map { (name: "\(name)[\($0)]", job: children[$0]) }
+        _ = try await run(name, children, board, detach, isList: true)
     }
 
     private func receive(_ name: String, _ signal: String, _ deadline: StepDeadline?) async throws -> JobStep {
-        let step = try await settle([NewStep(steps.numbered(name), .signal(signal, timeout: deadline))], .signal)[0]
-        guard step.state != .timedOut else { throw JobboardWorker.SignalTimedOut(step: step.name, signal: step.signal ?? signal) }
-        return step
+        let step = try await settle(NewStep(name, .signal(signal, timeout: deadline)))
+        guard step.state == .timedOut else { return step }
+        steps.note(failed: [step.name])
+        throw JobboardWorker.SignalTimedOut(step: step.name, signal: signal)
     }
 
-    private func run(_ children: [(name: String, job: NewJob)], _ board: String?, _ detach: Bool) async throws -> [JobStep] {
-        let wanted = children.map { (child: (name: String, job: NewJob)) -> NewStep in
-            var new = child.job
-            // One value may be used for several calls.
-            if new.hasGeneratedID { new.generate(JobID.random()) }
-            return NewStep(child.name, .child(new, isDetached: detach))
+    private func run(_ name: String, _ children: [NewJob], _ board: String?, _ detach: Bool, isList: Bool) async throws
+        -> [JobStep]
+    {
+        let calls = children.map { NewStep(name, calling: $0, isDetached: detach).withFreshID }
+        let ended = try await loggingRejection(of: name) {
+            try await steps.settle(calls: isList ? steps.claimed.placing(calls, under: name) : calls, on: board ?? job.board)
         }
-        let ended = try await settle(wanted, .child, on: board ?? job.board)
-        if let failed = ended.first(where: { $0.state == .failed }), let child = failed.child {
-            throw JobboardWorker.ChildFailed(step: failed.name, child: child, failure: try? failed.value(as: String.self))
-        }
+        try throwFailure(among: ended)
         return ended
     }
 
+    /// Picks the same child in whatever order a run lists them.
+    func throwFailure(among children: [JobStep]) throws {
+        let failed = children.filter { $0.state == .failed }.sorted {
+            ($0.name.utf8.count, $0.name) < ($1.name.utf8.count, $1.name)
+        }
+        guard let first = failed.first, let child = first.child else { return }
+        steps.note(failed: failed.map(\.name))
+        throw JobboardWorker.ChildFailed(step: first.name, child: child, failure: try? first.value(as: String.self))
+    }
+
     private func results<Output: Decodable>(of children: [JobStep], as type: Output.Type) async throws -> [Output] {
-        // Otherwise a wait in another task could unwind the run, and cancel the read.
-        try steps.gate.enter()
-        defer { steps.gate.leave() }
-        let values = try await steps.results(of: children)
         var results: [Output] = []
-        for (child, json) in zip(children, values) {
+        for (child, json) in zip(children, try await steps.results(of: children)) {
             results.append(try JSONCoding.decode(type, orNullFrom: json, what: "the result of child '\(child.name)'"))
         }
         return results
     }
 
-    private func settle(_ wanted: [NewStep], _ kind: JobStep.Kind, on board: String? = nil) async throws -> [JobStep] {
-        try await loggingRejection(of: wanted.first?.name ?? "") { try await steps.settle(wanted, kind, on: board) }
+    private func settle(_ wait: NewStep) async throws -> JobStep {
+        try await loggingRejection(of: wait.name) { try await steps.settle(wait) }
+    }
+}
+
+extension NewStep {
+    /// One value of a job may be used for several calls.
+    var withFreshID: NewStep {
+        guard case .child(var child, let isDetached) = action, child.hasGeneratedID else { return self }
+        var step = self
+        child.generate(JobID.random())
+        step.action = .child(child, isDetached: isDetached)
+        return step
     }
 }

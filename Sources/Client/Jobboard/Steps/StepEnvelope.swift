@@ -68,6 +68,8 @@ struct StepEnvelope: Sendable {
         return writer.bytes
     }
 
+    var stepNames: [String] { (steps + unstored).map(\.name) }
+
     func result(of step: String) -> [UInt8]? {
         steps.last(where: { $0.name.utf8.elementsEqual(step.utf8) })?.json
     }

@@ -1,66 +1,117 @@
 import BoardRules
 import NIOConcurrencyHelpers
 
-/// The steps that the cluster settles: sleeps, waits for signals, and children.
+/// The steps that the cluster settles: sleeps, waits for signals, children and races.
 extension StepStore {
-    private enum Progress {
-        case settled([JobStep])
-        case pending(SuspensionPlan.Wait)
-    }
-
-    /// The step name of the next sleep or wait with this name.
-    func numbered(_ name: String) -> String {
-        let number = state.withLockedValue { (state: inout State) -> Int in
-            state.repeats[Array(name.utf8), default: 0] += 1
-            return state.repeats[Array(name.utf8)] ?? 1
+    /// Returns a sleep or a wait for a signal if it is settled, and otherwise unwinds the handler.
+    func settle(_ wait: NewStep) async throws -> JobStep {
+        let (choice, digest) = choose(wait.name, for: [wait], isRace: false)
+        var new = wait.named(choice.name)
+        new.digest = digest
+        do {
+            return try await settle([new], on: nil, isRace: false)[0]
+        } catch let error as CancellationError where wait.signal != nil && wait.deadline == nil {
+            // It may be recorded, and would then take the signal that the next wait is for.
+            state.withLockedValue { (state: inout State) in
+                state.names.remove(Array(new.name.utf8))
+                state.waitNames?.putBack(choice)
+            }
+            throw error
         }
-        return number == 1 ? name : "\(name)#\(number)"
     }
 
-    /// Returns the steps if all are settled, and otherwise unwinds the handler.
+    /// The same for calls, which must have their steps' names.
+    func settle(calls: [NewStep], on board: String) async throws -> [JobStep] {
+        state.withLockedValue { $0.branches.note(Branches.current) }
+        if let mismatch = claimed.mismatch(among: calls) { warn(mismatch) }
+        return try await settle(calls, on: board, isRace: false)
+    }
+
+    /// The same for a race. Returns the winner and its index.
+    func settle(race name: String, of waits: [NewStep], on board: String) async throws -> (index: Int, step: JobStep) {
+        guard (1...Self.limits.stepsAtOnce).contains(waits.count) else {
+            throw JobboardWorker.Reject("first '\(name)' needs 1 to \(Self.limits.stepsAtOnce) waits, not \(waits.count)")
+        }
+        guard job.ownerSeesRaces else { throw loop.lackOfRaces("first '\(name)'") }
+        let (choice, digest) = choose(name, for: waits, isRace: true)
+        var members = waits.indices.map { waits[$0].named("\(choice.name)[\($0)]") }
+        for index in members.indices where members[index].child == nil { members[index].digest = digest }
+        let recorded = claimed.members(of: choice.name)
+        if recorded.contains(where: { $0.race == 0 }) {
+            throw JobboardWorker.Reject("step '\(recorded[0].name)' was not recorded by first; rename it")
+        }
+        if let mismatch = claimed.mismatch(among: members) { warn(mismatch) }
+        let isOpen = recorded.allSatisfy { $0.state == .reopened }
+        let steps = try await settle(isOpen ? members : recorded.map(NewStep.init(standingFor:)), on: board, isRace: true)
+        guard let index = members.firstIndex(where: { $0.name.hasSameBytes(as: steps[0].name) }) else {
+            throw JobboardWorker.Reject("step '\(steps[0].name)' has won, but first now has only \(waits.count) waits")
+        }
+        return (index, steps[0])
+    }
+
+    private func choose(_ name: String, for wanted: [NewStep], isRace: Bool) -> (WaitNames.Choice, digest: UInt64) {
+        let task = Branches.current
+        let (choice, digest, isAmbiguous) = state.withLockedValue { (state: inout State) -> (WaitNames.Choice, UInt64, Bool) in
+            let digest = state.branches.takeDigest(of: task)
+            var names = state.waitNames.take() ?? WaitNames(claimed)
+            let choice = names.take(name, for: wanted, isRace: isRace, branch: digest, isConcurrent: state.branches.isConcurrent)
+            state.waitNames = names
+            return (choice, digest, state.branches.isAmbiguous(name, wanted, choice.ground, in: task))
+        }
+        if isAmbiguous { warn("it is ambiguous which task's wait is which step '\(name)'; give each its own name") }
+        return (choice, digest)
+    }
+
     /// - Parameter board: the board of the children.
-    func settle(_ wanted: [NewStep], _ kind: JobStep.Kind, on board: String? = nil) async throws -> [JobStep] {
-        if Self.enclosing.get() == ObjectIdentifier(self), let first = wanted.first {
+    /// - Returns: all the steps, or the winner of a race.
+    private func settle(_ wanted: [NewStep], on board: String?, isRace: Bool) async throws -> [JobStep] {
+        if isInsideStep, let first = wanted.first {
             throw JobboardWorker.Reject("'\(first.name)' can't wait inside another step, whose work would be repeated")
         }
         try gate.enter()
-        let progress: Progress
-        do {
-            progress = try await examine(wanted, kind, on: board)
-        } catch {
-            gate.leave()
-            throw error
+        defer { gate.leave() }
+        var wait = SuspensionPlan.Wait(board: board, isRace: isRace)
+        for new in wanted {
+            let earlier = try begin(new.name, new.stepKind)
+            if earlier?.isSettled != true || isRace { wait.names.append(new.name) }
+            if earlier == nil || earlier?.state == .reopened { wait.new.append(new) }
         }
-        switch progress {
-        case .settled(let steps):
-            gate.leave()
-            return steps
-        case .pending(let wait): throw await gate.leave(for: wait)
-        }
+        if !isSettled(wait) { try await waitUntilSettled(wait) }
+        state.withLockedValue { (state: inout State) in for new in wanted { state.unread.remove(Array(new.name.utf8)) } }
+        return wanted.compactMap { step(named: $0.name) }.filter(\.isSettled)
     }
 
-    private func examine(_ wanted: [NewStep], _ kind: JobStep.Kind, on board: String?) async throws -> Progress {
-        var (settled, wait) = ([JobStep](), SuspensionPlan.Wait(board: board))
-        for new in wanted {
-            let earlier = try begin(new.name, kind)
-            if let earlier, earlier.state != .pending, earlier.state != .reopened {
-                settled.append(earlier)
-                continue
-            }
-            wait.names.append(new.name)
-            if earlier?.state != .pending { wait.new.append(new) }
+    func isSettled(_ wait: SuspensionPlan.Wait) -> Bool {
+        let isOver = { (name: String) -> Bool in self.step(named: name)?.isSettled == true }
+        return wait.isRace ? wait.names.contains(where: isOver) : wait.names.allSatisfy(isOver)
+    }
+
+    private func waitUntilSettled(_ wait: SuspensionPlan.Wait) async throws {
+        if let first = wait.new.first {
+            try await requireRecords(for: first.name)
+            try check(wait)
+            warnBeforeNewWork()
         }
-        guard !wait.names.isEmpty else { return .settled(settled) }
-        guard let first = wait.new.first else { return .pending(wait) }
-        try await requireRecords(for: first.name)
-        try check(wait)
-        if let received = try await receive(first) { return .settled([received]) }
-        return .pending(wait)
+        let isInInbox = state.withLockedValue { (state: inout State) -> Bool in
+            wait.new.compactMap(\.signal).contains { name in state.news.inbox.contains { $0.name.hasSameBytes(as: name) } }
+        }
+        if isInInbox {
+            await record([wait])
+            await readNews()
+            if isSettled(wait) { return }
+        }
+        let ticket = gate.add(.wait(wait))
+        watch()
+        do {
+            try await gate.pause(ticket) { mayHaveBranches }
+        } catch let error as CancellationError {
+            state.withLockedValue { $0.cancelledWaits += wait.names.prefix(1) }
+            throw error
+        }
     }
 
     /// A fan-out may take several requests, and should be refused before the first.
     private func check(_ wait: SuspensionPlan.Wait) throws {
-        var (count, bytes) = (0, 0)
         for step in wait.new {
             try Self.check(step.name, "a step's name")
             if let signal = step.signal { try Self.check(signal, "a signal's name") }
@@ -68,37 +119,22 @@ extension StepStore {
                 throw JobboardWorker.Reject(
                     "the details of child '\(step.name)' must be at most \(Self.limits.jsonBytes) bytes, not \(size)")
             }
-            guard offset(of: step.name) == nil else { continue }
-            count += 1
-            bytes += Self.bytes(ofMark: step.name) + (step.signal ?? wait.board ?? "").utf8.count
         }
+        let (count, bytes) = space(for: wait.new, on: wait.board)
         try reserve(count: count, bytes: bytes, for: wait.new[0].name)
         release(count: count, bytes: bytes)
     }
 
-    /// Takes a signal that the claim has shown, and keeps the claim. Only the job's own waits take signals, and each takes the
-    /// oldest, so its value is known. The inbox is hidden meanwhile, and stays so if the outcome is not known.
-    private func receive(_ wait: NewStep) async throws -> JobStep? {
-        guard let name = wait.signal else { return nil }
-        let taken = state.withLockedValue { (state: inout State) -> (signal: JobSignal, rest: [JobSignal])? in
-            guard let oldest = state.inbox.firstIndex(where: { $0.name.hasSameBytes(as: name) }) else { return nil }
-            let signal = state.inbox.remove(at: oldest)
-            defer { state.inbox = [] }
-            return (signal, state.inbox)
-        }
-        guard let taken else { return nil }
-        try await record(wait)
-        state.withLockedValue { (state: inout State) in
-            state.inbox = taken.rest
-            state.bytes += wait.name.utf8.count
-        }
-        var step = JobStep(wait.name, .signal, startedOn: taken.signal.sentOn)
-        step.settle(as: .done, value: taken.signal.value, at: taken.signal.sentOn)
-        return step
+    func space(for steps: [NewStep], on board: String?) -> (count: Int, bytes: Int) {
+        let added = steps.filter { offset(of: $0.name) == nil }
+        return (added.count, added.reduce(0) { $0 + Self.bytes(ofMark: $1.name) + ($1.signal ?? board ?? "").utf8.count })
     }
 
     /// The results of children. Large ones are not in the claim, and are read now.
     func results(of children: [JobStep]) async throws -> [[UInt8]] {
+        // Otherwise a wait in another task could unwind the run, and cancel the read.
+        try gate.enter()
+        defer { gate.leave() }
         var page: [[UInt8]: JobStep] = [:]
         var results: [[UInt8]] = []
         for (index, child) in children.enumerated() {
@@ -130,5 +166,16 @@ extension StepStore {
         guard let refusal else { return steps }
         guard refusal.reason == .forgotten else { throw refusal }
         throw JobboardWorker.Reject("can't read the result of child '\(name)': \(refusal)")
+    }
+}
+
+extension NewStep {
+    /// For a step that is recorded, so that only its name and kind matter.
+    fileprivate init(standingFor step: JobStep) {
+        switch step.kind {
+        case .child: self.init(step.name, .child(NewJob(name: step.name)))
+        case .signal: self.init(step.name, .signal(step.signal ?? ""))
+        case .sleep, .value: self.init(step.name, .sleep(.after(milliseconds: 0)))
+        }
     }
 }

@@ -1,4 +1,5 @@
 import BoardRules
+import Logging
 import NIOConcurrencyHelpers
 
 /// The steps of a job during one run. They are recorded if the board can do that, and otherwise kept in the checkpoint.
@@ -6,10 +7,24 @@ final class StepStore: Sendable {
     struct State: Sendable {
         /// The steps that this run has begun, except for those that threw. Names compare by bytes.
         var names: Set<[UInt8]> = []
-        /// How many sleeps and waits have had each name.
-        var repeats: [[UInt8]: Int] = [:]
-        /// The signals that the claim has shown, and that no wait has taken.
-        var inbox: [JobSignal] = []
+        var hasBegunSteps = false
+        /// Whether this run has recorded a step that is not a library's own.
+        var hasProgressed = false
+        /// Nil until the first wait.
+        var waitNames: WaitNames?
+        var branches = Branches()
+        var news: StepNews
+        /// How many steps are doing their work.
+        var working = 0
+        var watcher: Watcher?
+        /// The waits for signals that this run has asked for, and whose values it has not got.
+        var unread: Set<[UInt8]> = []
+        var cancelledWaits: [String] = []
+        /// For each step whose error was thrown, the steps that have failed with it.
+        var failed: [String: [String]] = [:]
+        /// Work that is done, and could not be recorded yet after the claim was lost.
+        var late: [NewStep] = []
+        var versions: [[UInt8]: (answer: Bool, isStored: Bool)] = [:]
         /// What counts towards the job's limits, with space for the steps that are running.
         var count = 0
         var bytes = 0
@@ -24,9 +39,13 @@ final class StepStore: Sendable {
     let checkpoints: CheckpointStore
     let gate = SuspensionGate()
     let state: NIOLockedValueBox<State>
-    /// As the claim has shown them.
-    private let steps: StepList
+    /// The steps as the claim has shown them.
+    let claimed: StepList
+    let claimedAt = ContinuousClock.now
+    /// The names of those that are true versions.
+    let versions: [[UInt8]]
     private let offsets: [[UInt8]: Int]
+    private let warnings = NIOLockedValueBox<Set<String>>([])
 
     init(_ job: Job, loop: JobLoop) {
         let values = job.workflow?.values ?? JobWorkflow.Values()
@@ -35,24 +54,43 @@ final class StepStore: Sendable {
         self.job = job
         self.loop = loop
         self.offsets = offsets
-        steps = values.steps
+        claimed = values.steps
+        versions = values.steps.filter(\.isTrueVersion).map { Array($0.name.utf8) }
         checkpoints = CheckpointStore(job, loop: loop) { (name: String) -> Bool in
             guard let offset = offsets[Array(name.utf8)] else { return false }
             return values.steps[offset].state == .done
         }
-        state = NIOLockedValueBox(State(inbox: values.inbox, count: values.entryCount, bytes: values.entryBytes))
+        state = NIOLockedValueBox(State(news: StepNews(values), count: values.entryCount, bytes: values.entryBytes))
     }
 
     func offset(of name: String) -> Int? { offsets[Array(name.utf8)] }
 
+    /// The step as this run last saw it, except for results that it has recorded itself.
+    func step(named name: String) -> JobStep? {
+        state.withLockedValue { $0.news.steps[Array(name.utf8)] } ?? offset(of: name).map { claimed[$0] }
+    }
+
+    var isInsideStep: Bool { Self.enclosing.get() == ObjectIdentifier(self) }
+
+    /// Logs each text once in a run.
+    func warn(_ text: String) {
+        guard warnings.withLockedValue({ $0.insert(text).inserted }) else { return }
+        loop.logger.warning("\(text)", metadata: ["jobboard.job": "\(job.id)"])
+    }
+
     /// A `SavedOutcome` that didn't fit into the checkpoint.
-    var refusedOutcome: [UInt8]? { offset(of: SavedOutcome.step).map { steps[$0].value } }
+    var refusedOutcome: [UInt8]? { offset(of: SavedOutcome.step).map { claimed[$0].value } }
 
     /// Takes the name for this run, and returns the step that an earlier run has recorded under it.
     func begin(_ name: String, _ kind: JobStep.Kind) throws -> JobStep? {
-        let isNew: Bool = state.withLockedValue { $0.names.insert(Array(name.utf8)).inserted }
+        let isNew = state.withLockedValue { (state: inout State) -> Bool in
+            state.hasBegunSteps = true
+            guard state.names.insert(Array(name.utf8)).inserted else { return false }
+            if kind == .signal { state.unread.insert(Array(name.utf8)) }
+            return true
+        }
         guard isNew else { throw JobboardWorker.Reject("the step name '\(name)' is used twice in one run") }
-        let step: JobStep? = offset(of: name).map { steps[$0] }
+        let step: JobStep? = step(named: name)
         let found: JobStep.Kind = step?.kind ?? (checkpoints.result(of: name) == nil ? kind : .value)
         guard found == kind else {
             throw JobboardWorker.Reject(
@@ -67,12 +105,14 @@ final class StepStore: Sendable {
     ) async throws -> (json: [UInt8], isEarlier: Bool) {
         try gate.enter()
         defer { gate.leave() }
+        state.withLockedValue { $0.branches.note(Branches.current, running: name, recordedAt: offset(of: name)) }
         do {
             let result = try await perform(name, keepsError: keepsError, body: body, encode: encode)
             gate.note(nil, of: name)
             return result
         } catch {
             gate.note(error, of: name)
+            if error is JobboardWorker.StepFailed { note(failed: [name]) }
             throw error
         }
     }
@@ -91,6 +131,10 @@ final class StepStore: Sendable {
             if !(error is JobboardWorker.StepFailed) { state.withLockedValue { _ = $0.names.remove(Array(name.utf8)) } }
             throw error
         }
+        warnBeforeNewWork()
+        state.withLockedValue { $0.working += 1 }
+        defer { state.withLockedValue { $0.working -= 1 } }
+        watch()
         let value: Value
         do {
             try Task.checkCancellation()
@@ -107,7 +151,7 @@ final class StepStore: Sendable {
         return (try await store(name, isRecorded: isRecorded) { NewStep(name, .value(try encode(value))) }, false)
     }
 
-    private func result(of step: JobStep) throws -> [UInt8] {
+    func result(of step: JobStep) throws -> [UInt8] {
         switch step.state {
         case .failed: throw JobboardWorker.StepFailed(step)
         case .unstored: throw JobboardWorker.Reject(unstored: step.name, of: job.id, on: job.board)
@@ -116,7 +160,7 @@ final class StepStore: Sendable {
     }
 
     /// Makes sure that at least a mark of the step can be stored. Returns whether it will be recorded.
-    private func prepare(_ name: String, keepsError: Bool) async throws -> Bool {
+    func prepare(_ name: String, keepsError: Bool) async throws -> Bool {
         guard !checkpoints.isUnstored(name) else { throw JobboardWorker.Reject(unstored: name, of: job.id, on: job.board) }
         if keepsError {
             try await requireRecords(for: name)
@@ -133,10 +177,11 @@ final class StepStore: Sendable {
 
     /// Stores the outcome of work that is done, or else a mark that keeps it from being repeated. Returns the step's value.
     @discardableResult
-    private func store(_ name: String, isRecorded: Bool, _ make: () throws -> NewStep) async throws -> [UInt8] {
+    func store(_ name: String, isRecorded: Bool, _ make: () throws -> NewStep) async throws -> [UInt8] {
         do {
             let step = try make()
             if isRecorded { try await record(step) } else { try await checkpoints.add(step.value, of: name) }
+            watch()
             return step.value
         } catch let reject as JobboardWorker.Reject {
             if isRecorded { try? await record(NewStep(name, .unstored)) } else { try? await checkpoints.markUnstored(name) }
@@ -145,15 +190,17 @@ final class StepStore: Sendable {
     }
 
     /// The step's mark must be reserved.
-    func record(_ step: NewStep) async throws {
+    private func record(_ step: NewStep) async throws {
         try reserve(count: 0, bytes: step.value.count, for: step.name)
         do {
             try await loop.store(step.name) { () async -> JobboardError? in
                 // In a task of its own, which a cancellation does not reach: work that is done should be recorded.
                 await Task { [loop, job] in await loop.record([step], of: job) }.value
             }
+            if !step.name.hasPrefix("$") { state.withLockedValue { $0.hasProgressed = true } }
         } catch {
             release(count: 0, bytes: step.value.count)
+            if !(error is JobboardWorker.Reject) { await recordLate(step) }
             throw error
         }
     }

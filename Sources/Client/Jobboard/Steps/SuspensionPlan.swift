@@ -2,7 +2,7 @@ import BoardRules
 
 /// The requests that record a run's pending steps. The last one ends the claim. All can be repeated.
 struct SuspensionPlan: Sendable {
-    /// A sleep, a wait for a signal, or the calls of one `callAll`.
+    /// A sleep, a wait for a signal, a race, or the calls of one `callAll`.
     struct Wait: Sendable {
         /// The steps that are not settled.
         var names: [String] = []
@@ -10,12 +10,14 @@ struct SuspensionPlan: Sendable {
         var new: [NewStep] = []
         /// The board of the children.
         var board: String?
+        var isRace = false
     }
 
     struct Request: Sendable {
         var steps: [NewStep] = []
         /// Nil while it has no children.
         var childBoard: String?
+        var isRace = false
         fileprivate var bytes = 0
     }
 
@@ -28,28 +30,35 @@ struct SuspensionPlan: Sendable {
 
     init(_ waits: [Wait]) {
         let limits = BoardLimits()
-        // The next run waits for whatever is left out. Of several waits, each may be the first that can go on, and none can
-        // before its last step is settled.
-        let names: [String] = waits.count == 1 ? waits[0].names : waits.compactMap { $0.names.last }
-        wait = StepWait(Array(names.suffix(limits.stepsAtOnce)), needsAll: waits.count == 1)
+        // The next run waits for whatever is left out. Of several waits, each may be the first that can go on, and none but a
+        // race can before its last step is settled.
+        let needsAll = waits.count == 1 && !waits[0].isRace
+        let names: [String] = waits.flatMap { needsAll || $0.isRace ? $0.names : Array($0.names.suffix(1)) }
+        wait = StepWait(Array(names.suffix(limits.stepsAtOnce)), needsAll: needsAll)
         self.waits = waits
-        for wait in waits {
-            for step in wait.new { add(step, on: wait.board, limits) }
+        for wait in waits where !wait.new.isEmpty {
+            if wait.isRace {
+                if requests[0].steps.isEmpty { requests = [] }
+                let hasChildren = wait.new.contains { $0.child != nil }
+                requests.append(Request(steps: wait.new, childBoard: hasChildren ? wait.board : nil, isRace: true))
+            } else {
+                for step in wait.new { add(step, on: wait.board, limits) }
+            }
         }
     }
 
     var children: [NewJob] { requests.flatMap { $0.steps.compactMap(\.child) } }
 
     /// The plan with the first half of its new children, so that a fan-out passes a smaller quota in parts. The next run calls
-    /// the others. Nil if there is at most one.
+    /// the others. Nil if there is at most one. A race can't be divided.
     var halved: SuspensionPlan? {
-        let names: [String] = waits.flatMap { wait in wait.new.filter { $0.child != nil }.map(\.name) }
+        let names: [String] = waits.filter { !$0.isRace }.flatMap { wait in wait.new.filter { $0.child != nil }.map(\.name) }
         guard names.count > 1 else { return nil }
         let later = Set(names[(names.count / 2)...])
         let parts = waits.map { (wait: Wait) -> Wait in
             Wait(
                 names: wait.names.filter { !later.contains($0) }, new: wait.new.filter { !later.contains($0.name) },
-                board: wait.board)
+                board: wait.board, isRace: wait.isRace)
         }
         return SuspensionPlan(parts.filter { !$0.names.isEmpty })
     }
@@ -58,7 +67,8 @@ struct SuspensionPlan: Sendable {
         let bytes: Int = step.child?.textBytes ?? 0
         var last = requests.count - 1
         let hasOtherBoard = board != nil && requests[last].childBoard != nil && requests[last].childBoard != board
-        if hasOtherBoard || requests[last].steps.count == limits.stepsAtOnce || requests[last].bytes + bytes > limits.postBytes {
+        let isFull = requests[last].steps.count == limits.stepsAtOnce || requests[last].bytes + bytes > limits.postBytes
+        if hasOtherBoard || isFull || requests[last].isRace {
             requests.append(Request())
             last += 1
         }

@@ -7,7 +7,8 @@ extension JobLoop {
     private enum Part: Sendable {
         case answered(JobboardWorker.Verdict)
         case threw(any Error)
-        case suspended(SuspensionPlan)
+        /// The job is to wait, or to start again.
+        case suspended(Report)
         /// The handler has not returned, although this timeout has cancelled it.
         case overdue(Duration)
         /// Whether the outcome has been reported.
@@ -15,7 +16,7 @@ extension JobLoop {
         /// The claim has ended, mostly with its session. The job as it is now may tell why.
         case lost(HeldSession.End, Job?)
         /// The handler has consumed its job itself.
-        case consumed
+        case consumed(Job)
         /// A task that only waits was cancelled.
         case released
     }
@@ -27,7 +28,8 @@ extension JobLoop {
     /// out the verdict at present, it is sent again for as long as the claim lasts.
     func handle(_ job: Job, _ session: HeldSession) async -> Step {
         let claim = JobboardWorker.Context(job, loop: self)
-        return await withTaskGroup(of: Part.self) { group in
+        var hasEndedClaim = false
+        let step = await withTaskGroup(of: Part.self, returning: Step.self) { group in
             group.addTask { await runHandler(claim) }
             group.addTask { await awaitEnd(ofClaimOn: job, session) }
             if let timeout = options.timeout {
@@ -43,7 +45,9 @@ extension JobLoop {
                 let isOpen = lost == nil && !isDeciding
                 switch part {
                 // No other worker can get the job, so the handler may finish.
-                case .consumed: isConsumed = true
+                case .consumed(let complete):
+                    (isConsumed, hasEndedClaim) = (true, true)
+                    if !isDeciding { warn(ofLostSignals: complete.lostSignals, job) }
                 case .answered where isConsumed && !isDeciding, .suspended where isConsumed && !isDeciding: group.cancelAll()
                 case .threw(let error) where isConsumed && !isDeciding:
                     claim.logger.warning("the handler failed after consuming its job", metadata: ["jobboard.error": "\(error)"])
@@ -51,22 +55,25 @@ extension JobLoop {
                 case .overdue where isConsumed: break
                 case .answered(let verdict) where isOpen:
                     isDeciding = true
-                    group.addTask { .decided(await carryOut(.verdict(verdict), job, claim.checkpoints)) }
+                    group.addTask { .decided(await carryOut(.verdict(verdict), claim.steps.jobWithProgress, claim.checkpoints)) }
                 case .threw(let error) where isOpen:
                     isDeciding = true
                     trouble = error as? JobboardWorker.CannotRun
                     let report = Self.report(of: error)
-                    group.addTask { .decided(await carryOut(report, job)) }
-                case .suspended(let plan) where isOpen:
+                    group.addTask { .decided(await carryOut(report, claim.steps.jobWithProgress)) }
+                case .suspended(let report) where isOpen:
                     isDeciding = true
-                    group.addTask { .decided(await carryOut(.suspend(plan), job)) }
+                    group.addTask { .decided(await carryOut(report, job)) }
                 case .overdue(let timeout) where isOpen:
                     isDeciding = true
                     claim.logger.error("the handler still runs after its timeout; it keeps its slot until it returns")
-                    group.addTask { .decided(await carryOut(.verdict(Self.verdict(exceeding: timeout)), job)) }
+                    group.addTask {
+                        .decided(await carryOut(.verdict(Self.verdict(exceeding: timeout)), claim.steps.jobWithProgress))
+                    }
                 case .decided(let delivery):
                     group.cancelAll()
                     if case .blocked(let outcome) = delivery { blocked = outcome }
+                    if case .done = delivery { hasEndedClaim = true }
                     // If the answer to an earlier copy of the verdict was lost, the claim has ended for that reason.
                     if case .failed = delivery, let lost { logLoss(of: job, lost.end, now: lost.job) }
                 // The verdict carries the fence of the claim, so it is safe to send late: the cluster refuses it if the claim is
@@ -81,6 +88,8 @@ extension JobLoop {
             }
             return blocked.map { .blocked($0, job, session) } ?? .handled(trouble)
         }
+        if case .handled = step, !hasEndedClaim { await claim.steps.reportEnd() }
+        return step
     }
 
     /// Sends the outcome until its quota has space, or the claim ends.
@@ -93,13 +102,15 @@ extension JobLoop {
             group.addTask { await session.end(of: job.fence ?? 0)?.isCertain ?? true }
             for await isOver in group where isOver { group.cancelAll() }
         }
+        // It is refused unless the job was trashed meanwhile. Such a run is rare, and may have had steps.
+        if job.ownerSeesRaces { _ = await windUp(job, with: [], hasEnded: true) }
     }
 
     /// A heartbeat tells only that a claim has ended, so the job is read to find out why.
     private func awaitEnd(ofClaimOn job: Job, _ session: HeldSession) async -> Part {
         guard let end = await session.end(of: job.fence ?? 0) else { return .released }
         guard end.isUnexplained, let now = await (board as? any ReadableJobBoard)?.current(job) else { return .lost(end, nil) }
-        return now.state == .complete && now.fence == job.fence ? .consumed : .lost(end, now)
+        return now.state == .complete && now.fence == job.fence ? .consumed(now) : .lost(end, now)
     }
 
     /// Runs the handler, cancels it at its timeout, and waits until it has returned.
@@ -131,17 +142,21 @@ extension JobLoop {
     private func callHandler(_ claim: JobboardWorker.Context) async -> Part {
         let part: Part
         do { part = .answered(try await handler(claim)) } catch { part = .threw(error) }
+        await claim.steps.stopWatching()
         // Whatever middleware has made of the error.
-        if let waits = claim.steps.gate.waits {
+        if let report = claim.steps.interruption {
             // A kept error is not lost.
             for (step, error) in claim.steps.gate.failures where !(error is JobboardWorker.StepFailed) {
                 let details: Logger.Metadata = ["jobboard.step": "\(step)", "jobboard.error": "\(error)"]
                 claim.logger.warning("a step threw, but the job is suspended without a failure", metadata: details)
             }
-            return .suspended(SuspensionPlan(waits))
+            return .suspended(report)
         }
-        guard case .threw(let error) = part, let wait = (error as? JobboardWorker.Suspend)?.wait else { return part }
-        return .suspended(SuspensionPlan(wait))
+        if case .answered(.consume) = part, !Task.isCancelled { await claim.steps.warnOfLostSignals() }
+        guard case .threw(let error) = part else { return part }
+        if let report = (error as? JobboardWorker.Suspend)?.report { return .suspended(report) }
+        await claim.steps.report(unhandled: claim.steps.steps(causing: error))
+        return part
     }
 
     private func wait(_ length: Duration, then part: Part) async -> Part {
@@ -155,11 +170,8 @@ extension JobLoop {
 
     private static func report(of error: any Error) -> Report {
         if let reject = error as? JobboardWorker.Reject { return .trash(reject.reason) }
-        if let delay = (error as? JobboardWorker.Suspend)?.delay { return .unstarted(delay: delay) }
         // Each retry would find the same outcome of the step.
-        if error is JobboardWorker.SignalTimedOut || error is JobboardWorker.ChildFailed || error is JobboardWorker.StepFailed {
-            return .trash("\(error)")
-        }
+        if error is any StepError { return .trash("\(error)") }
         // A handler that could not begin has not failed, nor has one that was cancelled, whatever it throws: libraries report a
         // cancellation with errors of their own.
         if error is JobboardWorker.CannotRun || Task.isCancelled { return .verdict(.abandon()) }

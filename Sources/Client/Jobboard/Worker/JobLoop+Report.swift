@@ -8,6 +8,8 @@ extension JobLoop {
         /// The claim is not to count: the handler has not begun, or the job must ask again for its children.
         case unstarted(delay: Duration?)
         case suspend(SuspensionPlan)
+        /// `unread`: the waits whose signals go back to the inbox.
+        case continueWith(details: [UInt8], unread: [String])
         /// The job must not run again, for this reason.
         case trash(String)
         /// The job has failed, since its outcome is refused for now. The outcome is saved for the next attempt.
@@ -27,7 +29,7 @@ extension JobLoop {
 
     /// Gives back a job without running its handler.
     func giveBack(_ job: Job) async {
-        _ = await carryOut(.unstarted(delay: nil), job)
+        if case .failed = await carryOut(.unstarted(delay: nil), job) { await StepStore(job, loop: self).reportEnd() }
     }
 
     /// Sends the report until the cluster answers or the task is cancelled, because the claim is lost or the worker is shut down.
@@ -57,16 +59,20 @@ extension JobLoop {
                     fullSince = since
                     mayPass = clock.now - since < Self.quotaWait
                 }
-                if case .suspend(let plan) = report, Self.holdsBack(plan, error) { mayPass = false }
+                var isLogged = false
+                if case .suspend(let plan) = report {
+                    if Self.holdsBack(plan, error) { mayPass = false }
+                    isLogged = warnIfFull(error, job)
+                }
                 guard mayPass, !Task.isCancelled else {
-                    logger.warning("can't report the job's outcome", metadata: details)
+                    if !isLogged { logger.warning("can't report the job's outcome", metadata: details) }
                     guard !mayPass, let other = Self.replacement(of: report, refusedWith: error, job, checkpoints) else {
                         return .failed
                     }
                     report = other
                     continue
                 }
-                logger.warning("reporting the job's outcome failed, retrying", metadata: details)
+                if !isLogged { logger.warning("reporting the job's outcome failed, retrying", metadata: details) }
                 do { try await clock.sleep(for: .nanoseconds(pauses.next())) } catch { return .failed }
             }
         }
@@ -93,6 +99,11 @@ extension JobLoop {
                 return Report.verdict(.abandon(failure: reason))
             }
             return refusesContent(error, hasFollowUps: !plan.children.isEmpty) ? Report.trash(reason) : nil
+        case .continueWith:
+            let reason = "the details to continue with were refused: \(error)"
+            if error.code == .tooLarge || error.code == .invalidArgument { return Report.trash(reason) }
+            return [.forbidden, .unsupported, .quotaExceeded].contains(error.code)
+                ? Report.verdict(.abandon(failure: reason)) : nil
         case .hold: return Report.verdict(.abandon(failure: "\(error)"))
         case .postpone(_, _, let refusal):
             return Report.verdict(.abandon(failure: "\(refusal)"))
@@ -156,11 +167,13 @@ extension JobLoop {
         let fence: UInt64 = job.fence ?? 0
         switch report {
         case .verdict(.consume(let result, let followUps)):
-            _ = try await board.consume(
+            let complete = try await board.consume(
                 job.id, worker: worker, fence: fence, resultJSON: result, followUps: followUps, board: job.board, timeout: nil)
+            // Otherwise the run has counted them itself.
+            if job.ownerSeesRaces || job.signals.isEmpty { warn(ofLostSignals: complete.lostSignals, job) }
         case .verdict(.abandon(let given, let failure)):
             var delay: Duration? = given
-            if delay == nil, failure != nil { delay = options.backoff?.delay(afterFailures: job.failures) }
+            if delay == nil, failure != nil { delay = options.backoff?.delay(afterFailures: job.countedFailures) }
             let text: String? = failure.map { Self.shortened($0) }
             _ = try await board.abandon(
                 job.id, worker: worker, fence: fence, delay: delay, failure: text, board: job.board, timeout: nil)
@@ -171,10 +184,11 @@ extension JobLoop {
             try await board.abandonUnstarted(job.id, worker: worker, fence: fence, delay: delay, board: job.board, timeout: nil)
         case .suspend(let plan):
             for (number, request) in plan.requests.enumerated() {
-                _ = try await board.record(
-                    request.steps, of: job.id, worker: worker, fence: fence, childBoard: request.childBoard,
-                    suspendingFor: number == plan.requests.count - 1 ? plan.wait : nil, board: job.board, timeout: nil)
+                try await record(request, of: job, suspendingFor: number == plan.requests.count - 1 ? plan.wait : nil)
             }
+        case .continueWith(let details, let unread):
+            let names = Array(unread.prefix(BoardLimits().stepsAtOnce))
+            if let refusal = await attempt(.continueWith(credential(of: job), details: details, unread: names)) { throw refusal }
         case .postpone(let outcome, let checkpoints, let refusal):
             try await save(outcome.json, of: job, in: checkpoints)
             try await perform(.verdict(.abandon(failure: "\(refusal); the outcome is saved for the next attempt")), job)

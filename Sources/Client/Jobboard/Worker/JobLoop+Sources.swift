@@ -44,7 +44,12 @@ extension JobLoop {
     private func claim(_ count: Int, from source: Source, wait: Duration, _ session: JobSession) async throws(JobboardError)
         -> [Job]
     {
-        try await board.claimNext(
+        if let racing = board as? any RacingJobBoard {
+            return try await racing.claimSeeingRaces(
+                worker: worker, count: count, wait: wait, session: session, priorities: configuration.priorities,
+                name: source.name, board: source.board)
+        }
+        return try await board.claimNext(
             worker: worker, count: count, wait: wait, session: session, priorities: configuration.priorities, name: source.name,
             board: source.board, timeout: nil)
     }

@@ -19,6 +19,7 @@ struct JobLoop: Sendable {
     /// Whether the board is known to store checkpoints, which steps need unless it records them.
     let hasCheckpoints = NIOLockedValueBox<Bool>(false)
     let records = NIOLockedValueBox<Records>(.unknown)
+    let lastWarningOfRoom = NIOLockedValueBox<Duration?>(nil)
 
     func run() async throws {
         try await withThrowingTaskGroup(of: Step.self) { group in

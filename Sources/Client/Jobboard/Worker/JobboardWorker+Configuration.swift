@@ -30,6 +30,8 @@ extension JobboardWorker {
         package var isBusy: @Sendable (Bool) -> Void = { _ in }
         /// Whether further heartbeats check the claims of running jobs. False for tests that count heartbeats.
         package var checksClaims = true
+        /// Whether the handlers run scripts, which record their steps themselves.
+        package var runsScripts = false
 
         /// The defaults.
         public init() {}

@@ -1,5 +1,6 @@
 public import BoardRules
 public import Logging
+import NIOConcurrencyHelpers
 
 extension JobboardWorker {
     /// What a handler gets besides its input.
@@ -45,13 +46,14 @@ extension JobboardWorker {
 
         /// Calls a handler, and throws `Suspend` if the job must wait, even if the handler has caught that.
         func run(_ handler: Handler) async throws -> Verdict {
+            steps.state.withLockedValue { $0.branches.root = Branches.current }
             do {
                 let verdict = try await handler(self)
                 guard steps.gate.isUnwinding else { return verdict }
             } catch {
                 guard steps.gate.isUnwinding, !(error is Suspend) else { throw error }
                 // The step that failed may be the one that asks for what the job would wait for.
-                if steps.gate.dropWaitsIfStepFailed() { throw error }
+                if steps.gate.dropHaltsIfStepFailed() { throw error }
             }
             logger.warning("the handler caught Suspend; the job is suspended all the same")
             throw Suspend()

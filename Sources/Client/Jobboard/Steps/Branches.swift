@@ -1,0 +1,60 @@
+import BoardRules
+
+/// What a run can tell about its concurrent tasks. A task is known by its address, which a later one may reuse, so all this is
+/// only a hint.
+struct Branches: Sendable {
+    private struct Use: Sendable {
+        let task: Int
+        var isShared = false
+        var isGuessed = false
+    }
+
+    static var current: Int { withUnsafeCurrentTask { $0?.hashValue ?? 0 } }
+
+    /// The task that has called the handler.
+    var root = 0
+    /// Whether another task has asked for a step.
+    private(set) var isConcurrent = false
+    /// The offset of the last recorded result that the root has passed.
+    private(set) var reached = -1
+    /// For the other tasks, the step that each has run since its last wait.
+    private var lastSteps: [Int: String] = [:]
+    private var uses: [Int: Use] = [:]
+
+    mutating func note(_ task: Int) { if task != root { isConcurrent = true } }
+
+    mutating func note(_ task: Int, running step: String, recordedAt offset: Int?) {
+        note(task)
+        if task == root { reached = max(reached, offset ?? -1) } else { lastSteps[task] = step }
+    }
+
+    /// Tells a task's next wait from those of branches that share its code; 0 if nothing does.
+    mutating func takeDigest(of task: Int) -> UInt64 {
+        note(task)
+        guard let step = lastSteps.removeValue(forKey: task) else { return 0 }
+        var mixer = Mixer()
+        mixer.combine(step)
+        return mixer.value
+    }
+
+    /// Notes a wait, and returns whether it may have been swapped with another task's.
+    mutating func isAmbiguous(_ name: String, _ wanted: [NewStep], _ ground: WaitNames.Choice.Ground, in task: Int) -> Bool {
+        var hasher = Hasher()
+        hasher.combine(name)
+        for step in wanted { hasher.combine(step.signal) }
+        let byPosition = use(hasher.finalize(), in: task, isGuess: ground == .position)
+        for step in wanted {
+            if case .after(let length) = step.deadline { hasher.combine(length) }
+            if case .at(let time) = step.deadline { hasher.combine(time) }
+            hasher.combine(step.digest)
+        }
+        return use(hasher.finalize(), in: task, isGuess: ground == .time) || byPosition
+    }
+
+    private mutating func use(_ key: Int, in task: Int, isGuess: Bool) -> Bool {
+        var use = uses[key] ?? Use(task: task)
+        (use.isShared, use.isGuessed) = (use.isShared || use.task != task, use.isGuessed || isGuess)
+        uses[key] = use
+        return use.isShared && use.isGuessed
+    }
+}

@@ -1,0 +1,86 @@
+package import BoardRules
+
+/// How a run's code relates to the steps that earlier runs have recorded. Handlers and scripts share these rules.
+extension StepList {
+    package subscript(named name: String) -> JobStep? { offset(of: name).map { self[$0] } }
+
+    /// The steps `NAME[0]`, `NAME[1]` and so on, as far as they are recorded.
+    package func members(of name: String) -> [JobStep] {
+        var members: [JobStep] = []
+        while let next = self[named: "\(name)[\(members.count)]"] { members.append(next) }
+        return members
+    }
+
+    /// Names the calls of one fan-out `NAME[0]`, `NAME[1]` and so on. Each gets the step with its digest, or else a free one.
+    package func placing(_ calls: [NewStep], under name: String) -> [NewStep] {
+        var digests: [UInt64] = calls.indices.map { self[named: "\(name)[\($0)]"]?.digest ?? 0 }
+        while let further = self[named: "\(name)[\(digests.count)]"] { digests.append(further.digest) }
+        var places: [Int?] = calls.indices.map { digests[$0] == calls[$0].digest ? $0 : nil }
+        var isFree: [Bool] = digests.indices.map { $0 >= calls.count || places[$0] == nil }
+        var byDigest = Dictionary(grouping: digests.indices.reversed().filter { isFree[$0] }) { digests[$0] }
+        func assign(_ choose: (Int) -> Int?) {
+            for index in calls.indices where places[index] == nil {
+                guard let place = choose(index) else { continue }
+                (places[index], isFree[place]) = (place, false)
+            }
+        }
+        assign { byDigest[calls[$0].digest]?.popLast() }
+        let ownIsFree = isFree
+        assign { ownIsFree[$0] ? $0 : nil }
+        var rest = isFree.indices.filter { isFree[$0] }[...]
+        assign { _ in rest.popFirst() }
+        return calls.indices.map { calls[$0].named("\(name)[\(places[$0] ?? $0)]") }
+    }
+
+    /// What to warn of if one of the calls gets the step of another child.
+    package func mismatch(among calls: [NewStep]) -> String? {
+        let stranger = calls.first { call in
+            guard call.child != nil, let step = self[named: call.name] else { return false }
+            return step.kind == .child && step.digest != 0 && step.digest != call.digest
+        }
+        return stranger.map { "a child matches no recorded child, and takes the outcome of step '\($0.name)'" }
+    }
+
+    /// Whether earlier runs got further than this one.
+    /// - Parameter reached: the offset of a result that the asking branch has passed. Results before it may be those of steps
+    ///   inside it, which no later run asks for.
+    package func hasUnasked(besides asked: Set<[UInt8]>, reached: Int) -> Bool {
+        indices.reversed().contains { offset in
+            let step = self[offset]
+            return !step.isInternal && (offset > reached || step.kind != .value) && !asked.contains(Array(step.name.utf8))
+        }
+    }
+
+    /// A step that says that the job has taken a new path, if the run has got past it without asking.
+    package func skippedVersion(besides asked: Set<[UInt8]>) -> JobStep? {
+        let replayed: Int = lastIndex { !$0.isInternal && asked.contains(Array($0.name.utf8)) } ?? 0
+        let offset = indices.first {
+            ($0 < replayed || $0 == count - 1) && self[$0].isTrueVersion && !asked.contains(Array(self[$0].name.utf8))
+        }
+        return offset.map { self[$0] }
+    }
+}
+
+extension JobStep {
+    package var isTrueVersion: Bool {
+        isInternal && name.utf8.starts(with: Self.versionPrefix.utf8) && value.elementsEqual("true".utf8)
+    }
+
+    package var warningOfOlderCode: String {
+        "the job has taken the path of version '\(name.dropFirst(Self.versionPrefix.count))', which this code doesn't ask for"
+    }
+
+    /// Whether it has an outcome for the handler.
+    package var isSettled: Bool { state != .pending && state != .reopened && state != .withdrawn }
+
+    /// Whether it has taken a signal, or may still do so.
+    package var mayHaveSignal: Bool { kind == .signal && (state == .pending || state == .done) }
+}
+
+extension NewStep {
+    package func named(_ name: String) -> NewStep {
+        var step = self
+        step.name = name
+        return step
+    }
+}

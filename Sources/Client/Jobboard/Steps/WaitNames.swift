@@ -1,0 +1,154 @@
+package import BoardRules
+import DequeModule
+
+/// Finds the step of each sleep, wait and race of one run among `NAME`, `NAME#2` and so on. Concurrent branches may ask in
+/// another order in each run, so the position counts last.
+package struct WaitNames: Sendable {
+    package struct Choice: Sendable {
+        package enum Ground: Sendable {
+            /// The step is new, or the same branch has recorded it.
+            case certain
+            case time, position
+        }
+
+        /// For a race, without the members' `[0]`, `[1]` and so on.
+        package let name: String
+        let ground: Ground
+        fileprivate let key: [UInt8]
+        fileprivate let entry: Entry
+    }
+
+    private struct Group: Hashable, Sendable {
+        let name: [UInt8]
+        let isRace: Bool
+    }
+
+    /// A sleep or wait, or the members of a race.
+    fileprivate struct Entry: Sendable {
+        let number: Int
+        let isRace: Bool
+        var steps: [JobStep]
+
+        var branch: UInt64 { steps.first { $0.kind != .child }?.digest ?? 0 }
+
+        /// A deployment may have added or removed a race's last members.
+        func fits(_ wanted: [NewStep], isRace: Bool) -> Bool {
+            isRace == self.isRace
+                && zip(steps, wanted).allSatisfy { $0.kind == $1.stepKind && ($0.signal ?? "").hasSameBytes(as: $1.signal ?? "") }
+        }
+
+        func isSame(as wanted: [NewStep]) -> Bool {
+            steps.count == wanted.count && zip(steps, wanted).allSatisfy { Self.isSame($0, $1) }
+        }
+
+        private static func isSame(_ step: JobStep, _ new: NewStep) -> Bool {
+            switch new.deadline {
+            // A computed timeout is 0 in all runs after its end.
+            case .after(let length): length > 0 && step.until == step.startedOn.adding(milliseconds: Int64(clamping: length))
+            case .at(let time): step.until == time
+            case nil: step.until == nil && (step.kind != .child || step.digest == new.digest)
+            }
+        }
+    }
+
+    private struct Family: Sendable {
+        /// By number.
+        var unused: Deque<Entry> = []
+        var numbers: Set<Int> = []
+        /// No lower number is free.
+        var next = 1
+    }
+
+    private var families: [[UInt8]: Family] = [:]
+    private let passed: Set<[UInt8]>
+
+    /// - Parameter passed: the names that the run has used already.
+    package init(_ steps: StepList, passed: Set<[UInt8]> = []) {
+        self.passed = passed
+        var groups: [Group: [JobStep]] = [:]
+        for step in steps where step.race != 0 || step.kind == .sleep || step.kind == .signal {
+            let name = Array(step.name.utf8)
+            let end: Int = (step.race == 0 ? nil : name.lastIndex(of: UInt8(ascii: "["))) ?? name.count
+            groups[Group(name: Array(name[..<end]), isRace: step.race != 0), default: []].append(step)
+        }
+        var entries: [[UInt8]: [Entry]] = [:]
+        for (group, steps) in groups {
+            entries[group.name, default: []].append(Entry(number: 1, isRace: group.isRace, steps: steps))
+            guard let mark = group.name.lastIndex(of: UInt8(ascii: "#")) else { continue }
+            let digits = String(decoding: group.name[(mark + 1)...], as: UTF8.self)
+            guard let number = Int(digits), number > 1, "\(number)" == digits else { continue }
+            entries[Array(group.name[..<mark]), default: []].append(Entry(number: number, isRace: group.isRace, steps: steps))
+        }
+        families = entries.mapValues { (all: [Entry]) -> Family in
+            let unused = all.filter { !passed.contains(Array($0.steps[0].name.utf8)) }.sorted { $0.number < $1.number }
+            return Family(unused: Deque(unused), numbers: Set(all.map(\.number)))
+        }
+    }
+
+    /// - Parameters:
+    ///   - wanted: one sleep or wait, or the members of a race. Their names don't matter.
+    ///   - branch: the digest of the branch that asks; 0 if it has none.
+    ///   - isConcurrent: if false, the waits for one signal keep their order whatever their timeouts.
+    package mutating func take(
+        _ name: String, for wanted: [NewStep], isRace: Bool = false, branch: UInt64 = 0, isConcurrent: Bool = false
+    ) -> Choice {
+        let key = Array(name.utf8)
+        var family = families.removeValue(forKey: key) ?? Family()
+        defer { families[key] = family }
+        let heedsTime = isConcurrent || !isRace && wanted.allSatisfy { $0.stepKind == .sleep }
+        if let (index, ground) = Self.find(wanted, isRace: isRace, in: family.unused, branch: branch, heedsTime: heedsTime) {
+            let entry = family.unused.remove(at: index)
+            return Choice(name: Self.numbered(name, entry.number), ground: ground, key: key, entry: entry)
+        }
+        let suffix = isRace ? "[0]" : ""
+        while family.numbers.contains(family.next) || passed.contains(Array((Self.numbered(name, family.next) + suffix).utf8)) {
+            family.next += 1
+        }
+        family.numbers.insert(family.next)
+        let steps = wanted.map { (new: NewStep) -> JobStep in
+            var step = JobStep(name, new.stepKind, startedOn: JobTimestamp(milliseconds: 0))
+            step.subject = new.signal.map { .signal($0) }
+            return step
+        }
+        return Choice(
+            name: Self.numbered(name, family.next), ground: .certain, key: key,
+            entry: Entry(number: family.next, isRace: isRace, steps: steps))
+    }
+
+    /// Leaves the step to the next wait that fits it.
+    mutating func putBack(_ choice: Choice) {
+        let unused = families[choice.key]?.unused ?? []
+        families[choice.key]?.unused.insert(
+            choice.entry, at: unused.firstIndex { $0.number > choice.entry.number } ?? unused.count)
+    }
+
+    private static func find(
+        _ wanted: [NewStep], isRace: Bool, in unused: Deque<Entry>, branch: UInt64, heedsTime: Bool
+    ) -> (Int, Choice.Ground)? {
+        guard let first = unused.firstIndex(where: { $0.fits(wanted, isRace: isRace) }) else { return nil }
+        // No more can have been pending at once.
+        let near = (first..<unused.count).prefix(StepStore.limits.stepsAtOnce)
+        if branch != 0, unused[first].branch != 0,
+            let own = near.first(where: { unused[$0].branch == branch && unused[$0].fits(wanted, isRace: isRace) })
+        {
+            return (own, .certain)
+        }
+        if heedsTime, let same = near.first(where: { unused[$0].isSame(as: wanted) && unused[$0].fits(wanted, isRace: isRace) }) {
+            return (same, .time)
+        }
+        return (first, .position)
+    }
+
+    private static func numbered(_ name: String, _ number: Int) -> String { number == 1 ? name : "\(name)#\(number)" }
+}
+
+extension NewStep {
+    package var stepKind: JobStep.Kind {
+        switch action {
+        case .value, .error, .unstored: .value
+        case .sleep: .sleep
+        case .signal: .signal
+        case .child: .child
+        }
+    }
+}
