@@ -19,7 +19,11 @@ struct ScriptRun {
     /// Nil without `jobboard work`. The command then ends the claim itself, and doesn't know the run's other steps.
     let folder: RunFolder?
 
-    private var isInStep: Bool { SystemText.variable(Self.inStepVariable) == Array("\(id)".utf8) }
+    var isInStep: Bool { SystemText.variable(Self.inStepVariable) == Array("\(id)".utf8) }
+
+    /// The steps that this run has got the outcomes of.
+    var passed: Set<[UInt8]> { folder?.passed ?? [] }
+    var credential: ClaimCredential { ClaimCredential(board: client.board, job: id, who: who, fence: fence) }
 
     // MARK: Reading
 
@@ -29,20 +33,25 @@ struct ScriptRun {
         if !isInStep { try requireNoWait() }
         // The script has dealt with it.
         folder?.clear(.rejected)
-        let passed = Set((folder?.lines(of: .passed) ?? []).map { Array($0.utf8) })
-        if let name = names.first(where: { passed.contains(Array($0.utf8)) }) {
-            throw rejection("the step name '\(name)' is used twice in one run")
-        }
+        folder?.clear(.unhandled)
+        try requireUnused(names)
         return try await claimedJob()
+    }
+
+    func requireUnused(_ names: [String]) throws(CommandFailure) {
+        let passed = passed
+        guard let name = names.first(where: { passed.contains(Array($0.utf8)) }) else { return }
+        throw rejection("the step name '\(name)' is used twice in one run")
     }
 
     /// A script that ignores an exit code must not get past its wait.
     private func requireNoWait() throws(CommandFailure) {
-        guard let folder, !folder.lines(of: .awaited).isEmpty || !folder.lines(of: .postponed).isEmpty else { return }
+        let endings: [RunFolder.Note] = [.awaited, .racing, .postponed, .continued]
+        guard let folder, endings.contains(where: { !folder.lines(of: $0).isEmpty }) else { return }
         throw CommandFailure(.suspended, code: "suspended", "an earlier step has to wait; the script should end on exit code 9")
     }
 
-    private func claimedJob() async throws -> Job {
+    func claimedJob() async throws -> Job {
         let job = try await repeating { try await client.job(id) }
         guard job.state == .claimed else { throw JobboardError(.notClaimed, "job \(id) is not claimed") }
         guard job.fence == fence else { throw JobboardError(.staleFence, "job \(id) is claimed under another fence") }
@@ -50,10 +59,20 @@ struct ScriptRun {
         return job
     }
 
+    /// For the commands whose jobs only the claims of today's workers can get again.
+    func requireRaces(of job: Job, for command: String) throws {
+        _ = try requireFolder(for: command)
+        guard job.ownerSeesRaces else { throw JobboardError.needsFormatFive("'jobboard step \(command)'") }
+    }
+
+    func requireFolder(for command: String) throws(CommandFailure) -> RunFolder {
+        guard let folder else { throw .usage("run 'jobboard step \(command)' in a command of 'jobboard work'") }
+        return folder
+    }
+
     /// The step of this name, also if a worker has kept it in the checkpoint; nil if it has to be recorded.
     func step(_ name: String, kind: JobStep.Kind, of job: Job) throws(CommandFailure) -> JobStep? {
-        let steps = job.workflow?.values.steps ?? StepList()
-        let real: JobStep? = steps.offset(of: name).map { steps[$0] }
+        let real: JobStep? = job.stepList[named: name]
         let saved: JobStep? = kind == .value ? Self.checkpointed(name, of: job) : nil
         // The Python worker keeps a result there if an error or a mark has taken the name.
         let isReplaced: Bool = real?.kind == .value && real?.state != .done && saved?.state == .done
@@ -62,6 +81,12 @@ struct ScriptRun {
             throw rejection("step '\(name)' was recorded as a \(step.kind.name) step, not as a \(kind.name) step")
         }
         return step.state == .reopened ? nil : step
+    }
+
+    /// The names of the results that a worker has kept in the checkpoint.
+    static func checkpointedNames(of job: Job) -> [[UInt8]] {
+        let steps = JSONMember.all(in: job.checkpoint ?? [])?.last { $0.name == Array("$steps".utf8) }
+        return JSONMember.all(in: steps?.value ?? [])?.map(\.name) ?? []
     }
 
     private static func checkpointed(_ name: String, of job: Job) -> JobStep? {
@@ -79,15 +104,10 @@ struct ScriptRun {
         return step
     }
 
-    /// The name of this run's next sleep or wait of that name: `NAME`, `NAME#2` and so on.
-    func numbered(_ name: String) -> String {
-        let passed = Set((folder?.lines(of: .passed) ?? []).map { Array($0.utf8) })
-        var (candidate, number) = (name, 1)
-        while passed.contains(Array(candidate.utf8)) {
-            number += 1
-            candidate = "\(name)#\(number)"
-        }
-        return candidate
+    /// The values of settled steps, as JSON.
+    func results(of steps: [JobStep]) throws -> [[UInt8]] {
+        try folder?.add(steps.filter { $0.state == .failed }.map(\.name), to: .unhandled)
+        return try steps.map(result(of:))
     }
 
     /// The value of a settled step, as JSON.
@@ -103,6 +123,7 @@ struct ScriptRun {
             let child = step.child.map { ": job \($0.id) was trashed" } ?? ""
             problem = "failed\(child)" + (text.map { ": \($0)" } ?? "")
         }
+        try? folder?.add([step.name], to: .unhandled)
         throw rejection("step '\(step.name)' \(problem)", code: step.state.name)
     }
 
@@ -117,56 +138,11 @@ struct ScriptRun {
 
     // MARK: Recording
 
-    /// Records those of the steps that the job lacks, and returns all of them once they are settled. Until then, it throws.
-    func settled(_ wanted: [NewStep], kind: JobStep.Kind, childBoard: String? = nil) async throws -> [JobStep] {
-        if isInStep, let first = wanted.first {
-            throw rejection("'\(first.name)' can't wait inside another step, whose work would be repeated")
-        }
-        var job = try await begin(wanted.map(\.name))
-        let missing = try wanted.filter { try step($0.name, kind: kind, of: job) == nil }
-        var refusal: JobboardError?
-        if !missing.isEmpty {
-            // Children can't be taken back, so none is posted unless all fit.
-            try requireRoom(for: missing, in: job)
-            refusal = try await recordWhatFits(missing, childBoard: childBoard)
-            job = try await claimedJob()
-        }
-        var steps = try wanted.compactMap { try step($0.name, kind: kind, of: job) }
-        let pending = steps.filter { $0.state == .pending }
-        guard pending.isEmpty else { throw try await suspend(for: pending.map(\.name)) }
-        if let refusal { throw try await postpone(after: refusal) }
-        if steps.contains(where: \.isReferenced) { steps = try await resolved(steps, of: job) }
-        try pass(wanted.map(\.name))
-        return steps
-    }
-
-    /// Returns why some children have to wait. More children than a quota allows get through in parts, over several runs.
-    private func recordWhatFits(_ steps: [NewStep], childBoard: String?) async throws -> JobboardError? {
-        var batches = NewStep.batches(steps)[...]
-        while let batch = batches.popFirst() {
-            do {
-                try await record(batch, childBoard: childBoard)
-            } catch let error as JobboardError {
-                if error.code == .invalidArgument || error.code == .tooLarge {
-                    throw rejection("can't record the step: \(error.message)", code: error.code.rawValue)
-                }
-                guard batch[0].child != nil, [.quotaExceeded, .paused, .overloaded, .readOnly].contains(error.code) else {
-                    throw error
-                }
-                guard error.code == .quotaExceeded, batch.count > 1 else { return error }
-                batches = [Array(batch[..<(batch.count / 2)]), Array(batch[(batch.count / 2)...])] + batches
-            }
-        }
-        return nil
-    }
-
-    private func resolved(_ steps: [JobStep], of job: Job) async throws -> [JobStep] {
-        var steps = steps
-        for (index, step) in steps.enumerated() where step.isReferenced {
-            let offset = job.workflow?.values.steps.offset(of: step.name) ?? 0
-            steps[index] = try await repeating { try await client.stepsPage(of: id, from: offset, limit: 1) }.steps.first ?? step
-        }
-        return steps
+    /// Once for each version that the script has got past without asking.
+    func warnOfOlderCode(in job: Job) {
+        guard let folder, let skipped = job.stepList.skippedVersion(besides: passed) else { return }
+        Console.warn("job \(id): \(skipped.warningOfOlderCode)")
+        try? folder.add([skipped.name], to: .passed)
     }
 
     func requireRoom(for steps: [NewStep], in job: Job) throws(CommandFailure) {
@@ -177,18 +153,44 @@ struct ScriptRun {
         throw rejection(StoredRefusal(.stepsFull, ["\(id)", "\(limits.steps)", "\(limits.stepBytes)"]).error.message)
     }
 
-    func record(_ steps: [NewStep], childBoard: String? = nil) async throws {
-        _ = try await repeating { try await client.record(steps, of: id, worker: who, fence: fence, childBoard: childBoard) }
+    func record(_ steps: [NewStep], childBoard: String? = nil, isRace: Bool = false) async throws {
+        var request = StepRequest(credential, steps: steps, childBoard: childBoard)
+        request.isRace = isRace
+        _ = try await repeating { try await client.perform(.record(request)) }
+    }
+
+    /// Records work that is done. If the job was trashed meanwhile, its `on_trash` must still see that.
+    func record(result step: NewStep, of job: Job) async throws {
+        do {
+            try await record([step])
+        } catch let error as JobboardError where [.notClaimed, .notOwner, .staleFence].contains(error.code) {
+            if job.ownerSeesRaces { await recordLate(step) }
+            throw error
+        }
+    }
+
+    /// It is refused unless the job was trashed while this run had it.
+    func recordLate(_ step: NewStep) async {
+        do {
+            _ = try await repeating { try await client.perform(.windUp(credential, steps: [step], hasEnded: false)) }
+        } catch {
+            if (error as? JobboardError)?.code == .tooLarge, step.action != .unstored {
+                await recordLate(NewStep(step.name, .unstored))
+            }
+        }
     }
 
     func pass(_ names: [String]) throws(CommandFailure) { try folder?.add(names, to: .passed) }
 
     /// Tries again after errors that may be temporary. A repeated record is harmless.
     func repeating<Answer>(_ request: () async throws -> Answer) async throws -> Answer {
-        for _ in 1..<Self.tries {
+        for number in 1..<Self.tries {
             do {
                 return try await request()
             } catch let error as JobboardError where error.isRetriable {
+                if number == 1, error.code == .readOnly {
+                    Console.warn("job \(id): a step is refused, retrying: \(error.message)")
+                }
                 try await Task.sleep(for: .milliseconds(500))
             }
         }
@@ -202,41 +204,8 @@ struct ScriptRun {
         try? folder?.add([Console.printable(reason)], to: .rejected)
         return CommandFailure(.stepFailed, code: code, Console.printable(reason))
     }
-
-    private func suspend(for pending: [String]) async throws -> CommandFailure {
-        // The next run waits for the rest.
-        let names = Array(pending.prefix(BoardLimits().stepsAtOnce))
-        if let folder {
-            try folder.add(names, to: .awaited)
-            return CommandFailure(.suspended, code: "", "")
-        }
-        try await client.record([], of: id, worker: who, fence: fence, suspendingFor: StepWait(names))
-        return CommandFailure(.suspended, code: "suspended", Console.printable("job \(id) waits for step '\(names[0])'"))
-    }
-
-    private func postpone(after error: JobboardError) async throws -> CommandFailure {
-        let reason = Console.printable("the children are refused for now: \(error.message)")
-        if let folder {
-            try folder.add([reason], to: .postponed)
-        } else {
-            _ = try await client.abandonUnstarted(id, worker: who, fence: fence, delay: Self.postponement)
-        }
-        return CommandFailure(.suspended, code: "postponed", reason)
-    }
 }
 
-extension NewStep {
-    /// The steps in requests that are well below the limits of one.
-    static func batches(_ steps: [NewStep]) -> [[NewStep]] {
-        var (batches, bytes) = ([[NewStep]](), 0)
-        for step in steps {
-            if batches.isEmpty || batches[batches.count - 1].count == BoardLimits().stepsAtOnce || bytes >= 1 << 20 {
-                batches.append([])
-                bytes = 0
-            }
-            batches[batches.count - 1].append(step)
-            bytes += step.value.count + (step.child?.textBytes ?? 0)
-        }
-        return batches
-    }
+extension Job {
+    var stepList: StepList { workflow?.values.steps ?? StepList() }
 }

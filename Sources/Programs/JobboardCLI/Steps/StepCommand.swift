@@ -16,9 +16,9 @@ struct StepCommand: AsyncParsableCommand {
             When it wakes, the script runs again from the top. Exit code 10 means that the step failed or timed out. If that is \
             recorded, and the script ends with 10 too, the job is trashed, since a retry would find the same.
 
-            The command of 'step run' gets JOBBOARD_IN_STEP, under which that job's sleep, wait, call and call-all exit with 10. \
+            The command of 'step run' gets JOBBOARD_IN_STEP, under which that job's waits, calls and continue-with exit with 10. \
             Without 'jobboard work', pass --job, --who and --fence: a step that has to wait then suspends the job itself, and \
-            each wait in a loop needs its own name.
+            each wait in a loop needs its own name. first, continue-with and version need 'jobboard work'.
 
             Example:
               set -e
@@ -27,7 +27,10 @@ struct StepCommand: AsyncParsableCommand {
               jobboard step sleep cool-off 1h
               jobboard step call label print-label --details "$answer"
             """,
-        subcommands: [StepRunCommand.self, Sleep.self, Wait.self, Call.self, CallAll.self])
+        subcommands: [
+            StepRunCommand.self, Sleep.self, Wait.self, Call.self, CallAll.self, StepFirstCommand.self, StepContinueCommand.self,
+            StepVersionCommand.self,
+        ])
 
     struct Sleep: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
@@ -39,8 +42,8 @@ struct StepCommand: AsyncParsableCommand {
 
         @OptionGroup var options: StepOptions
 
-        @Argument(help: ArgumentHelp("How long to sleep.", valueName: "duration"))
-        var length: Duration?
+        @Argument(help: ArgumentHelp("How long to sleep; a negative duration counts as 0.", valueName: "duration"))
+        var length: WaitLength?
 
         @Option(help: ArgumentHelp("Sleep until this time (RFC 3339).", valueName: "time"))
         var until: JobTimestamp?
@@ -53,9 +56,9 @@ struct StepCommand: AsyncParsableCommand {
         }
 
         func run() async throws {
-            let end: StepDeadline = until.map { .at($0) } ?? .after(length ?? .zero)
+            let end: StepDeadline = until.map { .at($0) } ?? length?.deadline ?? .after(.zero)
             try await options.withRun(board, cluster) { run in
-                _ = try await run.settled([NewStep(run.numbered(options.step), .sleep(end))], kind: .sleep)
+                _ = try await run.settled(wait: NewStep(options.step, .sleep(end)))
             }
         }
     }
@@ -76,7 +79,7 @@ struct StepCommand: AsyncParsableCommand {
         var signal: String?
 
         @Option(name: .customLong("for"), help: ArgumentHelp("How long to wait. Default: forever.", valueName: "duration"))
-        var limit: Duration?
+        var limit: WaitLength?
 
         @Option(help: ArgumentHelp("Wait until this time (RFC 3339).", valueName: "time"))
         var until: JobTimestamp?
@@ -89,13 +92,13 @@ struct StepCommand: AsyncParsableCommand {
         }
 
         func run() async throws {
-            let end: StepDeadline? = until.map { .at($0) } ?? limit.map { .after($0) }
+            let end: StepDeadline? = until.map { .at($0) } ?? limit?.deadline
             if end == nil, CommandLine.arguments.contains(where: { $0.hasPrefix("--timeout") }) {
                 Console.note("--timeout limits only requests to the cluster; to limit the wait, use --for")
             }
             try await options.withRun(board, cluster) { run in
-                let wait = NewStep(run.numbered(options.step), .signal(signal ?? options.step, timeout: end))
-                for step in try await run.settled([wait], kind: .signal) { try ScriptRun.print(json: run.result(of: step)) }
+                let wait = NewStep(options.step, .signal(signal ?? options.step, timeout: end))
+                try ScriptRun.print(json: run.result(of: try await run.settled(wait: wait)))
             }
         }
     }
@@ -137,7 +140,7 @@ struct StepCommand: AsyncParsableCommand {
             child.key = key
             let call = children.call(child, as: options.step)
             try await options.withRun(board, cluster) { run in
-                for step in try await run.settled([call], kind: .child, childBoard: children.childBoard) {
+                for step in try await run.settled(calls: [call], childBoard: children.childBoard) {
                     try ScriptRun.print(json: run.result(of: step))
                 }
             }
@@ -148,8 +151,9 @@ struct StepCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "call-all", abstract: "Post a file of child jobs, wait for all, and print their results in order.",
             discussion: """
-                The file is read as by 'jobboard post --from', and must be the same in each run. The steps are named STEP[0], \
-                STEP[1] and so on. Each result is a line of JSON; if a child was trashed, none is printed.
+                The file is read as by 'jobboard post --from', and must have the same jobs in each run; before format 5, also in \
+                the same order. The steps are named STEP[0], STEP[1] and so on. Each result is a line of JSON; if a child was \
+                trashed, none is printed.
 
                 Example:
                   jq -c '.items[] | {name: "pack", details: .}' | jobboard step call-all pack --from -
@@ -167,8 +171,8 @@ struct StepCommand: AsyncParsableCommand {
         func run() async throws {
             let calls = try await readCalls()
             try await options.withRun(board, cluster) { run in
-                let steps = try await run.settled(calls, kind: .child, childBoard: children.childBoard)
-                for result in try steps.map(run.result(of:)) { try ScriptRun.print(json: result) }
+                let steps = try await run.settled(calls: calls, under: options.step, childBoard: children.childBoard)
+                for result in try run.results(of: steps) { try ScriptRun.print(json: result) }
             }
         }
 
@@ -204,6 +208,6 @@ struct ChildOptions: ParsableArguments {
         var child = job
         let inherited = ProcessInfo.processInfo.environment["TRACEPARENT", default: ""]
         if child.traceparent == nil, !inherited.isEmpty { child.traceparent = inherited }
-        return NewStep(step, .child(child, isDetached: detach))
+        return NewStep(step, calling: child, isDetached: detach)
     }
 }

@@ -11,6 +11,23 @@ struct StepOptions: ParsableArguments {
     @Argument(help: ArgumentHelp("The step's name, which is unique in its job.", valueName: "step"))
     var step: String
 
+    @OptionGroup var claim: StepClaimOptions
+
+    func validate() throws { try Self.check(step, "a step's name", longest: Self.longestName) }
+
+    static func check(_ name: String, _ what: String, longest: Int) throws {
+        guard (1...longest).contains(name.utf8.count), !name.hasControlCharacter else {
+            throw ValidationError("\(what) must have 1 to \(longest) bytes, and no control characters")
+        }
+    }
+
+    func withRun(_ board: BoardOptions, _ cluster: ClusterOptions, _ body: (ScriptRun) async throws -> Void) async throws {
+        try await claim.withRun(board, cluster, body)
+    }
+}
+
+/// The claim of the run that a `step` command belongs to.
+struct StepClaimOptions: ParsableArguments {
     @Option(help: ArgumentHelp("The claimed job.", valueName: "uuid", variable: "JOBBOARD_JOB"))
     var job: JobID?
 
@@ -20,12 +37,6 @@ struct StepOptions: ParsableArguments {
     @Option(help: ArgumentHelp("The claim's fence.", valueName: "number", variable: "JOBBOARD_FENCE"))
     var fence: UInt64?
 
-    func validate() throws {
-        guard (1...Self.longestName).contains(step.utf8.count), !step.hasControlCharacter else {
-            throw ValidationError("a step's name must have 1 to \(Self.longestName) bytes, and no control characters")
-        }
-    }
-
     func withRun(_ board: BoardOptions, _ cluster: ClusterOptions, _ body: (ScriptRun) async throws -> Void) async throws {
         guard let job, let who, let fence else {
             throw CommandFailure.usage("run this in a command of 'jobboard work', or specify --job, --who and --fence")
@@ -34,5 +45,15 @@ struct StepOptions: ParsableArguments {
         try await cluster.withClient(board: board.board) { client in
             try await body(ScriptRun(client: client, id: job, who: who, fence: fence, folder: folder))
         }
+    }
+}
+
+/// The duration of a sleep or a timeout. A negative one counts as 0, since a script may compute it a moment too late.
+struct WaitLength: ExpressibleByArgument {
+    let deadline: StepDeadline
+
+    init?(argument: String) {
+        guard let length = DurationText.parse(String(argument.trimmingPrefix("-"))) else { return nil }
+        deadline = .after(argument.hasPrefix("-") ? .zero : length)
     }
 }

@@ -15,6 +15,9 @@ struct StepRunCommand: AsyncParsableCommand {
             can't be recorded, later runs fail instead of repeating the command. A command that fails is not recorded, and the \
             exit code is 10.
 
+            If the job is cancelled, the command gets SIGTERM. If it still exits with 0, it is recorded for the job's on_trash, \
+            so a command that gives up its work must exit with another code. That needs format 5.
+
             Example:
               jobboard step run charge -- ./charge.sh "$order"
             """)
@@ -56,7 +59,16 @@ struct StepRunCommand: AsyncParsableCommand {
             // An older cluster must refuse before the work is done.
             _ = try await run.repeating { try await run.client.stepsPage(of: job.id, limit: 1) }
         }
+        run.warnOfOlderCode(in: job)
+        // The folder tells the worker that the run has steps, whose end the cluster may wait for.
+        try? run.pass([])
+        let signals = job.ownerSeesRaces && run.folder != nil ? try Self.outliveCancel(of: run) : nil
+        defer { withExtendedLifetime(signals) {} }
         let (end, output) = try await Self.output(of: SystemText.lastArguments(command), job: job.id)
+        if signals != nil, StopSignals.hasArrived {
+            if end == .exited(0) { await run.recordLate(NewStep(options.step, (try? .value(value(of: output))) ?? .unstored)) }
+            Self.terminate()
+        }
         var step = JobStep(options.step, .value, startedOn: .now)
         guard end == .exited(0) else {
             guard keepError else {
@@ -64,17 +76,35 @@ struct StepRunCommand: AsyncParsableCommand {
             }
             let error = Array(#"{"type":"CommandFailed","message":"\#(end.text)"}"#.utf8)
             step.settle(as: .failed, value: error, at: .now)
-            try await run.record([NewStep(step.name, .error(error))])
+            try await run.record(result: NewStep(step.name, .error(error)), of: job)
             return step
         }
         do {
             step.settle(as: .done, value: try value(of: output), at: .now)
-            try await run.record([NewStep(step.name, .value(step.value))])
+            try await run.record(result: NewStep(step.name, .value(step.value)), of: job)
         } catch let error as JobboardError where error.code == .tooLarge || error.code == .invalidArgument {
-            try await run.record([NewStep(step.name, .unstored)])
+            try await run.record(result: NewStep(step.name, .unstored), of: job)
             throw run.rejection("step '\(step.name)' has run, but its result can't be stored: \(error.message)")
         }
         return step
+    }
+
+    /// The worker signals the script's whole group. This process stays for its command's result if the claim has ended, until the
+    /// worker kills it. Any other signal ends it.
+    private static func outliveCancel(of run: ScriptRun) throws -> StopSignals {
+        let check: @Sendable () -> Void = {
+            Task {
+                let job = try? await run.client.job(run.id, timeout: .seconds(2))
+                if job?.state == .claimed, job?.fence == run.fence { terminate() }
+            }
+        }
+        return try StopSignals(ignoringHangup: true, first: check, again: {})
+    }
+
+    private static func terminate() -> Never {
+        signal(SIGTERM, SIG_DFL)
+        kill(getpid(), SIGTERM)
+        while true { pause() }
     }
 
     private func value(of output: [UInt8]) throws(JobboardError) -> [UInt8] {

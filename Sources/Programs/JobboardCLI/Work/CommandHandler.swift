@@ -30,6 +30,7 @@ struct CommandHandler: Sendable {
         } catch {
             throw JobboardWorker.CannotRun(error.description, isPassing: error.isPassing)
         }
+        if folder.exists { claim.noteSteps() }
         if await wasInterrupted(result) {
             // Until it is shutting down, the worker would claim the job again.
             try? await gracefulShutdown()
@@ -37,7 +38,7 @@ struct CommandHandler: Sendable {
             if result.isSuccess { await thread.untilNoneIsLeft() }
             return .abandon()
         }
-        if folder.exists, let verdict = try Self.verdict(notedIn: folder, result, claim) { return verdict }
+        if folder.exists, let verdict = try await Self.verdict(notedIn: folder, result, claim) { return verdict }
         let verdict = verdict(result)
         if case .abandon(_, let failure?) = verdict { Self.report(failure, of: claim) }
         return verdict
@@ -46,14 +47,21 @@ struct CommandHandler: Sendable {
     /// What the command's steps and consumes have decided. A script that has to wait is not done, however it exits.
     private static func verdict(
         notedIn folder: RunFolder, _ result: JobProcess.Result, _ claim: JobboardWorker.Context
-    ) throws -> JobboardWorker.Verdict? {
+    ) async throws -> JobboardWorker.Verdict? {
+        if let details = folder.lines(of: .continued).first {
+            let passed = folder.passed
+            let unread = folder.lines(of: .unread).filter { !passed.contains(Array($0.utf8)) }
+            throw JobboardWorker.Suspend(continuingWith: Array(details.utf8), unread: unread)
+        }
         if let reason = folder.lines(of: .postponed).first {
             claim.logger.warning("job postponed", metadata: ["jobboard.reason": "\(reason)"])
             throw JobboardWorker.Suspend(delay: ScriptRun.postponement)
         }
-        let awaited = folder.lines(of: .awaited).prefix(BoardLimits().stepsAtOnce)
-        if !awaited.isEmpty { throw JobboardWorker.Suspend(wait: StepWait(Array(awaited))) }
+        let racing = folder.lines(of: .racing)
+        let awaited = (racing + folder.lines(of: .awaited)).prefix(BoardLimits().stepsAtOnce)
+        if !awaited.isEmpty { throw JobboardWorker.Suspend(wait: StepWait(Array(awaited), needsAll: racing.isEmpty)) }
         if result.end == .exited(ExitStatus.stepFailed.rawValue), let reason = folder.lines(of: .rejected).last {
+            await claim.report(unhandled: folder.lines(of: .unhandled))
             throw JobboardWorker.Reject(reason)
         }
         if !result.isSuccess, let reason = folder.lines(of: .refused).last {
@@ -92,7 +100,7 @@ struct CommandHandler: Sendable {
             "job failed",
             metadata: [
                 "jobboard.name": "\(claim.job.name)", "jobboard.failure": "\(failure)",
-                "jobboard.failures": "\(claim.job.failures + 1)\(most)",
+                "jobboard.failures": "\(claim.job.countedFailures + 1)\(most)",
             ])
     }
 

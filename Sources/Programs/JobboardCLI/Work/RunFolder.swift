@@ -13,6 +13,8 @@ struct RunFolder: Sendable {
     enum Note: String {
         /// The steps that the job has to wait for.
         case awaited
+        /// The steps of which the first to be settled wakes it.
+        case racing
         /// Why the job has to come back later.
         case postponed
         /// Why running the job again can't help.
@@ -21,6 +23,12 @@ struct RunFolder: Sendable {
         case refused
         /// The steps that this run has passed.
         case passed
+        /// The steps whose errors the last command has ended with.
+        case unhandled
+        /// The details with which the job starts again.
+        case continued
+        /// The waits whose signals it then gets again, unless the run has passed them.
+        case unread
     }
 
     static let variable = "JOBBOARD_RUN_FOLDER"
@@ -61,6 +69,8 @@ struct RunFolder: Sendable {
         let bytes = FileManager.default.contents(atPath: "\(path)/\(note.rawValue)").map { [UInt8]($0) } ?? []
         return bytes.split(separator: 0x0a).map { String(decoding: $0, as: UTF8.self) }
     }
+
+    var passed: Set<[UInt8]> { Set(lines(of: .passed).map { Array($0.utf8) }) }
 
     private func append(_ bytes: [UInt8], to name: String) throws(CommandFailure) {
         let isThere = mkdir(path, 0o700) == 0 || errno == EEXIST

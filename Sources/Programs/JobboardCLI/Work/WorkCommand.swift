@@ -199,6 +199,7 @@ struct WorkCommand: AsyncParsableCommand {
                     recorder: recorder, idle: idle))
         }
         var configuration = JobboardWorker.Configuration()
+        configuration.runsScripts = true
         configuration.otherBoards = Array(boards.dropFirst())
         configuration.concurrency = min(concurrency, 1000)
         configuration.lease = Self.sessionTime(forLease: lease)

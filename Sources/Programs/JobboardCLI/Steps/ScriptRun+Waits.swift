@@ -1,0 +1,157 @@
+import BoardRules
+import CommandSupport
+import Jobboard
+
+/// The steps that the cluster settles. Each method records what the job lacks, and throws until the steps are settled.
+extension ScriptRun {
+    /// A sleep or a wait for a signal. In a loop, its step is `NAME#2` and so on.
+    func settled(wait: NewStep) async throws -> JobStep {
+        var job = try await beginWaiting(wait.name, using: [])
+        while true {
+            var names = WaitNames(job.stepList, passed: passed)
+            // Without the worker, there is no telling which of the steps the run has passed.
+            let new = folder == nil ? wait : wait.named(names.take(wait.name, for: [wait]).name)
+            let isMissing = try step(new.name, kind: new.stepKind, of: job) == nil
+            if isMissing {
+                try prepare([new], in: job)
+                _ = try await recordWhatFits([new], childBoard: nil)
+                job = try await claimedJob()
+            }
+            if let step = job.stepList[named: new.name], step.kind == new.stepKind,
+                (step.signal ?? "").hasSameBytes(as: new.signal ?? "")
+            {
+                guard step.isSettled else { throw try await suspend(for: [step.name]) }
+                try pass([step.name])
+                return step
+            }
+            // A command in the background may just have taken the name.
+            if !isMissing { throw rejection("step '\(new.name)' was recorded as a wait for another signal") }
+        }
+    }
+
+    /// - Parameter list: the name of a fan-out, whose calls get their steps' names here.
+    func settled(calls: [NewStep], under list: String? = nil, childBoard: String?) async throws -> [JobStep] {
+        var job = try await beginWaiting(calls.first?.name, using: list == nil ? calls.map(\.name) : [])
+        let wanted = list.map { job.stepList.placing(calls, under: $0) } ?? calls
+        try requireUnused(wanted.map(\.name))
+        if let mismatch = job.stepList.mismatch(among: wanted) { Console.warn("job \(id): \(mismatch)") }
+        let missing = try wanted.filter { try step($0.name, kind: .child, of: job) == nil }
+        var refusal: JobboardError?
+        if !missing.isEmpty {
+            // Children can't be taken back, so none is posted unless all fit.
+            try prepare(missing, in: job)
+            refusal = try await recordWhatFits(missing, childBoard: childBoard)
+            job = try await claimedJob()
+        }
+        let steps = try wanted.compactMap { try step($0.name, kind: .child, of: job) }
+        let pending = steps.filter { $0.state == .pending }
+        guard pending.isEmpty else { throw try await suspend(for: pending.map(\.name)) }
+        if let refusal { throw try await postpone(after: refusal) }
+        let resolved = try await resolved(steps, of: job)
+        try pass(wanted.map(\.name))
+        return resolved
+    }
+
+    /// Returns the winner and its index.
+    func settled(race: String, of waits: [NewStep], childBoard: String?) async throws -> (index: Int, step: JobStep) {
+        var job = try await beginWaiting(race, using: [])
+        try requireRaces(of: job, for: "first")
+        var names = WaitNames(job.stepList, passed: passed)
+        let name = names.take(race, for: waits, isRace: true).name
+        let wanted = waits.indices.map { waits[$0].named("\(name)[\($0)]") }
+        if let mismatch = job.stepList.mismatch(among: wanted) { Console.warn("job \(id): \(mismatch)") }
+        if job.stepList.members(of: name).allSatisfy({ $0.state == .reopened }) {
+            try prepare(wanted, in: job)
+            if let refusal = try await recordWhatFits(wanted, childBoard: childBoard, isRace: true) {
+                throw try await postpone(after: refusal)
+            }
+            job = try await claimedJob()
+        }
+        let members = job.stepList.members(of: name)
+        if members.contains(where: { $0.race == 0 }) { throw rejection("step '\(name)[0]' was not recorded by first; rename it") }
+        guard let index = members.firstIndex(where: \.isSettled) else {
+            throw try await suspend(for: members.filter { $0.state == .pending }.map(\.name), isRace: true)
+        }
+        guard index < waits.count else {
+            throw rejection("step '\(members[index].name)' has won, but first now has only \(waits.count) waits")
+        }
+        let winner = try await resolved([members[index]], of: job)[0]
+        try pass(members.map(\.name))
+        return (index, winner)
+    }
+
+    private func beginWaiting(_ name: String?, using names: [String]) async throws -> Job {
+        if isInStep, let name { throw rejection("'\(name)' can't wait inside another step, whose work would be repeated") }
+        return try await begin(names)
+    }
+
+    private func prepare(_ steps: [NewStep], in job: Job) throws {
+        try requireRoom(for: steps, in: job)
+        warnOfOlderCode(in: job)
+    }
+
+    /// Returns why some children have to wait. More children than a quota allows get through in parts, over several runs.
+    private func recordWhatFits(_ steps: [NewStep], childBoard: String?, isRace: Bool = false) async throws -> JobboardError? {
+        var batches = (isRace ? [steps] : NewStep.batches(steps))[...]
+        while let batch = batches.popFirst() {
+            do {
+                try await record(batch, childBoard: childBoard, isRace: isRace)
+            } catch let error as JobboardError {
+                if error.code == .invalidArgument || error.code == .tooLarge {
+                    throw rejection("can't record the step: \(error.message)", code: error.code.rawValue)
+                }
+                let codes: [JobboardError.Code] = [.quotaExceeded, .paused, .overloaded, .readOnly]
+                guard batch.contains(where: { $0.child != nil }), codes.contains(error.code) else { throw error }
+                guard error.code == .quotaExceeded, batch.count > 1, !isRace else { return error }
+                batches = [Array(batch[..<(batch.count / 2)]), Array(batch[(batch.count / 2)...])] + batches
+            }
+        }
+        return nil
+    }
+
+    private func resolved(_ steps: [JobStep], of job: Job) async throws -> [JobStep] {
+        var steps = steps
+        for (index, step) in steps.enumerated() where step.isReferenced {
+            let offset = job.stepList.offset(of: step.name) ?? 0
+            steps[index] = try await repeating { try await client.stepsPage(of: id, from: offset, limit: 1) }.steps.first ?? step
+        }
+        return steps
+    }
+
+    private func suspend(for pending: [String], isRace: Bool = false) async throws -> CommandFailure {
+        // The next run waits for the rest.
+        let names = Array(pending.prefix(BoardLimits().stepsAtOnce))
+        if let folder {
+            try folder.add(names, to: isRace ? .racing : .awaited)
+            return CommandFailure(.suspended, code: "", "")
+        }
+        try await client.record([], of: id, worker: who, fence: fence, suspendingFor: StepWait(names))
+        return CommandFailure(.suspended, code: "suspended", Console.printable("job \(id) waits for step '\(names[0])'"))
+    }
+
+    private func postpone(after error: JobboardError) async throws -> CommandFailure {
+        let reason = Console.printable("the children are refused for now: \(error.message)")
+        if let folder {
+            try folder.add([reason], to: .postponed)
+        } else {
+            _ = try await client.abandonUnstarted(id, worker: who, fence: fence, delay: Self.postponement)
+        }
+        return CommandFailure(.suspended, code: "postponed", reason)
+    }
+}
+
+extension NewStep {
+    /// The steps in requests that are well below the limits of one.
+    static func batches(_ steps: [NewStep]) -> [[NewStep]] {
+        var (batches, bytes) = ([[NewStep]](), 0)
+        for step in steps {
+            if batches.isEmpty || batches[batches.count - 1].count == BoardLimits().stepsAtOnce || bytes >= 1 << 20 {
+                batches.append([])
+                bytes = 0
+            }
+            batches[batches.count - 1].append(step)
+            bytes += step.value.count + (step.child?.textBytes ?? 0)
+        }
+        return batches
+    }
+}

@@ -1,0 +1,39 @@
+import ArgumentParser
+import BoardRules
+import CommandSupport
+import Jobboard
+
+/// `jobboard step continue-with`.
+struct StepContinueCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "continue-with", abstract: "Start the job again with new details, and without its steps.",
+        discussion: """
+            It exits with 9, and the job starts again when the script has ended. The job keeps its id, key, signals, callers and \
+            on_trash, and loses its checkpoint and progress. Its unfinished children are cancelled unless they are detached. It \
+            needs format 5.
+
+            Example:
+              balance=$(cat)
+              amount=$(jobboard step wait deposit)
+              jobboard step continue-with --details $((balance + amount))
+            """)
+
+    @Option(help: ArgumentHelp("The job's new details. At most 1 MiB.", valueName: "JSON|@FILE|-"))
+    var details: String
+
+    @OptionGroup var claim: StepClaimOptions
+    @OptionGroup var board: BoardOptions
+    @OptionGroup var cluster: ClusterOptions
+
+    func run() async throws {
+        let json = JSONSyntax.compacted(try JSONArgument.read(details, option: "--details"))
+        try await claim.withRun(board, cluster) { run in
+            guard !run.isInStep else { throw run.rejection("continue-with can't be called inside a step") }
+            let job = try await run.begin([])
+            try run.requireRaces(of: job, for: "continue-with")
+            try run.folder?.add(job.steps.filter(\.mayHaveSignal).map(\.name), to: .unread)
+            try run.folder?.add([String(decoding: json, as: UTF8.self)], to: .continued)
+            throw CommandFailure(.suspended, code: "", "")
+        }
+    }
+}

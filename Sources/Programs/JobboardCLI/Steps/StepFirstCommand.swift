@@ -1,0 +1,72 @@
+import ArgumentParser
+import BoardRules
+import CommandSupport
+import Jobboard
+import WireFormat
+
+/// `jobboard step first`.
+struct StepFirstCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "first", abstract: "Wait for the first of several signals, sleeps and children, and print the winner.",
+        discussion: """
+            It prints {"index":N,"value":V}: the winner's position, from 0, and the signal's value or the child's result. If a \
+            trashed child wins, the exit code is 10. The other waits take no signal, and their children are cancelled unless \
+            they are detached. The steps are named STEP[0], STEP[1] and so on. It needs format 5.
+
+            A wait is signal:NAME, sleep:DURATION, until:TIME, or call:JOB. JOB is a name, or JSON or @FILE as in 'jobboard post \
+            --from'.
+
+            Example:
+              jobboard step first reply signal:approval signal:refusal sleep:3d
+            """)
+
+    @OptionGroup var options: StepOptions
+
+    @Argument(help: ArgumentHelp("What to wait for.", valueName: "wait"))
+    var waits: [String]
+
+    @OptionGroup var children: ChildOptions
+    @OptionGroup var board: BoardOptions
+    @OptionGroup var cluster: ClusterOptions
+
+    func validate() throws {
+        let most = BoardLimits().stepsAtOnce
+        if waits.count > most { throw ValidationError("specify at most \(most) waits") }
+    }
+
+    func run() async throws {
+        let members = try waits.map(step(for:))
+        try await options.withRun(board, cluster) { run in
+            let winner = try await run.settled(race: options.step, of: members, childBoard: children.childBoard)
+            let value = try run.result(of: winner.step)
+            try ScriptRun.print(json: Array(#"{"index":\#(winner.index),"value":"#.utf8) + value + [UInt8(ascii: "}")])
+        }
+    }
+
+    private func step(for wait: String) throws -> NewStep {
+        let kind = wait.prefix { $0 != ":" }
+        let text = String(wait.dropFirst(kind.count + 1))
+        let action: NewStep.Action?
+        switch text.isEmpty ? "" : kind {
+        case "signal": action = .signal(text)
+        case "sleep": action = WaitLength(argument: text).map { .sleep($0.deadline) }
+        case "until": action = JobTimestamp(argument: text).map { .sleep(.at($0)) }
+        case "call": return children.call(try child(text), as: "")
+        default: action = nil
+        }
+        guard let action else {
+            throw CommandFailure.usage(Console.printable("'\(wait)' is not signal:NAME, sleep:DURATION, until:TIME or call:JOB"))
+        }
+        return NewStep("", action)
+    }
+
+    private func child(_ text: String) throws -> NewJob {
+        guard text.hasPrefix("{") || text.hasPrefix("@") else { return NewJob(name: text) }
+        let json = try JSONArgument.read(text, option: "call", deepest: JSONReader.maximumDepth + 1)
+        do {
+            return try NewJobJSON.read(json)
+        } catch {
+            throw CommandFailure.usage("call: \(error.message)")
+        }
+    }
+}
