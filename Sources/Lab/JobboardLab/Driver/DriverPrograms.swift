@@ -5,8 +5,9 @@ import Jobboard
 /// Interprets one run of a generated program. Tests/Conformance/programs/README.md defines the instructions.
 struct DriverPrograms: Sendable {
     /// Which of `first`, `continue` and `version` it knows.
-    static let calls: [String] = []
+    static let calls = ["first", "continue", "version"]
     static let gates = Gates()
+    private static let hasOldCode = ProcessInfo.processInfo.environment["DRIVER_OLD_CODE"] == "1"
 
     /// Where steps wait for the harness. Like a request that has been sent, they ignore a cancellation.
     actor Gates {
@@ -62,6 +63,10 @@ struct DriverPrograms: Sendable {
                 if given["once"].isTrue, await hold(given) { continue }
                 note("rejected", given)
                 throw JobboardWorker.Reject("as planned")
+            case "continue": try await context.continueWith(given["job"])
+            case "version" where Self.hasOldCode:
+                note("passed", given)
+                try await block(given["sides"].items[0])
             default: try await observe(given)
             }
         }
@@ -95,6 +100,7 @@ struct DriverPrograms: Sendable {
     private func perform(_ given: DriverValue) async throws -> String {
         let (kind, name) = (given["do"].string ?? "", given["name"].string ?? "")
         if kind == "step" { return try await step(name, given) }
+        if kind == "version" { return try await context.version(name) ? "1" : "0" }
         note("asked", given)
         switch kind {
         case "sleep":
@@ -111,7 +117,20 @@ struct DriverPrograms: Sendable {
             let turn = given["shuffle"].isTrue ? Int(context.fence) % jobs.count : 0
             let results = try await context.callAll(name, Array(jobs[turn...] + jobs[..<turn]), as: String.self)
             return (results.suffix(turn) + results.dropLast(turn)).joined(separator: ",")
+        case "first":
+            let waits = given["waits"].items
+            let winner = try await context.first(name, try waits.map(wait))
+            note("saw", waits[winner.index], try winner.value(as: String?.self) ?? "slept")
+            return "\(winner.index)"
         default: throw JobboardWorker.Reject("unknown instruction \(kind)")
+        }
+    }
+
+    private func wait(_ given: DriverValue) throws -> JobboardWorker.Wait {
+        switch given["do"].string {
+        case "sleep": .sleep(for: given["ms"].milliseconds ?? .zero)
+        case "wait": .signal(given["signal"].string ?? "")
+        default: .call(try child(given["job"], given), detach: given["detach"].isTrue)
         }
     }
 
