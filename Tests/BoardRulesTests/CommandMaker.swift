@@ -48,7 +48,9 @@ struct CommandMaker {
     /// And for format 5.
     mutating func usesRaces(_ percent: Int) -> Bool { format >= .five && random.chance(percent) }
 
-    mutating func sight(_ percent: Int) -> StepSight { usesWorkflows(percent) ? (usesRaces(80) ? .races : .steps) : .checkpoint }
+    mutating func stepSupport(_ percent: Int) -> StepSupport {
+        usesWorkflows(percent) ? (usesRaces(80) ? .races : .steps) : .checkpoint
+    }
 
     mutating func command() -> Command {
         format >= .four && random.chance(8) ? exchange() : singleCommand()
@@ -106,7 +108,7 @@ struct CommandMaker {
             board: board(), who: who(), count: UInt32(random.below(4)), leaseMilliseconds: lease(),
             priorities: random.chance(30) ? [random.pick(JobPriority.allCases), random.pick(JobPriority.allCases)] : [],
             name: random.chance(30) ? random.pick(["a", "b", "c"]) : nil, session: owningSession())
-        want.sight = sight(60)
+        want.stepSupport = stepSupport(60)
         if usesRaces(15) { want.leastRank = random.pick([1, 1, 2]) }
         return withNames(want)
     }
@@ -143,7 +145,7 @@ struct CommandMaker {
     private mutating func claim() -> Command {
         let (board, job) = known()
         return .claim(
-            board: board, job: job, who: who(), leaseMilliseconds: lease(), session: owningSession(), sight: sight(60)
+            board: board, job: job, who: who(), leaseMilliseconds: lease(), session: owningSession(), stepSupport: stepSupport(60)
         )
     }
 

@@ -84,7 +84,8 @@ import Testing
         #expect(hook < 2000)
         #expect(board.restore(1, .keepSteps).error == nil)
         board.complete(1, jsonText(bytes: 10_000))
-        #expect(bytes == hook)
+        // The hook's job has got a copy of the step.
+        #expect(try (10_000..<10_500).contains(#require(bytes) - hook))
     }
 
     @Test mutating func `a post that replaces details is refused only if they grow beyond max_bytes`() throws {

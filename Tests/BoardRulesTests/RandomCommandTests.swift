@@ -97,8 +97,8 @@ import Testing
         call.command.operations.contains { operation in
             guard case .claimNext(let want) = operation else { return false }
             if want.isByName || machine.isBuildingIndex(for: want) { return true }
-            if want.sight > .checkpoint, !machine.setAside.isEmpty { return true }
-            return machine.slots.indices.contains { machine.slots[$0].isReady && machine.misreads($0, with: want.sight) }
+            if want.stepSupport > .checkpoint, !machine.setAside.isEmpty { return true }
+            return machine.slots.indices.contains { machine.slots[$0].isReady && machine.misreads($0, with: want.stepSupport) }
         }
     }
 

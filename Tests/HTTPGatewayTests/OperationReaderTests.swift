@@ -8,7 +8,7 @@ import WireFormat
 
 /// The direct reader may give up on anything, but what it reads must be what the general one reads.
 struct OperationReaderTests {
-    private let reader = OperationReader(who: "usual", board: "usual", traceparent: "header", sight: .steps)
+    private let reader = OperationReader(who: "usual", board: "usual", traceparent: "header", stepSupport: .steps)
 
     private func direct(_ text: [UInt8]) -> ComparableOperation? {
         try? JSONCursor.read(text) { ComparableOperation(try reader.operation(&$0, as: .operation)) }

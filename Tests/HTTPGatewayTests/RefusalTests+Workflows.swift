@@ -12,6 +12,10 @@ extension RefusalTests {
             (held, Case("recordSteps", calling(#"{"name":"other","uuid":"\#(free)"}"#), 409, "duplicate")),
             (held, Case("recordSteps", calling(#"{"name":"a"}"#, on: "paused"), 409, "paused")),
             (held, Case("recordSteps", calling(#"{"name":"a","group":"full"}"#), 429, "quota_exceeded")),
+            (held, Case("continueJob", #"{"who":"w1","details":{\#(large)}}"#, 413, "too_large")),
+            (held, Case("windUpRun", #"{"who":"w1","steps":[{\#(large)}]}"#, 413, "too_large")),
+            (free, Case("windUpRun", #"{"who":"w1","ended":true}"#, 409, "not_claimed")),
+            (unknown, Case("windUpRun", #"{"who":"w1","ended":true}"#, 404, "not_found")),
         ]
         for (id, key, keys, status, code) in [
             (unknown, "none", signal, 404, "not_found"), (done, "d", signal, 409, "unclaimable"),

@@ -34,6 +34,7 @@ import WireFormat
         case "setSchedule": #"{"every_ms":1000,"job":{"name":"a"}}"#
         case "exchange": #"{"operations":[{"action":"post","board":"b","job":{"name":"a"}}]}"#
         case "recordSteps": #"{"who":"a","steps":[{"name":"a"}]}"#
+        case "windUpRun": #"{"who":"a","ended":true}"#
         case "restoreSteps": #"{"afresh":true}"#
         default: route.body.map(shortest)
         }
@@ -221,7 +222,7 @@ import WireFormat
             for _ in 0..<16 { _ = try await gateway.post("/v1/boards/b/signal", #"{"key":"k",\#(signal)}"#) }
             for _ in 0..<16 { _ = try await gateway.post("/v1/boards/b/jobs/\(free)/signal", "{\(signal)}") }
             cases += Self.workflowCases(free: free, held: held, unknown: unknown, done: done, trashed: trashed, signal: signal)
-            for operation in ["extendClaim", "abandonJob", "consumeJob", "trashJob", "recordSteps"] {
+            for operation in ["extendClaim", "abandonJob", "consumeJob", "trashJob", "recordSteps", "continueJob"] {
                 let who = operation == "recordSteps" ? #""steps":[{"name":"a"}],"who""# : #""who""#
                 cases += [
                     (unknown, Case(operation, #"{\#(who):"w1"}"#, 404, "not_found")),

@@ -19,7 +19,7 @@ import WireFormat
 
     private static func next(on board: String = "b") -> Command {
         var want = ClaimNext(board: board, who: "w")
-        want.sight = .races
+        want.stepSupport = .races
         return .claimNext(want)
     }
 

@@ -13,7 +13,7 @@ import WireFormat
 
     private static func next(seesSteps: Bool = true) -> Command {
         var command = Command.claimNext(ClaimNext(board: board, who: "w"))
-        command.sight = seesSteps ? .steps : .checkpoint
+        command.stepSupport = seesSteps ? .steps : .checkpoint
         return command
     }
 
@@ -67,7 +67,7 @@ import WireFormat
         let parked = node.write(Self.next(), wait: 60_000)
         try node.turn([parked])
         for job in [100, 1] { _ = try node.ask(.post(board: Self.board, jobs: [StoringNode.job(job)])) }
-        let byID = Command.claim(board: Self.board, job: StoringNode.id(1), who: "w", leaseMilliseconds: nil, sight: .steps)
+        let byID = Command.claim(board: Self.board, job: StoringNode.id(1), who: "w", leaseMilliseconds: nil, stepSupport: .steps)
         #expect(try node.outcome(of: parked).claimedJobs.count == 1 && node.ask(byID).claimedJobs.count == 1)
         let calls = try node.entries().flatMap { try AppliedState.commands(in: $0, blockDecoder: node.engine.blockDecoder) }
         #expect(calls.count { $0.command.facts.who == "w" } == 2 && !calls.contains { $0.command.needsFormatFour })

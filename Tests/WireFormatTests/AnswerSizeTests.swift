@@ -180,7 +180,7 @@ import Testing
         (small.delayMilliseconds, full.delayMilliseconds) = (nil, nil)
         _ = try #require(try send(.post(board: Self.board, jobs: [small, full])))
         let owner = ClaimCredential(board: Self.board, job: full.id, who: Self.who)
-        let claim = Command.claim(board: Self.board, job: full.id, who: Self.who, leaseMilliseconds: nil, sight: .steps)
+        let claim = Command.claim(board: Self.board, job: full.id, who: Self.who, leaseMilliseconds: nil, stepSupport: .steps)
         let steps = ["a", "b", "c"].map { NewStep($0, .value(Self.json(limits.stepBytes / 3 - StateCost.step - 1))) }
         let failure = String(repeating: "f", count: limits.failureBytes)
         let filling: [Command] = [
@@ -190,7 +190,7 @@ import Testing
         ]
         for command in filling { _ = try #require(try send(command)) }
         var want = ClaimNext(board: Self.board, who: Self.who, count: 2)
-        want.sight = .steps
+        want.stepSupport = .steps
         let (before, sent) = (machine, calls)
         // The claim ends before the job that would make it too large.
         #expect(try #require(try send(.claimNext(want))) < limits.exchangeBytes)

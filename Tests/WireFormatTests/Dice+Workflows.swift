@@ -66,8 +66,8 @@ extension Dice {
         all.append(.post(board: text(), jobs: [hookedJob()]))
         all.append(.startBulk(BulkRequest(board: text(), filter: JobFilter([.waitsFor(text())]), action: .trash)))
         for var claim in commands() {
-            claim.sight = .steps
-            if claim.sight == .steps { all.append(claim) }
+            claim.stepSupport = .steps
+            if claim.stepSupport == .steps { all.append(claim) }
         }
         return all.map { SessionCommand(session: 300, sequence: 5, acknowledgedBelow: 4, command: $0) }
     }
@@ -78,12 +78,12 @@ extension Dice {
         for index in want.steps.indices { want.steps[index].digest = coin() ? number() : 0 }
         (want.isRace, want.unhandled) = (coin(), list { $0.text() })
         var (claim, job) = (ClaimNext(board: text(), who: text()), newJob())
-        (claim.sight, claim.leastRank, job.isMaxFailuresDefault) = (.races, UInt8(below(3)), true)
+        (claim.stepSupport, claim.leastRank, job.isMaxFailuresDefault) = (.races, UInt8(below(3)), true)
         let next = Command.workflow(.continueWith(credential(), details: bytes(), unread: list { $0.text() }))
         let all: [Command] = [
             .workflow(.record(want)), next, .exchange([next]), .claimNext(claim), .post(board: text(), jobs: [job]),
             .workflow(.windUp(credential(), steps: list { $0.newStep() }, hasEnded: coin())),
-            .claim(board: text(), job: jobID(), who: text(), leaseMilliseconds: nil, sight: .races),
+            .claim(board: text(), job: jobID(), who: text(), leaseMilliseconds: nil, stepSupport: .races),
         ]
         return all.map { SessionCommand(session: 300, sequence: 5, acknowledgedBelow: 4, command: $0) }
     }

@@ -25,7 +25,7 @@ extension GoldenSamples {
 
     private static var claimWithSteps: ClaimNext {
         var want = ClaimNext(board: "d", who: "w", count: 2)
-        want.sight = .steps
+        want.stepSupport = .steps
         return want
     }
 
@@ -78,7 +78,7 @@ extension GoldenSamples {
             "0300ac02050101640180400200112233445546778899aabbccddeeff016e0080800103000200000000000000000000000000"
                 + "000000016e0000112233445546778899aabbccddeeff"),
         command(
-            "claim that sees steps", .claim(board: "d", job: id, who: "w", leaseMilliseconds: nil, sight: .steps),
+            "claim that sees steps", .claim(board: "d", job: id, who: "w", leaseMilliseconds: nil, stepSupport: .steps),
             "0400ac02050104016400112233445546778899aabbccddeeff0177"),
         command(
             "claimNext that sees steps", .claimNext(claimWithSteps),

@@ -57,7 +57,7 @@ extension JobboardClient {
         _ id: JobID, worker: String, lease: Duration? = nil, board: String? = nil, timeout: Duration? = nil
     ) async throws(JobboardError) -> Job {
         let command = Command.claim(
-            board: board ?? self.board, job: id, who: worker, leaseMilliseconds: Self.lease(lease), sight: sight)
+            board: board ?? self.board, job: id, who: worker, leaseMilliseconds: Self.lease(lease), stepSupport: stepSupport)
         guard case .claimed(let jobs) = try await outcome(of: command, timeout: timeout), let job = jobs.first else {
             throw Self.unexpectedResponse
         }

@@ -53,7 +53,7 @@ extension JobboardClient {
     ) async throws(JobboardError) -> Job {
         let command = Command.claim(
             board: board ?? self.board, job: id, who: worker, leaseMilliseconds: nil, session: session.secret,
-            sight: sight)
+            stepSupport: stepSupport)
         guard case .claimed(let jobs) = try await outcome(of: command, timeout: timeout), let job = jobs.first else {
             throw Self.unexpectedResponse
         }
@@ -71,7 +71,7 @@ extension JobboardClient {
         var claim = ClaimNext(
             board: board ?? self.board, who: worker, count: UInt32(clamping: count), priorities: priorities, name: name,
             session: session.secret)
-        claim.sight = sight
+        claim.stepSupport = stepSupport
         let response = try await ask(.claimNext(claim, wait: wait.clampedNanoseconds), timeout: timeout).response()
         guard case .outcome(.claimed(let jobs)) = response else { throw Self.unexpectedResponse }
         if let first = jobs.first { try await check(first, isOwnedBy: session, timeout: timeout) }

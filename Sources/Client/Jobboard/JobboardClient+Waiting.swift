@@ -24,7 +24,7 @@ extension JobboardClient {
         var claim = ClaimNext(
             board: board ?? self.board, who: worker, count: UInt32(clamping: count), leaseMilliseconds: Self.lease(lease),
             priorities: priorities, name: name)
-        claim.sight = sight
+        claim.stepSupport = stepSupport
         let work = Work.claimNext(claim, wait: wait.clampedNanoseconds)
         let response = try await ask(work, timeout: timeout).response()
         guard case .outcome(.claimed(let jobs)) = response else { throw Self.unexpectedResponse }

@@ -43,7 +43,7 @@ public final class JobboardClient: Sendable {
     /// For whom a gateway makes the calls of this client. Watches are always its own.
     let caller: Caller?
     /// What its claims say of their worker.
-    package let sight: StepSight
+    package let stepSupport: StepSupport
 
     /// Creates a client, which connects when it is first used.
     /// - Parameters:
@@ -75,16 +75,16 @@ public final class JobboardClient: Sendable {
         connection = ConnectionFlag()
         outbox = transport.startCalls(configuration, connection)
         watches = NIOLockedValueBox(WatchRegister())
-        (origin, idempotencyKey, onReplay, caller, sight) = (nil, nil, nil, nil, .steps)
+        (origin, idempotencyKey, onReplay, caller, stepSupport) = (nil, nil, nil, nil, .steps)
     }
 
     /// `onReplay`: called when a write gets the answer of an earlier one with the same key.
     package init(
-        sharing origin: JobboardClient, idempotencyKey: String? = nil, for caller: Caller? = nil, sight: StepSight? = nil,
+        sharing origin: JobboardClient, idempotencyKey: String? = nil, for caller: Caller? = nil, stepSupport: StepSupport? = nil,
         onReplay: (@Sendable () -> Void)? = nil
     ) {
         self.caller = caller ?? origin.caller
-        self.sight = sight ?? origin.sight
+        self.stepSupport = stepSupport ?? origin.stepSupport
         (configuration, transport, outbox) = (origin.configuration, origin.transport, origin.outbox)
         (connection, watches) = (origin.connection, origin.watches)
         self.origin = origin

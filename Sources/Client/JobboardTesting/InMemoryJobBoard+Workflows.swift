@@ -59,7 +59,7 @@ extension InMemoryJobBoard: RacingJobBoard {
         var want = ClaimNext(
             board: board ?? self.name, who: worker, count: UInt32(clamping: count), priorities: priorities, name: name,
             session: session.secret)
-        want.sight = .races
+        want.stepSupport = .races
         return try await self.wait(for: .claim(want), upTo: wait)
     }
 

@@ -39,7 +39,7 @@ struct BoardClient: Sendable {
         // On its own, the gateway goes by the client that is never idle.
         configuration.homeHistory = settings.local.history ?? { near.knownHistory?.history }
         own = try JobboardClient(configuration, logger: logger, eventLoopGroup: group)
-        (leading, self.near) = (JobboardClient(sharing: own, sight: .checkpoint), near)
+        (leading, self.near) = (JobboardClient(sharing: own, stepSupport: .checkpoint), near)
     }
 
     /// Throws unless the gateway belongs to the cluster that a caller has used so far.
@@ -79,9 +79,9 @@ struct BoardClient: Sendable {
     // MARK: Writes
 
     /// The same client, for a worker that knows steps. It must come before `withIdempotencyKey`.
-    func withSight(_ sight: StepSight) -> BoardClient {
+    func withStepSupport(_ stepSupport: StepSupport) -> BoardClient {
         var client = self
-        client.leading = JobboardClient(sharing: leading, sight: sight)
+        client.leading = JobboardClient(sharing: leading, stepSupport: stepSupport)
         return client
     }
 

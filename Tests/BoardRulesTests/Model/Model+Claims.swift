@@ -18,7 +18,7 @@ extension Model {
     func claimNext(_ want: ClaimNext) throws -> [Answer] {
         let (board, most) = (board(want.board), min(count(of: want), try room(in: want.session)))
         guard !board.stops(.claims, want.name) else { return [] }
-        if want.sight > .checkpoint { bringBack(for: want) }
+        if want.stepSupport > .checkpoint { bringBack(for: want) }
         guard board.items.contains(where: \.isReady) else { return [] }
         // The first claim by name creates the board's index. If the board has many jobs, it does nothing else.
         if want.isByName, !board.hasNameIndex {
@@ -37,7 +37,7 @@ extension Model {
             guard let (item, lane) = found else { break }
             note(.onlyRanked, if: want.leastRank > 0)
             priority = lane
-            if item.run.isMisread(with: want.sight) { setAside(item, true) } else { taken.append(take(item, want)) }
+            if item.run.isMisread(with: want.stepSupport) { setAside(item, true) } else { taken.append(take(item, want)) }
         }
         return taken
     }
@@ -69,7 +69,7 @@ extension Model {
         let item = try find(id, on: want.board)
         try require((item.isReady || item.run.isSetAside) && !item.board.stops(.claims, item.name), else: .unclaimable)
         try require(groupReasons(of: item).isEmpty, else: .unclaimable, by: .heldBackClaim)
-        try require(!item.run.isMisread(with: want.sight), else: .unclaimable, by: .oldWorkerRefused)
+        try require(!item.run.isMisread(with: want.stepSupport), else: .unclaimable, by: .oldWorkerRefused)
         setAside(item, false)
         return take(item, want)
     }
@@ -84,7 +84,7 @@ extension Model {
         countClaim(of: item)
         move(item, to: .claimed)
         item.claim = Claim(owner: want.who, fence: fence, leaseUntil: lease, session: session)
-        (item.claim!.seesRaces, item.run.fifth.cancelled) = (want.sight == .races, nil)
+        (item.claim!.seesRaces, item.run.fifth.cancelled) = (want.stepSupport == .races, nil)
         item.claim?.runUntil = item.new.maxRunMilliseconds.map { now + Int64($0) }
         return Answer(id: item.id, state: .claimed)
     }

@@ -48,7 +48,9 @@ extension Model {
         /// The steps of these tests always fit into a checkpoint.
         var hidesSteps: Bool { hasWaited || entries.contains { $0.state != .done } }
 
-        func isMisread(with sight: StepSight) -> Bool { sight < .races && fifth.needsRaces || sight == .checkpoint && hidesSteps }
+        func isMisread(with stepSupport: StepSupport) -> Bool {
+            stepSupport < .races && fifth.needsRaces || stepSupport == .checkpoint && hidesSteps
+        }
         var reasons: Set<WaitReason.Kind> {
             if isSetAside { return [.needsNewerWorker] }
             return Set(awaited.map { $0.kind == .sleep ? .sleep : $0.kind == .signal ? .signal : .children })
@@ -192,7 +194,7 @@ extension Model {
     /// A claim that sees steps brings back as many jobs as it asks for: by priority, name and position.
     func bringBack(for want: ClaimNext) {
         let fitting = board(want.board).items.filter { item in
-            item.run.isSetAside && !item.run.isMisread(with: want.sight) && want.asks(for: item.name)
+            item.run.isSetAside && !item.run.isMisread(with: want.stepSupport) && want.asks(for: item.name)
                 && (want.priorities.isEmpty || want.priorities.contains(item.priority))
         }
         let sorted = fitting.sorted { ($0.priority, $0.name, $0.position) < ($1.priority, $1.name, $1.position) }

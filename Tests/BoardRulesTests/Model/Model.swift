@@ -101,9 +101,9 @@ final class Model {
         switch command {
         case .post(let name, let jobs): return try post(jobs, on: board(name))
         case .claimNext(let want): return try claimNext(want)
-        case .claim(let name, let id, let who, let lease, let session, let sight):
+        case .claim(let name, let id, let who, let lease, let session, let stepSupport):
             var want = ClaimNext(board: name, who: who, leaseMilliseconds: lease, session: session)
-            want.sight = sight
+            want.stepSupport = stepSupport
             return [try claim(id, want)]
         case .workflow(.record(let want)): try record(want)
         case .workflow(.continueWith(let claim, let details, let unread)):

@@ -13,10 +13,12 @@ extension BoardFixture {
 
     /// Claims a job as a worker that sees steps. Posts it first if there is none.
     @discardableResult
-    mutating func start(_ number: UInt64, sight: StepSight = .steps, _ location: SourceLocation = #_sourceLocation) -> Job? {
+    mutating func start(_ number: UInt64, stepSupport: StepSupport = .steps, _ location: SourceLocation = #_sourceLocation)
+        -> Job?
+    {
         if self[number] == nil { post(newJob(number)) }
         let claim = Command.claim(
-            board: owner(number).board, job: jobID(number), who: "w1", leaseMilliseconds: 600_000, sight: sight)
+            board: owner(number).board, job: jobID(number), who: "w1", leaseMilliseconds: 600_000, stepSupport: stepSupport)
         let outcome = runAndCheck(claim)
         #expect(outcome.error == nil, sourceLocation: location)
         return outcome.job
@@ -25,7 +27,7 @@ extension BoardFixture {
     /// The numbers of the jobs that a worker that sees steps gets.
     mutating func resume(_ count: UInt32 = 100, name: String? = nil) -> [UInt64] {
         var want = ClaimNext(board: "default", who: "w1", count: count, name: name)
-        want.sight = .steps
+        want.stepSupport = .steps
         return runAndCheck(.claimNext(want)).jobs.map(\.id.low)
     }
 

@@ -21,7 +21,7 @@ extension CommandMaker {
             return .post(board: job.board, jobs: [other])
         }
         guard job.state == .claimed else {
-            return .claim(board: job.board, job: job.id, who: "w1", leaseMilliseconds: nil, sight: sight(90))
+            return .claim(board: job.board, job: job.id, who: "w1", leaseMilliseconds: nil, stepSupport: stepSupport(90))
         }
         let owner = ClaimCredential(board: job.board, job: job.id, who: job.owner ?? "w1", fence: job.fence)
         if usesRaces(job.onTrash == nil ? 3 : 12) { return .cancel(board: job.board, job: job.id) }

@@ -9,9 +9,9 @@ import Testing
     private var hook = JobID(high: 0, low: 0)
     private var claim = ClaimCredential(board: "default", job: jobID(1), who: "w1")
 
-    private mutating func cancelRun(sight: StepSight = .races) {
+    private mutating func cancelRun(stepSupport: StepSupport = .races) {
         board.post(newJob(1) { $0.onTrash = newJob(0, "undo") })
-        claim.fence = board.start(1, sight: sight)?.fence
+        claim.fence = board.start(1, stepSupport: stepSupport)?.fence
         board.add(1, .value("reserve"))
         _ = board.runAndCheck(.cancel(board: "default", job: jobID(1)))
         hook = board[1]?.onTrashJob ?? hook
@@ -34,7 +34,7 @@ import Testing
     }
 
     @Test mutating func `a late step doesn't keep a restore from calling a cancelled child again`() {
-        claim.fence = board.start(1, sight: .races)?.fence
+        claim.fence = board.start(1, stepSupport: .races)?.fence
         board.add(1, .call(2))
         _ = board.runAndCheck(.cancel(board: "default", job: jobID(1)))
         board.wait(1000)
@@ -51,7 +51,7 @@ import Testing
     }
 
     @Test mutating func `it starts at once under a worker that would never report the end`() {
-        cancelRun(sight: .steps)
+        cancelRun(stepSupport: .steps)
         #expect(board.resume() == [hook.low] && windUp(hasEnded: true).code == .notClaimed)
     }
 
@@ -73,7 +73,7 @@ import Testing
         var settings = BoardSettings()
         settings.trashedMilliseconds = 1000
         _ = board.run(.configure(board: "default", settings, resets: false))
-        cancelRun(sight: .steps)
+        cancelRun(stepSupport: .steps)
         board.wait(5000)
         #expect(stepsToUndo == ["reserve"] && board.resume() == [hook.low])
         let warnings = board.machine.explain(jobID(1), on: "default")?.purgeWarnings

@@ -40,9 +40,11 @@ import Testing
     @Test mutating func `events name their steps`() {
         board.start(1)
         board.add(1, .value("a"), .value("b"), .value("c"), .value("d"))
+        #expect(board.events.map(\.step) == ["a, b and 2 more"])
         board.suspend(1, for: .wait("approval"))
+        #expect(board.events.map(\.step) == ["approval"])
         board.signal(1, "go")
-        #expect(board.events.compactMap(\.step) == ["a, b and 2 more", "approval", "approval"])
+        #expect(board.events.compactMap(\.step) == ["approval"])
         #expect(board.events.compactMap(\.failure) == ["go"])
     }
 }

@@ -78,7 +78,7 @@ import Testing
         #expect(board.machine.takeReopened() == ["default"])
         var want = ClaimNext(board: "default", who: "w1")
         #expect(!board.machine.hasClaimable(want))
-        want.sight = .steps
+        want.stepSupport = .steps
         #expect(board.machine.hasClaimable(want) && board.machine.offeredCount(board: "default") == 2)
         board.post(newJob(3))
         #expect(board.resume(name: "other") == [])

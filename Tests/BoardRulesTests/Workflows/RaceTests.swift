@@ -9,7 +9,7 @@ import Testing
     private var board = BoardFixture()
 
     private mutating func race(_ steps: NewStep...) {
-        if board[1]?.state != .claimed { board.start(1, sight: .races) }
+        if board[1]?.state != .claimed { board.start(1, stepSupport: .races) }
         var want = StepRequest(board.owner(1), steps: steps, wait: StepWait(steps.map(\.name), needsAll: false))
         want.isRace = true
         #expect(board.runAndCheck(.workflow(.record(want))).error == nil)
@@ -42,7 +42,7 @@ import Testing
     }
 
     @Test mutating func `the oldest signal in the inbox wins at once, and no child is posted`() {
-        board.start(1, sight: .races)
+        board.start(1, stepSupport: .races)
         board.signal(1, "b")
         board.signal(1, "a")
         race(.sleep("now", 0), .call(2), .wait("a", for: "a"), .wait("b", for: "b"))
@@ -63,13 +63,13 @@ import Testing
     @Test mutating func `a job that continues keeps its key, its callers and its signals`() {
         board.post(newJob(1) { $0.key = "k" })
         board.suspend(9, for: .call(8) { $0.key = "k" })
-        board.start(1, sight: .races)
+        board.start(1, stepSupport: .races)
         board.add(1, .wait("read"), .wait("unread"), .call(2))
         for value in ["1", "2", "3"] { board.signal(1, "go", value) }
         #expect(continueWith(unread: ["unread"]).error == nil)
         #expect(board[1]?.signals.map(\.value) == [Array("2".utf8), Array("3".utf8)] && board.steps(1).isEmpty)
         #expect(board[1]?.details == Array("2".utf8) && board[1]?.claims == 0 && board[2]?.state == .trashed)
-        board.start(1, sight: .races)
+        board.start(1, stepSupport: .races)
         board.complete(1, "4")
         #expect(board.steps(9) == ["c8 done 4"] && board[1]?.lostSignals == 2)
         #expect(board.events.contains { $0.kind == .missed && $0.failure?.contains("continue_with") == true })
@@ -78,7 +78,7 @@ import Testing
     @Test(arguments: ["first", "version", "continue"]) mutating func `a worker of format 4 gets no job that it would misread`(
         call: String
     ) {
-        board.start(1, sight: .races)
+        board.start(1, stepSupport: .races)
         switch call {
         case "first": race(.sleep("s", 0))
         case "version": board.suspend(1, for: .value("$version:v", "true"))
@@ -88,7 +88,7 @@ import Testing
         #expect(board.resume() == [2])
         #expect(board.machine.explain(jobID(1), on: "default")?.reasons.map(\.kind) == [.needsNewerWorker])
         var want = ClaimNext(board: "default", who: "w1")
-        want.sight = .races
+        want.stepSupport = .races
         #expect(board.runAndCheck(.claimNext(want)).jobs.map(\.id.low) == [1])
     }
 

@@ -206,7 +206,7 @@ import Testing
         board.add(1, .value("a"), .sleep("s", 10))
         board.signal(1, "late")
         board.complete(1)
-        #expect(board[1]?.workflow == nil && board.machine.nextDeadline == nil)
+        #expect(board[1]?.steps == [] && board[1]?.signals == [] && board.machine.nextDeadline == nil)
         #expect(board.machine.finished?.first?.job.steps.map(\.summary) == ["a done 1", "s pending"])
     }
 

@@ -117,7 +117,7 @@ import Testing
             .post(board: "default", jobs: [hooked]), .consume(board.owner(1), result: nil, followUps: [hooked]),
             .flow(board: "default", .setSchedule(Schedule("s", .every(.seconds(1)), job: hooked))),
             .startBulk(BulkRequest(board: "default", filter: JobFilter([.waitsFor("*")]), action: .trash)),
-            .claim(board: "default", job: jobID(2), who: "w1", leaseMilliseconds: nil, sight: .steps),
+            .claim(board: "default", job: jobID(2), who: "w1", leaseMilliseconds: nil, stepSupport: .steps),
         ]
         for command in commands { #expect(board.run(command).code == .unsupported, "\(command)") }
         let large = jsonText(bytes: 256 << 10 + 1)

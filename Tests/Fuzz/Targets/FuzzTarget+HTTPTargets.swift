@@ -10,7 +10,7 @@ extension FuzzTarget {
     #if DEBUG || FUZZING
         static let httpBodies = [
             FuzzTarget("http-bodies") { text in
-                let reader = OperationReader(who: "usual", board: "usual", traceparent: "header", sight: .steps)
+                let reader = OperationReader(who: "usual", board: "usual", traceparent: "header", stepSupport: .steps)
                 compareReaders(of: text, reader)
                 if (try? ExchangeRequest(text, key: nil, reader)) != nil {
                     // An operation that nests too deep is refused alone, and its syntax is not checked.

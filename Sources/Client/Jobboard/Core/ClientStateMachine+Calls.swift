@@ -237,7 +237,7 @@ extension ClientStateMachine {
     /// A node of an older version would refuse the flags that it doesn't know.
     private func readable(_ command: consuming Command) -> Command {
         guard case .ready(_, let health) = state, !health.knowsHints else { return command }
-        if health.exchangesFrom == .never { command.sight = .checkpoint }
+        if health.exchangesFrom == .never { command.stepSupport = .checkpoint }
         return command.withoutHints
     }
 

@@ -19,7 +19,7 @@ extension JobboardClient: RacingJobBoard {
     package func claimSeeingRaces(
         worker: String, count: Int, wait: Duration, session: JobSession, priorities: JobPriorities, name: String?, board: String?
     ) async throws(JobboardError) -> [Job] {
-        try await JobboardClient(sharing: self, idempotencyKey: idempotencyKey, sight: .races).claimNext(
+        try await JobboardClient(sharing: self, idempotencyKey: idempotencyKey, stepSupport: .races).claimNext(
             worker: worker, count: count, wait: wait, session: session, priorities: priorities, name: name, board: board,
             timeout: nil)
     }

@@ -33,7 +33,7 @@ extension Command {
         case .post(_, let jobs), .consume(_, _, let jobs): jobs.indices.contains { jobs[$0].workflow != nil }
         case .flow(_, .setSchedule(let schedule)): schedule.job.workflow != nil
         case .startBulk(let want): want.filter.terms.contains { $0.field == .waitsFor }
-        default: sight > .checkpoint
+        default: stepSupport > .checkpoint
         }
     }
 }

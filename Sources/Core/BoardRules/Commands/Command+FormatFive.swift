@@ -16,8 +16,8 @@ extension Command {
     package var hasHints: Bool {
         switch self {
         case .post(_, let jobs), .consume(_, _, let jobs): jobs.indices.contains { jobs[$0].hasHints }
-        case .claim(_, _, _, _, _, let sight): sight == .races
-        case .claimNext(let want): want.sight == .races || want.leastRank > 0
+        case .claim(_, _, _, _, _, let stepSupport): stepSupport == .races
+        case .claimNext(let want): want.stepSupport == .races || want.leastRank > 0
         case .flow(_, .setSchedule(let schedule)): schedule.job.hasHints
         case .workflow(.record(let want)): want.steps.contains { $0.digest != 0 || $0.child?.hasHints == true }
         case .exchange(let operations): operations.contains(where: \.hasHints)
@@ -32,7 +32,7 @@ extension Command {
         case .consume(let claim, let result, let jobs):
             return .consume(claim, result: result, followUps: jobs.map(\.withoutHints))
         case .claimNext(var want):
-            (want.sight, want.leastRank) = (min(want.sight, .steps), 0)
+            (want.stepSupport, want.leastRank) = (min(want.stepSupport, .steps), 0)
             return .claimNext(want)
         case .flow(let board, .setSchedule(var schedule)):
             schedule.job = schedule.job.withoutHints
@@ -43,7 +43,7 @@ extension Command {
         case .exchange(let operations): return .exchange(operations.map(\.withoutHints))
         default:
             var claim = self
-            claim.sight = .steps
+            claim.stepSupport = .steps
             return claim
         }
     }

@@ -14,7 +14,7 @@ package enum Command: Sendable, Equatable {
     /// `session`: owns the claim, which then has no lease.
     case claim(
         board: String, job: JobID, who: String, leaseMilliseconds: UInt32?, session: SessionKey? = nil,
-        sight: StepSight = .checkpoint)
+        stepSupport: StepSupport = .checkpoint)
     indirect case claimNext(ClaimNext)
     /// `progress`: JSON text for the next worker of the job, and for people who look at it.
     /// `checkpoint`: JSON text that stays with the job; empty to remove it.
@@ -96,8 +96,9 @@ extension Command {
         set {
             guard let newValue else { return }
             switch self {
-            case .claim(let board, let job, let who, let lease, _, let sight):
-                self = .claim(board: board, job: job, who: who, leaseMilliseconds: lease, session: newValue, sight: sight)
+            case .claim(let board, let job, let who, let lease, _, let stepSupport):
+                self = .claim(
+                    board: board, job: job, who: who, leaseMilliseconds: lease, session: newValue, stepSupport: stepSupport)
             case .claimNext(var want):
                 want.session = newValue
                 self = .claimNext(want)
@@ -130,7 +131,7 @@ package struct ClaimNext: Sendable, Equatable {
     package var session: SessionKey?
     /// Only in an exchange: `count` includes the jobs of the claims before it, back to the last one without this flag.
     package var fillsUp = false
-    package var sight = StepSight.checkpoint
+    package var stepSupport = StepSupport.checkpoint
     /// Only jobs of at least this rank, from 0 to 2. The leader sets it while memory is short. Needs format 5.
     package var leastRank: UInt8 = 0
 

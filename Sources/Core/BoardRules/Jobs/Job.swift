@@ -32,7 +32,7 @@ public struct Job: Sendable, Equatable {
     /// Whether this complete job may have been run again or purged since. Only happens if all nodes have lost a later part of
     /// the archive, and its events were not at hand to rule that out.
     public package(set) var mayBeOutdated = false
-    /// The job is claimed, in format 5, by a worker whose sight is `races`.
+    /// The job is claimed, in format 5, by a worker that knows races.
     package var ownerSeesRaces = false
     /// When the job last changed.
     public package(set) var lastModified: JobTimestamp

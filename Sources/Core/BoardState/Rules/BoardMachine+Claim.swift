@@ -42,7 +42,7 @@ extension BoardMachine {
 
     /// Claims a ready job, with a new fence. `session`: the slot of the session that owns the claim, which then has no lease.
     mutating func take(
-        _ slot: Slot, who: String, leaseMilliseconds: UInt32?, session: OwningSlot?, sight: StepSight,
+        _ slot: Slot, who: String, leaseMilliseconds: UInt32?, session: OwningSlot?, stepSupport: StepSupport,
         events: inout [JobEvent]
     ) {
         if boards[slots[slot].board].flow.groups > 0 { charge(for: slot) }
@@ -58,7 +58,7 @@ extension BoardMachine {
             slots.claim(slot, by: who, fence: lastFence, until: .lease(until: until), at: now)
             timers.insert(timer(.lease, until, of: slot))
         }
-        if sight == .races { slots[slot].ownerSeesRaces = true }
+        if stepSupport == .races { slots[slot].ownerSeesRaces = true }
         if slots[slot].extras != nil { beginRun(slot) }
         slots.bytes += who.utf8.count
         boards[slots[slot].board].lastClaim = now
@@ -86,7 +86,7 @@ extension BoardMachine {
         var (bytes, skipped) = (0, 0)
         claiming: for priority in JobPriority.allCases where want.includes(priority) {
             while claimed.count < limit, bytes < limits.claimBytes, let slot = firstReady(for: want, board, priority) {
-                if slots[slot].extras != nil, misreads(slot, with: want.sight) {
+                if slots[slot].extras != nil, misreads(slot, with: want.stepSupport) {
                     putAside(slot)
                     skipped += 1
                     if skipped < Self.mostSetAside { continue } else { break claiming }
@@ -94,7 +94,9 @@ extension BoardMachine {
                 bytes += answerBytes(of: slot)
                 guard claimed.isEmpty || bytes <= limits.mostClaimBytes else { break claiming }
                 let lease = want.leaseMilliseconds
-                take(slot, who: want.who, leaseMilliseconds: lease, session: session, sight: want.sight, events: &events)
+                take(
+                    slot, who: want.who, leaseMilliseconds: lease, session: session, stepSupport: want.stepSupport,
+                    events: &events)
                 claimed.append(slot)
             }
         }

@@ -11,11 +11,13 @@ extension BoardMachine {
     func plan(checked command: Command, in session: UInt64) throws(JobboardError) -> Plan {
         switch command {
         case .post(let board, let jobs): return try planPost(jobs, on: board)
-        case .claim(let board, let id, let who, let lease, let key, let sight):
+        case .claim(let board, let id, let who, let lease, let key, let stepSupport):
             let session = try sessionToOwn(key)
             let slot = try claimable(id, on: board)
-            if misreads(slot, with: sight) { throw StoredRefusal(sight == .steps ? .needsRaces : .hidesSteps, ["\(id)"]).error }
-            return .claim(slot, who: who, leaseMilliseconds: lease, session, sight)
+            if misreads(slot, with: stepSupport) {
+                throw StoredRefusal(stepSupport == .steps ? .needsRaces : .hidesSteps, ["\(id)"]).error
+            }
+            return .claim(slot, who: who, leaseMilliseconds: lease, session, stepSupport)
         case .claimNext(let want):
             let session = try sessionToOwn(want.session)
             guard let board = boards.indexes[want.board], boards[board].policy?.stopsClaims(of: want.name) != true else {
@@ -111,9 +113,9 @@ extension BoardMachine {
         case .noOp(let outcome): return .other(outcome)
         case .postNew(let jobs, let board): return post(new: jobs, on: board, events: &events)
         case .post(let jobs, let steps, let board): return post(jobs, steps, on: board, events: &events)
-        case .claim(let slot, let who, let lease, let session, let sight):
+        case .claim(let slot, let who, let lease, let session, let stepSupport):
             if !slots[slot].isReady { bringBack(slot) }
-            take(slot, who: who, leaseMilliseconds: lease, session: session, sight: sight, events: &events)
+            take(slot, who: who, leaseMilliseconds: lease, session: session, stepSupport: stepSupport, events: &events)
             return .claimed(slot, [])
         case .claimNext(let want, let board, let session): return claimNext(want, on: board, session: session, events: &events)
         case .extend(let slot, let lease, let progress, let checkpoint):

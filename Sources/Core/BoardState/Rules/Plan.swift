@@ -9,7 +9,7 @@ enum Plan {
     /// All of the jobs are new.
     case postNew([NewJob], on: String)
     case post([NewJob], [BoardMachine.PostStep], on: String)
-    case claim(Slot, who: String, leaseMilliseconds: UInt32?, OwningSlot?, StepSight)
+    case claim(Slot, who: String, leaseMilliseconds: UInt32?, OwningSlot?, StepSupport)
     /// It may find no job. A plan must be the same on every node, so it can't ask indexes that each builds at its own pace.
     case claimNext(ClaimNext, BoardIndex, OwningSlot?)
     case extend(Slot, leaseMilliseconds: UInt32?, progress: [UInt8]?, checkpoint: [UInt8]?)

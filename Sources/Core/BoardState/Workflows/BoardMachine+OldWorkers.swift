@@ -22,15 +22,15 @@ struct SetAsideJob: Sendable, Comparable {
     }
 }
 
-/// A claim with too little sight sets such a job aside and takes the next one. One with enough makes those jobs ready first.
+/// A claim that would misread such a job sets it aside and takes the next one. One that would not makes those jobs ready first.
 /// So neither kind of worker holds up the other, and the orders of ready jobs need not know about steps.
 extension BoardMachine {
     /// The most jobs that one claim sets aside.
     static var mostSetAside: Int { 256 }
 
-    func misreads(_ slot: Slot, with sight: StepSight) -> Bool {
-        guard sight < .races, let extras = slots[slot].extras else { return false }
-        return slots[slot].needsRaces || sight == .checkpoint && extras.hidesSteps(most: limits.checkpointBytes)
+    func misreads(_ slot: Slot, with stepSupport: StepSupport) -> Bool {
+        guard stepSupport < .races, let extras = slots[slot].extras else { return false }
+        return slots[slot].needsRaces || stepSupport == .checkpoint && extras.hidesSteps(most: limits.checkpointBytes)
     }
 
     func entryAside(_ slot: Slot) -> SetAsideJob {
@@ -70,10 +70,10 @@ extension BoardMachine {
     }
 
     func firstAside(for want: ClaimNext, on board: BoardIndex) -> Slot? {
-        guard want.sight > .checkpoint, boards[board].flow.setAside > 0 else { return nil }
+        guard want.stepSupport > .checkpoint, boards[board].flow.setAside > 0 else { return nil }
         var found: [SetAsideJob] = []
         for name in want.queues {
-            for needsRaces in want.sight == .races ? [false, true] : [false] {
+            for needsRaces in want.stepSupport == .races ? [false, true] : [false] {
                 if let job = firstAside(named: name, needsRaces: needsRaces, for: want, on: board) { found.append(job) }
             }
         }

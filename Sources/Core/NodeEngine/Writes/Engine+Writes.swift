@@ -76,7 +76,9 @@ extension Engine {
         hashTokens(in: &write.call.command)
         // Older nodes can't read these flags.
         if state.machine.format < .five { write.call.command = write.call.command.withoutHints }
-        if state.machine.format < .four, write.call.command.sight > .checkpoint { write.call.command.sight = .checkpoint }
+        if state.machine.format < .four, write.call.command.stepSupport > .checkpoint {
+            write.call.command.stepSupport = .checkpoint
+        }
         if let key = write.callerSession { return identify(&write.call, inCallerSession: key) }
         if case .openSession(let key, _) = write.call.command {
             guard write.resumes, state.machine.session(with: key) == nil else { return nil }

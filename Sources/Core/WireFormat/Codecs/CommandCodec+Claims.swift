@@ -17,11 +17,11 @@ extension CommandCodec {
             fence: try flags.has(0) ? reader.varint() : nil)
     }
 
-    static func sightFlags(_ sight: StepSight, _ steps: UInt64, _ races: UInt64) -> UInt64 {
-        flag(sight >= .steps, steps) | flag(sight == .races, races)
+    static func supportFlags(_ stepSupport: StepSupport, _ steps: UInt64, _ races: UInt64) -> UInt64 {
+        flag(stepSupport >= .steps, steps) | flag(stepSupport == .races, races)
     }
 
-    static func sight(in flags: UInt64, _ steps: UInt64, _ races: UInt64) throws(WireError) -> StepSight {
+    static func stepSupport(in flags: UInt64, _ steps: UInt64, _ races: UInt64) throws(WireError) -> StepSupport {
         guard flags.has(steps) || !flags.has(races) else { throw WireError("a claim that sees races but no steps") }
         return flags.has(races) ? .races : flags.has(steps) ? .steps : .checkpoint
     }
@@ -29,7 +29,7 @@ extension CommandCodec {
     static func append(_ claim: ClaimNext, to writer: inout ByteWriter) {
         writer.varint(
             flag(claim.leaseMilliseconds != nil, 0) | flag(!claim.priorities.isEmpty, 1) | flag(claim.name != nil, 2)
-                | flag(claim.session != nil, 3) | sightFlags(claim.sight, 4, 6) | flag(!claim.names.isEmpty, 5)
+                | flag(claim.session != nil, 3) | supportFlags(claim.stepSupport, 4, 6) | flag(!claim.names.isEmpty, 5)
                 | UInt64(claim.leastRank & 3) << 7)
         writer.string(claim.board)
         writer.string(claim.who)
@@ -53,7 +53,7 @@ extension CommandCodec {
         }
         if flags.has(2) { claim.name = try reader.name() }
         if flags.has(3) { claim.session = try reader.sessionKey() }
-        (claim.sight, claim.leastRank) = (try sight(in: flags, 4, 6), UInt8(flags >> 7 & 3))
+        (claim.stepSupport, claim.leastRank) = (try stepSupport(in: flags, 4, 6), UInt8(flags >> 7 & 3))
         guard flags.has(5) else { return claim }
         for _ in 0..<(try reader.count(minimumSize: 1, maximum: RequestBounds.claimNames)) {
             claim.names.append(try reader.name())

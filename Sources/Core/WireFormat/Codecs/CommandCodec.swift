@@ -96,8 +96,8 @@ package enum CommandCodec {
         case .post(let board, let jobs):
             writer.string(board)
             writer.newJobs(jobs)
-        case .claim(let board, let job, let who, let leaseMilliseconds, let session, let sight):
-            writer.varint(flag(leaseMilliseconds != nil, 0) | flag(session != nil, 1) | sightFlags(sight, 2, 3))
+        case .claim(let board, let job, let who, let leaseMilliseconds, let session, let stepSupport):
+            writer.varint(flag(leaseMilliseconds != nil, 0) | flag(session != nil, 1) | supportFlags(stepSupport, 2, 3))
             writer.string(board)
             writer.jobID(job)
             writer.string(who)
@@ -249,7 +249,7 @@ package enum CommandCodec {
             return .claim(
                 board: try reader.name(), job: try reader.jobID(), who: try reader.name(),
                 leaseMilliseconds: try flags.has(0) ? reader.varint32() : nil,
-                session: try flags.has(1) ? reader.sessionKey() : nil, sight: try sight(in: flags, 2, 3))
+                session: try flags.has(1) ? reader.sessionKey() : nil, stepSupport: try stepSupport(in: flags, 2, 3))
         case .claimNext:
             return .claimNext(try decodeClaimNext(&reader))
         case .extend:

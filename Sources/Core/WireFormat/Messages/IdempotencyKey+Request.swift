@@ -41,7 +41,7 @@ extension Command {
         case .claim(let board, let job, let who, let lease, _, _):
             return .claim(board: board, job: job, who: who, leaseMilliseconds: lease)
         case .claimNext(var claim):
-            (claim.session, claim.sight) = (nil, .checkpoint)
+            (claim.session, claim.stepSupport) = (nil, .checkpoint)
             return .claimNext(claim)
         case .post(let board, let jobs): return .post(board: board, jobs: jobs.map(\.normalized))
         case .consume(let credential, let result, let followUps):

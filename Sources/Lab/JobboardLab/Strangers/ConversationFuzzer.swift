@@ -126,12 +126,12 @@ struct ConversationFuzzer {
         case 1: return .post(board: text(), jobs: (0..<Int.random(in: 0...8, using: &dice)).map { _ in newJob() })
         case 2:
             return .claim(
-                board: text(), job: job(), who: text(), leaseMilliseconds: lease, session: key(), sight: sight())
+                board: text(), job: job(), who: text(), leaseMilliseconds: lease, session: key(), stepSupport: stepSupport())
         case 3:
             var want = ClaimNext(
                 board: text(), who: text(), count: short(), leaseMilliseconds: lease,
                 priorities: chance(0.5) ? [] : [.high, .low], name: chance(0.5) ? nil : text(), session: key())
-            want.sight = sight()
+            want.stepSupport = stepSupport()
             return .claimNext(want)
         case 4: return .extend(credential(), leaseMilliseconds: lease)
         case 5:
@@ -180,7 +180,7 @@ struct ConversationFuzzer {
         return .record(want)
     }
 
-    private mutating func sight() -> StepSight { StepSight.allCases.randomElement(using: &dice) ?? .races }
+    private mutating func stepSupport() -> StepSupport { StepSupport.allCases.randomElement(using: &dice) ?? .races }
 
     private mutating func stepAction() -> NewStep.Action {
         let deadline: StepDeadline =

@@ -44,7 +44,7 @@ struct WorkflowCheck {
         case (.workflow(.continueWith(let claim, _, let unread)), .changed):
             if unread.isEmpty { drop(stepsOf: claim.job, keeping: []) } else { jobs[claim.job]?.steps = [] }
             coverage.add(.jobsContinued)
-        case (_, .claimed(let claimed)) where command.sight == .steps:
+        case (_, .claimed(let claimed)) where command.stepSupport == .steps:
             guard let job = claimed.first(where: { $0.steps.contains { $0.race != 0 } }) else { break }
             throw Violation("a worker that knows no races gets job \(job.id), which has one")
         case (_, .claimed(let claimed)) where command.facts.who?.hasPrefix(SimulatedWorkflows.oldPrefix) == true:

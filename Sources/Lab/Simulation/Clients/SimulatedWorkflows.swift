@@ -39,7 +39,8 @@ struct SimulatedWorkflows {
         case ..<45: return .cancel(board: Self.board, job: job)
         case ..<47: return .purge(board: Self.board, job: trashed.first ?? job)
         case ..<55: return restore(trashed.popLast() ?? job)
-        case ..<62: return .claim(board: Self.board, job: job, who: name(who), leaseMilliseconds: 1500, sight: sight())
+        case ..<62:
+            return .claim(board: Self.board, job: job, who: name(who), leaseMilliseconds: 1500, stepSupport: stepSupport())
         default: return claimNext(as: who)
         }
     }
@@ -61,11 +62,11 @@ struct SimulatedWorkflows {
 
     private func name(_ who: String) -> String { isOld ? Self.oldPrefix + who : who }
 
-    private mutating func sight() -> StepSight { isOld ? .checkpoint : random.below(5) == 0 ? .steps : .races }
+    private mutating func stepSupport() -> StepSupport { isOld ? .checkpoint : random.below(5) == 0 ? .steps : .races }
 
     private mutating func claimNext(as who: String) -> Command {
         var want = ClaimNext(board: Self.board, who: name(who), count: isOld ? 1 : 2, leaseMilliseconds: 1500)
-        want.sight = sight()
+        want.stepSupport = stepSupport()
         return .claimNext(want)
     }
 

@@ -73,7 +73,7 @@ struct OperationFields {
         case .claim:
             return .claim(
                 board: want.board, job: job, who: want.who, leaseMilliseconds: want.leaseMilliseconds, session: want.session,
-                sight: want.sight)
+                stepSupport: want.stepSupport)
         case .extend: return .extend(claim, leaseMilliseconds: want.leaseMilliseconds, progress: json, checkpoint: checkpoint)
         case .consume:
             var followUps = newJobs

@@ -41,7 +41,7 @@ extension OperationReader {
 
     func operation(_ cursor: inout JSONCursor, as form: Form) throws -> OperationFields {
         var fields = OperationFields(want: ClaimNext(board: board, who: who))
-        fields.want.sight = sight
+        fields.want.stepSupport = stepSupport
         var action = 0
         var nulls: UInt64 = 0
         let seen = try cursor.object(Key.words) { cursor, index in

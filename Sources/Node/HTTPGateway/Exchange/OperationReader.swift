@@ -13,7 +13,7 @@ struct OperationReader {
     var traceparent: String?
     var limits = GatewayLimits()
     /// For claims.
-    var sight = StepSight.checkpoint
+    var stepSupport = StepSupport.checkpoint
 
     /// One operation of an exchange. Keys are named as by the action's own route, so that refusals are the same.
     func operation(_ item: RequestJSON) throws -> OperationFields {
@@ -64,7 +64,7 @@ struct OperationReader {
             priorities: JobPriorities(words: item.strings("priorities")), name: item.string("name"),
             session: item.session?.asKey)
         var fields = OperationFields(action: action, want: want)
-        fields.want.sight = sight
+        fields.want.stepSupport = stepSupport
         fields.ask(for: item.strings("names"))
         fields.boards = (item.items("boards") ?? []).map { value in
             let board = RequestJSON(text: item.text, value: value)

@@ -25,7 +25,7 @@ extension RouteRequest {
 
     func reader(_ services: Services) -> OperationReader {
         OperationReader(
-            traceparent: traceparent, limits: services.shared.settings.limits, sight: services.client.leading.sight)
+            traceparent: traceparent, limits: services.shared.settings.limits, stepSupport: services.client.leading.stepSupport)
     }
 
     /// The request of a single route that ends a claim.

@@ -36,7 +36,7 @@ final class RouteRequest: Sendable {
     var idempotencyKey: String? { head.method == .POST ? head[.idempotencyKey].map(Self.unquoted) : nil }
 
     /// Whether the worker that claims knows steps.
-    var sight: StepSight {
+    var stepSupport: StepSupport {
         guard head[.steps].flatMap({ Spelling.wholeNumber($0) }) == 1 else { return .checkpoint }
         return head[.stepsVersion].flatMap { Spelling.wholeNumber($0) } ?? 1 >= 2 ? .races : .steps
     }

@@ -26,7 +26,7 @@ extension RouteTable {
         },
         Route(
             method: .POST, path: "/v1/boards/{board}/claim", operation: "claimNext", access: .node,
-            summary: "Claims the next jobs, and optionally waits if there are none.", headers: sight,
+            summary: "Claims the next jobs, and optionally waits if there are none.", headers: stepSupport,
             body: Schemas.claimNext,
             answers: [.json("The claimed jobs; empty if none became available in time.", Answers.jobs)],
             refusals: ["session_expired", "unavailable"], waits: true, handler: claimNext),

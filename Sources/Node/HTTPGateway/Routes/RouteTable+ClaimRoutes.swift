@@ -8,7 +8,7 @@ extension RouteTable {
         Route(
             method: .POST, path: "/v1/claim", operation: "claimFromBoards", access: .node,
             summary: "Claims jobs from any of several boards, and optionally waits if there are none.",
-            headers: sight, body: Schemas.claimFromBoards,
+            headers: stepSupport, body: Schemas.claimFromBoards,
             answers: [.json("The claimed jobs; empty if none became available in time.", Answers.jobs)],
             refusals: ["session_expired", "unavailable"], waits: true, noKeyBecause: "it makes several writes"
         ) { request, services in
@@ -20,7 +20,7 @@ extension RouteTable {
         Route(
             method: .POST, path: "/v1/finish", operation: "finishJobs", access: .node,
             summary: "Consumes, abandons or trashes many claimed jobs, each with its own outcome, and optionally claims more.",
-            headers: sight, body: Schemas.finish, readsBody: true,
+            headers: stepSupport, body: Schemas.finish, readsBody: true,
             answers: [.json("The outcomes, and the claimed jobs.", Answers.finished)],
             noKeyBecause: "it makes several writes, which their fences make safe to repeat", handler: finish),
     ]

@@ -8,7 +8,7 @@ extension RouteTable {
         Route(
             method: .POST, path: "/v1/exchange", operation: "exchange", access: .node,
             summary: "Posts, claims, extends and ends many jobs in order. Each operation has its own outcome.",
-            headers: sight, body: Schemas.exchange(of: Schemas.anyOperation), readsBody: true,
+            headers: stepSupport, body: Schemas.exchange(of: Schemas.anyOperation), readsBody: true,
             answers: [.json("The outcomes, even if some operations were malformed or refused.", Schemas.outcomes)],
             refusals: ["session_expired", "unsupported", "unavailable"], handler: exchange),
         Route(

@@ -44,7 +44,8 @@ extension RouteTable {
             answers: [.json("The job.", Schemas.job)],
             refusals: ["not_found", "not_trashed", "duplicate", "unsupported", "unavailable"]
         ) { request, services in
-            .job(try await services.flow(changing: request).restoreWithDependants(request.job))
+            let warnings = await services.client.leading.warnings(beforeRestoring: request.job, board: request.board)
+            return .job(try await services.flow(changing: request).restoreWithDependants(request.job), warnings)
         },
     ]
 

@@ -60,7 +60,7 @@ extension RouteTable {
         Route(
             method: .POST, path: "/v1/boards/{board}/jobs/{id}/claim", operation: "claimJob", access: .node,
             summary: "Claims a specific job.",
-            headers: sight, body: Schemas.claim, answers: [.json("The job with its fence.", Schemas.job)],
+            headers: stepSupport, body: Schemas.claim, answers: [.json("The job with its fence.", Schemas.job)],
             refusals: ["not_found", "unclaimable", "session_expired", "unavailable"]
         ) { request, services in
             let client = services.client.leading

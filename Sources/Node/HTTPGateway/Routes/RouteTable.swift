@@ -19,7 +19,7 @@ enum RouteTable {
     private static let ofBoards = boards + groups + schedules
 
     /// For every route that claims.
-    static let sight = [
+    static let stepSupport = [
         Parameter(
             "Jobboard-Steps", .number(0...1),
             "1 if the worker reads a job's steps. Otherwise it only gets jobs whose steps are all in the checkpoint."),

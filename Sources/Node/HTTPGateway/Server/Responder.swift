@@ -104,9 +104,9 @@ final class Responder: Sendable {
                 notes.operation = nil
                 handler.beginWait()
             }
-            if parsed.sight > .checkpoint {
+            if parsed.stepSupport > .checkpoint {
                 services = Services(
-                    client: services.client.withSight(parsed.sight), grant: services.grant, shared: services.shared)
+                    client: services.client.withStepSupport(parsed.stepSupport), grant: services.grant, shared: services.shared)
             }
             // A body counts until its request is answered. Those of waits are small, and waits are limited in number.
             let held = route.waits ? 0 : parsed.body.text.count

@@ -10,8 +10,9 @@ struct RestoreCommand: AsyncParsableCommand, SelectingCommand {
         abstract: "Restore a job from the trash, or all matching jobs.",
         discussion: """
             The job returns to its original position without any delay or backoff. Its counts of failures and lost claims are \
-            reset to 0. It keeps its steps, and calls again the failed children that it has not handled. If its --on-trash job was posted, which may \
-            have undone those steps, you must choose --afresh, --from-step or --keep-steps.
+            reset to 0. It keeps its steps, and calls again the failed children that it has not handled. \
+            If its --on-trash job was posted, which may have undone those steps, you must choose \
+            --afresh, --from-step or --keep-steps.
 
             The job no longer expires, and is refused if its key is taken. Children that are called again continue from their \
             own steps, unless their --on-trash job was posted.
