@@ -27,3 +27,14 @@ def waiter(number: int) -> int:
 def long(steps: int) -> int:
     run = jobboard.current()
     return sum(run.step(f"step{index}", partial(work, index)) for index in range(steps))
+
+
+@app.task(max_failures=1)
+def link(number: int) -> int:
+    return work(number)
+
+
+@app.task(max_failures=1)
+def caller(calls: int) -> int:
+    run = jobboard.current()
+    return sum(run.call(f"call{index}", link.job(index)) for index in range(calls))
