@@ -160,7 +160,7 @@ def test_a_step_that_keeps_its_error_sends_each_run_the_same_way(app, job_board,
     handle = pay.post(True)
     job_board.run_until_idle(app)
     details = {"type": "KeyError", "message": "'declined'"}
-    assert (handle.result(0), handle.job.failures, ways) == (None, 2, [(details, KeyError), (details, type(None))])
+    assert (handle.result(0), handle.job.failures, ways) == (None, 2, [(details, KeyError)] * 2)
     assert "would have trashed it" not in caplog.text
     raised.append(KeyError("again"))
     handle = pay.post(False)

@@ -19,6 +19,7 @@ if TYPE_CHECKING:
     from jobboard._async_client import AsyncSession as AsyncSession
     from jobboard._context import Context, Reject, Retry, current
     from jobboard._handle import JobHandle
+    from jobboard._members import Call, Sleep, WaitFor
     from jobboard._rules import Backoff, TaskOptions
     from jobboard._waits import Suspended
     from jobboard._worker.worker import Worker
@@ -26,7 +27,7 @@ else:
 
     def __getattr__(name: str) -> Any:
         # aiohttp is optional, and a program that only needs the client should start quickly.
-        tasks = ("_rules", "_waits", "_context", "_handle", "_app", "_worker.worker") if name in __all__ else ()
+        tasks = ("_members", "_rules", "_waits", "_context", "_handle", "_app", "_worker.worker") if name in __all__ else ()
         for module in ("_async_client",) if name in ("AsyncClient", "AsyncSession") else tasks:
             if name in (names := vars(import_module(f"jobboard.{module}"))):
                 return globals().setdefault(name, names[name])
@@ -42,6 +43,7 @@ __all__ = [
     "App",
     "Backoff",
     "Book",
+    "Call",
     "Claim",
     "Client",
     "Consume",
@@ -63,11 +65,13 @@ __all__ = [
     "Retry",
     "ScheduleOptions",
     "Session",
+    "Sleep",
     "Suspend",
     "Suspended",
     "Task",
     "TaskOptions",
     "Trash",
+    "WaitFor",
     "Worker",
     "current",
     "errors",

@@ -12,11 +12,12 @@ from typing import TYPE_CHECKING, Any, ClassVar, Generic, ParamSpec, TypeVar, ca
 from uuid import UUID
 
 from jobboard import _convert
-from jobboard._arguments import bind_details
+from jobboard._arguments import bind_details, by_name
 from jobboard._client import Client
 from jobboard._context import Context
 from jobboard._core import values
 from jobboard._core.cluster import default_board
+from jobboard._core.default_limit import MAX_FAILURES
 from jobboard._core.flow import ScheduleOptions
 from jobboard._core.posts import JobOptions, NewJob, Post
 from jobboard._core.security import Credentials, File
@@ -136,14 +137,14 @@ class App:
         `name`: the name of its jobs. Set it if one function makes several tasks. Default: the function's.
         `board`: where its jobs are posted. Default: the app's.
         """
-        job_options = dict(options)
+        job_options = {"max_failures": MAX_FAILURES, **options}
         if unknown := job_options.keys() - TaskOptions.__annotations__.keys():
             known = ", ".join([*RunOptions.__annotations__, *JobOptions.__annotations__])
             raise TypeError(f"unknown job option {unknown.pop()!r}; the options of a task are {known}")
         rules = Rules.take(job_options, self._convert)
 
         def register(function: Callable[_P, _R]) -> Task[_P, _R]:
-            task = Task(self, function, name, rules).using(board=board, max_failures=20).using(**cast(JobOptions, job_options))
+            task = Task(self, function, name, rules).using(board=board, **cast(JobOptions, job_options))
             if (earlier := self.tasks.get(task.name)) is not None:
                 redefine(earlier, task)
             self.tasks[task.name], self._task_boards[task.board] = task, None
@@ -237,6 +238,9 @@ class App:
             warn_once(f"as on_trash of {name}, {undo.fields['name']} runs on the board {own}, not on {undo._board}")
         return job
 
+    def _task_of(self, job: Job) -> Any:
+        return self.tasks.get(job.name)
+
     def _function_of(self, name: str) -> object:
         return None if (task := self.tasks.get(name)) is None else task.function
 
@@ -296,7 +300,7 @@ class Task(Generic[_P, _R]):
         if self._replaced:
             raise InvalidArgument(self._replaced[0])
         try:
-            details = self._details(args, kwargs)
+            details = by_name(self._signature, self._orders, args, kwargs)
             plain = details if self._converter is None else self._converter.dump((), details)[1]
             options = with_hook(self._options, (), details)
         except (InvalidArgument, TypeError) as error:
@@ -307,16 +311,6 @@ class Task(Generic[_P, _R]):
     def _orders(self) -> dict[tuple[object, ...], tuple[str, ...]]:
         """By the number of positional arguments and the keywords of a valid call: its names, in the order of the parameters."""
         return {}
-
-    def _details(self, args: tuple[Any, ...], kwargs: dict[str, Any]) -> dict[str, Any]:
-        if (names := self._orders.get(shape := (len(args), *kwargs))) is None:
-            # This reports a misspelled argument as unexpected, rather than the intended one as missing.
-            self._signature.bind_partial(*args, **kwargs)
-            bound = self._signature.bind(*args, **kwargs)
-            names = (*list(self._signature.parameters)[: len(bound.args)], *bound.kwargs)
-            if len(self._orders) < 64:
-                self._orders[shape] = names
-        return {name: args[index] if index < len(args) else kwargs[name] for index, name in enumerate(names)}
 
     @overload
     def post(self: Task[_P, Coroutine[Any, Any, _T]], /, *args: _P.args, **kwargs: _P.kwargs) -> JobHandle[_T]: ...

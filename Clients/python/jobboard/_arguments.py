@@ -1,4 +1,4 @@
-"""Turns a job's details into the arguments of its task."""
+"""Turns a task's arguments into a job's details, and back."""
 
 from __future__ import annotations
 
@@ -13,6 +13,20 @@ from jobboard._core.plain_posts import is_plain_post
 from jobboard._core.running import running
 from jobboard.errors import InvalidArgument
 from jobboard.models import Job
+
+
+def by_name(
+    signature: inspect.Signature, orders: dict[tuple[object, ...], tuple[str, ...]], args: tuple[Any, ...], kwargs: dict[str, Any]
+) -> dict[str, Any]:
+    """`orders` keeps the names for each shape of a call."""
+    if (names := orders.get(shape := (len(args), *kwargs))) is None:
+        # This reports a misspelled argument as unexpected, rather than the intended one as missing.
+        signature.bind_partial(*args, **kwargs)
+        bound = signature.bind(*args, **kwargs)
+        names = (*list(signature.parameters)[: len(bound.args)], *bound.kwargs)
+        if len(orders) < 64:
+            orders[shape] = names
+    return {name: args[index] if index < len(args) else kwargs[name] for index, name in enumerate(names)}
 
 
 def arguments(job: Job, converter: _convert.Converter, args: list[Any], kwargs: dict[str, Any]) -> _convert.Arguments:

@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Callable
 
 from jobboard._async_transport import AsyncTransport
-from jobboard._core import exchange, sessions
+from jobboard._core import exchange_sessions, sessions
 from jobboard._core.methods import Async, BaseClient, BaseSession
 from jobboard._core.values import Duration
 from jobboard.models import Job
@@ -27,7 +27,7 @@ class AsyncClient(BaseClient, Async):
     async def close(self) -> None:
         """Closes this event loop's connections. `asyncio.run` also does that when it ends."""
         try:
-            await self._transport.run(exchange.close(self._cluster))
+            await self._transport.run(exchange_sessions.close(self._cluster))
         finally:
             await self._transport.close()
 

@@ -6,7 +6,7 @@ import threading
 from collections.abc import Callable, Iterable
 from contextlib import suppress
 
-from jobboard._core import exchange, sessions
+from jobboard._core import exchange_sessions, sessions
 from jobboard._core.methods import BaseClient, BaseSession, Blocking
 from jobboard._core.values import Duration
 from jobboard._transport import Transport
@@ -85,7 +85,7 @@ class Client(BaseClient, Blocking):
     def close(self) -> None:
         """Closes idle connections, and the sessions that number its requests. A later call opens new ones."""
         try:
-            self._transport.run(exchange.close(self._cluster))
+            self._transport.run(exchange_sessions.close(self._cluster))
         finally:
             self._transport.close()
 

@@ -3,21 +3,20 @@
 from __future__ import annotations
 
 import inspect
-from collections.abc import Awaitable, Callable, Iterable
+from collections.abc import Awaitable, Callable
 from typing import Any, ParamSpec, Protocol, TypeVar, overload
 
 from jobboard._checkpoint import VALUE, copied, warn_of_transaction
 from jobboard._client import Client
 from jobboard._core import calls, values
 from jobboard._core.endings import check_follow_up
-from jobboard._core.posts import NewJob, new_jobs
+from jobboard._core.posts import NewJob
 from jobboard._core.running import running
-from jobboard._core.steps import checked_name
 from jobboard._parents import Parents
 from jobboard._rules import Exceptions, warn_once
-from jobboard._run_state import RunState, in_thread
+from jobboard._run_state import in_thread
 from jobboard._step import StepCall, running_step
-from jobboard._waits import Wait, Waits
+from jobboard._workflow import Workflow
 from jobboard.errors import ClaimLost, InvalidArgument, JobboardError, TooLarge
 
 _P = ParamSpec("_P")
@@ -35,12 +34,6 @@ class Postable(Protocol[_P]):
     def client(self) -> Client: ...
 
     def job(self, /, *args: _P.args, **kwargs: _P.kwargs) -> NewJob: ...
-
-
-class _App(Protocol):
-    def _function_of(self, name: str) -> object: ...
-    def _board_of(self, child: NewJob) -> str | None: ...
-    def _result_of(self, child: NewJob, plain: Any) -> Any: ...
 
 
 class Retry(Exception):
@@ -73,7 +66,7 @@ class Failure(Exception):
     """A failure that was logged already, and is recorded with this text instead of a traceback. Raise it from its cause."""
 
 
-class Context(RunState):
+class Context(Workflow):
     """What `current()` returns in a task. Each run starts with fresh context variables.
 
     `job`: the job as it was claimed.
@@ -83,7 +76,6 @@ class Context(RunState):
     task catches them. If it does, the worker warns of them when the run ends.
     """
 
-    _app: _App
     #: Why the job is left to another worker.
     _misfit: str | None = None
     _follow_up_bytes, _has_too_many = 0, False
@@ -124,11 +116,13 @@ class Context(RunState):
         the function's return annotation, which a lambda lacks.
 
         A step that raised can be tried again under its name, unless the error is one of `keep_on`: that is stored, and
-        this run and all later ones get `StepFailed`.
+        this run and all later ones get `StepFailed`. Branch on its `details`, or on the class of its `__cause__`. In later runs,
+        that cause has only the class and the message of the original.
 
         Unless the task catches the error, the job is trashed after `StepFailed`, or if a name is used twice in one run, `post` is
         called inside a step, or the cluster is not finalized to format 3. A step needs the claim, so it raises `ClaimLost` in the
-        cleanup after a timeout or a cancel.
+        cleanup after a timeout or a cancel. One that is running when the job is cancelled is still recorded if it ends within
+        60 s, and `on_trash` waits for that. This needs format 5, and a function that the cancel doesn't interrupt.
 
         A result has up to 1 MiB. If the job has no room for another step, the step is refused before its function runs. A result
         that can't be stored trashes the job, and a restore doesn't repeat that step unless you rename it or pass `from_step`.
@@ -168,6 +162,8 @@ class Context(RunState):
 
         with StepCall(self, name, function, returns, keep_on) as step:
             if not step.is_replayed:
+                if not step.is_nested:
+                    await self._after_replay(step.asker)
                 step.task = asyncio.current_task()
                 if self._journal.is_known_to_record and self._journal.has_own_place(name):
                     step.prepare()
@@ -180,64 +176,9 @@ class Context(RunState):
                     step.kept = result = error
                 # The work is done, so a cancel must not keep it from being recorded.
                 await asyncio.shield(step.start_recording(result))
-            return step.result()
-
-    def sleep(self, name: str, duration: values.Duration | None = None, *, until: values.Time | None = None) -> None:
-        """Suspends the job for a duration, or until a time. It holds no worker meanwhile, and then runs again from the top.
-
-        A name that sleeps or waits have used in this run gets a number, as in "poll#2". Like `wait_for` and `call`, this
-        needs format 4 and can't be used inside a step.
-        """
-        self._wait(lambda waits: waits.sleep(name, duration, until))
-
-    async def asleep(self, name: str, duration: values.Duration | None = None, *, until: values.Time | None = None) -> None:
-        """`sleep` for coroutines. Several can wait at once; the job is suspended when no branch can go on."""
-        await self._await(lambda waits: waits.sleep(name, duration, until))
-
-    def wait_for(
-        self, name: str, timeout: values.Duration | None = None, *, until: values.Time | None = None, signal: str | None = None
-    ) -> Any:
-        """Returns the value of the oldest signal with the name `signal`, by default the step's. Suspends the job until then.
-
-        After `timeout` or at `until`, this run and all later ones get `TimeoutError`, which trashes the job unless it is caught.
-        """
-        return self._wait(lambda waits: waits.signal(name, signal, timeout, until))[0]
-
-    async def await_for(
-        self, name: str, timeout: values.Duration | None = None, *, until: values.Time | None = None, signal: str | None = None
-    ) -> Any:
-        """`wait_for` for coroutines."""
-        return (await self._await(lambda waits: waits.signal(name, signal, timeout, until)))[0]
-
-    def call(self, name: str, job: NewJob, *, detach: bool = False) -> Any:
-        """Posts a child, as in `call("label", print_label.job(7))`, and suspends this job until it has the child's result.
-
-        If the child is trashed, it raises `JobFailed` or `JobCancelled`, which trashes this job unless it is caught.
-        Trashing this job cancels the child, unless `detach` is set.
-
-        A child goes to the board where `Task.post` would send it. If a quota, a pause or a busy or read-only cluster refuses it,
-        this job tries again a few seconds later, without a failure. Each call of a run needs its own name.
-        """
-        return self._loaded([job], self._wait(self._calling(name, [job], detach, is_single=True)))[0]
-
-    async def acall(self, name: str, job: NewJob, *, detach: bool = False) -> Any:
-        """`call` for coroutines."""
-        return self._loaded([job], await self._await(self._calling(name, [job], detach, is_single=True)))[0]
-
-    def call_all(self, name: str, jobs: Iterable[NewJob], *, detach: bool = False) -> list[Any]:
-        """Calls children side by side, as the steps "NAME[0]", "NAME[1]" and so on.
-
-        When all have ended, it returns their results in order, or raises for the first that has failed.
-
-        Children that don't fit a quota together are called in parts.
-        """
-        jobs = values.one_or_many(jobs)
-        return self._loaded(jobs, self._wait(self._calling(name, jobs, detach, is_single=False)))
-
-    async def acall_all(self, name: str, jobs: Iterable[NewJob], *, detach: bool = False) -> list[Any]:
-        """`call_all` for coroutines."""
-        jobs = values.one_or_many(jobs)
-        return self._loaded(jobs, await self._await(self._calling(name, jobs, detach, is_single=False)))
+        if not step.is_nested:
+            await self._turn_of(name, step.asker)
+        return step.result()
 
     def parents(self) -> Parents:
         """The jobs that this one was posted after, with state and result, for `for` and `async for`.
@@ -277,22 +218,6 @@ class Context(RunState):
             self._has_too_many, limit = True, f"{_MOST_FOLLOW_UPS} follow-ups or {_MOST_BYTES >> 20} MiB of them"
             advice = "so it will be trashed when it returns; post them in steps, with Client.post_many"
             calls.log.warning("%s %s has over %s, %s", self.job.name, self.job.uuid, limit, advice)
-
-    def _calling(self, name: str, jobs: list[NewJob], detach: bool, *, is_single: bool) -> Callable[[Waits], Wait]:
-        def make(waits: Waits) -> Wait:
-            if is_single and not isinstance(jobs[0], NewJob):
-                raise InvalidArgument('a call takes a name and a job, as in call("label", print_label.job(7))')
-            names = [name] if is_single else [f"{checked_name(name)}[{index}]" for index in range(len(jobs))]
-            return waits.children(zip(names, new_jobs(jobs, "call_all"), strict=True), self._app._board_of, detach)
-
-        return make
-
-    def _loaded(self, jobs: list[NewJob], results: list[Any]) -> list[Any]:
-        try:
-            return [self._app._result_of(job, plain) for job, plain in zip(jobs, results, strict=True)]
-        except InvalidArgument as error:
-            self._leave_to_another(str(error))
-            raise self._finals.mark(error) from None
 
     @property
     def _function(self) -> object:

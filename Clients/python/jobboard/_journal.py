@@ -2,35 +2,39 @@
 
 from __future__ import annotations
 
+import functools
 import shlex
 import threading
 from collections.abc import Callable
-from typing import Any
+from contextlib import suppress
+from typing import Any, Protocol
 
 from jobboard import _recorder
 from jobboard._checkpoint import ERRORS, STEPS, UNSTORED, Checkpoint, copied
 from jobboard._client import Client
 from jobboard._core import formats, values, workflows
-from jobboard._core.calls import Call, T
+from jobboard._core.calls import TRANSIENT, Call, T
 from jobboard._core.steps import NewStep, is_name
-from jobboard.errors import TooLarge, Unsupported
+from jobboard._order import Order
+from jobboard._rules import warn_of_refusal
+from jobboard.errors import ClaimLost, JobboardError, QuotaExceeded, TooLarge, Unsupported
 from jobboard.models import Job, Step
 
 #: A job's room for steps and signals, and what each takes besides its name and value.
 _MOST_STEPS, _MOST_BYTES, _OVERHEAD = 10_000, 3 << 20, 96
 
 
-def _size(name: str, value: Any = None, subject: str | None = None) -> int:
+def size_of(name: str, value: Any = None, subject: str | None = None) -> int:
     try:
-        length = 0 if value is None else len(values.encode(value))
+        length = 0 if value is None else len(str(value) if type(value) is int else values.encode(value))
     except ValueError:
         # Another program may have stored a number that Python can't write.
         length = len(str(value))
     return _OVERHEAD + len(name.encode()) + (len(subject.encode()) if subject else 0) + length
 
 
-def _step(name: str, kind: str, state: str, value: Any = None) -> Step:
-    return Step.from_json({"name": name, "kind": kind, "state": state, "value": value})
+def local_step(name: str, kind: str, state: str, value: Any = None, signal: str | None = None) -> Step:
+    return Step.from_json({"name": name, "kind": kind, "state": state, "value": value, "signal": signal})
 
 
 def value_of(step: Step) -> Any:
@@ -38,18 +42,40 @@ def value_of(step: Step) -> Any:
     return copied(step.value, "the result") if isinstance(step.value, dict | list) else step.value
 
 
-class Journal:
-    """`insist` repeats a call during an outage."""
+class Run(Protocol):
+    job: Job
+    _client: Client
+    _checkpoint: Checkpoint
 
-    def __init__(self, job: Job, client: Client, checkpoint: Checkpoint, insist: Callable[[Callable[[], Any]], Any]) -> None:
-        self.job, self.client, self._checkpoint, self._insist = job, client, checkpoint, insist
+    @property
+    def lost(self) -> bool: ...
+    def _insist(self, call: Callable[[], T]) -> T: ...
+    def _note_step(self, is_progress: bool) -> None: ...
+
+
+class Journal:
+    def __init__(self, run: Run) -> None:
+        job, self._context = run.job, run
+        self.job, self.client, self._checkpoint, self._insist = job, run._client, run._checkpoint, run._insist
+        self.is_format_5 = (job.steps_version or 0) >= 2
         #: Those that the cluster has. A reopened one must be recorded again.
         self.steps = {step.name: step for step in job.steps if step.state != "reopened"}
-        self._inbox = list(job.signals)
+        #: How many results this run has recorded.
+        self.records = 0
         #: What the steps and signals take, with those that have only begun. It is counted when the first one begins.
-        self._count, self._bytes = len(self.steps) + len(self._inbox), -1
+        self._count, self._bytes = len(self.steps) + len(job.signals), -1
         self._reserved: dict[str, int] = {}
-        self._room_lock, self._inbox_lock = threading.Lock(), threading.Lock()
+        self._lock = threading.Lock()
+
+    @functools.cached_property
+    def order(self) -> Order:
+        order: Order = vars(self).setdefault("order", Order(self.job.steps))
+        return order
+
+    def claimed_names(self) -> list[str]:
+        """Of the steps that earlier runs have recorded, oldest first."""
+        members = self._checkpoint.members
+        return [*members[STEPS], *members.get(ERRORS, ()), *(step.name for step in self.job.steps)]
 
     def _run(self, call: Callable[[], Call[T]]) -> T:
         result: T = self._insist(lambda: self.client._transport.run(call()))
@@ -68,9 +94,9 @@ class Journal:
         if step is not None and (step.state == "done" or step.kind != "value"):
             return step
         if name in members[STEPS]:
-            return _step(name, "value", "done", members[STEPS][name])
+            return local_step(name, "value", "done", members[STEPS][name])
         if with_errors and name in members.get(ERRORS, ()):
-            return _step(name, "value", "failed", members[ERRORS][name])
+            return local_step(name, "value", "failed", members[ERRORS][name])
         return step if with_errors and step is not None and step.state == "failed" else None
 
     def has_own_place(self, name: str) -> bool:
@@ -100,36 +126,53 @@ class Journal:
 
     def reserve(self, name: str, subject: str | None = None) -> None:
         """Keeps room for a step without its value, so that it can at least be marked as unstored."""
-        size = _size(name, None, subject)
-        with self._room_lock:
+        size = size_of(name, None, subject)
+        with self._lock:
             if self._bytes < 0:
-                self._bytes = sum(_size(each.name, each.value) for each in self.job.signals) + sum(
-                    _size(each.name, each.value, each.child.board if each.child else each.signal)
+                self._bytes = sum(size_of(each.name, each.value) for each in self.job.signals) + sum(
+                    size_of(each.name, each.value, each.child.board if each.child else each.signal)
                     for each in self.job.steps
                     if each.state != "reopened"
                 )
             if self._count >= _MOST_STEPS or self._bytes + size > _MOST_BYTES:
                 limit = f"a job has room for {_MOST_STEPS} steps and signals, and {_MOST_BYTES >> 20} MiB"
-                raise TooLarge(f"the step {name!r} was not started: {limit}; go on in a child or a follow-up")
+                raise TooLarge(f"the step {name!r} was not started: {limit}; go on in a child or with continue_with")
             self._reserved[name] = size
             self._count, self._bytes = self._count + 1, self._bytes + size
 
     def release(self, name: str) -> None:
         """For a step that has ended without being recorded."""
-        with self._room_lock:
+        with self._lock:
             if (size := self._reserved.pop(name, None)) is not None:
                 self._count, self._bytes = self._count - 1, self._bytes - size
 
-    def note(self, new: NewStep, kind: str, state: str) -> None:
-        """The cluster has recorded it. As there, the first one of a name stays."""
-        step = _step(new.name, kind, state, values.decode(new._value) if new._value else None)
-        with self._room_lock:
+    def note(self, new: NewStep, state: str) -> None:
+        """The cluster has recorded this result. As there, the first one of a name stays."""
+        step, order = local_step(new.name, "value", state, values.decode(new._value) if new._value else None), self.order
+        with self._lock:
             if self.steps.setdefault(new.name, step) is step:
                 self._reserved.pop(new.name, None)
                 self._bytes += len(new._value)
+            self.records += 1
+            # Shared requests are sent one at a time. Any other step may have been settled before or after this one.
+            if self.is_format_5 and (order.pending or order.unplaced) and new.name not in order.places:
+                order.unplaced.add(new.name)
+            elif self.is_format_5:
+                order.place(new.name)
+        self._context._note_step(not new.name.startswith("$"))
 
-    def record(self, steps: list[NewStep]) -> None:
-        self._run(lambda: workflows.record_without_answer(self.client._cluster, self.job, steps))
+    def doubt_place(self, name: str) -> None:
+        """Before a step is sent in a request of its own."""
+        if self.is_format_5 and name not in self.order.places:
+            self.order.unplaced.add(name)
+
+    def record(self, steps: list[NewStep], *, is_race: bool = False) -> None:
+        record = workflows.record_race if is_race else workflows.record_without_answer
+        try:
+            self._run(lambda: record(self.client._cluster, self.job, steps))
+        except QuotaExceeded as error:
+            warn_of_refusal(self.job, error, "has to wait")
+            raise
 
     def store(self, name: str, state: str, value: Any, *, is_own: bool) -> None:
         """`state`: done, failed or unstored."""
@@ -137,8 +180,8 @@ class Journal:
             try:
                 new = _new_step(name, state, value)
                 if not (_recorder.is_shared(new) and _recorder.record(self.client, self.job, new)):
-                    self.record([new])
-                self.note(new, "value", state)
+                    self._record_alone(new, state)
+                self.note(new, state)
                 return
             except Unsupported:
                 # An older gateway has answered.
@@ -146,32 +189,19 @@ class Journal:
         section = {"done": STEPS, "failed": ERRORS, "unstored": UNSTORED}[state]
         self._insist(lambda: self._checkpoint.save(section, name, 1 if state == "unstored" else copied(value, "it")))
 
-    def has_signal(self, signal: str) -> bool:
-        return any(each.name == signal for each in self._inbox)
-
-    def take_signal(self, new: NewStep, signal: str) -> None:
-        """Records a wait for a signal that came with the claim. Only this run can take it, so the wait's value is known."""
-        with self._inbox_lock:
-            if (found := next((each for each in self._inbox if each.name == signal), None)) is not None:
-                self.record([new])
-                self._inbox = [each for each in self._inbox if each is not found]
-                with self._room_lock:
-                    self._reserved.pop(new.name, None)
-                    self._count, self._bytes = self._count - 1, self._bytes - _size(signal)
-                    self.steps[new.name] = _step(new.name, "signal", "done", found.value)
-
-    def resolve(self, names: list[str]) -> None:
-        """Reads the results of children that the steps only refer to."""
-        offsets = {step.name: offset for offset, step in enumerate(self.job.steps)}
-        for name in names:
-            if self.steps[name].referenced:
-                self._read_from(offsets[name])
-
-    def _read_from(self, offset: int) -> None:
-        page = self._run(lambda: workflows.steps_page(self.client._cluster, self.job, str(offset)))
-        for step in map(Step.from_json, page["steps"]):
-            if step.name in self.steps and self.steps[step.name].referenced:
-                self.steps[step.name] = step
+    def _record_alone(self, new: NewStep, state: str) -> None:
+        # The end of the claim may be what has made the step fail.
+        is_worth_keeping = self.is_format_5 and not (state == "failed" and self._context.lost)
+        self.doubt_place(new.name)
+        try:
+            self.record([new])
+        except JobboardError as error:
+            self.order.unplaced.discard(new.name)
+            if is_worth_keeping and isinstance(error, (ClaimLost, *TRANSIENT)):
+                # If the job was cancelled, its compensation must see the work.
+                with suppress(JobboardError):
+                    self.client._transport.run(workflows.wind_up(self.client._cluster, self.job, [new]))
+            raise
 
 
 def _new_step(name: str, state: str, value: Any) -> NewStep:

@@ -35,7 +35,7 @@ class Model:
 
 
 def _layout(cls: type[Model]) -> _Layout:
-    defaults = {each.name: each.default if isinstance(each.default, bool | tuple) else None for each in fields(cls)}
+    defaults = {each.name: each.default if isinstance(each.default, int | tuple) else None for each in fields(cls)}
     converted = [each for each in fields(cls) if each.metadata]
     _LAYOUTS[cls] = defaults, [(each.name, each.metadata["key"] or each.name, each.metadata["convert"]) for each in converted]
     return _LAYOUTS[cls]

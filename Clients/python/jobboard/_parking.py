@@ -1,32 +1,52 @@
-"""Coroutines that wait. Their run is suspended only when none of its other branches can go on."""
+"""Coroutines that wait for steps.
+
+They get those one at a time, in the order of settling, and each when the branches have done all that the previous one allows.
+So every run sees the same sequence. The run is suspended only when none of its branches can go on.
+"""
 
 from __future__ import annotations
 
 import asyncio
 import contextvars
+import heapq
+import itertools
 import time
-from collections.abc import Iterable
 from typing import Any, Protocol
 
-from jobboard._waits import Suspended, Wait, Waits
+from jobboard._askers import Askers
+from jobboard._polling import Poller
+from jobboard._step import StepCall
+from jobboard._wait import Wait
+from jobboard._wait_journal import WaitJournal
+from jobboard._waits import Suspended
 
 #: Seconds that a branch may spend between steps. After that it is taken for a background task, which never ends.
 _BRANCH_TIMEOUT = 2
-#: Seconds after which waits are recorded although the claim goes on, and the most between two looks.
-_EARLY, _LONGEST_PAUSE = 0.05, 0.02
-#: Turns of the event loop in which the end of one task reaches the next.
-_TURNS = 3
+#: Seconds that a run waits in all for such branches to ask for earlier steps. The code may no longer have those.
+_GAP_TIMEOUT = 1
+#: The bounds of the seconds between two looks.
+_SHORTEST_PAUSE, _LONGEST_PAUSE = 0.001, 0.02
+#: Turns of the event loop in which the end of one task reaches the next, and after which a task is taken to be spinning.
+_TURNS, _MOST_TURNS = 3, 100
 _JOINS = {("asyncio.tasks", name) for name in ("_wait", "_wait_for_one", "wait_for")}
 
 
 class _Run(Protocol):
     _is_suspending: bool
     _has_returned: bool
-    _branches: set[Any]
+    _preparing: int
+    _steps: dict[str, StepCall]
 
     @property
-    def _waiting_steps(self) -> Waits: ...
+    def lost(self) -> bool: ...
+    @property
+    def _journal(self) -> WaitJournal: ...
+    @property
+    def _askers(self) -> Askers: ...
+    @property
+    def _poller(self) -> Poller: ...
     def _has_open_steps(self) -> bool: ...
+    def _suspend(self) -> None: ...
 
 
 def _is_of_tasks(future: asyncio.Future[Any]) -> bool:
@@ -36,11 +56,15 @@ def _is_of_tasks(future: asyncio.Future[Any]) -> bool:
     return all(child.done() or _is_of_tasks(child) for child in children)
 
 
-def _waits_for_tasks(task: asyncio.Task[Any]) -> bool:
+def _is_runnable(task: asyncio.Task[Any]) -> bool:
+    return (waiter := getattr(task, "_fut_waiter", None)) is None or waiter.done()
+
+
+def _waits_for_tasks(task: Any) -> bool:
     """As opposed to a timer, a socket, a thread or a lock that other jobs may hold, after which it would go on."""
-    if (waiter := getattr(task, "_fut_waiter", None)) is None or waiter.done():
+    if _is_runnable(task):
         return False
-    if _is_of_tasks(waiter):
+    if _is_of_tasks(task._fut_waiter):
         return True
     inner: Any = task.get_coro()
     while hasattr(getattr(inner, "cr_await", None), "cr_frame"):
@@ -57,70 +81,197 @@ def _excuse(task: asyncio.Task[Any]) -> None:
         task.exception()
 
 
+class _Parked(asyncio.Future[None]):
+    wait: Wait | None = None
+    #: How many more of its steps must be settled.
+    needed = 0
+
+
 class Parking:
     """For one run in one event loop."""
 
     def __init__(self, run: _Run) -> None:
-        self._run, self._loop = run, asyncio.get_running_loop()
-        self._parked: dict[asyncio.Future[None], tuple[Wait, object]] = {}
-        self._is_looking = self._is_sending = False
-        #: When the first one was parked, when a step was last seen to begin or run, and those that were recorded early.
-        self._since = self._active = 0.0
-        self._sent: set[Wait] = set()
+        self._run, self._loop, self._order = run, asyncio.get_running_loop(), run._journal.order
+        self._parked: dict[Any, _Parked] = {}
+        #: Those whose steps lack a place, by name; those that have all, by the last place; and those that wait for the replay.
+        self._unsettled: dict[str, list[_Parked]] = {}
+        self._ready: list[tuple[int, int, _Parked]] = []
+        self._behind: dict[_Parked, bool] = {}
+        self._arrivals = itertools.count()
+        #: Places in the order: the first that has not been looked at, and the first that has not had its turn.
+        self._followed, self._passed = len(self._order.names), 0
+        self._next_look: asyncio.Handle | None = None
+        self._is_polling, self._retry_at = False, 0.0
+        self._turns = self._calm = 0
+        #: When the last look was, if it waited for a branch to ask; and the seconds left for that.
+        self._gap_seen: float | None = None
+        self._gap_time: float = _GAP_TIMEOUT
 
-    async def park(self, wait: Wait) -> None:
-        """Never returns: it raises `Suspended`, or is cancelled."""
-        future, self._active = self._loop.create_future(), time.monotonic()
-        self._parked[future] = wait, asyncio.current_task()
-        if not self._is_looking:
-            self._is_looking, self._since = True, self._active
-            self._loop.call_soon(self._look, 0, context=contextvars.Context())
+    async def turn_of(self, names: list[str], wait: Wait | None = None) -> None:
+        """Returns when these steps are settled and it is their turn. For a wait, it may raise `Suspended` instead."""
+        order, steps, future = self._order, self._run._journal.steps, _Parked(loop=self._loop)
+        if not (left := [name for name in names if (wait is not None and name not in steps) or order.is_open(name)]):
+            if (place := max((order.places.get(name, -1) for name in names), default=-1)) < 0:
+                return
+            heapq.heappush(self._ready, (place, next(self._arrivals), future))
+        future.wait, future.needed = wait, 1 if wait is not None and wait.kind == "race" else len(left)
+        for name in left:
+            self._unsettled.setdefault(name, []).append(future)
+        if wait is not None:
+            self._run._poller.open(wait)
         try:
-            await future
+            await self._park(future)
         except asyncio.CancelledError:
-            wait.give_up()
+            if wait is not None:
+                wait.give_up()
             raise
         finally:
-            del self._parked[future]
+            if wait is not None:
+                self._run._poller.close(wait)
 
-    def _tasks(self) -> Iterable[asyncio.Task[Any]]:
-        """A task that has started its own event loop has that to itself."""
-        ours = [task for task in list(self._run._branches) if task.get_loop() is self._loop and not task.done()]
-        return ours or asyncio.all_tasks(self._loop)
+    @property
+    def is_replaying(self) -> bool:
+        return self._passed < self._order.claimed
 
-    def _look(self, calm: int) -> None:
-        run, now = self._run, time.monotonic()
-        parked = {future: each for future, each in self._parked.items() if not future.done()}
-        if not parked or run._is_suspending or run._has_returned or calm == _TURNS:
-            return self._release(parked)
-        if run._has_open_steps():
-            self._active = now
-        else:
-            waiting = {task for _, task in parked.values()}
-            if now - self._active > _BRANCH_TIMEOUT or all(task in waiting or _waits_for_tasks(task) for task in self._tasks()):
-                self._loop.call_soon(self._look, calm + 1)
-                return None
-        if now - self._since > _EARLY and not self._is_sending:
-            self._send([wait for wait, _ in parked.values() if wait not in self._sent])
-        self._loop.call_later(min((now - self._since) / 4, _LONGEST_PAUSE), self._look, 0)
+    async def replayed(self, *, by_all: bool = False) -> None:
+        """Returns when the other branches have got their recorded steps. `by_all`: also those that are slow to ask."""
+        self._behind[future := _Parked(loop=self._loop)] = by_all
+        try:
+            await self._park(future)
+        finally:
+            del self._behind[future]
+
+    async def _park(self, future: _Parked) -> None:
+        self._parked[task := asyncio.current_task()] = future
+        self._run._askers.active = time.monotonic()
+        self.wake()
+        try:
+            await future
+        finally:
+            del self._parked[task]
+
+    def wake(self, _: object = None) -> None:
+        if self._next_look is None or isinstance(self._next_look, asyncio.TimerHandle):
+            if self._next_look is not None:
+                self._next_look.cancel()
+            self._next_look = self._loop.call_soon(self._look, context=contextvars.Context())
+
+    def _look(self) -> None:
+        run, now, self._next_look = self._run, time.monotonic(), None
+        if not self._parked:
+            return None
+        if run._is_suspending or run._has_returned:
+            return self._unwind()
+        self._follow()
+        if self._ready or self._behind:
+            if not self._is_calm() or self._release(now):
+                return self.wake()
+        elif self._is_stuck(now):
+            self._calm += 1
+            if self._calm > _TURNS:
+                run._suspend()
+            return self.wake()
+        self._turns = self._calm = 0
+        self._poll(now)
+        pause = min(max((now - run._askers.active) / 4, _SHORTEST_PAUSE), _LONGEST_PAUSE)
+        self._next_look = self._loop.call_later(pause, self._look)
         return None
 
-    def _send(self, waits: list[Wait]) -> None:
-        if waits:
-            self._is_sending = True
-            self._sent.update(waits)
-            sending = self._loop.run_in_executor(None, self._run._waiting_steps.start_early, waits)
-            sending.add_done_callback(lambda _: setattr(self, "_is_sending", False))
+    def _follow(self) -> None:
+        while self._followed < len(self._order.names):
+            for future in self._unsettled.pop(self._order.names[self._followed], ()):
+                future.needed -= 1
+                if future.needed == 0:
+                    heapq.heappush(self._ready, (self._followed, next(self._arrivals), future))
+            self._followed += 1
+        while self._ready and self._ready[0][2].done():
+            heapq.heappop(self._ready)
 
-    def _release(self, parked: dict[asyncio.Future[None], tuple[Wait, object]]) -> None:
-        run, self._is_looking = self._run, False
-        if run._has_returned and not run._is_suspending:
-            for future in parked:
-                future.cancel()
-        elif parked:
-            run._waiting_steps.awaited += [wait for wait, _ in parked.values()]
-            run._is_suspending = True
-            for task in self._tasks():
-                task.add_done_callback(_excuse)
-            for future in parked:
+    def _others(self) -> list[asyncio.Task[Any]]:
+        return [task for task in self._run._askers.tasks(self._loop).difference(self._parked) if not task.done()]
+
+    def _is_calm(self) -> bool:
+        """Whether no branch can run before the next event from outside."""
+        if not getattr(self._loop, "_ready", True):
+            return True
+        self._turns, self._calm = self._turns + 1, 0 if any(map(_is_runnable, self._others())) else self._calm + 1
+        return self._calm > _TURNS or self._turns > _MOST_TURNS
+
+    def _release(self, now: float) -> bool:
+        """Lets the next branch go on, or all that wait for the end of the replay. Returns whether there was one."""
+        self._turns = self._calm = 0
+        if self._run._preparing:
+            return False
+        place = self._ready[0][0] if self._ready else None
+        is_next = place is not None and self._is_next(place, now)
+        if not is_next or (place or 0) >= self._order.claimed:
+            is_slow = any(self._behind.values()) and (not is_next and (place is not None or self._waits_for_branch(now)))
+            if freed := [future for future, by_all in self._behind.items() if not (future.done() or (by_all and is_slow))]:
+                for future in freed:
+                    future.set_result(None)
+                return True
+        if is_next:
+            place, _, future = heapq.heappop(self._ready)
+            self._passed, self._gap_seen, self._run._askers.active = max(self._passed, place + 1), None, now
+            future.set_result(None)
+        return is_next
+
+    def _is_next(self, place: int, now: float) -> bool:
+        """Whether no earlier step is still to be asked for or to arrive."""
+        steps, asked, has_gap = self._run._steps, self._run._askers.asked, False
+        for name in self._order.names[self._passed : place]:
+            if (step := steps.get(name)) is not None and step.is_arriving:
+                return False
+            has_gap |= name not in asked and not name.startswith("$")
+        return not (has_gap and self._waits_for_branch(now))
+
+    def _waits_for_branch(self, now: float) -> bool:
+        """Whether a branch is busy between steps, and there is time left to wait for it."""
+        if self._gap_seen is not None:
+            self._gap_time -= now - self._gap_seen
+        in_steps = {step.task for step in list(self._run._steps.values()) if step.task and step.is_open}
+        is_waiting = self._gap_time > 0 and not all(task in in_steps or _waits_for_tasks(task) for task in self._others())
+        self._gap_seen = now if is_waiting else None
+        return is_waiting
+
+    def _lacks_place(self) -> bool:
+        """Whether a branch waits only to learn when its step was settled."""
+        return any(not future.done() for name in list(self._order.unplaced) for future in self._unsettled.get(name, ()))
+
+    def _is_stuck(self, now: float) -> bool:
+        run = self._run
+        if run._has_open_steps() or self._lacks_place():
+            run._askers.active = now
+            return False
+        if any(future.done() or future.wait is None for future in self._parked.values()):
+            return False
+        return now - run._askers.active > _BRANCH_TIMEOUT or all(map(_waits_for_tasks, self._others()))
+
+    def _poll(self, now: float) -> None:
+        def done(polling: asyncio.Future[bool]) -> None:
+            self._is_polling = False
+            if not polling.result():
+                self._retry_at = time.monotonic() + 5 * _LONGEST_PAUSE
+                if self._run.lost:
+                    self._run._journal.guess_places()
+            self.wake()
+
+        # During the replay, a new wait may be one that the first run has left.
+        is_due = self._lacks_place() or (self._run._poller.is_due and not self._ready)
+        if is_due and not self._is_polling and now >= self._retry_at:
+            self._is_polling = True
+            self._loop.run_in_executor(None, self._run._poller.poll).add_done_callback(done)
+
+    def _unwind(self) -> None:
+        is_suspending = self._run._is_suspending
+        for task in self._run._askers.tasks(self._loop) if is_suspending else ():
+            task.add_done_callback(_excuse)
+        for future in self._parked.values():
+            if future.done():
+                continue
+            if is_suspending:
                 future.set_exception(Suspended())
+            elif future.wait is None:
+                future.set_result(None)
+            else:
+                future.cancel()

@@ -5,6 +5,7 @@ from __future__ import annotations
 import functools
 import math
 import random
+import time
 import traceback
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
@@ -15,11 +16,15 @@ from jobboard._core import values
 from jobboard._core.calls import log
 from jobboard._core.posts import JobOptions, NewJob, option_fields
 from jobboard._core.values import Duration
-from jobboard.errors import InvalidArgument
+from jobboard.errors import InvalidArgument, JobboardError
+from jobboard.models import Claim, Job
 
 Exceptions = type[BaseException] | Iterable[type[BaseException]]
 #: Seconds. The cluster refuses a `max_run` of over 100 years.
 _LONGEST_RUN = 3e9
+#: Seconds between two warnings of the same refusal on a board.
+_QUIET = 10
+_quiet_until: dict[tuple[str, str, str], float] = {}
 
 
 @dataclass(frozen=True)
@@ -135,13 +140,31 @@ class Rules:
 
 
 DEFAULT = Rules()
-_FINAL = "_jobboard_is_final"
+_FINAL, _STEPS = "_jobboard_is_final", "_jobboard_steps"
 
 
 def final(error: Exception) -> Exception:
     """Another run would only repeat it. If the task lets it pass, its job is trashed."""
     setattr(error, _FINAL, True)
     return error
+
+
+def of_steps(error: Exception, names: list[str]) -> Exception:
+    """The final error that these recorded steps raise."""
+    setattr(error, _STEPS, names)
+    return final(error)
+
+
+def steps_behind(error: BaseException) -> list[str]:
+    """The recorded steps whose errors it is, groups or has as its cause. One that was merely being handled doesn't count."""
+    names: dict[str, None] = {}
+    found = [error]
+    for each in found:
+        for member in with_members(each):
+            names |= dict.fromkeys(getattr(member, _STEPS, ()))
+            if member.__cause__ is not None and not any(member.__cause__ is other for other in found):
+                found.append(member.__cause__)
+    return list(names)
 
 
 class FinalErrors(set[str]):
@@ -203,6 +226,13 @@ def with_hook(options: JobOptions, args: Iterable[Any], kwargs: Mapping[str, Any
     if (hook := options.get("on_trash")) is None or isinstance(hook, NewJob):
         return options
     return options | {"on_trash": hook.job(*args, **kwargs)}
+
+
+def warn_of_refusal(job: Claim | Job, error: JobboardError, fate: str) -> None:
+    """In a backlog, thousands of jobs meet the same one."""
+    if (now := time.monotonic()) >= _quiet_until.get(key := (job.board, error.code, fate), 0):
+        _quiet_until[key] = now + _QUIET
+        log.warning("job %s %s, since the cluster refused its step or child: %s", job.uuid, fate, error)
 
 
 @functools.lru_cache(maxsize=1024)

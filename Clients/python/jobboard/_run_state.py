@@ -1,23 +1,28 @@
-"""The state of a run behind its `Context`, and how a wait suspends it."""
+"""The state of a run behind its `Context`."""
 
 from __future__ import annotations
 
 import functools
+import threading
 import time
 import traceback
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any, ParamSpec, TypeVar
 
+from jobboard._askers import Askers
 from jobboard._checkpoint import Checkpoint
 from jobboard._client import Client, Session
 from jobboard._core import calls
+from jobboard._core.default_limit import counted_failures
 from jobboard._core.posts import NewJob
-from jobboard._journal import Journal
-from jobboard._rules import DEFAULT, FinalErrors, is_group, with_members
-from jobboard._step import StepCall, running_step
-from jobboard._waits import Suspended, Wait, Waits
-from jobboard.errors import ClaimLost, Forgotten, InvalidArgument, ReadOnly, TooLarge
+from jobboard._polling import Poller
+from jobboard._rules import DEFAULT, FinalErrors, is_group, warn_of_refusal, with_members
+from jobboard._step import StepCall
+from jobboard._versions import Versions
+from jobboard._wait_journal import WaitJournal
+from jobboard._waits import Waits
+from jobboard.errors import ReadOnly
 from jobboard.models import Job
 
 _P = ParamSpec("_P")
@@ -27,8 +32,6 @@ _T = TypeVar("_T")
 _STEP_GRACE = 60
 #: Seconds after which it is logged that a failed run waits for steps.
 _QUIET_WAIT = 5
-#: What a wait may raise that a retry would not cure.
-_MISTAKES = (InvalidArgument, TooLarge, Forgotten)
 
 
 async def in_thread(function: Callable[_P, _T], *args: _P.args, **kwargs: _P.kwargs) -> _T:
@@ -74,6 +77,12 @@ class RunState:
     _is_suspending = _has_returned = False
     #: The kinds of waits that a test lets end at once.
     _skipped: frozenset[str] = frozenset()
+    #: The thread that has called the task, unless that is a coroutine.
+    _thread: threading.Thread | None = None
+    #: It has begun a new step; and it has recorded one that counts as progress.
+    _has_recorded = _has_progressed = False
+    #: Whether the worker could run a child while this run keeps its slot.
+    _has_free_slot: Callable[[], bool] = staticmethod(lambda: False)
 
     def __init__(self, job: Job, client: Client, session: Session) -> None:
         self.job, self.follow_ups = job, []
@@ -89,59 +98,60 @@ class RunState:
 
     # Most jobs need none of these. If two threads make one, both get the first.
     @functools.cached_property
-    def _journal(self) -> Journal:
-        journal: Journal = vars(self).setdefault("_journal", Journal(self.job, self._client, self._checkpoint, self._insist))
+    def _journal(self) -> WaitJournal:
+        journal: WaitJournal = vars(self).setdefault("_journal", WaitJournal(self))
         return journal
 
     @functools.cached_property
     def _waiting_steps(self) -> Waits:
-        waits: Waits = vars(self).setdefault("_waiting_steps", Waits(self._journal, self._steps.__contains__, self._skipped))
+        waits: Waits = vars(self).setdefault("_waiting_steps", Waits(self._journal, self._askers.asked, self._skipped))
         return waits
+
+    @functools.cached_property
+    def _askers(self) -> Askers:
+        askers: Askers = vars(self).setdefault("_askers", Askers(self._thread, self._branches))
+        return askers
+
+    @functools.cached_property
+    def _poller(self) -> Poller:
+        poller: Poller = vars(self).setdefault("_poller", Poller(self._journal, self._waiting_steps))
+        return poller
+
+    @functools.cached_property
+    def _versions(self) -> Versions:
+        versions: Versions = vars(self).setdefault("_versions", Versions(self._journal, self._askers.asked))
+        return versions
 
     @property
     def lost(self) -> bool:
         """True once the claim has ended, as by a cancel or a time limit. A long task should check it and return."""
         return self._is_over or not self._session.holds(self.job)
 
-    def _begin_wait(self, make: Callable[[Waits], Wait]) -> Wait:
-        if self._is_suspending:
-            raise Suspended
-        with self._finals.marking(_MISTAKES):
-            if (step := running_step.get()) is not None:
-                raise InvalidArgument(f"a job can't wait inside the step {step.name!r}, whose work would be repeated; wait after")
-            return make(self._waiting_steps)
+    @property
+    def _failures(self) -> int:
+        """Those that count towards the job's limit."""
+        return counted_failures(self.job, has_progressed=self._has_progressed)
 
-    def _prepare(self, wait: Wait) -> None:
-        if wait.pending and (self.lost or self._has_failed) and not self._is_suspending:
-            raise ClaimLost(f"the step {wait.names[0]!r} was not started, since the job's claim or run has ended")
-        with self._finals.marking(_MISTAKES):
-            wait.prepare()
+    def _note_step(self, is_progress: bool) -> None:
+        self._has_recorded = True
+        self._has_progressed |= is_progress
 
-    def _wait(self, make: Callable[[Waits], Wait]) -> list[Any]:
-        self._prepare(wait := self._begin_wait(make))
-        if wait.pending:
-            self._waiting_steps.awaited.append(wait)
-            self._is_suspending = True
-            raise Suspended
-        return wait.results()
+    def _begin_work(self) -> None:
+        # Said in advance, since an isolated run can't tell its worker after a cancel.
+        self._note_step(False)
+        # Beside other threads, one may be about to ask for a version.
+        if self.job.steps and len(self._askers.threads) <= 1:
+            self._versions.warn_of_older_code()
 
-    async def _await(self, make: Callable[[Waits], Wait]) -> list[Any]:
-        import asyncio
+    def _suspend(self) -> None:
+        """For all the waits that branches are in."""
+        waits = self._waiting_steps
+        waits.awaited.update(waits.open.copy())
+        self._is_suspending = True
 
-        from jobboard._parking import Parking
-
-        if (wait := self._begin_wait(make)).may_block:
-            self._preparing += 1
-            try:
-                await asyncio.to_thread(self._prepare, wait)
-            finally:
-                self._preparing -= 1
-        else:
-            self._prepare(wait)
-        if wait.pending:
-            parkings, loop = vars(self).setdefault("_parkings", {}), asyncio.get_running_loop()
-            await (parkings.get(loop) or parkings.setdefault(loop, Parking(self))).park(wait)
-        return wait.results()
+    def _is_recording(self) -> bool:
+        """Whether the result of a coroutine that was cancelled is on its way."""
+        return any(step._threads for step in list(self._steps.values()))
 
     def _has_open_steps(self) -> bool:
         return self._preparing > 0 or any(map(self._is_awaited, reversed(list(self._steps.values()))))
@@ -179,9 +189,11 @@ class RunState:
         while True:
             try:
                 return call()
-            except (*calls.TRANSIENT, ReadOnly):
+            except (*calls.TRANSIENT, ReadOnly) as error:
                 if self.lost:
                     raise
+                if isinstance(error, ReadOnly):
+                    warn_of_refusal(self.job, error, "has to wait")
                 time.sleep(calls.backoff(5))
 
     @contextmanager

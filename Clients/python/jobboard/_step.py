@@ -12,11 +12,13 @@ from contextvars import ContextVar
 from typing import Any, Protocol
 
 from jobboard import _convert, _recorder
+from jobboard._askers import Askers
 from jobboard._core import values
 from jobboard._core.steps import NewStep
 from jobboard._journal import Journal, value_of
-from jobboard._rules import Exceptions, FinalErrors, Rules, classes, summary
-from jobboard._waits import Suspended, check_kind, used_twice
+from jobboard._rules import Exceptions, FinalErrors, Rules, classes, of_steps, summary
+from jobboard._wait import check_kind, used_twice
+from jobboard._waits import Suspended
 from jobboard.errors import ClaimLost, InvalidArgument, StepFailed, TooLarge, Unsupported
 from jobboard.models import Step
 
@@ -45,8 +47,11 @@ class _Run(Protocol):
     @property
     def _journal(self) -> Journal: ...
     @property
+    def _askers(self) -> Askers: ...
+    @property
     def _function(self) -> object: ...
     def _leave_to_another(self, problem: str) -> None: ...
+    def _begin_work(self) -> None: ...
 
 
 class StepCall:
@@ -58,6 +63,7 @@ class StepCall:
     #: Its result is recorded as a step, and not in the checkpoint.
     _is_own = False
     task: Any = None
+    thread: threading.Thread | None = None
     _began = math.inf
     keep_on: tuple[type[BaseException], ...] = ()
     _type: _convert.Type | None = None
@@ -82,8 +88,8 @@ class StepCall:
                 self._type.reader = context._function
 
     def __enter__(self) -> StepCall:
-        context, self._is_nested = self._context, running_step.get() is not None
-        if context._is_suspending and not self._is_nested:
+        context, self.is_nested = self._context, running_step.get() is not None
+        if context._is_suspending and not self.is_nested:
             raise Suspended
         recorded, waits = self._recorded, vars(context).get("_waiting_steps")
         if waits is not None and self.name in waits.names:
@@ -94,6 +100,9 @@ class StepCall:
         if (earlier := context._steps.setdefault(self.name, self)) is not self and not earlier.has_failed:
             raise self._finals.mark(used_twice(self.name))
         context._steps[self.name], self._threads, self.is_replayed = self, earlier._threads, recorded is not None
+        self.asker = context._askers.asked[self.name] = context._askers.current()
+        if not self.is_nested:
+            self.asker.previous, self.thread = self.name, threading.current_thread()
         self._outer, self._began = running_step.set(self), time.monotonic()
         self._caller = getattr(this_thread, "caller", self._caller)
         return self
@@ -101,6 +110,7 @@ class StepCall:
     def __exit__(self, *_: object) -> None:
         running_step.reset(self._outer)
         self.has_failed, self._has_ended = self._recorded is None, True
+        self._context._askers.active = time.monotonic()
         if self.has_failed:
             self._journal.release(self.name)
 
@@ -110,6 +120,11 @@ class StepCall:
             return self.has_failed and bool(self._threads)
         # A task that runs its own event loop may have stopped it.
         return self.task is None or bool(self.task.get_loop().is_running())
+
+    @property
+    def is_arriving(self) -> bool:
+        """For a step that the cluster has: whether its coroutine has yet to hear of that."""
+        return self.task is not None and not (self._has_ended or self.is_nested) and self._is_own
 
     def give_up(self) -> None:
         self._caller = Caller()
@@ -135,11 +150,12 @@ class StepCall:
 
     def prepare(self) -> None:
         context = self._context
+        context._begin_work()
         try:
             self._is_own = self._journal.begin(self.name)
         except (TooLarge, Unsupported) as error:
             raise self._finals.mark(error) from None
-        if context.lost or (context._has_failed and not self._is_nested):
+        if context.lost or (context._has_failed and not self.is_nested):
             raise ClaimLost(f"the step {self.name!r} was not started, since the job's claim or run has ended")
 
     def record(self, result: Any) -> None:
@@ -177,9 +193,10 @@ class StepCall:
 
         def done(is_recorded: bool) -> None:
             if is_recorded:
-                journal.note(new, "value", "done")
+                journal.note(new, "done")
                 future.set_result(None)
             else:
+                journal.doubt_place(self.name)
                 loop.run_in_executor(None, self.record, result).add_done_callback(pass_on)
 
         def pass_on(alone: asyncio.Future[None]) -> None:
@@ -196,7 +213,9 @@ class StepCall:
         if step.state == "failed":
             # Another program may have kept any value.
             kept = {"type": "an error", "message": step.value} | (step.value if isinstance(step.value, dict) else {})
-            raise StepFailed(f"the step {self.name!r} has raised {kept['type']}: {kept['message']}", details=kept) from self.kept
+            error = StepFailed(f"the step {self.name!r} has raised {kept['type']}: {kept['message']}", details=kept)
+            cause = _stand_in(self.keep_on, str(kept["type"]), str(kept["message"])) if self.kept is None else self.kept
+            raise of_steps(error, [self.name]) from cause
         plain = value_of(step)
         try:
             return plain if self._type is None else self._type.load(plain)
@@ -205,3 +224,23 @@ class StepCall:
                 self._context._leave_to_another(str(error))
             self._finals.mark(error)
             raise
+
+
+def _stand_in(keep_on: tuple[type[BaseException], ...], name: str, message: str) -> BaseException:
+    """For a kept error in a later run: its class and message, without its other attributes."""
+    kinds = list(keep_on)
+    for kind in kinds:
+        if kind.__name__ == name:
+            with suppress(Exception):
+                # Its `__init__` may take anything.
+                (error := kind.__new__(kind)).args = (message,)
+                with suppress(Exception):
+                    if str(error) == message:
+                        return error
+                return (like := _showing(name, kind, message)).__new__(like)
+        kinds += [each for each in type.__subclasses__(kind) if "_jobboard_stands_in" not in vars(each)]
+    return _showing(name.replace("\0", ""), Exception, message)(message)
+
+
+def _showing(name: str, base: type[BaseException], message: str) -> type[BaseException]:
+    return type(name, (base,), {"__str__": lambda _: message, "__module__": base.__module__, "_jobboard_stands_in": True})

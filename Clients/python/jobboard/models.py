@@ -59,7 +59,7 @@ class Step(Model):
 
     name: str
     kind: Literal["value", "sleep", "signal", "child"]
-    state: Literal["pending", "done", "failed", "timed_out", "unstored", "reopened"]
+    state: Literal["pending", "done", "failed", "timed_out", "unstored", "reopened", "withdrawn"]
     value: Any = field(repr=False)
     started_on: datetime = field(metadata=_TIME)
     ended_on: datetime | None = field(metadata=_TIME)
@@ -69,6 +69,14 @@ class Step(Model):
     child: JobLink | None = field(metadata=_read(JobLink.from_json))
     #: The child's result is not in `value`. `Client.steps` has it.
     referenced: bool = False
+    #: Rises with each step that is settled. It needs format 5.
+    order: int | None = None
+    #: What later runs recognise a child or a wait by.
+    digest: str | None = None
+    #: The same for the members of one `first`. Those that have lost are withdrawn.
+    race: int | None = None
+    #: Its error has ended the job.
+    unhandled: bool = False
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -157,6 +165,15 @@ class Job(Model):
     gone: bool = False
     #: A lost part of the archive may have had a later run of the job, or its purge.
     may_be_outdated: bool = False
+    #: Then the limit leaves out the `overcome_failures`: those before the job's last new step.
+    max_failures_is_default: bool = False
+    overcome_failures: int = 0
+    #: The signals that were still in the inbox when it was consumed.
+    lost_signals: int = 0
+    #: 2 while a worker that knows `first` and `continue_with` holds it, from format 5 on.
+    steps_version: int | None = None
+    #: From `restore` and `purge`: what that means for the job's workflow.
+    warnings: tuple[str, ...] = field(default=(), metadata=_read(tuple))
 
     def __repr__(self) -> str:
         # Details may hold secrets, and reprs end up in logs.
@@ -201,6 +218,8 @@ class Event(Model):
     claims: bool | None = field(metadata=_read(bool, "out"))
     bulk: int | None
     cursor: str
+    #: The steps that were recorded, waited for or settled.
+    step: str | None = None
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -235,6 +254,9 @@ class WaitReason(Model):
     waits_for: tuple[str, ...] = field(default=(), metadata=_read(tuple))
     #: When the job was suspended.
     since: datetime | None = field(default=None, metadata=_TIME)
+    #: Of a descendant that is failing.
+    board: str | None = None
+    name: str | None = None
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -245,6 +267,9 @@ class Explanation(Model):
     ahead_is_exact: bool
     waiting_claims: int
     last_claim: datetime | None = field(metadata=_TIME)
+    #: What to know before restoring the job with its steps, and before purging it.
+    restore_warnings: tuple[str, ...] = field(default=(), metadata=_read(tuple))
+    purge_warnings: tuple[str, ...] = field(default=(), metadata=_read(tuple))
 
 
 @dataclass(frozen=True, kw_only=True)

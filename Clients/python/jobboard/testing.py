@@ -225,7 +225,8 @@ class TestBoard:
         """Runs jobs, follow-ups and children until none has been ready for `idle`. A failed job first waits out its backoff.
 
         With `skip_sleeps`, sleeps end at once. With `skip_timeouts`, a `wait_for` with a time limit times out at once, unless
-        its signal was sent before. Both apply only to those that begin during this call.
+        its signal was sent before. So does a `first` with a `Sleep` beside other waits. Both apply only to those that begin
+        during this call.
 
         To wait for delayed jobs, raise `idle`. Send signals before or between calls. Tasks run in threads of the test's process,
         so `isolated` has no effect and a `timeout` can't stop them.

@@ -11,7 +11,7 @@ from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, TypeVar
 
-from jobboard._core import hedging, history, silence, values
+from jobboard._core import default_limit, hedging, history, silence, values
 from jobboard._core.attempts import Attempt, Reply, Signal, Wait, Where
 from jobboard._core.cluster import Cluster, default_name
 from jobboard._core.requests import DENIED as DENIED
@@ -75,6 +75,8 @@ def send(cluster: Cluster, request: Request, *, timeout: float | None = None, at
         yield from _choose_cluster(cluster)
     end = time.monotonic() + timeout
     errors: dict[str, JobboardError] = {}
+    request.is_of_worker |= cluster.is_of_worker
+    request.is_unmarked |= end - timeout < nodes.lack_marks_until
     # Any node serves a stale read locally, and a follower notices a silent leader long before a wait is over.
     is_stale_read = request.method == "GET" and request.fields and request.fields.get("fresh") is False
     may_cut_short, is_first = request.is_repeatable and not is_stale_read, True
@@ -130,6 +132,9 @@ def send(cluster: Cluster, request: Request, *, timeout: float | None = None, at
                 # The token was replaced and revoked while the request was waiting, so the new one gets its turn.
                 request.was_repeated |= error.outcome != "not_applied"
                 end += min(time.monotonic() - began, extra)
+                continue
+            if default_limit.is_refusal(error) and not request.is_unmarked:
+                request.is_unmarked, nodes.lack_marks_until = True, time.monotonic() + default_limit.RECHECK
                 continue
             # Access is denied before the key is looked up.
             if request.was_repeated and request.method != "GET" and (request.key is None or isinstance(error, DENIED)):

@@ -81,10 +81,14 @@ class Nodes:
         #: Likewise: until when the cluster is taken to have an earlier format. Minus infinity once it has shown this one.
         self.lack_format_3_until = 0.0
         self.lack_format_4_until = 0.0
+        #: Likewise: until when a node is taken to refuse the mark of a default limit.
+        self.lack_marks_until = 0.0
         #: Likewise for exchanges; and whether one has ever been answered.
         self.lack_exchanges_until, self.has_exchanges = 0.0, False
         #: What the last claims have shown: that jobs are large, and how many more should wait without first trying an exchange.
         self.has_large_jobs, self.claims_to_wait = False, FIRST_WAITS
+        #: A worker claims through them.
+        self.have_worker = False
         #: Slow disks delay only writes.
         self.write_pace, self.read_pace, self.downloads = Pace(), Pace(), Downloads()
         #: The requests that have copies in flight.
@@ -165,6 +169,9 @@ class Nodes:
 
 class Cluster:
     """What a client's calls share."""
+
+    #: Its claims promise what only the worker keeps: it knows races and versions, and reports the end of a cancelled run.
+    is_of_worker = False
 
     def __init__(
         self, urls: str | Iterable[str] | None, board: str | None, timeout: values.Duration, credentials: Credentials

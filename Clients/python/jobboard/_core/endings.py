@@ -47,6 +47,10 @@ class Ending:
     _refusals, _is_last_try = 0, False
     #: Refusals that the task doesn't want to wait out.
     _rejected: tuple[type[BaseException], ...] = ()
+    #: A repetition has found the claim ended, by the first copy or by someone else.
+    _is_unconfirmed = False
+    #: Of a consume: the signals that the cluster says were in the inbox, and the warning that the run has prepared.
+    _lost_signals, _signal_warning = 0, ""
 
     def __init__(self, claim: Claim | Job, action: str, fields: Mapping[str, Any], encoded: Mapping[str, bytes | None]) -> None:
         self.who: str = credential(claim)["who"]
@@ -89,7 +93,8 @@ class Ending:
 
     def _is_settled_by(self, error: JobboardError, was_repeated: bool) -> bool:
         """A repeated abandon or trash is refused. The claim is over either way."""
-        return was_repeated and self._action != "consume" and isinstance(error, ClaimLost | NotFound)
+        self._is_unconfirmed = was_repeated and self._action != "consume" and isinstance(error, ClaimLost | NotFound)
+        return self._is_unconfirmed
 
     def __repr__(self) -> str:
         return f"<{type(self).__name__} {self.claim.uuid}>"
@@ -262,7 +267,9 @@ def _exchange_batch(
     for ending, outcome in zip(batch, outcomes, strict=True):
         if outcome is None:
             rest.append(ending)
-        elif isinstance(outcome, JobboardError) and not ending._is_settled_by(outcome, outcome.outcome == "unknown"):
+        elif not isinstance(outcome, JobboardError):
+            ending._lost_signals = outcome.get("lost_signals", 0)
+        elif not ending._is_settled_by(outcome, outcome.outcome == "unknown"):
             result.errors[ending] = outcome
     if not rest and not claim:
         return
@@ -308,6 +315,8 @@ def _finish_batch(
                     refusal.outcome = "unknown"
                 if not ending._is_settled_by(refusal, ending in uncertain):
                     result.errors[ending] = refusal
+            else:
+                ending._lost_signals = (outcome.get("job") or outcome).get("lost_signals", 0)
         batch, claim = [each for each in batch if isinstance(result.errors.get(each), calls.TRANSIENT)], None
         if not batch or time.monotonic() >= end:
             return
@@ -319,7 +328,8 @@ def _end_singly(cluster: Cluster, batch: list[Ending], result: Finished, uncerta
     for index, ending in enumerate(batch):
         result.errors.pop(ending, None)
         try:
-            yield from _end(cluster, ending, was_repeated=ending in uncertain)
+            answer = yield from _end(cluster, ending, was_repeated=ending in uncertain)
+            ending._lost_signals = (answer or {}).get("lost_signals", 0)
         except calls.TRANSIENT as error:
             result.errors |= dict.fromkeys(batch[index:], error)
             return

@@ -9,14 +9,14 @@ import copy
 import itertools
 import time
 from collections.abc import Callable
-from contextlib import suppress
 from typing import Any
 
 from jobboard._core import calls, values
 from jobboard._core.attempts import Attempt, Wait
-from jobboard._core.calls import Background, Call, Pause, Request, log
+from jobboard._core.calls import Background, Call, Pause, Request
 from jobboard._core.cluster import Cluster
-from jobboard._core.numbering import Numbering, Sequence
+from jobboard._core.exchange_sessions import open_session
+from jobboard._core.numbering import Sequence
 from jobboard._core.security import Security
 from jobboard._core.sharing import MOST_ITEMS, Part
 from jobboard.errors import (
@@ -65,7 +65,7 @@ class Operations(Part):
     _exchange: _Exchange | None = None
     #: Where its outcomes begin in the exchange.
     _first = 0
-    _has_left = _was_refused = False
+    is_of_worker = _has_left = _was_refused = False
     #: They were refused as overloaded, which may have been for their key.
     _was_overloaded = False
 
@@ -76,7 +76,9 @@ class Operations(Part):
 
     def perform(self, cluster: Cluster, end: float) -> Call[list[Any]]:
         """Returns each operation's outcome or error, or None if it has to take its own route. Retries until `end`."""
-        items, is_alone = self.items, self.claims and cluster.nodes.has_large_jobs
+        # The header of a worker's claim holds for the whole exchange.
+        items, nodes, self.is_of_worker = self.items, cluster.nodes, cluster.is_of_worker
+        is_alone = self.claims and (nodes.has_large_jobs or (nodes.have_worker and not self.is_of_worker))
         results = yield from self._round(cluster, is_alone)
         for rounds in itertools.count() if self._was_refused else ():
             if self._exchange is None or self._exchange.outcomes is None:
@@ -180,7 +182,7 @@ class _Exchange(Request):
         super().__init__("POST", _PATH)
         # Claims come last: they may get what the others post, and their jobs may fill the answer.
         self.parts = parts if len(parts) == 1 else sorted(parts, key=lambda part: part.claims)
-        self.began, self._numbering = time.monotonic(), cluster.numbering.get()
+        self.began, self._numbering, self.is_of_worker = time.monotonic(), cluster.numbering.get(), self.parts[-1].is_of_worker
         #: Lists of at most one item, which only one caller can take: the turn to send, and the session.
         self.vacancy: list[None] = []
         self._sequence: list[Sequence] = []
@@ -230,7 +232,7 @@ class _Exchange(Request):
         numbering, now, shuns_key = self._numbering, time.monotonic(), self.parts[0]._was_overloaded
         if shuns_key or not any(part.prefers_key for part in self.parts):
             if (sequence := numbering.take(now)) is None and numbering.should_open(now):
-                sequence = yield from _open(cluster, numbering)
+                sequence = yield from open_session(cluster, numbering)
             if sequence is not None:
                 self._sequence = [sequence]
                 return
@@ -300,27 +302,6 @@ def _give_back(cluster: Cluster, jobs: list[Any]) -> Call[None]:
     for first in range(0, len(items), MOST_ITEMS):
         operations = Operations(items[first : first + MOST_ITEMS], claim=None, is_fenced=True)
         yield from operations.perform(cluster, time.monotonic() + cluster.timeout)
-
-
-def _open(cluster: Cluster, numbering: Numbering) -> Call[Sequence | None]:
-    sent = time.monotonic()
-    try:
-        answer = yield from calls.send(cluster, Request("POST", f"{_PATH}/sessions", is_optional=True))
-    except JobboardError as error:
-        log.debug("can't open a session for exchanges: %s", error)
-        if not isinstance(error, Unavailable):
-            numbering.refused(sent)
-        return None
-    return numbering.opened(answer["session"], answer["ttl_ms"] / 1000, sent)
-
-
-def close(cluster: Cluster) -> Call[None]:
-    """Ends the sessions that carry no exchange. If no node answers at once, they expire instead."""
-    numbering = cluster.numbering.get()
-    with suppress(JobboardError):
-        while (sequence := numbering.take(time.monotonic())) is not None:
-            request = Request("DELETE", f"{_PATH}/sessions/{sequence.token}", is_optional=True)
-            yield from calls.send(cluster, request, attempt=min(cluster.timeout / 3, 1))
 
 
 def send(

@@ -225,6 +225,12 @@ def cancel(cluster: Cluster, job: JobRef) -> Call[Job]:
     return Job.from_json((yield from formats.send_new(cluster, request)))
 
 
+def _warned(answer: Any) -> Job:
+    for warning in (job := Job.from_json(answer)).warnings:
+        calls.log.warning("job %s: %s", job.uuid, warning)
+    return job
+
+
 def restore(
     cluster: Cluster,
     job: JobRef,
@@ -237,7 +243,7 @@ def restore(
     """Returns a trashed job to the board; `with_dependants`, also the jobs that were trashed because of it.
 
     `from_step` drops that step and all later ones, and `afresh` all steps and the checkpoint. Once the job's `on_trash` has
-    fired, it needs one of these or `keep_steps`.
+    fired, it needs one of these or `keep_steps`. The job's `warnings` are logged.
     """
     resets = {"from_step": from_step, "afresh": afresh or None, "keep_steps": keep_steps or None}
     if (count := sum(each is not None for each in resets.values())) > 1:
@@ -245,14 +251,14 @@ def restore(
     if count:
         fields = resets | {"with_dependants": with_dependants or None}
         request = Request("POST", f"{path(cluster, job)}/restore-steps", fields, key=calls.new_key())
-        return Job.from_json((yield from formats.send_new(cluster, request, 4)))
+        return _warned((yield from formats.send_new(cluster, request, 4)))
     action = "restore-with-dependants" if with_dependants else "restore"
-    return Job.from_json((yield from calls.post_once(cluster, f"{path(cluster, job)}/{action}")))
+    return _warned((yield from calls.post_once(cluster, f"{path(cluster, job)}/{action}")))
 
 
 def purge(cluster: Cluster, job: JobRef) -> Call[Job]:
-    """Permanently deletes a trashed or complete job."""
-    return Job.from_json((yield from calls.post_once(cluster, f"{path(cluster, job)}/purge")))
+    """Permanently deletes a trashed or complete job. Its `warnings` are logged."""
+    return _warned((yield from calls.post_once(cluster, f"{path(cluster, job)}/purge")))
 
 
 def release(cluster: Cluster, job: JobRef, reason: str, *, trash: bool = False) -> Call[Job]:

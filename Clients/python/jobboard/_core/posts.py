@@ -3,19 +3,19 @@ from __future__ import annotations
 import copy
 import dataclasses
 import functools
-import time
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from enum import Enum
 from typing import TYPE_CHECKING, Any, Literal, Protocol, TypedDict
 from uuid import UUID, uuid5
 
 from jobboard import _integrations
-from jobboard._core import exchange, formats, plain_posts, sharing, values
+from jobboard._core import default_limit, exchange, formats, plain_posts, values
 from jobboard._core.calls import Call, Request, T, log, new_key, send
 from jobboard._core.cluster import Cluster
 from jobboard._core.jobs import JobRef, uuid_of
+from jobboard._core.post_arrays import InArray
 from jobboard._core.values import Duration
-from jobboard.errors import InvalidArgument, JobboardError, Moved, Overloaded, Unavailable
+from jobboard.errors import InvalidArgument, JobboardError
 from jobboard.models import Book, Job
 
 if TYPE_CHECKING:
@@ -39,7 +39,8 @@ class JobOptions(TypedDict, total=False):
     `expires_after`: how long after the post an unfinished job goes to the trash.
     `lease`: how long a claim lasts unless it is extended. It has no effect on a worker's session. Default: 30 s.
     `max_run`: how long a claim may last before the cluster ends it as a failure.
-    `max_failures`: the job is trashed after this many failures; None for no limit. Default: 20 for a task, otherwise no limit.
+    `max_failures`: the job is trashed after this many failures; None for no limit. Default: for a task, 20 since its last new
+      step; otherwise no limit.
     `max_lost_claims`: the job is trashed after this many expired leases or sessions; 0 for no limit. Default: 16.
     `tags`: up to 8 labels, for filters.
     `key`: prevents duplicates, since only one job can hold a key at a time.
@@ -94,7 +95,7 @@ def _hook(job: NewJob) -> dict[str, Any]:
     return {key: value for key, value in values.decode(job._limited(True).encode()).items() if key not in _NOT_OF_HOOKS}
 
 
-_NOT_OF_HOOKS = ("on_trash", "traceparent")
+_NOT_OF_HOOKS = ("on_trash", "traceparent", default_limit.KEY)
 _DURATIONS = ("delay", "expires_after", "lease", "max_run", "key_for", "max_delay")
 _CONVERSIONS: dict[str, Callable[[Any], Any]] = {
     "uuid": values.uuid_text,
@@ -142,14 +143,25 @@ class NewJob:
     _joins_trace = False
     #: The program has not chosen its `traceparent`.
     _has_default_trace = False
+    #: Its `max_failures` is a task's default; and so is the one of its `on_trash`.
+    _has_default_limit = _has_hook_with_default = False
 
     def __init__(self, name: str, details: Any = None, **options: Unpack[JobOptions]) -> None:
         self.fields = {"name": name, **option_fields(options)}
         self._details = None if details is None else values.encode(details, "details", values.JSON_BYTES)
         self._joins_trace = self._has_default_trace = "traceparent" not in options
+        if default_limit.is_default(self.fields.get("max_failures")):
+            self.fields["max_failures"], self._has_default_limit = int(default_limit.MAX_FAILURES), True
+        if isinstance(hook := options.get("on_trash"), NewJob):
+            self._has_hook_with_default = hook._has_default_limit
 
     def encode(self, uuid: str | None = None) -> bytes:
-        return values.encode_object({"uuid": uuid, **self.fields}, {"details": self._details})
+        fields, encoded = {"uuid": uuid, **self.fields}, {"details": self._details}
+        if self._has_hook_with_default and fields.get("on_trash"):
+            encoded["on_trash"] = default_limit.marked(values.encode(fields.pop("on_trash")))
+        text = values.encode_object(fields, encoded)
+        is_default = self._has_default_limit and fields.get("max_failures") == default_limit.MAX_FAILURES
+        return default_limit.marked(text) if is_default else text
 
     def _new_uuid(self) -> str:
         return plain_posts.new_uuid(is_plain=self._home is None and bool(self.fields.get("max_failures")))
@@ -274,7 +286,7 @@ def _post(cluster: Cluster, jobs: list[NewJob], idempotency_key: str | None) -> 
     else:
         operation = b'{"action":"post","board":"%s","%s":%s}' % (cluster.board.encode(), member, body)
         is_plain = len(jobs) == 1 and _RELATIONS.isdisjoint(jobs[0].fields)
-        in_array = (lambda: _InArray(request, body).send(cluster)) if is_plain else None
+        in_array = (lambda: InArray(request, body).send(cluster)) if is_plain else None
         answer = yield from exchange.send(cluster, request, operation, prefers_key=bool(conflicts), otherwise=in_array)
     answers = answer.get("posted") or answer.get("jobs", [answer])
     for group in {job["parent_group"] for job in answers if job.get("after_unknown_group") and not job.get("duplicate")}:
@@ -306,44 +318,3 @@ def _posted(board: str, answer: dict[str, Any], new: NewJob, item: bytes, uuid: 
 
 #: A job with one of these can meet another of the same array, and what a repeat does to it depends on more than its uuid.
 _RELATIONS = frozenset(("uuid", "key", "after", "after_group"))
-
-
-class _InArray(sharing.Part):
-    """Without exchanges, concurrent posts share an array. Each is safe to send again, whatever has become of that."""
-
-    #: Without either, it has to be sent alone.
-    answer: Any = None
-    error: JobboardError | None = None
-
-    def __init__(self, request: Request, item: bytes) -> None:
-        super().__init__([item])
-        self.request = request
-
-    def send(self, cluster: Cluster) -> Call[Any]:
-        end = time.monotonic() + cluster.timeout
-        if not (yield from self.share(cluster, cluster.path)):
-            self.request.was_repeated = True
-        if self.error is not None:
-            raise self.error
-        return self.answer or (yield from send(cluster, self.request, timeout=exchange.time_left(cluster, end)))
-
-    def _send_all(self, cluster: Cluster, parts: list[_InArray]) -> Call[None]:
-        if len(parts) == 1:
-            self.answer = yield from send(cluster, self.request)
-            return
-        shared = Request("POST", self.request.path, body=values.encode_array(part.items[0] for part in parts))
-        # It stays so if the sender is cancelled or interrupted.
-        may_have_acted = True
-        try:
-            for part, answer in zip(parts, (yield from send(cluster, shared))["jobs"], strict=True):
-                part.answer = answer
-            may_have_acted = shared.was_repeated
-        except JobboardError as error:
-            may_have_acted = error.outcome != "not_applied"
-            # These have used up the timeout. Any other may be the fault of one part, so each gets its own verdict.
-            if isinstance(error, Unavailable | Overloaded | Moved):
-                for part in parts:
-                    part.error = copy.copy(error)
-        finally:
-            for part in parts:
-                part.request.was_repeated |= may_have_acted

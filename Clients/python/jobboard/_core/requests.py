@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from typing import Any
 from urllib.parse import urlencode
 
-from jobboard._core import values
+from jobboard._core import default_limit, values
 from jobboard._core.attempts import Attempt, NoReply, Reply
 from jobboard._core.security import Security, without_tokens
 from jobboard.errors import (
@@ -59,6 +59,9 @@ class Request:
     first_node: str | None = None
     #: An attempt may have had an effect without an answer.
     was_repeated: bool = field(default=False, init=False)
+    #: Its claims are a worker's; and it is for a node that refuses the mark of a default limit.
+    is_of_worker: bool = field(default=False, init=False)
+    is_unmarked: bool = field(default=False, init=False)
     #: The cluster's time at the answer.
     date: str | None = field(default=None, init=False)
     #: The answer's history; nodes of earlier releases name none.
@@ -97,6 +100,10 @@ class Request:
             headers["Content-Type"] = "application/json"
             if self.may_claim:
                 headers["Jobboard-Steps"] = "1"
+                if self.is_of_worker:
+                    headers["Jobboard-Steps-Version"] = "2"
+            if self.is_unmarked:
+                body = default_limit.unmarked(body)
         if self.key is not None:
             if not (isinstance(self.key, str) and self.key.isascii() and self.key.isprintable()):
                 raise InvalidArgument("an idempotency key must be a string of visible ASCII characters")

@@ -4,6 +4,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator
+from datetime import timedelta
+from decimal import Decimal
+from numbers import Real
 from typing import Any
 
 from jobboard._core import values
@@ -59,7 +62,7 @@ class NewStep:
 
     @classmethod
     def sleep(cls, name: str, duration: Duration | None = None, *, until: values.Time | None = None) -> NewStep:
-        """Is settled after the duration, or at the time."""
+        """Is settled after the duration, or at the time. A negative duration counts as 0."""
         if duration is None and until is None:
             raise InvalidArgument(f"the sleep {name!r} needs a duration or until")
         return cls._of(name, "sleep", _deadline("delay_ms", duration, "duration", until))
@@ -82,14 +85,25 @@ class NewStep:
         step._is_child, step._board = True, job._board if board is None else values.board_name(board)
         return step
 
+    def _with_digest(self, digest: str | None) -> NewStep:
+        if digest is not None:
+            self._item = b'%s,"digest":"%s"}' % (self._item[:-1], digest.encode())
+        return self
+
     def __repr__(self) -> str:
         return f"<NewStep {self.name}>"
+
+
+def wait_ms(duration: Duration | None, what: str) -> int | None:
+    """One that is computed from a time may have become negative, and is over."""
+    number: Any = duration.total_seconds() if isinstance(duration, timedelta) else duration
+    return 0 if isinstance(number, Real | Decimal) and float(number) < 0 else values.milliseconds(duration, what)
 
 
 def _deadline(key: str, duration: Duration | None, what: str, until: values.Time | None) -> dict[str, Any]:
     if duration is not None and until is not None:
         raise InvalidArgument(f"pass either {what} or until")
-    return {key: values.milliseconds(duration, what), "until": values.timestamp(until, "until")}
+    return {key: wait_ms(duration, what), "until": values.timestamp(until, "until")}
 
 
 def new_steps(steps: Iterable[NewStep]) -> list[NewStep]:

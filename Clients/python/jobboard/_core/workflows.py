@@ -25,7 +25,7 @@ def _encoded(steps: list[NewStep]) -> dict[str, bytes | None]:
 class Suspend(Ending):
     """Ends a claim until all of up to 1,000 steps are settled, or with `needs_all=False` any one. It first records `steps`."""
 
-    _fits_finish = False
+    _fits_finish = _is_race = False
 
     def __init__(
         self, claim: Claim | Job, names: Iterable[str], steps: Iterable[NewStep] = (), *, needs_all: bool = True
@@ -54,8 +54,31 @@ class Suspend(Ending):
         return Suspend(self.claim, names, [step for step in self._steps if step.name not in dropped], needs_all=False)
 
 
-def _record(cluster: Cluster, claim: Claim | Job, steps: list[NewStep], *, wants_job: bool) -> Call[Any]:
-    fields = {**credential(claim), "child_board": child_board(steps, claim.board)}
+class SuspendForRace(Suspend):
+    """Its `steps` are the members of one race."""
+
+    _is_race = True
+
+    def __init__(self, claim: Job, names: Iterable[str], steps: Iterable[NewStep]) -> None:
+        super().__init__(claim, names, steps, needs_all=False)
+        self._fields = {**self._fields, "first": True}
+        self._encode(self._encoded)
+
+
+class Continue(Ending):
+    """Starts the job again with other details. The signals of the steps in `unread` go back to its inbox."""
+
+    _fits_finish = False
+
+    def __init__(self, claim: Job, details: bytes | None, unread: list[str]) -> None:
+        super().__init__(claim, "continue", {"unread": unread[:MOST_AT_ONCE] or None}, {"details": details})
+
+    def _is_postponed_by(self, error: JobboardError) -> bool:
+        return isinstance(error, ReadOnly | QuotaExceeded)
+
+
+def _record(cluster: Cluster, claim: Claim | Job, steps: list[NewStep], *, wants_job: bool, **more: Any) -> Call[Any]:
+    fields = {**credential(claim), "child_board": child_board(steps, claim.board), **more}
     request = Request("POST", f"{jobs.path(cluster, claim)}/record", fields, _encoded(steps))
     members = {"action": "record", **jobs.identity(cluster, claim), **fields, "return": "job" if wants_job else None}
     call = exchange.send(cluster, request, values.encode_object(members, request.encoded), is_fenced=True)
@@ -75,6 +98,21 @@ def record_without_answer(cluster: Cluster, claim: Claim | Job, steps: list[NewS
     return _record(cluster, claim, steps, wants_job=False)
 
 
+def record_race(cluster: Cluster, claim: Claim | Job, steps: list[NewStep]) -> Call[Any]:
+    return _record(cluster, claim, steps, wants_job=False, first=True)
+
+
+def record_unhandled(cluster: Cluster, job: Job, names: list[str]) -> Call[Any]:
+    """Says that the errors of these steps end the run, so that a restore reopens them."""
+    return _record(cluster, job, [], wants_job=False, unhandled=names[:MOST_AT_ONCE])
+
+
+def wind_up(cluster: Cluster, job: Job, steps: list[NewStep], *, has_ended: bool = False) -> Call[Any]:
+    """For a run whose job was cancelled. Any other lost claim gets `NotClaimed`."""
+    fields = {**credential(job), "ended": has_ended or None}
+    return calls.send(cluster, Request("POST", f"{jobs.path(cluster, job)}/wind-up", fields, _encoded(steps)))
+
+
 def record_each(cluster: Cluster, steps: list[tuple[Job, NewStep]]) -> Call[list[bool]]:
     """Tries one exchange for results of several jobs. Says which are recorded; `record` tells why the others are not."""
     if not exchange.is_available(cluster):
@@ -91,6 +129,10 @@ def record_each(cluster: Cluster, steps: list[tuple[Job, NewStep]]) -> Call[list
 def steps_page(cluster: Cluster, job: jobs.JobRef, cursor: str | None) -> Call[Any]:
     request = Request("GET", f"{jobs.path(cluster, job)}/steps", {"limit": 1000, "cursor": cursor})
     return formats.send_new(cluster, request, 4)
+
+
+def steps_settled_after(cluster: Cluster, job: Job, order: int) -> Call[Any]:
+    return calls.get(cluster, f"{jobs.path(cluster, job)}/steps", limit=1000, settled_after=order)
 
 
 def steps(cluster: Cluster, job: jobs.JobRef) -> Stream[Step]:

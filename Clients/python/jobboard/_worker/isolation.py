@@ -36,7 +36,7 @@ if TYPE_CHECKING:
 ROLE = "alone"
 #: Seconds from SIGTERM to SIGKILL.
 _CLEANUP = 5
-_HAS_ENDED_JOB = "ended"
+_HAS_ENDED_JOB, _HAS_RECORDED, _HAS_PROGRESSED = "ended", "recorded", "progressed"
 #: Processes for suspects. A crash among hundreds of coroutines must not start as many.
 _MAX_FOR_SUSPECTS = 8
 #: Seconds that a job with `max_run` may wait for a process, and that a process is kept without a job.
@@ -126,7 +126,7 @@ class Isolation:
                 log.warning("%s %s was in a crash, but runs beside others: %s", run.job.name, run.job.uuid, cause)
                 return None
             run.log_failure(cause)
-            return Abandon(run.job, failure=cause, delay=run.rules.delay(run.job.failures))
+            return Abandon(run.job, failure=cause, delay=run.delay)
         if cell is None:
             return Abandon(run.job, delay=1, unstarted=True)
         memory = None
@@ -208,6 +208,8 @@ class Isolation:
                 if message == _HAS_ENDED_JOB:
                     run.context._has_ended_job = True
                     run.context._tell_of_ending(run.context.fence)
+                elif message in (_HAS_RECORDED, _HAS_PROGRESSED):
+                    run.context._note_step(message == _HAS_PROGRESSED)
                 elif message is not None:
                     run.context._count_waits(message)
                 if self._is_closed or (run.context.lost and not run.context._has_ended_job):
@@ -219,7 +221,7 @@ class Isolation:
             return ending, memory
         except OSError:
             run.log_failure(cause := cell.process.cause())
-            return Crashed(job, cause, is_guilty=True, delay=run.rules.delay(job.failures)), None
+            return Crashed(job, cause, is_guilty=True, delay=run.delay), None
 
     def _interrupt(self, cell: _Cell, run: Run) -> None:
         """Tells the task to end, and waits until it has: the work ends before its claim does."""
@@ -262,6 +264,11 @@ class _IsolatedContext(Context):
     def lost(self) -> bool:
         """The worker sends nothing else during a run."""
         return self._channel.has_more()
+
+    def _note_step(self, is_progress: bool) -> None:
+        if not (self._has_progressed if is_progress else self._has_recorded):
+            self._send(_HAS_PROGRESSED if is_progress else _HAS_RECORDED)
+        super()._note_step(is_progress)
 
     def _count_waits(self, change: int) -> None:
         self._send(change)
@@ -315,7 +322,7 @@ def serve(app: App, role: Role) -> None:
             run = Run(app, _IsolatedContext(job, app._connection(), channel))
             ending = run.call(loop)
             if run.interrupt is not None:
-                ending = Abandon(job, failure="KeyboardInterrupt", delay=run.rules.delay(job.failures))
+                ending = Abandon(job, failure="KeyboardInterrupt", delay=run.delay)
             # The task may have put anything into the job's details, and the worker has its own copy.
             del ending.claim
             answer, run = (ending, processes.memory()), None

@@ -9,11 +9,12 @@ from datetime import datetime, timedelta, timezone
 from jobboard._checkpoint import OUTCOME, STEPS
 from jobboard._client import Client
 from jobboard._context import Context
-from jobboard._core import calls, values, workflows
+from jobboard._core import calls, default_limit, values, workflows
 from jobboard._core.endings import Abandon, Consume, Ending, Trash
 from jobboard._core.posts import NewJob
 from jobboard._core.steps import NewStep
-from jobboard._core.workflows import Suspend
+from jobboard._core.workflows import Continue, Suspend
+from jobboard._rules import warn_of_refusal
 from jobboard._worker.logs import log
 from jobboard.errors import ClaimLost, InvalidArgument, JobboardError, NotFound, QuotaExceeded, TooLarge
 from jobboard.models import Job
@@ -44,7 +45,7 @@ def instead(client: Client, ending: Ending, error: JobboardError) -> Ending | No
         if isinstance(ending, Consume):
             log.warning("job %s finished after its claim had ended, and may run again: %s", job.uuid, error)
         return None
-    if isinstance(ending, Suspend) and is_refused:
+    if isinstance(ending, Suspend | Continue) and is_refused:
         return _unsuspended(ending, error)
     if not ending._refusals:
         log.error("the cluster refused the outcome of job %s: %s", job.uuid, error)
@@ -59,14 +60,16 @@ def instead(client: Client, ending: Ending, error: JobboardError) -> Ending | No
         return None
 
 
-def _unsuspended(ending: Suspend, error: JobboardError) -> Ending:
-    """The next run skips the recorded steps, and comes to the same wait."""
-    job, text = ending.claim, f"the cluster refused what the job waits for: {error}"
-    if isinstance(error, QuotaExceeded) and len(ending._children) > 1:
+def _unsuspended(ending: Suspend | Continue, error: JobboardError) -> Ending:
+    """The next run skips the recorded steps, and comes to the same point."""
+    what = "what the job waits for" if isinstance(ending, Suspend) else "continue_with"
+    job, text = ending.claim, f"the cluster refused {what}: {error}"
+    if isinstance(error, QuotaExceeded) and isinstance(ending, Suspend) and len(ending._children) > 1 and not ending._is_race:
         # The quota may never have room for all at once.
+        warn_of_refusal(job, error, "calls its children in parts")
         return ending._halved()
     if ending._is_postponed_by(error):
-        log.warning("job %s is postponed, since %s", job.uuid, text)
+        warn_of_refusal(job, error, "is postponed")
         return Abandon(job, delay=_POSTPONEMENT * random.uniform(0.5, 1), unstarted=True)
     log.error("job %s: %s", job.uuid, text)
     return Trash(job, text) if isinstance(error, InvalidArgument | TooLarge) else Abandon(job, failure=text)
@@ -81,7 +84,9 @@ def _postponed(client: Client, ending: Consume, error: JobboardError) -> Ending:
     postponed = Abandon(ending.claim, failure=f"the cluster refused the outcome, which is kept for the next attempt: {error}")
     if isinstance(ending, _Stored):
         return postponed
-    job, outcome = ending.claim, {key: values.decode(value) for key, value in ending._encoded.items() if value is not None}
+    # An older worker may pass the follow-ups on to an older node.
+    job, encoded = ending.claim, ending._encoded
+    outcome = {key: values.decode(default_limit.unmarked(value)) for key, value in encoded.items() if value is not None}
     try:
         if ending._refusals or not _succeeds(lambda: client.extend(job, checkpoint={STEPS: {}, OUTCOME: outcome})):
             if _can_wait(ending):
@@ -112,7 +117,9 @@ def _can_wait(ending: Ending) -> bool:
     """A job with few failures left waits less, as it would with an outcome in its checkpoint."""
     if ending._is_last_try or not isinstance(job := ending.claim, Job):
         return False
-    most = min((job.max_failures - job.failures) ** 2, _MOST_REFUSALS) if job.max_failures else _MOST_REFUSALS
+    most = _MOST_REFUSALS
+    if job.max_failures:
+        most = min((job.max_failures - default_limit.counted_failures(job)) ** 2, most)
     return ending._refusals + 1 < most and (job.run_until is None or job.run_until - datetime.now(timezone.utc) > _MARGIN)
 
 

@@ -6,6 +6,7 @@ import contextvars
 import functools
 import inspect
 import math
+import threading
 import time
 import traceback
 from collections.abc import Awaitable, Callable, Iterable, Iterator
@@ -22,7 +23,7 @@ from jobboard._core.running import running
 from jobboard._rules import DEFAULT, is_group, summary, warn_once, with_members
 from jobboard._run_state import in_thread
 from jobboard._waits import Suspended
-from jobboard._worker import crashes, outcomes, stacks
+from jobboard._worker import crashes, outcomes, stacks, workflows
 from jobboard._worker.logs import log
 from jobboard.errors import ClaimLost, Duplicate, InvalidArgument, NotFound, TooLarge
 
@@ -79,6 +80,11 @@ class Run:
     def is_unknown(self) -> bool:
         return self._handler is None and self._kept is None and self._error is None
 
+    @property
+    def delay(self) -> float | None:
+        """After a failure."""
+        return self.rules.delay(self.context._failures)
+
     def call(self, loop: Callable[[], Loop]) -> Ending:
         """Runs the handler from a thread."""
         if self._handler is None or self.context.lost:
@@ -90,22 +96,27 @@ class Run:
     def _call(self, handler: Callable[[], Any], loop: Callable[[], Loop]) -> Ending:
         running.set(self.context)
         self.context._checkpoint.hide_misfits()
-        self._thread, self.began = stacks.this_thread(), time.monotonic()
+        self._thread, self.began, self.context._thread = stacks.this_thread(), time.monotonic(), threading.current_thread()
         with _integrations.observing(self.job):
             try:
                 if not self._app._middleware_for(self.job):
-                    return self._succeeded(self._handled(handler, loop))
+                    return self._succeeded(self._looked(self._handled(handler, loop)))
                 ending = None
                 with ExitStack() as stack:
                     for manager in self._managers():
                         stack.enter_context(manager if hasattr(manager, "__enter__") else loop().entering(manager))
                     ending = self._handled(handler, loop)
                 self._check_not_suspending()
-                return self._succeeded(ending)
+                return self._succeeded(self._looked(ending))
             except BaseException as error:
                 for pause in self.context._ending_steps(error):
                     time.sleep(pause)
                 return self._raised(error)
+
+    def _looked(self, ending: Ending | None) -> Ending | None:
+        if workflows.may_have_taken_signals(self.context):
+            self.context._journal.refresh()
+        return ending
 
     def _handled(self, handler: Callable[[], Any], loop: Callable[[], Loop]) -> Ending:
         result = handler()
@@ -121,9 +132,14 @@ class Run:
         self.began = time.monotonic()
         with _integrations.observing(self.job):
             try:
-                return self._succeeded(await self._cancellably(self._acall(self._handler)))
+                ending = await self._cancellably(self._acall(self._handler))
+                if workflows.may_have_taken_signals(self.context):
+                    await in_thread(self._looked, ending)
+                return self._succeeded(ending)
             except BaseException as error:
-                if self.context._misfit or (self.context._is_suspending and self.context._waiting_steps.needs_several_requests):
+                context = self.context
+                has_requests = context._is_suspending and context._waiting_steps.needs_several_requests
+                if has_requests or context._misfit or workflows.unhandled_steps(context, error):
                     return await in_thread(self._raised, error)
                 return self._raised(error)
 
@@ -144,6 +160,8 @@ class Run:
 
     def _check_not_suspending(self) -> None:
         """What a task or a middleware makes of a wait that has not ended is no result."""
+        if (threads := vars(self.context).get("_waiting_threads")) is not None and threads.waits:
+            self.context._suspend()
         if self.context._is_suspending:
             warn_once(f"{self.job.name} has caught Suspended, and is suspended all the same; catch Exception instead")
             raise Suspended
@@ -174,7 +192,7 @@ class Run:
         finally:
             self.context._branches.discard(self.task)
             self.task, self.context._has_returned = None, True
-            while self.context._threads and self.context.lost:
+            while (self.context._threads or self.context._is_recording()) and self.context.lost:
                 await asyncio.sleep(0.02)
 
     def cancel(self) -> None:
@@ -202,7 +220,7 @@ class Run:
     def timed_out(self, stack: str) -> Ending:
         cause = f"{stack}{outcomes.timeout_text(self.rules.timeout)}"
         self.log_failure(cause)
-        return Abandon(self.job, failure=cause, delay=self.rules.delay(self.job.failures))
+        return Abandon(self.job, failure=cause, delay=self.delay)
 
     def log_failure(self, cause: str) -> None:
         """For a failure that the handler has not raised."""
@@ -247,7 +265,10 @@ class Run:
             self._warn_of_swallowed(())
         if self.verdict is None:
             log.debug("%s %s finished in %.3f s", self.job.name, self.job.uuid, time.monotonic() - self.began)
-        return ending or Consume(self.job)
+        ending = ending or Consume(self.job)
+        if warning := workflows.signal_warning(self.context):
+            ending._signal_warning = warning
+        return ending
 
     def _raised(self, error: BaseException) -> Ending:
         try:
@@ -262,9 +283,9 @@ class Run:
             log.warning("%s %s has caught an error that would have trashed it: %s", self.job.name, self.job.uuid, text)
 
     def _fate(self) -> str:
-        job = self.job
-        count = f"failure {job.failures + 1}" + (f" of {job.max_failures}" if job.max_failures else "")
-        is_last = job.max_failures and job.failures + 1 >= job.max_failures
+        job, failures = self.job, self.context._failures
+        count = f"failure {failures + 1}" + (f" of {job.max_failures}" if job.max_failures else "")
+        is_last = job.max_failures and failures + 1 >= job.max_failures
         return f"{'goes to the trash' if is_last else 'will run again'} ({count})"
 
     def _suspension(self, errors: list[BaseException]) -> Ending:
@@ -275,7 +296,7 @@ class Run:
             if isinstance(error, Exception):
                 log.warning("%s %s is suspended, although it has raised meanwhile: %s", job.name, job.uuid, summary(error))
         log.debug("%s %s is suspended", job.name, job.uuid)
-        return self.context._waiting_steps.ending()
+        return self.context._interruption()
 
     def _ending_for(self, error: BaseException) -> Ending:
         job = self.job
@@ -297,6 +318,7 @@ class Run:
         if not isinstance(error, Exception) and self.context.lost:
             log.warning("%s %s was cancelled, since its claim has ended", job.name, job.uuid)
             return Abandon(job)
+        workflows.report_unhandled(self.context, error)
         if isinstance(error, Reject):
             reason = summary(error).partition(": ")[2].strip()
             if error.__cause__ is not None:
@@ -318,4 +340,4 @@ class Run:
         if is_rejected:
             return Trash(job, text)
         delay = None if retry is None else retry.delay
-        return Abandon(job, failure=text, delay=self.rules.delay(job.failures) if delay is None else delay)
+        return Abandon(job, failure=text, delay=self.delay if delay is None else delay)

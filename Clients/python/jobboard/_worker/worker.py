@@ -15,12 +15,12 @@ from typing import TYPE_CHECKING, Any
 from jobboard import _integrations
 from jobboard._app import App
 from jobboard._context import Context
-from jobboard._core import calls, exchange, values
+from jobboard._core import calls, exchange_sessions, values
 from jobboard._core.claims import Boards
 from jobboard._core.endings import Ending
 from jobboard._core.sessions import checked_ttl
 from jobboard._core.values import Duration
-from jobboard._worker import crashes, logs, outcomes
+from jobboard._worker import crashes, logs, outcomes, workflows
 from jobboard._worker.actions import Action, Work, WorkerSettings
 from jobboard._worker.blame import State
 from jobboard._worker.core import MAX_CLAIMS, WorkerCore
@@ -145,7 +145,10 @@ class WorkerLoop:
         if supervision is not None:
             settings = dataclasses.replace(supervision.settings, prefetch=settings.prefetch)
         self._worker, self._supervision, self._client = worker, supervision, worker._app._connection()
-        self._session = self._client.session(worker._who, ttl=settings.ttl, on_lost=self._lost)
+        claiming = self._client.using()
+        claiming._cluster.is_of_worker = claiming._cluster.nodes.have_worker = True
+        self._session = claiming.session(worker._who, ttl=settings.ttl, on_lost=self._lost)
+        self._wind_ups = workflows.WindUps(self._client)
         self._core, self._lock = WorkerCore(settings, time.monotonic()), threading.Lock()
         self._is_due = threading.Condition(self._lock)
         self._runners = Runners(self._lock, self._finished, supervision)
@@ -170,11 +173,13 @@ class WorkerLoop:
                 for work in core.running.values():
                     work.run.context._is_over = True
             self._runners.close()
+            self._wind_ups.send()
             if not is_working or supervision is None:
                 self._session.close()
-                self._client._transport.run(exchange.close(self._client._cluster))
+                self._client._transport.run(exchange_sessions.close(self._client._cluster))
             if supervision is not None:
                 supervision.leave(is_working)
+                self._wind_ups.send()
         if core.error is not None:
             raise core.error
 
@@ -237,6 +242,10 @@ class WorkerLoop:
             if self._supervision is not None:
                 logs.log.warning("%s has raised KeyboardInterrupt, which replaces only its process", run.job.name)
             self._step(self._core.fail, run.interrupt)
+        self._wind_ups.note_end(run.context)
+        # No report follows for these.
+        if (self._core.is_over or work in self._core.stuck) and self._wind_ups.add(run.job) and not self._core.is_over:
+            self._wind_ups.send_later()
         if self._supervision is not None and (memory := self._supervision.measure()):
             self._step(self._core.measured, memory)
         # An isolated run takes its slot while its process starts.
@@ -249,9 +258,14 @@ class WorkerLoop:
             run.context._skipped = self._worker._skipped
         works = []
         for run in runs:
+            if run.job.steps:
+                run.context._has_free_slot = self._has_free_slot
             is_unknown, is_urgent = run.is_unknown and self._names() is not None, may_wait and self._limits.apply_to(run.job)
             works.append(Work(run.job, run, run.rules.timeout or math.inf, run.is_async, is_urgent, is_unknown))
         return works
+
+    def _has_free_slot(self) -> bool:
+        return len(self._core.running) < self._worker._settings.concurrency and not self._core._is_stopping
 
     def _names(self) -> list[str] | None:
         """None if a claim can't list the jobs that the app takes. One with its own `handler`, like Django's, may take any."""
@@ -285,6 +299,11 @@ class WorkerLoop:
         if finished.claim_error is not None:
             with self._lock:
                 self._core.names.explains(finished.claim_error, names is not None, time.monotonic())
+        for ending in endings:
+            if (ending._lost_signals or ending._signal_warning) and ending not in finished.errors:
+                workflows.warn_of_signals(ending)
+        self._wind_ups.add_refused(endings, finished.errors, [work.job for work in self._core.stuck.copy()])
+        self._wind_ups.send()
         instead: list[Ending] = []
         for ending, error in finished.errors.items():
             if self._core.outbox.sends_again(ending, error):

@@ -5,7 +5,7 @@ from __future__ import annotations
 import functools
 import inspect
 from collections.abc import Callable, Iterable
-from typing import Any
+from typing import Any, NamedTuple
 
 from django.tasks.backends.base import BaseTaskBackend
 from django.tasks.base import Task
@@ -15,6 +15,7 @@ from jobboard._app import App, Middleware
 from jobboard._client import Client
 from jobboard._context import Context
 from jobboard._core import values
+from jobboard._core.default_limit import MAX_FAILURES
 from jobboard._core.posts import NewJob
 from jobboard._core.security import Credentials
 from jobboard._definitions import is_same_task
@@ -31,6 +32,16 @@ _registries: dict[str, App] = {}
 def _client(urls: tuple[str, ...] | None, timeout: float, credentials: Credentials) -> Client:
     """The backends also share their connections."""
     return Client(urls, timeout=timeout, **vars(credentials))
+
+
+class _Variant(NamedTuple):
+    """Makes jobs also for a task from Django's own decorator."""
+
+    app: DjangoApp
+    task: Task[..., Any]
+
+    def job(self, /, *args: Any, **kwargs: Any) -> NewJob:
+        return self.app._job_of(self.task, args, kwargs)
 
 
 class DjangoApp(App):
@@ -58,6 +69,12 @@ class DjangoApp(App):
         if (task := records.find_task(job.name)) is None:
             return None
         return functools.partial(_attempt.acall if inspect.iscoroutinefunction(task.func) else _attempt.call, task)
+
+    def _task_of(self, job: Job) -> Any:
+        """With the job's priority and queue, which its details repeat."""
+        if (task := records.find_task(job.name)) is None:
+            return None
+        return _Variant(self, records.task_result(task, self._backend.alias, job, []).task)
 
     def _function_of(self, name: str) -> object:
         return None if (task := records.find_task(name)) is None else task.func
@@ -89,7 +106,7 @@ class DjangoApp(App):
             options["not_before"] = timezone.make_aware(run_after) if timezone.is_naive(run_after) else run_after
         if options.get("max_failures") is None:
             # With one attempt, these two would have no effect.
-            options["max_failures"] = 1 if rules.backoff is None and rules.retry_on is None else 20
+            options["max_failures"] = 1 if rules.backoff is None and rules.retry_on is None else MAX_FAILURES
         args = list(args)
         details = records.details(task, args, kwargs)
         return self._new_job(task.module_path, task.queue_name, details, with_hook(options, args, kwargs), rules)

@@ -139,8 +139,8 @@ def _attempts(events: Sequence[Event | Job]) -> tuple[list[Event | Job], bool]:
             claims += [] if goes_on else [each]
         elif (each.event, each.failure) == ("ABANDONED", "unstarted"):
             claims = claims if goes_on else claims[:-1]
-        elif each.event in ("SUSPENDED", *_ENDS):
-            goes_on = each.event == "SUSPENDED"
+        elif each.event in ("SUSPENDED", "CONTINUED", *_ENDS):
+            goes_on = each.event not in _ENDS
     return claims, goes_on
 
 

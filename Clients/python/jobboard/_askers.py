@@ -1,0 +1,78 @@
+"""The branches of a run that ask for steps: its thread, coroutines, and the calls that it gives to other threads."""
+
+from __future__ import annotations
+
+import sys
+import threading
+import time
+from types import FrameType
+from typing import Any
+
+from jobboard._core import digests
+
+POOL = "concurrent.futures.thread"
+
+
+class Asker:
+    __slots__ = ("is_handler", "loop", "previous")
+
+    def __init__(self, loop: Any, is_handler: bool) -> None:
+        #: The event loop of a coroutine; and whether it is the thread that has called the task.
+        self.loop, self.is_handler = loop, is_handler
+        #: The last step that it has asked for.
+        self.previous: str | None = None
+
+    @property
+    def digest(self) -> str | None:
+        """Tells its next wait from those of other branches, since each step belongs to one."""
+        return None if self.previous is None else digests.of_text(self.previous.encode(errors="replace"))
+
+
+def _running_loop() -> Any:
+    # A task in threads must not pay for importing asyncio.
+    find = getattr(sys.modules.get("asyncio.events"), "_get_running_loop", None)
+    return find and find()
+
+
+def _pool_call() -> FrameType | None:
+    """A thread of a pool runs one branch after another."""
+    frame: FrameType | None = sys._getframe()
+    while frame is not None and not (frame.f_code.co_name == "run" and frame.f_globals.get("__name__") == POOL):
+        frame = frame.f_back
+    return frame
+
+
+class Askers:
+    """`handler`: the thread that has called the task, unless that is a coroutine. `tasks`: those in the worker's event loop."""
+
+    def __init__(self, handler: threading.Thread | None, tasks: set[Any]) -> None:
+        self.handler, self._tasks = handler, tasks
+        self.threads = {handler} if handler else set()
+        #: By a step's name.
+        self.asked: dict[str, Asker] = {}
+        #: When a branch has last asked for a step or got one, by the monotonic clock.
+        self.active = time.monotonic()
+        self._known: dict[object, Asker] = {}
+
+    def current(self) -> Asker:
+        key: object
+        if (loop := _running_loop()) is not None:
+            key = sys.modules["asyncio"].current_task(loop)
+        elif (key := threading.current_thread()) is not self.handler:
+            self.threads.add(threading.current_thread())
+            key = _pool_call() or key
+        self.active = time.monotonic()
+        return self._known.get(key) or self._known.setdefault(key, Asker(loop, key is not None and key is self.handler))
+
+    def tasks(self, loop: Any) -> set[Any]:
+        """A task that has started its own event loop has that to itself. Call it in that loop."""
+        if (some := next(iter(self._tasks), None)) and some.get_loop() is loop:
+            return self._tasks
+        found: set[Any] = sys.modules["asyncio"].all_tasks(loop)
+        return found
+
+    def has_company(self, asker: Asker) -> bool:
+        """Whether other branches may ask at the same time."""
+        if asker.loop is not None:
+            return len(self.tasks(asker.loop)) > 1
+        return not asker.is_handler or len(self.threads) > 1

@@ -1,0 +1,42 @@
+"""The tasks' default limit of failures. It is marked, so that it counts from a workflow's last new step."""
+
+from __future__ import annotations
+
+from jobboard.errors import InvalidArgument, JobboardError
+from jobboard.models import Job
+
+KEY = "max_failures_is_default"
+#: The encoder writes no spaces, so this can be cut from a request without touching the user's values.
+_MARK = b', "%s":true' % KEY.encode()
+#: Seconds for which it is left out after a node has refused it.
+RECHECK = 60
+
+
+class _Default(int):
+    """Tells the default from an explicit 20."""
+
+
+MAX_FAILURES = _Default(20)
+
+
+def is_default(limit: object) -> bool:
+    return type(limit) is _Default
+
+
+def marked(job: bytes) -> bytes:
+    return b"%s%s}" % (job[:-1], _MARK)
+
+
+def unmarked(body: bytes) -> bytes:
+    return body.replace(_MARK, b"")
+
+
+def is_refusal(error: JobboardError) -> bool:
+    return isinstance(error, InvalidArgument) and str(error.details.get("key")).endswith(KEY)
+
+
+def counted_failures(job: Job, *, has_progressed: bool = False) -> int:
+    """Those that count towards the job's limit. `has_progressed`: a step was recorded since the job was read."""
+    if not job.max_failures_is_default:
+        return job.failures
+    return 0 if has_progressed else job.failures - job.overcome_failures

@@ -1,0 +1,200 @@
+"""Finds the recorded step that belongs to a wait or a child, since a later run may ask in another order."""
+
+from __future__ import annotations
+
+import functools
+import itertools
+import re
+from collections import defaultdict, deque
+from collections.abc import Hashable, Iterator, Mapping
+from dataclasses import dataclass
+from datetime import timedelta
+from typing import NamedTuple
+
+from jobboard._askers import Asker
+from jobboard._core import digests
+from jobboard._core.calls import log
+from jobboard._core.posts import NewJob
+from jobboard.models import Job, Step
+
+_NUMBERED = re.compile(r"(.+)#([2-9]|[1-9][0-9]+)")
+_MILLISECOND = timedelta(milliseconds=1)
+
+
+class Want(NamedTuple):
+    """Waits of one name that are equal in this can only be told apart by their branches."""
+
+    #: sleep, signal or race.
+    kind: str
+    #: The duration in milliseconds or the time, the signal, or the `member_key`s.
+    key: Hashable
+
+
+class Asking(NamedTuple):
+    asker: Asker
+    has_company: bool
+    #: Its run gives steps to the branches in their recorded order, so they ask in the same order each time.
+    is_ordered: bool
+    #: It can let the other branches take their steps first.
+    may_defer: bool
+
+
+@dataclass(slots=True)
+class _Recorded:
+    number: int
+    #: Of a race, the first member.
+    step: Step
+    wants: list[Want]
+    digest: str | None
+
+    def fits(self, want: Want) -> bool:
+        return want.kind == self.wants[0].kind and (want.kind != "signal" or want == self.wants[0])
+
+
+def member_key(step: Step) -> Hashable:
+    return step.kind, step.digest if step.kind == "child" else step.signal
+
+
+def members(steps: Mapping[str, Step], name: str) -> Iterator[Step]:
+    for index in itertools.count():
+        if (step := steps.get(f"{name}[{index}]")) is None:
+            return
+        yield step
+
+
+def _is_of(job: NewJob, step: Step) -> bool:
+    """Without a digest, only its name tells."""
+    return step.digest is None or digests.is_of(job, step.digest)
+
+
+class _Series:
+    """The waits NAME, NAME#2 and so on."""
+
+    def __init__(self, recorded: list[_Recorded]) -> None:
+        self.recorded = {each.number: each for each in recorded}
+        self.by_digest = {each.digest: each for each in recorded if each.digest}
+        self._by_want: dict[Want, deque[_Recorded]] = defaultdict(deque)
+        for each in sorted(recorded, key=lambda each: each.number):
+            for want in each.wants:
+                self._by_want[want].append(each)
+        self.used: set[int] = set()
+        #: The lowest number that is not used.
+        self.position = 1
+        #: The branch that has last taken a step which might have been another's.
+        self.guessed: dict[Want, Asker] = {}
+
+    def alike(self, want: Want) -> list[_Recorded]:
+        """The first two that are not used."""
+        found = self._by_want[want]
+        while found and found[0].number in self.used:
+            found.popleft()
+        return list(itertools.islice((each for each in found if each.number not in self.used), 2))
+
+    def next_for(self, want: Want, *, skips_kinds: bool) -> int:
+        for number in itertools.count(self.position):
+            if number not in self.used:
+                each = self.recorded.get(number)
+                if each is None or each.fits(want) or (each.wants[0].kind != want.kind and not skips_kinds):
+                    break
+        return number
+
+    def use(self, number: int) -> int:
+        self.used.add(number)
+        while self.position in self.used:
+            self.position += 1
+        return number
+
+
+class Matching:
+    """For one run. The caller holds a lock."""
+
+    def __init__(self, job: Job) -> None:
+        self._job = job
+        self._series: dict[str, _Series] = {}
+        self._warned: set[str] = set()
+
+    @functools.cached_property
+    def steps(self) -> dict[str, Step]:
+        """With the reopened ones, whose names belong to the same waits again."""
+        return {step.name: step for step in self._job.steps}
+
+    @functools.cached_property
+    def _recorded(self) -> dict[str, list[_Recorded]]:
+        found: dict[str, list[_Recorded]] = defaultdict(list)
+        for step in self._job.steps:
+            name, digest = step.name, step.digest
+            if step.race and name.endswith("[0]"):
+                race = list(members(self.steps, name := name[:-3]))
+                wants = [Want("race", tuple(map(member_key, race)))]
+                digest = next((each.digest for each in race if each.kind != "child"), None)
+            elif step.race or step.kind not in ("signal", "sleep"):
+                continue
+            elif step.kind == "signal" or step.until is None:
+                wants = [Want(step.kind, step.signal)]
+            else:
+                wants = [Want("sleep", (step.until - step.started_on) // _MILLISECOND), Want("sleep", step.until)]
+            found[name].append(_Recorded(1, step, wants, digest))
+            if match := _NUMBERED.fullmatch(name):
+                found[match[1]].append(_Recorded(int(match[2]), step, wants, digest))
+        return found
+
+    def name_of_wait(self, name: str, want: Want, asking: Asking) -> str | None:
+        """None if the step that it would get may be another branch's, and it can wait to see that."""
+        if (series := self._series.get(name)) is None:
+            series = self._series[name] = _Series(self._recorded.get(name, []))
+        if (number := self._number(name, series, want, asking)) is None:
+            return None
+        return name if series.use(number) == 1 else f"{name}#{number}"
+
+    def _number(self, name: str, series: _Series, want: Want, asking: Asking) -> int | None:
+        asker = asking.asker
+        own = series.by_digest.get(asker.digest or "") if series.by_digest else None
+        if own is not None and own.number not in series.used and own.fits(want):
+            return own.number
+        # A number without a step is from a wait that an earlier run has left before it was recorded.
+        keeps_gap = series.position not in series.recorded and (asker.loop is not None or not asking.has_company)
+        alike = [] if keeps_gap else series.alike(want)
+        number = alike[0].number if alike else series.next_for(want, skips_kinds=asking.has_company)
+        found = series.recorded.get(number)
+        is_foreign = found is not None and found.digest is not None
+        if found is not None and asking.may_defer and (is_foreign or (asking.has_company and not alike)):
+            return None
+        if asking.has_company and (is_foreign or not asking.is_ordered):
+            overlap = len(alike) == 2 and (alike[0].step.ended_on is None or alike[1].step.started_on < alike[0].step.ended_on)
+            if overlap or series.guessed.get(want, asker) is not asker:
+                problem = f"the wait {name!r} is ambiguous: concurrent branches use it alike, and may get each other's"
+                self._warn(name, f"{problem}; give each branch its own name")
+            if found is not None:
+                series.guessed[want] = asker
+        return number
+
+    def check_child(self, name: str, job: NewJob, step: Step | None) -> None:
+        if step is not None and step.kind == "child" and not _is_of(job, step):
+            problem = f"a child of {name!r} matches no recorded child, and gets the result of {step.name!r} all the same"
+            self._warn("", f"{problem}; compute its details in a step, so that every run has the same")
+
+    def names_of_children(self, name: str, jobs: list[NewJob]) -> list[str]:
+        names = [f"{name}[{index}]" for index in range(len(jobs))]
+        steps = [self.steps.get(each) for each in names]
+        others = [index for index, step in enumerate(steps) if step is None or not _is_of(jobs[index], step)]
+        beyond = itertools.takewhile(bool, (self.steps.get(f"{name}[{index}]") for index in itertools.count(len(jobs))))
+        by_digest: dict[str | None, deque[str]] = defaultdict(deque)
+        for step in filter(None, [*(steps[index] for index in others), *beyond]):
+            by_digest[step.digest].append(step.name)
+        if not by_digest:
+            return names
+        chosen = {index: found.popleft() for index in others if (found := by_digest[digests.of_child(jobs[index])])}
+        taken = set(chosen.values())
+        chosen |= {index: names[index] for index in others if index not in chosen and names[index] not in taken}
+        taken = set(chosen.values())
+        free = iter(sorted((names[index] for index in others if names[index] not in taken), key=self.steps.__contains__))
+        for index in others:
+            names[index] = chosen.get(index) or next(free)
+            if (recorded := self.steps.get(names[index])) is not None and recorded.state != "reopened":
+                self.check_child(name, jobs[index], recorded)
+        return names
+
+    def _warn(self, subject: str, text: str) -> None:
+        if subject not in self._warned:
+            self._warned.add(subject)
+            log.warning("%s %s: %s", self._job.name, self._job.uuid, text)

@@ -1,0 +1,175 @@
+"""Threads that wait for steps. Their run is suspended only when none of its other threads can go on.
+
+A task doesn't tell the worker of its threads, so they are found in the local variables of the known ones.
+"""
+
+from __future__ import annotations
+
+import sys
+import threading
+import time
+import weakref
+from collections.abc import Iterator
+from types import FrameType
+from typing import Any, Protocol
+
+from jobboard._askers import POOL, Askers
+from jobboard._polling import Poller
+from jobboard._step import StepCall
+from jobboard._wait import Wait
+from jobboard._waits import Suspended
+from jobboard.errors import ClaimLost
+
+#: Seconds that a thread may spend between steps, and before its first one. After that it is taken for a background thread.
+_BRANCH_TIMEOUT, _START_TIMEOUT = 2, 0.25
+#: Seconds for which all must look idle, since one that was just woken still does; and between two looks.
+_CALM, _PAUSE = 0.02, 0.01
+_JOINS = ("concurrent.futures._base", POOL, "multiprocessing.pool")
+
+
+class _Run(Protocol):
+    _is_suspending: bool
+    _has_failed: bool
+    _steps: dict[str, StepCall]
+
+    @property
+    def lost(self) -> bool: ...
+    @property
+    def _askers(self) -> Askers: ...
+    @property
+    def _poller(self) -> Poller: ...
+    def _has_open_steps(self) -> bool: ...
+    def _suspend(self) -> None: ...
+
+
+def _callers(frame: FrameType | None) -> Iterator[FrameType]:
+    """Without the worker's own."""
+    while frame is not None and frame.f_globals.get("__name__") != "jobboard._worker.run":
+        yield frame
+        frame = frame.f_back
+
+
+def _threads_in(top: FrameType | None) -> Iterator[threading.Thread]:
+    pool: Any = getattr(sys.modules.get(POOL), "ThreadPoolExecutor", ())
+    for frame in _callers(top):
+        if (module := str(frame.f_globals.get("__name__"))).startswith("jobboard."):
+            continue
+        for value in list(frame.f_locals.values()):
+            # `isinstance` would make a lazy object load itself.
+            if issubclass(kind := type(value), weakref.ref) and module == POOL:
+                kind = type(value := value())
+            if issubclass(kind, pool):
+                yield from list(value._threads)
+            elif issubclass(kind, threading.Thread):
+                yield value
+            elif kind in (list, tuple) and value and issubclass(type(value[0]), threading.Thread):
+                yield from (each for each in value if isinstance(each, threading.Thread))
+
+
+def _is_idle(top: FrameType | None) -> bool:
+    """Whether it waits for other threads, or for a call from its pool."""
+    for frame in _callers(top):
+        module, function = frame.f_globals.get("__name__"), frame.f_code.co_name
+        if module == "threading" and function in ("join", "start"):
+            return function == "join" and bool(frame.f_locals["self"].is_alive())
+        if module != "threading":
+            if (module, function) == (POOL, "_worker"):
+                return bool(frame.f_locals["work_queue"].empty())
+            is_waiting = module in _JOINS and (frame is not top or function == "worker")
+            return is_waiting and not (function == "result" and getattr(frame.f_locals.get("self"), "done", bool)())
+    return False
+
+
+class WaitingThreads:
+    """For one run. One of the waiting threads looks on behalf of all."""
+
+    def __init__(self, run: _Run) -> None:
+        self._run = run
+        self.waits: dict[threading.Thread, Wait] = {}
+        #: Those in `let_others_replay`.
+        self._behind: set[threading.Thread] = set()
+        self._changed, self._has_looker = threading.Condition(), False
+
+    def wait(self, wait: Wait) -> None:
+        """Returns when it is settled, or raises `Suspended`."""
+        run, thread = self._run, threading.current_thread()
+        self.waits[thread] = wait
+        run._poller.open(wait)
+        try:
+            while wait.pending and not run._is_suspending:
+                if run._has_failed or run.lost:
+                    raise ClaimLost(f"the step {wait.names[0]!r} is no longer awaited, since the job's claim or run has ended")
+                self._look_or_rest()
+            if run._is_suspending:
+                raise Suspended
+        finally:
+            run._askers.active = time.monotonic()
+            del self.waits[thread]
+            run._poller.close(wait)
+
+    def _look_or_rest(self) -> None:
+        with self._changed:
+            if self._has_looker:
+                self._changed.wait()
+                return
+            self._has_looker = True
+        try:
+            self._look()
+        finally:
+            with self._changed:
+                self._has_looker = False
+                self._changed.notify_all()
+
+    def _look(self) -> None:
+        """Until a wait is over, or the run is."""
+        run, calm_since = self._run, None
+        while not (run._is_suspending or run._has_failed or run.lost or self._is_any_over()):
+            now = time.monotonic()
+            if run._has_open_steps() or self._behind:
+                run._askers.active, calm_since = now, None
+            elif (is_busy := self._is_any_busy(set(), run._askers.active)) is None:
+                return run._suspend()
+            elif is_busy:
+                calm_since = None
+            elif now - max(calm_since := calm_since or now, run._askers.active) >= _CALM:
+                return run._suspend()
+            if run._poller.is_due and (calm_since is None or now - calm_since > _CALM):
+                run._poller.poll()
+                if self._is_any_over():
+                    return None
+            time.sleep(_PAUSE)
+        # A thread whose wait is over needs a moment to leave.
+        return time.sleep(_PAUSE / 10)
+
+    def _is_any_over(self) -> bool:
+        return any(not wait.pending for wait in list(self.waits.values()))
+
+    def _is_any_busy(self, excepted: set[threading.Thread | None], since: float) -> bool | None:
+        """Whether another thread may be on its way to a step. None if there is no other."""
+        askers, own, quiet = self._run._askers, threading.current_thread(), time.monotonic() - since
+        known = askers.threads.copy()
+        if known == {own} == {askers.handler} and not any(_threads_in(sys._getframe())):
+            return None
+        frames, alive = sys._current_frames(), set(threading.enumerate())
+        others = known & alive
+        if quiet < _START_TIMEOUT:
+            if askers.handler is None:
+                # Its coroutines may be.
+                return True
+            others |= {each for thread in others for each in _threads_in(frames.get(thread.ident or 0))} & alive
+        others -= {own, *excepted, *self.waits.copy()}
+        return quiet < _BRANCH_TIMEOUT and not all(_is_idle(frames.get(thread.ident or 0)) for thread in others)
+
+    def let_others_replay(self) -> None:
+        """Returns when the other threads have had their chance to ask for recorded steps."""
+        run, own, began, calm = self._run, threading.current_thread(), time.monotonic(), 0
+        self._behind.add(own)
+        try:
+            while calm < _CALM / _PAUSE and time.monotonic() - began < _BRANCH_TIMEOUT:
+                at_work = {step.thread for step in list(run._steps.values()) if step.is_open and not step.is_replayed}
+                if (is_busy := self._is_any_busy(at_work | self._behind, began)) is None:
+                    return
+                calm = 0 if is_busy else calm + 1
+                time.sleep(_PAUSE)
+        finally:
+            self._behind.discard(own)

@@ -1,0 +1,111 @@
+"""What the worker says when a workflow's run ends: its unhandled errors, its lost signals, and the end of a cancelled run."""
+
+from __future__ import annotations
+
+import threading
+from collections import deque
+from collections.abc import Iterable, Mapping
+from contextlib import suppress
+
+from jobboard._client import Client
+from jobboard._context import Context
+from jobboard._core import workflows
+from jobboard._core.calls import TRANSIENT
+from jobboard._core.endings import Ending
+from jobboard._rules import steps_behind
+from jobboard._worker.logs import log
+from jobboard.errors import ClaimLost, JobboardError
+from jobboard.models import Job
+
+_LOOP_ADVICE = "a loop keeps its signals with continue_with"
+#: In the job of a run that has recorded a step, once that run has ended.
+_HAS_RECORDED = "_has_recorded"
+
+
+def unhandled_steps(context: Context, error: BaseException) -> list[str]:
+    return steps_behind(error) if context.job.steps_version and "_journal" in vars(context) else []
+
+
+def report_unhandled(context: Context, error: BaseException) -> None:
+    """Before the error fails or trashes the job."""
+    if (names := unhandled_steps(context, error)) and not context.lost:
+        client = context._client
+        # The ending meets the same refusal.
+        with suppress(JobboardError):
+            context._insist(lambda: client._transport.run(workflows.record_unhandled(client._cluster, context.job, names)))
+
+
+def may_have_taken_signals(context: Context) -> bool:
+    """Whether a wait that the task has left is still pending, as far as the run knows."""
+    if not (context.job.steps or "_waiting_steps" in vars(context)):
+        return False
+    journal = context._journal
+    return bool(journal.order.pending) and not journal.order.pending.isdisjoint(journal.unread())
+
+
+def signal_warning(context: Context) -> str:
+    """For a run that completes its job. Empty if it knows of no signal that it loses."""
+    if not (context.job.signals or context.job.steps or "_waiting_steps" in vars(context)):
+        return ""
+    journal, problems = context._journal, []
+    if journal.inbox:
+        problems.append(f"{_listed(each.name for each in journal.inbox)} stayed in its inbox; {_LOOP_ADVICE}")
+    steps = [step for name in journal.unread() if (step := journal.steps.get(name)) and step.state == "done"]
+    if steps:
+        advice = "the losers of first take none, and continue_with gives them back"
+        problems.append(f"{_listed(step.signal or '' for step in steps)} went to a wait that the task had left; {advice}")
+    return "; ".join(problems)
+
+
+def _listed(names: Iterable[str]) -> str:
+    return ", ".join(map(repr, list(dict.fromkeys(names))[:5]))
+
+
+def warn_of_signals(ending: Ending) -> None:
+    """After it has succeeded."""
+    problem = ending._signal_warning or f"{ending._lost_signals} stayed in its inbox; {_LOOP_ADVICE}"
+    log.warning("job %s is complete, but signals were not received: %s", ending.claim.uuid, problem)
+
+
+class WindUps:
+    """The cluster holds back a cancelled job's `on_trash` and its restore until it hears that the run has ended."""
+
+    def __init__(self, client: Client) -> None:
+        self._client = client
+        self._jobs: deque[Job] = deque()
+
+    @staticmethod
+    def note_end(context: Context) -> None:
+        # Of a run, only the job reaches the report.
+        if context._has_recorded:
+            vars(context.job)[_HAS_RECORDED] = True
+
+    def add(self, job: object) -> bool:
+        """For a run that has ended without its claim. Returns whether the cluster may be waiting for it."""
+        if isinstance(job, Job) and job.steps_version and (job.on_trash or job.steps or _HAS_RECORDED in vars(job)):
+            self._jobs.append(job)
+            return True
+        return False
+
+    def add_refused(self, endings: list[Ending], errors: Mapping[Ending, JobboardError], running: list[Job]) -> None:
+        """`running`: the jobs that were reported although their handlers have not returned."""
+        for ending in endings:
+            is_lost = ending._is_unconfirmed or (errors and isinstance(errors.get(ending), ClaimLost))
+            if is_lost and not any(ending.claim is job for job in running):
+                self.add(ending.claim)
+
+    def send(self) -> None:
+        """The cluster waits only for a limited time, so it doesn't insist."""
+        with suppress(IndexError):
+            while True:
+                job = self._jobs.popleft()
+                try:
+                    self._client._transport.run(workflows.wind_up(self._client._cluster, job, [], has_ended=True))
+                except TRANSIENT:
+                    self._jobs.clear()
+                except JobboardError as error:
+                    log.debug("the cluster was not waiting for the end of a run: %s", error)
+
+    def send_later(self) -> None:
+        with suppress(RuntimeError):
+            threading.Thread(target=self.send, name="jobboard-worker", daemon=True).start()
