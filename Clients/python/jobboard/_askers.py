@@ -14,11 +14,13 @@ POOL = "concurrent.futures.thread"
 
 
 class Asker:
-    __slots__ = ("is_handler", "loop", "previous")
+    __slots__ = ("is_handler", "is_one_branch", "loop", "previous")
 
-    def __init__(self, loop: Any, is_handler: bool) -> None:
+    def __init__(self, loop: Any, is_handler: bool, is_one_branch: bool) -> None:
         #: The event loop of a coroutine; and whether it is the thread that has called the task.
         self.loop, self.is_handler = loop, is_handler
+        #: Any other thread may belong to an unknown pool, and run one branch after another.
+        self.is_one_branch = is_one_branch
         #: The last step that it has asked for.
         self.previous: str | None = None
 
@@ -62,7 +64,10 @@ class Askers:
             self.threads.add(threading.current_thread())
             key = _pool_call() or key
         self.active = time.monotonic()
-        return self._known.get(key) or self._known.setdefault(key, Asker(loop, key is not None and key is self.handler))
+        if (asker := self._known.get(key)) is None:
+            is_handler = loop is None and key is self.handler
+            asker = self._known[key] = Asker(loop, is_handler, is_handler or not isinstance(key, threading.Thread))
+        return asker
 
     def tasks(self, loop: Any) -> set[Any]:
         """A task that has started its own event loop has that to itself. Call it in that loop."""

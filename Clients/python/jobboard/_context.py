@@ -116,8 +116,8 @@ class Context(Workflow):
         the function's return annotation, which a lambda lacks.
 
         A step that raised can be tried again under its name, unless the error is one of `keep_on`: that is stored, and
-        this run and all later ones get `StepFailed`. Branch on its `details`, or on the class of its `__cause__`. In later runs,
-        that cause has only the class and the message of the original.
+        this run and all later ones get `StepFailed`. Branch on its `details`, or test its `__cause__` with `isinstance`. In
+        later runs, that cause has the message of the original, but none of its other attributes.
 
         Unless the task catches the error, the job is trashed after `StepFailed`, or if a name is used twice in one run, `post` is
         called inside a step, or the cluster is not finalized to format 3. A step needs the claim, so it raises `ClaimLost` in the

@@ -5,6 +5,7 @@ from __future__ import annotations
 import functools
 import shlex
 import threading
+import time
 from collections.abc import Callable
 from contextlib import suppress
 from typing import Any, Protocol
@@ -49,7 +50,7 @@ class Run(Protocol):
 
     @property
     def lost(self) -> bool: ...
-    def _insist(self, call: Callable[[], T]) -> T: ...
+    def _insist(self, call: Callable[[], T], *, needs_room: bool = True) -> T: ...
     def _note_step(self, is_progress: bool) -> None: ...
 
 
@@ -60,12 +61,14 @@ class Journal:
         self.is_format_5 = (job.steps_version or 0) >= 2
         #: Those that the cluster has. A reopened one must be recorded again.
         self.steps = {step.name: step for step in job.steps if step.state != "reopened"}
+        #: When the task asked for its first step, by the monotonic clock, and the seconds from then until the first new one.
+        self.began, self.replay_time = time.monotonic(), 0.0
         #: How many results this run has recorded.
         self.records = 0
         #: What the steps and signals take, with those that have only begun. It is counted when the first one begins.
         self._count, self._bytes = len(self.steps) + len(job.signals), -1
         self._reserved: dict[str, int] = {}
-        self._lock = threading.Lock()
+        self.lock = threading.Lock()
 
     @functools.cached_property
     def order(self) -> Order:
@@ -127,8 +130,9 @@ class Journal:
     def reserve(self, name: str, subject: str | None = None) -> None:
         """Keeps room for a step without its value, so that it can at least be marked as unstored."""
         size = size_of(name, None, subject)
-        with self._lock:
+        with self.lock:
             if self._bytes < 0:
+                self.replay_time = time.monotonic() - self.began
                 self._bytes = sum(size_of(each.name, each.value) for each in self.job.signals) + sum(
                     size_of(each.name, each.value, each.child.board if each.child else each.signal)
                     for each in self.job.steps
@@ -142,14 +146,14 @@ class Journal:
 
     def release(self, name: str) -> None:
         """For a step that has ended without being recorded."""
-        with self._lock:
+        with self.lock:
             if (size := self._reserved.pop(name, None)) is not None:
                 self._count, self._bytes = self._count - 1, self._bytes - size
 
     def note(self, new: NewStep, state: str) -> None:
         """The cluster has recorded this result. As there, the first one of a name stays."""
         step, order = local_step(new.name, "value", state, values.decode(new._value) if new._value else None), self.order
-        with self._lock:
+        with self.lock:
             if self.steps.setdefault(new.name, step) is step:
                 self._reserved.pop(new.name, None)
                 self._bytes += len(new._value)
@@ -166,10 +170,10 @@ class Journal:
         if self.is_format_5 and name not in self.order.places:
             self.order.unplaced.add(name)
 
-    def record(self, steps: list[NewStep], *, is_race: bool = False) -> None:
+    def record(self, steps: list[NewStep], *, is_race: bool = False, needs_room: bool = True) -> None:
         record = workflows.record_race if is_race else workflows.record_without_answer
         try:
-            self._run(lambda: record(self.client._cluster, self.job, steps))
+            self._insist(lambda: self.client._transport.run(record(self.client._cluster, self.job, steps)), needs_room=needs_room)
         except QuotaExceeded as error:
             warn_of_refusal(self.job, error, "has to wait")
             raise

@@ -10,10 +10,13 @@ import asyncio
 import contextvars
 import heapq
 import itertools
+import threading
 import time
+from contextlib import suppress
 from typing import Any, Protocol
 
 from jobboard._askers import Askers
+from jobboard._core.running import running
 from jobboard._polling import Poller
 from jobboard._step import StepCall
 from jobboard._wait import Wait
@@ -26,6 +29,8 @@ _BRANCH_TIMEOUT = 2
 _GAP_TIMEOUT = 1
 #: The bounds of the seconds between two looks.
 _SHORTEST_PAUSE, _LONGEST_PAUSE = 0.001, 0.02
+#: Seconds until a poll that has failed is repeated.
+_RETRY = 0.1
 #: Turns of the event loop in which the end of one task reaches the next, and after which a task is taken to be spinning.
 _TURNS, _MOST_TURNS = 3, 100
 _JOINS = {("asyncio.tasks", name) for name in ("_wait", "_wait_for_one", "wait_for")}
@@ -37,8 +42,6 @@ class _Run(Protocol):
     _preparing: int
     _steps: dict[str, StepCall]
 
-    @property
-    def lost(self) -> bool: ...
     @property
     def _journal(self) -> WaitJournal: ...
     @property
@@ -92,6 +95,8 @@ class Parking:
 
     def __init__(self, run: _Run) -> None:
         self._run, self._loop, self._order = run, asyncio.get_running_loop(), run._journal.order
+        #: The run, or None in a thread that was started without its context.
+        self._context = running.get()
         self._parked: dict[Any, _Parked] = {}
         #: Those whose steps lack a place, by name; those that have all, by the last place; and those that wait for the replay.
         self._unsettled: dict[str, list[_Parked]] = {}
@@ -107,10 +112,13 @@ class Parking:
         self._gap_seen: float | None = None
         self._gap_time: float = _GAP_TIMEOUT
 
-    async def turn_of(self, names: list[str], wait: Wait | None = None) -> None:
-        """Returns when these steps are settled and it is their turn. For a wait, it may raise `Suspended` instead."""
-        order, steps, future = self._order, self._run._journal.steps, _Parked(loop=self._loop)
-        if not (left := [name for name in names if (wait is not None and name not in steps) or order.is_open(name)]):
+    async def turn_of(self, what: Wait | str) -> None:
+        """Returns when a wait or the step with this name is settled, and it is its turn. It may raise `Suspended` instead."""
+        order, journal, future = self._order, self._run._journal, _Parked(loop=self._loop)
+        with journal.lock:
+            wait, names = (None, [what]) if isinstance(what, str) else (what, what.deciding or what.names)
+            left = [name for name in names if (wait is not None and name not in journal.steps) or order.is_open(name)]
+        if not left:
             if (place := max((order.places.get(name, -1) for name in names), default=-1)) < 0:
                 return
             heapq.heappush(self._ready, (place, next(self._arrivals), future))
@@ -150,7 +158,7 @@ class Parking:
         finally:
             del self._parked[task]
 
-    def wake(self, _: object = None) -> None:
+    def wake(self) -> None:
         if self._next_look is None or isinstance(self._next_look, asyncio.TimerHandle):
             if self._next_look is not None:
                 self._next_look.cancel()
@@ -192,10 +200,14 @@ class Parking:
 
     def _is_calm(self) -> bool:
         """Whether no branch can run before the next event from outside."""
-        if not getattr(self._loop, "_ready", True):
-            return True
-        self._turns, self._calm = self._turns + 1, 0 if any(map(_is_runnable, self._others())) else self._calm + 1
-        return self._calm > _TURNS or self._turns > _MOST_TURNS
+        self._turns += 1
+        if (ready := getattr(self._loop, "_ready", None)) is not None:
+            # A callback has the context of the run that it is for. This is exact, and doesn't grow with the branches.
+            is_calm = not any(each._context.get(running) is self._context for each in ready.copy())
+        else:
+            self._calm = 0 if any(map(_is_runnable, self._others())) else self._calm + 1
+            is_calm = self._calm > _TURNS
+        return is_calm or self._turns > _MOST_TURNS
 
     def _release(self, now: float) -> bool:
         """Lets the next branch go on, or all that wait for the end of the replay. Returns whether there was one."""
@@ -248,19 +260,25 @@ class Parking:
         return now - run._askers.active > _BRANCH_TIMEOUT or all(map(_waits_for_tasks, self._others()))
 
     def _poll(self, now: float) -> None:
-        def done(polling: asyncio.Future[bool]) -> None:
-            self._is_polling = False
-            if not polling.result():
-                self._retry_at = time.monotonic() + 5 * _LONGEST_PAUSE
-                if self._run.lost:
-                    self._run._journal.guess_places()
-            self.wake()
+        def poll() -> None:
+            try:
+                if not self._run._poller.poll():
+                    self._retry_at = time.monotonic() + _RETRY
+            finally:
+                self._is_polling = False
+                # A task may have closed its own event loop.
+                with suppress(RuntimeError):
+                    self._loop.call_soon_threadsafe(self.wake)
 
         # During the replay, a new wait may be one that the first run has left.
         is_due = self._lacks_place() or (self._run._poller.is_due and not self._ready)
         if is_due and not self._is_polling and now >= self._retry_at:
             self._is_polling = True
-            self._loop.run_in_executor(None, self._run._poller.poll).add_done_callback(done)
+            try:
+                # Long steps may have all threads of the event loop's pool.
+                threading.Thread(target=poll, name="jobboard-waits", daemon=True).start()
+            except RuntimeError:
+                self._is_polling, self._retry_at = False, now + _RETRY
 
     def _unwind(self) -> None:
         is_suspending = self._run._is_suspending

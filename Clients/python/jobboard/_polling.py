@@ -15,17 +15,19 @@ from jobboard.errors import JobboardError
 _EARLY = 0.05
 #: The bounds of the growing interval.
 _SHORTEST, _LONGEST = 0.004, 1
-#: Seconds that a resumption costs for each of the job's steps, on both sides; and from how many a run waits for a child instead.
-_REPLAY, _MANY_STEPS = 50e-6, 200
-#: For how many replays' time a run may go on in that way. Then other jobs get its slot.
-_MOST_REPLAYS = 20
+#: From this many steps, a run waits for a child for about as long as a resumption would take.
+_MANY_STEPS = 200
+#: That also sends and parses the steps, so it takes several times the replay: at least these seconds a step, and at most these.
+_REPLAYS, _FOR_EACH_STEP, _LONGEST_LINGER = 4, 200e-6, 1
+#: For how many such waits' time a run may go on in that way. Then other jobs get its slot.
+_MOST_LINGERS = 10
 
 
 class Poller:
     def __init__(self, journal: WaitJournal, waits: Waits) -> None:
         self._journal, self._waits = journal, waits
         self._send_at = self._read_at = math.inf
-        self._interval, self._records, self._began = _SHORTEST, journal.records, time.monotonic()
+        self._interval, self._records = _SHORTEST, journal.records
 
     def open(self, wait: Wait) -> None:
         self._waits.open[wait] = None
@@ -55,9 +57,11 @@ class Poller:
 
     def time_to_linger(self, wait: Wait) -> float:
         """Seconds that a new child may take before a suspension is cheaper than keeping the claim."""
-        replay = (count := len(self._journal.steps)) * _REPLAY
-        is_worth_it = count >= _MANY_STEPS and wait.kind == "child" and len(wait.new) == 1
-        return replay if is_worth_it and time.monotonic() - self._began < _MOST_REPLAYS * replay else 0
+        journal, count = self._journal, len(self._journal.steps)
+        if count < _MANY_STEPS or wait.kind != "child" or len(wait.new) != 1:
+            return 0
+        seconds = min(max(_REPLAYS * journal.replay_time, count * _FOR_EACH_STEP), _LONGEST_LINGER)
+        return seconds if time.monotonic() - journal.began < _MOST_LINGERS * seconds else 0
 
     def linger(self, wait: Wait, seconds: float) -> None:
         with suppress(JobboardError):

@@ -147,7 +147,8 @@ class RunState:
         """For all the waits that branches are in."""
         waits = self._waiting_steps
         waits.awaited.update(waits.open.copy())
-        self._is_suspending = True
+        if waits.awaited:
+            self._is_suspending = True
 
     def _is_recording(self) -> bool:
         """Whether the result of a coroutine that was cancelled is on its way."""
@@ -184,16 +185,16 @@ class RunState:
                 step.cancel()
             yield 0.02
 
-    def _insist(self, call: Callable[[], _T]) -> _T:
-        """Outlasts an outage for as long as the claim does."""
+    def _insist(self, call: Callable[[], _T], *, needs_room: bool = True) -> _T:
+        """Outlasts an outage for as long as the claim does; with `needs_room`, also a lack of memory or disk space."""
         while True:
             try:
                 return call()
             except (*calls.TRANSIENT, ReadOnly) as error:
-                if self.lost:
-                    raise
                 if isinstance(error, ReadOnly):
                     warn_of_refusal(self.job, error, "has to wait")
+                if self.lost or (isinstance(error, ReadOnly) and not needs_room):
+                    raise
                 time.sleep(calls.backoff(5))
 
     @contextmanager

@@ -226,6 +226,12 @@ class StepCall:
             raise
 
 
+class _Message(str):
+    """A `KeyError` shows the repr of its argument, which the kept message is already."""
+
+    __repr__ = str.__str__
+
+
 def _stand_in(keep_on: tuple[type[BaseException], ...], name: str, message: str) -> BaseException:
     """For a kept error in a later run: its class and message, without its other attributes."""
     kinds = list(keep_on)
@@ -233,7 +239,7 @@ def _stand_in(keep_on: tuple[type[BaseException], ...], name: str, message: str)
         if kind.__name__ == name:
             with suppress(Exception):
                 # Its `__init__` may take anything.
-                (error := kind.__new__(kind)).args = (message,)
+                (error := kind.__new__(kind)).args = (_Message(message),)
                 with suppress(Exception):
                     if str(error) == message:
                         return error

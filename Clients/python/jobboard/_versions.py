@@ -30,12 +30,10 @@ class Versions:
 
     def has_passed(self, asker: Asker) -> bool:
         """Whether the job has steps that the code after this point may have recorded."""
-        # A thread of an unknown pool may have run another branch before.
-        is_one_branch = asker.is_handler or asker.loop is not None
         for name in reversed(self._journal.claimed_names()):
             if (other := self._asked.get(name)) is None and not name.startswith("$"):
                 return True
-            if other is asker and is_one_branch:
+            if other is asker and asker.is_one_branch:
                 # Earlier ones that it hasn't asked for were inside other steps, or are no longer in the code.
                 break
         return False

@@ -68,7 +68,7 @@ class Wait:
             self.give_up()
             raise
         if journal.has_signal_for(self.new):
-            journal.record_waits(self.new, is_race=self.kind == "race")
+            journal.record_waits(self.new, is_race=self.kind == "race", needs_room=True)
 
     @property
     def has_references(self) -> bool:

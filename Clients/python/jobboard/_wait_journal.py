@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from jobboard._core import workflows
-from jobboard._core.calls import TRANSIENT
+from jobboard._core.calls import TRANSIENT, log
 from jobboard._core.steps import NewStep
 from jobboard._journal import Journal, Run, local_step, size_of
 from jobboard.errors import JobboardError
@@ -46,19 +46,19 @@ class WaitJournal(Journal):
     def _signals(waits: list[NewWait]) -> set[str | None]:
         return {each.subject for each in waits if each.kind == "signal"}
 
-    def record_waits(self, waits: list[NewWait], *, is_race: bool) -> None:
+    def record_waits(self, waits: list[NewWait], *, is_race: bool, needs_room: bool = False) -> None:
         """Only this run can take the signals that came with the claim, so it knows which waits get those."""
         names, order = [each.step.name for each in waits], self.order
         with self._waits_lock:
             self._sent.update(zip(names, waits, strict=True))
             order.pending.update(names)
             try:
-                self.record([each.step for each in waits], is_race=is_race)
+                self.record([each.step for each in waits], is_race=is_race, needs_room=needs_room)
             except JobboardError:
                 order.pending.difference_update(names)
                 raise
             self._context._note_step(True)
-            with self._lock:
+            with self.lock:
                 for each in waits:
                     self._reserved.pop(name := each.step.name, None)
                     signal = each.subject if each.kind == "signal" else None
@@ -99,24 +99,25 @@ class WaitJournal(Journal):
     def refresh(self) -> bool:
         """Reads which steps have been settled. Returns False if the cluster can't be reached."""
         with self._waits_lock:
+            recorded = [name for name in list(self.order.unplaced) if name in self.steps]
             try:
                 for step in self._settled_since() if self.is_format_5 else self._settled_waits():
-                    with self._lock:
-                        if step.name in self.order.pending:
+                    with self.lock:
+                        if step.name in self.order.pending or (step.name in self._sent and step.name not in self.steps):
                             self._settle(step, bool(step.race))
                             self._bytes += size_of("", step.value) - size_of("") if step.signal and self._bytes >= 0 else 0
                         self.order.place(step.name)
             except TRANSIENT:
-                return False
-            except JobboardError:
+                if not self._context.lost:
+                    return False
+            except JobboardError as error:
                 # A proxy may not pass the route on. The waits then end after a suspension.
-                self.guess_places()
+                log.debug("can't read the steps of job %s: %s", self.job.uuid, error)
+            # Then, or if a restore has dropped them, they must not wait for a place any longer.
+            with self.lock:
+                for name in recorded:
+                    self.order.place(name)
         return True
-
-    def guess_places(self) -> None:
-        with self._lock:
-            for name in [name for name in list(self.order.unplaced) if name in self.steps]:
-                self.order.place(name)
 
     def _settled_since(self) -> Iterator[Step]:
         while True:

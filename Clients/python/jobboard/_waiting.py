@@ -111,7 +111,7 @@ class Waiting(RunState):
         if wait.new and (seconds := self._time_to_linger(wait, asker)):
             await self._aside(self._poller.linger, wait, seconds)
         if wait.pending or self._askers.has_company(asker):
-            await self._parking().turn_of(wait.deciding or wait.names, wait)
+            await self._parking().turn_of(wait)
         if wait.has_references:
             await self._aside(self._checked, wait.resolve)
         results: list[Any] = self._checked(wait.results)
@@ -133,7 +133,7 @@ class Waiting(RunState):
 
     async def _turn_of(self, name: str, asker: Asker) -> None:
         if self._journal.is_format_5 and not self._is_suspending and self._askers.has_company(asker):
-            await self._parking().turn_of([name])
+            await self._parking().turn_of(name)
 
     def _let_others_replay(self, asker: Asker) -> None:
         if asker.loop is None:

@@ -201,7 +201,7 @@ class Waits:
         *earlier, (last, is_last_race) = self._requests(waits) or [([], False)]
         for new, is_race in earlier:
             try:
-                self._journal.record(batch := [each.step for each in new], is_race=is_race)
+                self._journal.record(batch := [each.step for each in new], is_race=is_race, needs_room=False)
             except JobboardError:
                 # The worker meets the same refusal, and knows what to do about it.
                 names = [step.name for step in batch]

@@ -69,8 +69,8 @@ class Workflow(Waiting):
         A child goes to the board where `Task.post` would send it. If a quota, a pause or a busy or read-only cluster refuses it,
         this job tries again a few seconds later, without a failure. Each call of a run needs its own name.
 
-        A job with over 200 steps first waits a few milliseconds for the child, since resuming would take as long. That needs a
-        free slot in the worker, and a task without `timeout`, `max_run` or `isolated`.
+        A job with over 200 steps first waits up to 1 s for the child, as long as resuming would take. That needs a free
+        slot in the worker, and a task without `timeout`, `max_run` or `isolated`.
         """
         return self._loaded([job], self._wait(self._calling(name, job, detach)))[0]
 

@@ -315,8 +315,6 @@ def _finish_batch(
                     refusal.outcome = "unknown"
                 if not ending._is_settled_by(refusal, ending in uncertain):
                     result.errors[ending] = refusal
-            else:
-                ending._lost_signals = (outcome.get("job") or outcome).get("lost_signals", 0)
         batch, claim = [each for each in batch if isinstance(result.errors.get(each), calls.TRANSIENT)], None
         if not batch or time.monotonic() >= end:
             return

@@ -11,7 +11,7 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from jobboard._core import calls, values
+from jobboard._core import calls, default_limit, values
 from jobboard._core.attempts import Attempt, Wait
 from jobboard._core.calls import Background, Call, Pause, Request
 from jobboard._core.cluster import Cluster
@@ -121,7 +121,7 @@ class Operations(Part):
         if (outcomes := exchange.outcomes) is not None:
             self.was_repeated |= exchange.was_repeated and exchange.key is None and not exchange.number
             own = outcomes[self._first : self._first + len(self.items)]
-            return [self._refusal(outcome["error"]) if "error" in outcome else outcome for outcome in own]
+            return [self._refusal(cluster, outcome["error"]) if "error" in outcome else outcome for outcome in own]
         if not isinstance(exchange.error, _FOR_ALL):
             return self._unanswered(may_have_acted=exchange.was_repeated or not exchange.is_done)
         # Each caller raises its own.
@@ -156,8 +156,12 @@ class Operations(Part):
             return [Unavailable("the answer was lost, and the cluster can no longer repeat it", "unknown")] * len(self.items)
         return [None] * len(self.items)
 
-    def _refusal(self, data: Any) -> JobboardError:
+    def _refusal(self, cluster: Cluster, data: Any) -> JobboardError | None:
         error, self._was_refused = JobboardError.from_json(data), True
+        if default_limit.is_refusal(error) and not (self._exchange is not None and self._exchange.is_unmarked):
+            # Its own route leaves the mark out.
+            cluster.nodes.lack_marks_until = time.monotonic() + default_limit.RECHECK
+            return None
         if isinstance(error, calls.TRANSIENT):
             self.was_repeated |= error.outcome != "not_applied" or isinstance(error, Internal)
         if self.was_repeated:
