@@ -45,6 +45,13 @@ def direct(job_board):
     return job_board.client
 
 
+@pytest.fixture
+def app(direct):
+    """Its failed jobs are retried at once."""
+    direct.configure(first_backoff=0)
+    return jobboard.App()
+
+
 class Project:
     """A folder with a user's files, and the processes that run in it."""
 

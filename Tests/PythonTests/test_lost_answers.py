@@ -100,7 +100,9 @@ def test_every_route_has_a_method_and_acts_once(is_older, client, proxy, direct,
     routes = [f"{method.upper()} {path}" for path, methods in paths.items() if about_jobs.match(path) for method in methods]
     assert len(routes) > 35
     unused = [route for route in routes if not any(re.fullmatch(re.sub(r"{\w+}", "[^/]+", route), call) for call in used)]
-    others = "/exchange/sessions" + ("" if is_older else r"|/(jobs|claim|extend|consume|abandon|finish|record|signal)$")
+    # Only a worker continues jobs and winds up runs.
+    others = "/exchange/sessions|/continue|/wind-up"
+    others += "" if is_older else r"|/(jobs|claim|extend|consume|abandon|finish|record|signal)$"
     assert [route for route in unused if not re.search(others, route)] == []
 
 

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import jobboard
 import pytest
-from jobboard import _cli, _integrations, _task, errors, testing
+from jobboard import _cli, _integrations, _members, _task, errors, testing
 
 ROOT = Path(__file__).resolve().parents[2]
 PAGE = ROOT / "Docs/PythonReference.md"
@@ -184,6 +184,7 @@ def page():
         "Suspended": prose(jobboard.Suspended),
         "App": [*constructor(jobboard.App, jobboard.Client), *members(jobboard.App)],
         **returned(jobboard.Task, _task.TaskSchedule, jobboard.JobHandle, jobboard.Context),
+        **{kind.__name__: [signature(kind.__name__, kind, "None"), *prose(kind)] for kind in _members.Member.__args__},
         "jobboard-worker": prose(_cli, flags()),
         "Worker": [*constructor(jobboard.Worker), *members(jobboard.Worker)],
         "Client": [*constructor(jobboard.Client), *members(jobboard.Client)],

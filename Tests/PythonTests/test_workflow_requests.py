@@ -9,12 +9,6 @@ from jobboard._nodes import TIMEOUT, wait_for
 from support import HOUR, operations, working
 
 
-@pytest.fixture
-def app(direct):
-    direct.configure(first_backoff=0)
-    return jobboard.App()
-
-
 def test_a_step_sends_only_itself_and_the_wait_goes_with_the_ending(app, proxy, direct):
     @app.task
     def counting():
@@ -77,3 +71,19 @@ def test_both_clients_record_suspend_signal_and_restore(client):
         client.signal_by_key("unknown", "go")
     with pytest.raises(errors.TooLarge):
         client.signal(job, "go", "x" * 70_000)
+
+
+def test_a_job_continues_once_although_the_answer_is_lost(app, proxy, direct):
+    rounds = []
+
+    @app.task
+    def looping(left):
+        rounds.append(left)
+        left and current().continue_with(left - 1)
+
+    handle = looping.post(2)
+    proxy.lack_exchanges()
+    proxy.drops = lambda _, path, *__: path.endswith("/continue") and not proxy.dropped
+    jobboard.App._redirect = jobboard.Client(proxy.url, direct.board, timeout=TIMEOUT)
+    with working(app):
+        assert (handle.result(TIMEOUT), rounds, proxy.dropped, handle.job.failures) == (None, [2, 1, 0], 1, 0)

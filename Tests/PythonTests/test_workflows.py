@@ -9,16 +9,7 @@ from jobboard import NewJob, _journal, current, errors
 from jobboard._nodes import TIMEOUT, wait_for
 from jobboard._worker import outcomes
 from support import HOUR, working
-
-
-@pytest.fixture
-def app(direct):
-    direct.configure(first_backoff=0)
-    return jobboard.App()
-
-
-def states(client, job):
-    return {step.name: step.state for step in client.steps(job)}
+from workflow_support import states
 
 
 def test_an_order_waits_for_approval_sleeps_and_calls_its_children(app, job_board, direct):

@@ -1,0 +1,68 @@
+"""Django's tasks as workflows."""
+
+import pytest
+import test_django_options
+
+pytestmark = pytest.mark.long
+check = test_django_options.check
+
+
+def test_a_workflow_is_one_attempt_however_often_it_waits(check):
+    check("""
+        started, attempts, refunds = [], [], []
+        signals.task_started.connect(lambda task_result, **_: started.append(task_result.task.name), weak=False)
+
+        @task(queue_name="mail", convert=True)
+        def due(days: int) -> datetime.date:
+            return datetime.date(2030, 1, days)
+
+        @task
+        def refund(number, note):
+            refunds.append((number, note))
+
+        @task(takes_context=True, on_trash=refund)
+        def order(context, number, note):
+            attempts.append(context.attempt)
+            jobboard.current().sleep("nap", 0)
+            return jobboard.current().call("due", due.job(number)).day / jobboard.current().wait_for("divisor")
+
+        @task(max_failures=2, backoff=0)
+        async def second_try():
+            await jobboard.current().asleep("nap", 0)
+            if not jobboard.current().job.failures:
+                raise OSError
+            return await jobboard.current().acall_all("due", [due.job(1)]) == [datetime.date(2030, 1, 1)]
+
+        good, bad, retried = run(order.enqueue(6, note="a"), order.enqueue(7, note="b"), second_try.enqueue())
+        assert outcome(good) == ("RUNNING", 1, []) and good.started_at and good.id not in [each.id for each in finished]
+        assert (outcome(retried), retried.return_value) == (("SUCCESSFUL", 2, [OSError]), True)
+        order.client.signal(good.id, "divisor", 2), order.client.signal(bad.id, "divisor", 0)
+        run(good, bad)
+        assert (outcome(good), good.return_value) == (("SUCCESSFUL", 1, []), 3)
+        assert (outcome(bad), refunds) == (("FAILED", 1, [ZeroDivisionError]), [(7, "b")])
+        assert (set(attempts), started.count("order"), started.count("second_try")) == ({1}, 2, 2)
+    """)
+
+
+def test_a_task_races_continues_and_outlives_its_default_limit(check):
+    check("""
+        @task(queue_name="mail", convert=True)
+        def due(days: int) -> datetime.date:
+            return datetime.date(2030, 1, days)
+
+        @tasks.task(priority=10)
+        def counting(left, total=0):
+            if not left:
+                return total
+            _, day = jobboard.current().first("due", jobboard.Sleep("1h"), jobboard.Call(due.job(left)))
+            jobboard.current().continue_with(left - 1, total=total + day.day)
+
+        @task(backoff=0)
+        def flaky():
+            for number in range(21):
+                jobboard.current().step(f"step {number}", lambda: 1 / (jobboard.current().job.failures > number))
+
+        counted, survived = run(counting.using(priority=-10).enqueue(3), flaky.enqueue())
+        assert (outcome(counted), counted.return_value, counted.task.priority) == (("SUCCESSFUL", 1, []), 6, -10)
+        assert [each.status for each in finished if each.id in (counted.id, survived.id)] == ["SUCCESSFUL"] * 2
+    """)
