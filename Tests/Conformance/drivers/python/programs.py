@@ -34,6 +34,9 @@ def rotated(items, turn):
 class Run:
     """What both interpreters share."""
 
+    #: Which of `first`, `continue` and `version` it knows.
+    calls = ("first", "continue", "version")
+
     def __init__(self, task, say):
         self.task, self.say, self.run = task, say, jobboard.current()
 
@@ -55,6 +58,22 @@ class Run:
         """In this run's order, and by how much that is rotated."""
         turn = self.run.fence % len(given["jobs"]) if given.get("shuffle") else 0
         return rotated([self.child(details, given) for details in given["jobs"]], turn), turn
+
+    def member(self, given):
+        if given["do"] == "call":
+            return jobboard.Call(self.child(given["job"], given), detach=given.get("detach", False))
+        return jobboard.Sleep(seconds(given["ms"])) if given["do"] == "sleep" else jobboard.WaitFor(given["signal"])
+
+    def after_first(self, given, index, value):
+        winner = given["waits"][index]
+        self.note("saw", winner, "slept" if winner["do"] == "sleep" else value)
+        return str(index)
+
+    def is_old(self, given):
+        """Whether it plays the code from before this instruction was added."""
+        if is_old := given["do"] == "version" and os.environ.get("DRIVER_OLD_CODE") == "1":
+            self.note("passed", given)
+        return is_old
 
     def begin_step(self, given):
         if self.run.job.failures < given.get("fails", 0):
@@ -86,13 +105,14 @@ class Run:
 
 
 class Threads(Run):
-    #: Which of `first`, `continue` and `version` it knows.
-    calls = ()
-
     def block(self, instructions):
         for given in instructions:
             if given["do"] == "parallel":
                 self.parallel(given["branches"])
+            elif given["do"] == "continue":
+                self.run.continue_with(**given["job"])
+            elif self.is_old(given):
+                self.block(given["sides"][0])
             elif given["do"] != "reject":
                 self.observe(given)
             elif not (given.get("once") and self.gate(given).result()):
@@ -114,6 +134,8 @@ class Threads(Run):
         run, name = self.run, given["name"]
         if given["do"] == "step":
             return run.step(name, lambda: self.work(given), keep_on=Declined)
+        if given["do"] == "version":
+            return str(int(run.version(name)))
         self.note("asked", given)
         match given["do"]:
             case "sleep":
@@ -127,6 +149,8 @@ class Threads(Run):
             case "call_all":
                 jobs, turn = self.children(given)
                 return ",".join(rotated(run.call_all(name, jobs), -turn))
+            case "first":
+                return self.after_first(given, *run.first(name, *map(self.member, given["waits"])))
         raise jobboard.Reject(f"unknown instruction {given['do']}")
 
     def work(self, given):
@@ -139,9 +163,6 @@ class Threads(Run):
 
 
 class Coroutines(Run):
-    #: Which of `first`, `continue` and `version` it knows.
-    calls = ()
-
     async def hold(self, given):
         """Like a request that has been sent, it ignores a cancel."""
         gate = asyncio.wrap_future(self.gate(given))
@@ -154,6 +175,10 @@ class Coroutines(Run):
         for given in instructions:
             if given["do"] == "parallel":
                 await self.parallel(given)
+            elif given["do"] == "continue":
+                self.run.continue_with(**given["job"])
+            elif self.is_old(given):
+                await self.block(given["sides"][0])
             elif given["do"] != "reject":
                 await self.observe(given)
             elif not (given.get("once") and await self.hold(given)):
@@ -178,6 +203,8 @@ class Coroutines(Run):
         run, name = self.run, given["name"]
         if given["do"] == "step":
             return await run.astep(name, lambda: self.work(given), keep_on=Declined)
+        if given["do"] == "version":
+            return str(int(await run.aversion(name)))
         self.note("asked", given)
         match given["do"]:
             case "sleep":
@@ -191,6 +218,8 @@ class Coroutines(Run):
             case "call_all":
                 jobs, turn = self.children(given)
                 return ",".join(rotated(await run.acall_all(name, jobs), -turn))
+            case "first":
+                return self.after_first(given, *await run.afirst(name, *map(self.member, given["waits"])))
             case "race":
                 return str(await self.race(given))
         raise jobboard.Reject(f"unknown instruction {given['do']}")
