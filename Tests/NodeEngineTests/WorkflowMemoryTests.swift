@@ -63,6 +63,19 @@ import WireFormat
         #expect(try node.outcome(of: parked).claimedJobs.map(\.steps) == [[]])
     }
 
+    @Test mutating func `workflows that only wait don't hold back plain jobs`() throws {
+        _ = try node.ask(.post(board: "b", jobs: (1...20).map { StoringNode.job($0) }))
+        for number in 1...13 {
+            let job = try #require(try node.ask(Self.next()).claimedJobs.first)
+            let plain = (0..<9).map { NewJob(id: StoringNode.id(100 * number + $0), name: "plain", details: Self.large) }
+            let steps = [NewStep("a", .value(Self.large)), NewStep("go", .signal("go"))]
+            let wait = Command.workflow(.record(StepRequest(Self.claim(job), steps: steps, wait: StepWait(["go"]))))
+            #expect(try node.ask(number <= 3 ? wait : .consume(Self.claim(job), result: nil, followUps: plain)).refusal == nil)
+        }
+        #expect(machine.accountedBytes > Self.limit / 100 * 93)
+        #expect(try node.ask(Self.next()).claimedJobs.count == 1)
+    }
+
     @Test mutating func `other boards go on meanwhile`() throws {
         _ = try beginRoots()
         #expect(try node.ask(.post(board: "other", jobs: [StoringNode.job(500)])).refusal == nil)

@@ -84,7 +84,7 @@ extension Model {
         let posted = later.first { $0.kind == .posted && $0.name == Self.hookName }
         observed.removeAll { $0.position == later.first?.position }
         (job.id, job.traceparent) = (posted?.job ?? JobID(high: .max, low: .max), item.traceparent)
-        item.run.fifth.cancelled?.hookJob = job.id
+        if let run = item.run.fifth.cancelled, !run.isReset || run.hookJob == nil { item.run.fifth.cancelled?.hookJob = job.id }
         if let end = unendedRun(of: item)?.until, now + Int64(job.delayMilliseconds ?? 0) < end {
             note(.hookHeldBack)
             (job.notBefore, job.delayMilliseconds) = (JobTimestamp(milliseconds: end), nil)

@@ -70,7 +70,7 @@ extension Model {
         (item.run.entries, item.run.hasWaited, item.run.fifth.needsRaces) = ([], true, true)
         (item.claims, item.expiresAt, item.details, item.checkpoint, item.turn) = (item.claims - 1, nil, details, nil, position)
         item.run.fifth.overcome = (item.failures, item.lostClaims)
-        if item.run.fifth.rank == 1 { item.run.fifth.rank = 0 }
+        if item.run.fifth.rank == 1 || item.run.caller != nil && !isAwaited(item) { item.run.fifth.rank = 0 }
         move(item, to: .unclaimed)
         item.lastProgress = nil
     }
@@ -84,9 +84,10 @@ extension Model {
         }
     }
 
+    private func isAwaited(_ item: Item) -> Bool { boards.flatMap(\.items).flatMap(\.run.pending).contains { $0.child === item } }
+
     func plainRank(of item: Item) -> Int {
-        let isAwaited = boards.flatMap(\.items).flatMap(\.run.pending).contains { $0.child === item }
-        if item.run.caller != nil || isAwaited { return 2 }
+        if item.run.caller != nil || isAwaited(item) { return 2 }
         return item.run.hasWaited || !item.run.entries.isEmpty && item.turn == nil ? 1 : 0
     }
 
@@ -124,11 +125,15 @@ extension Model {
 
     func unendedRun(of item: Item) -> Cancelled? { item.run.fifth.cancelled.flatMap { $0.until > now ? $0 : nil } }
 
-    func trashUnderOwner(_ item: Item, because reason: String?) {
+    func noteCancelledRun(of item: Item) {
         if let claim = item.claim, claim.seesRaces {
             let holds = !item.run.entries.isEmpty || item.run.hook != nil
             item.run.fifth.cancelled = Cancelled(claim: claim, until: now + limits.windUpMilliseconds, holdsRestore: holds)
         }
+    }
+
+    func trashUnderOwner(_ item: Item, because reason: String?) {
+        noteCancelledRun(of: item)
         trash(item, because: reason)
     }
 
@@ -157,7 +162,8 @@ extension Model {
         guard hasEnded else { return }
         item.run.fifth.cancelled = nil
         if item.delayedUntil == run.until { rearrange(item, delayedUntil: now) }
-        guard let hook, hook.delayedUntil == run.until else { return }
-        rearrange(hook, delayedUntil: hook.postedAt + Int64(item.run.hook?.delayMilliseconds ?? 0))
+        for case let hook? in [hook, item.run.hookJob.flatMap(item.board.item)] where hook.delayedUntil == run.until {
+            rearrange(hook, delayedUntil: hook.postedAt + Int64(item.run.hook?.delayMilliseconds ?? 0))
+        }
     }
 }

@@ -42,6 +42,24 @@ import Testing
         #expect(board[1]?.steps.map(\.state) == [.reopened, .done])
     }
 
+    @Test mutating func `it waits for a run whose claim was taken away before the cancel`() {
+        board.post(newJob(1) { $0.onTrash = newJob(0, "undo") })
+        claim.fence = board.start(1, stepSupport: .races)?.fence
+        _ = board.runAndCheck(.release(board: "default", job: jobID(1), reason: "stuck", toTrash: false))
+        _ = board.runAndCheck(.cancel(board: "default", job: jobID(1)))
+        hook = board[1]?.onTrashJob ?? hook
+        #expect(board.resume().isEmpty && windUp(.value("charge"), hasEnded: true).error == nil)
+        #expect(board.resume() == [hook.low] && stepsToUndo == ["charge"])
+    }
+
+    @Test mutating func `the first of two compensations gets a late step that a restore has dropped`() {
+        cancelRun()
+        board.restore(1, .afresh)
+        _ = board.runAndCheck(.cancel(board: "default", job: jobID(1)))
+        #expect(board.resume().isEmpty && windUp(.value("charge"), hasEnded: true).error == nil)
+        #expect(board.resume().count == 2 && stepsToUndo == ["reserve", "charge"])
+    }
+
     @Test mutating func `it starts after a minute if the run never ends, which can then record nothing`() {
         cancelRun()
         board.wait(59_000)

@@ -37,6 +37,27 @@ import Testing
         #expect(reason(.cycle, of: 1)?.waitsFor.map(\.low) == [1, 3, 2, 4])
     }
 
+    @Test mutating func `a detached loop lines up behind other jobs`() {
+        board.start(1)
+        board.add(1, .call(2, isDetached: true))
+        board.complete(1)
+        board.post(newJob(3))
+        board.start(2, stepSupport: .races)
+        _ = board.runAndCheck(.workflow(.continueWith(board.owner(2), details: [], unread: [])))
+        var want = ClaimNext(board: "default", who: "w1")
+        want.stepSupport = .races
+        #expect(board.runAndCheck(.claimNext(want)).jobs.map(\.id) == [jobID(3)])
+    }
+
+    @Test(arguments: ["KeyError: token", "no signal 'ok' in time"])
+    mutating func `an older worker's failure reopens only a wait that it names`(failure: String) {
+        board.start(1)
+        board.add(1, .wait("w", for: "ok", timeout: 0))
+        _ = board.runAndCheck(.trash(board.owner(1), reason: failure))
+        board.restore(1, nil)
+        #expect(board[1]?.steps.map(\.state) == [failure.hasPrefix("no") ? .reopened : .timedOut])
+    }
+
     @Test mutating func `events name their steps`() {
         board.start(1)
         board.add(1, .value("a"), .value("b"), .value("c"), .value("d"))

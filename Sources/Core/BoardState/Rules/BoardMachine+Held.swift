@@ -65,6 +65,7 @@ extension BoardMachine {
             }
             delay = delay ?? backoffMilliseconds(slot, failures: slots[slot].counted.failures)
         }
+        if !isByOwner { noteDisplacedRun(of: slot) }
         endClaim(slot, to: .unclaimed)
         if failure != nil {
             sendToBack(slot)
@@ -101,6 +102,7 @@ extension BoardMachine {
     /// Takes the claim away from its owner, which is refused from then on. No failure and no lost claim is counted.
     mutating func release(_ slot: Slot, because reason: String, toTrash: Bool, into events: inout [JobEvent]) -> Job {
         if toTrash { return trashUnderOwner(slot, because: reason, into: &events) }
+        noteDisplacedRun(of: slot)
         let (owner, fence) = (slots.owner(of: slot), slots[slot].fence)
         endClaim(slot, to: .unclaimed)
         becomeReadyOrWait(slot)

@@ -8,6 +8,11 @@ extension BoardMachine {
         changeWorkflow(of: slot) { $0.cancelledRun = run }
     }
 
+    /// Likewise before a claim is taken away, since the job may be trashed before it is claimed again.
+    mutating func noteDisplacedRun(of slot: Slot) {
+        if slots[slot].workflow?.values.hook != nil { noteCancelledRun(of: slot) }
+    }
+
     func unendedRun(of slot: Slot) -> CancelledRun? { slots[slot].cancelledRun.flatMap { $0.until > now ? $0 : nil } }
 
     /// Whether the job's delay is there for a cancelled run: its own, or its parent's.
@@ -44,7 +49,9 @@ extension BoardMachine {
         guard hasEnded else { return job(in: slot).withoutOwnerOrBody }
         changeWorkflow(of: slot) { $0.cancelledRun = nil }
         stopWaiting(for: run, slot, until: nil)
-        if let hook { stopWaiting(for: run, hook, until: slots[slot].workflow?.values.hook?.moment(at: slots[hook].createdOn)) }
+        for case let hook? in [hook, slots[slot].workflow?.values.hookJob.flatMap { slots.find($0, on: slots[slot].board) }] {
+            stopWaiting(for: run, hook, until: slots[slot].workflow?.values.hook?.moment(at: slots[hook].createdOn))
+        }
         return job(in: slot).withoutOwnerOrBody
     }
 

@@ -24,7 +24,8 @@ extension BoardMachine {
         if let group = job.group, groups.find(group, on: board) == nil, groups.count >= limits.groups { job.group = nil }
         changeWorkflow(of: slot) { [id = job.id] values in
             values.hookJob = id
-            values.cancelledRun?.hookJob = id
+            // After a reset, the run's late steps belong with those that the earlier hook has kept.
+            if let run = values.cancelledRun, !run.isReset || run.hookJob == nil { values.cancelledRun?.hookJob = id }
         }
         if let run = unendedRun(of: slot), job.moment(at: now) ?? now < run.until {
             (job.notBefore, job.delayMilliseconds) = (run.until, nil)

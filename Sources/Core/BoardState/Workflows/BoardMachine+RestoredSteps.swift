@@ -91,9 +91,20 @@ extension BoardMachine {
         let named = steps.indices.reversed().filter { steps[$0].hasFailed }.prefix(64).filter { offset in
             let step = steps[offset]
             let word = step.child.map { "\($0.id)" } ?? (isPassed(step) ? nil : step.signal)
-            return word.map { reason.utf8.firstRange(of: $0.utf8) != nil } ?? false
+            return word.map(reason.hasWord) ?? false
         }
         changeWorkflow(of: slot) { values in for offset in named { values.steps[offset].isUnhandled = true } }
+    }
+}
+
+extension String {
+    /// Goes by bytes, since Unicode's tables differ between versions.
+    fileprivate func hasWord(_ word: String) -> Bool {
+        func isLetter(_ byte: UInt8?) -> Bool { byte.map { (97...122).contains($0 | 32) || (48...57).contains($0) } ?? false }
+        let text = Array(utf8)
+        return text.ranges(of: Array(word.utf8)).contains {
+            !isLetter(text[..<$0.lowerBound].last) && !isLetter(text[$0.upperBound...].first)
+        }
     }
 }
 

@@ -12,7 +12,8 @@ extension Engine {
     private func leastRank(on board: String) -> UInt8 {
         guard headroom.memory.isTight, state.machine.format >= .five else { return 0 }
         let bytes = holds.bytes(ofWorkflowsOn: board, in: state.machine)
-        return headroom.memory.leastRank(besideWorkflowsOf: bytes, awaited: state.machine.awaitedJobs)
+        let growth = bytes - (holds.earlierBytes[board] ?? bytes)
+        return headroom.memory.leastRank(besideWorkflowsOf: bytes, growth: growth, awaited: state.machine.awaitedJobs)
     }
 
     /// Gives the claims of a command the least rank of their boards.
@@ -31,6 +32,10 @@ extension Engine {
                 holds.childBoards[want.claim.board] = board
             }
             guard case .claimNext(let want) = operation else { return }
+            if headroom.memory.isNearlyFull, holds.earlierBytes[want.board] == nil {
+                let bytes = holds.bytes(ofWorkflowsOn: want.board, in: state.machine)
+                if headroom.memory.areHeavy(workflows: bytes) { holds.earlierBytes[want.board] = bytes }
+            }
             reviewHold(on: want.board)
             if want.leastRank != holds.leastRanks[want.board] ?? 0 { operation = .claimNext(holds.applied(to: want)) }
         }
@@ -39,6 +44,7 @@ extension Engine {
     /// Called at the beginning of each turn.
     mutating func reviewHolds() {
         if !headroom.memory.isTight, !holds.childBoards.isEmpty { holds.childBoards = [:] }
+        if !holds.earlierBytes.isEmpty, !headroom.memory.isNearlyFull { holds.earlierBytes = [:] }
         for board in holds.leastRanks.keys.sorted() { reviewHold(on: board) }
     }
 

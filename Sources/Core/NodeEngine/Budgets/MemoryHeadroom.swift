@@ -113,12 +113,22 @@ struct MemoryHeadroom: Sendable {
     /// Whether workflows of this size are enough to be blamed for a shortage.
     func areHeavy(workflows bytes: Int) -> Bool { limit.map { UInt64(bytes) >= max(1, $0 / 100) } ?? false }
 
+    /// Whether `leastRank` watches how much workflows grow.
+    var isNearlyFull: Bool { limit.map { used - min(used, overdraft) >= Self.part($0, 920) } ?? false }
+
     /// The least rank of the jobs that claims get on a board whose begun workflows have this size.
-    /// - Parameter awaited: how many children are ready, and how many are claimed.
-    func leastRank(besideWorkflowsOf bytes: Int, awaited: (ready: Int, claimed: Int)) -> UInt8 {
+    /// - Parameters:
+    ///   - growth: how much they have grown since the memory is nearly full.
+    ///   - awaited: how many children are ready, and how many are claimed.
+    func leastRank(besideWorkflowsOf bytes: Int, growth: Int, awaited: (ready: Int, claimed: Int)) -> UInt8 {
         guard let limit, areHeavy(workflows: bytes) else { return 0 }
         let used = used - min(used, overdraft)
-        if used >= Self.part(limit, 930) { return used >= Self.part(limit, 950) && awaited.claimed > 0 ? 2 : 1 }
+        // Workflows that only sleep must not hold back the plain jobs that would make room.
+        let isGrowing = areHeavy(workflows: max(0, growth))
+        if used >= Self.part(limit, 950), isGrowing || used <= Self.part(limit, 900) + UInt64(bytes) {
+            return awaited.claimed > 0 ? 2 : 1
+        }
+        if used >= Self.part(limit, 930), isGrowing { return 1 }
         // While their children queue for workers, more workflows would only wait. Those that have begun keep room to double.
         return awaited.claimed > 0 && awaited.ready >= 16 && used + UInt64(bytes) >= Self.part(limit, 950) ? 1 : 0
     }

@@ -6,6 +6,8 @@ struct BoardHolds: Sendable {
     var leastRanks: [String: UInt8] = [:]
     /// For a board whose jobs have called children on a board with heavy workflows: that board.
     var childBoards: [String: String] = [:]
+    /// For a board with heavy workflows: their size when the memory became nearly full.
+    var earlierBytes: [String: Int] = [:]
 
     func applied(to want: ClaimNext) -> ClaimNext {
         var want = want

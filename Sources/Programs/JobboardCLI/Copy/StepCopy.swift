@@ -44,9 +44,11 @@ struct StepCopy: Sendable {
                 groups.append([step])
             }
         }
-        var order: UInt32 = 0
+        // A group without an order comes after all before it, or a pending wait could take an earlier one's signal.
+        var highest: UInt32 = 0
         let numbered: [(steps: [JobStep], order: UInt32)] = groups.map { steps in
-            order = steps.map(\.order).filter { $0 > 0 }.min() ?? order
+            let order = steps.map(\.order).filter { $0 > 0 }.min() ?? highest
+            highest = max(highest, order)
             return (steps, order)
         }
         return numbered.sorted { $0.order < $1.order }
