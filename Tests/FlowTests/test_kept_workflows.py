@@ -115,6 +115,27 @@ def test_a_copied_family_goes_on_and_is_never_split(pair: tuple[Flowing, Flowing
     assert len(new.ask("list", "name=refund", "--board", "whole")) == 1
 
 
+def test_a_copy_has_the_same_winners_in_the_same_order(pair: tuple[Flowing, Flowing]) -> None:
+    old, new = pair
+    job = old.call("jobs", {"name": "order"}, "raced")["uuid"]
+    wait = {"kind": "signal", "signal": "ok", "digest": "00000000000000ab"}
+    run(old, job, [wait | {"name": "ann"}, {"name": "charge"}, wait | {"name": "bob"}], board="raced")
+    for number, delay in enumerate((0, 3_600_000, 3_600_000)):
+        race = [{"name": f"r{number}", "kind": "signal"}, {"name": f"s{number}", "kind": "sleep", "delay_ms": delay}]
+        old.call(f"jobs/{job}/record", WHO | {"steps": race, "first": True}, "raced")
+    for name in ("r1", "ok"):
+        old.call(f"jobs/{job}/signal", {"name": name, "value": name}, "raced")
+    old.call(f"jobs/{job}/abandon", WHO, "raced")
+    new.succeed("board", "copy", "--from-nodes", old.addresses, "--board", "raced", "--yes")
+
+    def steps(cluster: Flowing) -> dict[str, Any]:
+        cluster.call(f"jobs/{job}/signal", {"name": "r2"}, "raced")
+        found = cluster.call(f"jobs/{job}", board="raced")["steps"]
+        return {step["name"]: [step.get(key) for key in ("state", "value", "order", "digest")] for step in found}
+
+    assert steps(new) == steps(old)
+
+
 def test_an_interrupted_copy_is_finished_by_the_next(pair: tuple[Flowing, Flowing]) -> None:
     old, new = pair
     parent, _ = family(old, "resumed")

@@ -56,7 +56,7 @@ def test_a_signal_starts_a_job_that_keeps_all_later_ones(page, job_board):
     job_board.run_until_idle(page.app)
     assert [balance for _, balance in page.effects] == [10, 30, 60, 100]
     (job,) = job_board.client.jobs()
-    assert len(job_board.client.job(job.uuid).steps) == 1
+    assert len(job_board.client.get(job.uuid).steps) == 1
 
 
 def test_only_a_charged_order_is_refunded(page, job_board):

@@ -78,7 +78,7 @@ def loop(program, count):
         (posted,) = client.post_many([tasks.counter.job(0)])
 
         def has_caught_up(number):
-            if (job := client.job(posted)).state == "TRASHED":
+            if (job := client.get(posted)).state == "TRASHED":
                 raise Failure(job.last_failure)
             return job.details["count"] == number
 
@@ -97,7 +97,7 @@ def loop(program, count):
                 kills["leaders"] += 1
             wait_for(lambda number=number: has_caught_up(number), "the job receives its signals")
             seconds.append(time.monotonic() - began)
-        job = client.job(posted)
+        job = client.get(posted)
         if job.signals or len(job.steps) > 1:
             raise Failure(f"the job is left with {job.signals} and {job.steps}")
     tenths = [statistics.median(seconds[part * rounds // 10 : (part + 1) * rounds // 10]) / ROUND for part in range(10)]
