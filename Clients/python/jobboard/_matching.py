@@ -72,9 +72,12 @@ class _Series:
 
     def __init__(self, recorded: list[_Recorded]) -> None:
         self.recorded = {each.number: each for each in recorded}
-        self.by_digest = {each.digest: each for each in recorded if each.digest}
+        #: Several share one if a branch waits after each failure of a step.
+        self.by_digest: dict[str, list[_Recorded]] = defaultdict(list)
         self._by_want: dict[Want, deque[_Recorded]] = defaultdict(deque)
         for each in sorted(recorded, key=lambda each: each.number):
+            if each.digest:
+                self.by_digest[each.digest].append(each)
             for want in each.wants:
                 self._by_want[want].append(each)
         self.used: set[int] = set()
@@ -148,9 +151,9 @@ class Matching:
 
     def _number(self, name: str, series: _Series, want: Want, asking: Asking) -> int | None:
         asker = asking.asker
-        own = series.by_digest.get(asker.digest or "") if series.by_digest else None
-        if own is not None and own.number not in series.used and own.fits(want):
-            return own.number
+        own = series.by_digest.get(asker.digest or "", ()) if series.by_digest else ()
+        if first := next((each for each in own if each.number not in series.used and each.fits(want)), None):
+            return first.number
         # A number without a step is from a wait that an earlier run has left before it was recorded.
         keeps_gap = series.position not in series.recorded and (asker.loop is not None or not asking.has_company)
         alike = [] if keeps_gap else series.alike(want)
