@@ -161,7 +161,8 @@ def steps_behind(error: BaseException) -> list[str]:
     found = [error]
     for each in found:
         for member in with_members(each):
-            names |= dict.fromkeys(getattr(member, _STEPS, ()))
+            # A cause is the user's, and its `__getattr__` may do anything.
+            names |= dict.fromkeys(vars(member).get(_STEPS, ()))
             if member.__cause__ is not None and not any(member.__cause__ is other for other in found):
                 found.append(member.__cause__)
     return list(names)

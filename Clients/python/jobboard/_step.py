@@ -241,7 +241,8 @@ def _stand_in(keep_on: tuple[type[BaseException], ...], name: str, message: str)
                 # Its `__init__` may take anything.
                 (error := kind.__new__(kind)).args = (_Message(message),)
                 with suppress(Exception):
-                    if str(error) == message:
+                    # A `__getattr__`, as in urllib's `HTTPError`, may need what `__init__` sets.
+                    if str(error) == message and not hasattr(kind, "__getattr__"):
                         return error
                 return (like := _showing(name, kind, message)).__new__(like)
         kinds += [each for each in type.__subclasses__(kind) if "_jobboard_stands_in" not in vars(each)]
@@ -249,4 +250,5 @@ def _stand_in(keep_on: tuple[type[BaseException], ...], name: str, message: str)
 
 
 def _showing(name: str, base: type[BaseException], message: str) -> type[BaseException]:
-    return type(name, (base,), {"__str__": lambda _: message, "__module__": base.__module__, "_jobboard_stands_in": True})
+    members = {"__str__": lambda _: message, "__getattr__": object.__getattribute__, "_jobboard_stands_in": True}
+    return type(name, (base,), members | {"__module__": base.__module__})
