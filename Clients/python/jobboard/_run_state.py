@@ -92,6 +92,8 @@ class RunState:
         self._steps: dict[str, StepCall] = {}
         #: Its calls in the event loop's threads, which a cancel doesn't end.
         self._threads: set[object] = set()
+        #: One token for each thread whose wait or version is asking the cluster.
+        self._requests: set[object] = set()
         self._finals = FinalErrors()
         #: Its asyncio tasks.
         self._branches: set[Any] = set()
@@ -155,7 +157,7 @@ class RunState:
         return any(step._threads for step in list(self._steps.values()))
 
     def _has_open_steps(self) -> bool:
-        return self._preparing > 0 or any(map(self._is_awaited, reversed(list(self._steps.values()))))
+        return bool(self._preparing or self._requests) or any(map(self._is_awaited, reversed(list(self._steps.values()))))
 
     def _is_awaited(self, step: StepCall) -> bool:
         """A thread that the task has given up, as with `asyncio.wait_for`, may never end."""

@@ -36,6 +36,7 @@ class Wait:
     def __init__(self, journal: WaitJournal, kind: str, names: list[str], new: list[NewWait]) -> None:
         """`new`: the steps that the job lacks."""
         self._journal, self.kind, self.names, self.new = journal, kind, names, new
+        journal.planned += [each.step.name for each in new if each.kind == "signal"]
 
     @property
     def missing(self) -> list[NewWait]:

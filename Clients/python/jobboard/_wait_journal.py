@@ -6,13 +6,13 @@ import functools
 import math
 import threading
 from collections.abc import Iterator
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
-from jobboard._core import workflows
-from jobboard._core.calls import TRANSIENT, log
+from jobboard._core import jobs, workflows
+from jobboard._core.calls import TRANSIENT, Call, log
 from jobboard._core.steps import NewStep
 from jobboard._journal import Journal, Run, local_step, size_of
-from jobboard.errors import JobboardError
+from jobboard.errors import ClaimLost, JobboardError
 from jobboard.models import Step
 
 
@@ -31,6 +31,8 @@ class WaitJournal(Journal):
         #: The signals of the claim that no wait has taken, and the waits whose signals the task has been given.
         self.inbox = list(run.job.signals)
         self.received: set[str] = set()
+        #: The new waits for signals. Another thread may send one while the run ends.
+        self.planned: list[str] = []
         self._sent: dict[str, NewWait] = {}
         #: Held during requests, so that a wait is noted before its end is read.
         self._waits_lock = threading.Lock()
@@ -103,7 +105,7 @@ class WaitJournal(Journal):
             try:
                 for step in self._settled_since() if self.is_format_5 else self._settled_waits():
                     with self.lock:
-                        if step.name in self.order.pending or (step.name in self._sent and step.name not in self.steps):
+                        if self._is_awaited(step.name):
                             self._settle(step, bool(step.race))
                             self._bytes += size_of("", step.value) - size_of("") if step.signal and self._bytes >= 0 else 0
                         self.order.place(step.name)
@@ -119,13 +121,26 @@ class WaitJournal(Journal):
                     self.order.place(name)
         return True
 
+    def _is_awaited(self, name: str) -> bool:
+        return name in self.order.pending or (name in self._sent and name not in self.steps)
+
+    def _news(self, call: Call[Any]) -> tuple[list[Step], str | None]:
+        """A page of steps, and its cursor. Trashing a job cancels its children, which its run must not take for their failure."""
+        page = self.client._transport.run(call)
+        steps = [Step.from_json(each) for each in page["steps"]]
+        if any(step.state == "failed" and self._is_awaited(step.name) for step in steps):
+            job = self.client._transport.run(jobs.get(self.client._cluster, self.job))
+            if (job.state, job.fence) != ("CLAIMED", self.job.fence):
+                raise ClaimLost("its claim has ended")
+        return steps, page["cursor"]
+
     def _settled_since(self) -> Iterator[Step]:
         while True:
-            page = self.client._transport.run(workflows.steps_settled_after(self.client._cluster, self.job, self.order.read))
-            for step in map(Step.from_json, page["steps"]):
+            steps, cursor = self._news(workflows.steps_settled_after(self.client._cluster, self.job, self.order.read))
+            for step in steps:
                 yield step
                 self.order.read = step.order or self.order.read
-            if page["cursor"] is None:
+            if cursor is None:
                 return
 
     def _settled_waits(self) -> Iterator[Step]:
@@ -133,17 +148,18 @@ class WaitJournal(Journal):
         pending, offsets = self.order.pending, self._offsets
         offset = min((offsets.get(name, len(offsets)) for name in list(pending)), default=None)
         while offset is not None:
-            page = self.client._transport.run(workflows.steps_page(self.client._cluster, self.job, str(offset)))
-            for number, step in enumerate(map(Step.from_json, page["steps"]), offset):
+            steps, cursor = self._news(workflows.steps_page(self.client._cluster, self.job, str(offset)))
+            for number, step in enumerate(steps, offset):
                 offsets[step.name] = number
                 if step.name in pending and step.state not in ("pending", "reopened"):
                     yield step
-            offset = None if page["cursor"] is None else int(page["cursor"])
+            offset = None if cursor is None else int(cursor)
 
     def unread(self) -> list[str]:
         """The waits that have taken a signal or may still do so, although the task was not given it."""
-        names = [step.name for step in list(self.steps.values()) if step.kind == "signal" and step.state in ("done", "pending")]
-        names += [name for name, each in list(self._sent.items()) if each.kind == "signal" and name not in self.steps]
+        steps = self.steps.copy()
+        names = [name for name, step in steps.items() if step.kind == "signal" and step.state in ("done", "pending")]
+        names += [name for name in self.planned if name not in steps]
         return [name for name in names if name not in self.received]
 
     def resolve(self, names: list[str]) -> None:

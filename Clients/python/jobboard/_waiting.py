@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import functools
 import sys
+import time
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
@@ -83,7 +84,7 @@ class Waiting(RunState):
             self._waiting_threads.let_others_replay()
             wait = self._begin_wait(make, asker, may_defer=False)
             assert wait is not None
-        self._prepare(wait)
+        self._blocking(self._prepare, wait)
         if wait.new and may_block and (seconds := self._time_to_linger(wait, asker)):
             self._poller.linger(wait, seconds)
         if wait.pending and may_block:
@@ -93,9 +94,8 @@ class Waiting(RunState):
             self._suspend()
             raise Suspended
         if wait.has_references:
-            self._checked(wait.resolve)
-        results: list[Any] = self._checked(wait.results)
-        return results
+            self._blocking(self._checked, wait.resolve)
+        return self._results(wait)
 
     async def _await(self, make: MakeWait) -> list[Any]:
         asker = self._askers.current()
@@ -110,12 +110,27 @@ class Waiting(RunState):
             self._prepare(wait)
         if wait.new and (seconds := self._time_to_linger(wait, asker)):
             await self._aside(self._poller.linger, wait, seconds)
-        if wait.pending or self._askers.has_company(asker):
+        if wait.pending or self._is_suspending or self._askers.has_company(asker):
             await self._parking().turn_of(wait)
         if wait.has_references:
             await self._aside(self._checked, wait.resolve)
+        return self._results(wait)
+
+    def _results(self, wait: Wait) -> list[Any]:
+        # The branch could do nothing with a signal now, and `continue_with` gives back only those that were not received.
+        if self._is_suspending:
+            raise Suspended
         results: list[Any] = self._checked(wait.results)
         return results
+
+    def _blocking(self, call: Callable[..., Any], *arguments: Any) -> Any:
+        """However long the cluster takes to answer, no other branch suspends the job meanwhile."""
+        self._requests.add(token := object())
+        try:
+            return call(*arguments)
+        finally:
+            self._requests.discard(token)
+            self._askers.active = time.monotonic()
 
     async def _aside(self, call: Callable[..., Any], *arguments: Any) -> Any:
         """In a thread. No other branch gets a step meanwhile, and so none overtakes this one."""

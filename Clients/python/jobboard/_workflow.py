@@ -146,7 +146,7 @@ class Workflow(Waiting):
             return found
         if self._versions.has_passed(asker):
             self._let_others_replay(asker)
-        return self._record_version(step, asker)
+        return bool(self._blocking(self._record_version, step, asker))
 
     async def aversion(self, name: str) -> bool:
         """`version` for coroutines."""
