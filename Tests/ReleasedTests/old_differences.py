@@ -88,6 +88,18 @@ DIFFERENCES = [
         "on a busy machine its second call is slow, and so sends a copy to the silent node", is_race=True,
     ),
     Difference(
+        "0.4.0", "PythonTests/test_repeated_work.py::test_a_step_that_keeps_its_error_sends_each_run", "<class 'KeyError'>)] !=",
+        ALLOWED, "a kept error has a cause in later runs too, so that code which tests its class goes the same way in each",
+    ),
+    Difference(
+        "0.4.0", "PythonTests/test_lost_answers.py::test_every_route_has_a_method", "{id}/wind-up'] == []", ALLOWED,
+        "its last line finds the new routes continue and wind-up, which only a worker calls",
+    ),
+    Difference(
+        "0.4.0", "GoTests/library/inside/outbox::TestEachDialectHasItsPlaceholders", '"max_failures_is_default":true', ALLOWED,
+        "a row's options have a new key, which older relays ignore",
+    ),
+    Difference(
         "0.4.0", "PythonTests/test_layers.py::test_no_module_imports", "to a layer", PRIVATE,
         "it lists the private modules of its own package",
     ),
