@@ -105,7 +105,8 @@ export class Planner {
     return this.#plan("single", [this.#numbered(given, [member], false)], [member]);
   }
 
-  waitFor(given: string, options: WaitOptions): Plan {
+  /** Undefined if the other branches should have their choice first. */
+  waitFor(given: string, options: WaitOptions, mayGuess: boolean): Plan | undefined {
     const { timeout, until, signalName = given } = checkKeys(options, ["timeout", "until", "signalName"]);
     if (timeout !== undefined && until !== undefined) throw invalid("pass either timeout or until");
     checkedName(given, "a step's name");
@@ -114,6 +115,7 @@ export class Planner {
       return timeout === undefined ? {} : { ms: milliseconds(timeout, "timeout") };
     };
     const member = timed("signal", end, checkedName(signalName, "a signal's name"));
+    if (!mayGuess && this.#repeats.isGuess(given, member)) return undefined;
     return this.#plan("single", [this.#numbered(given, [member], false)], [member]);
   }
 

@@ -34,6 +34,14 @@ export interface Choice {
   readonly own?: WireStep | undefined;
 }
 
+const NUMBERED = /^(.+)#([1-9]\d*)$/s;
+
+/** Whether one had ended before the other began, as in a loop. */
+function precedes(one: Entry, other: Entry): boolean {
+  const start = Date.parse(other.steps[0]?.started_on ?? "");
+  return one.steps.some(({ ended_on: end }) => Date.parse(end ?? "") <= start);
+}
+
 export class Repeats {
   readonly #recorded = new Map<string, Entry>();
   /** The numbers above 1 that are recorded for each name. */
@@ -45,7 +53,7 @@ export class Repeats {
       const isRace = Boolean(step.race);
       if (!isRace && step.kind !== "sleep" && step.kind !== "signal") continue;
       const name = isRace ? step.name.replace(/\[\d+\]$/, "") : step.name;
-      const [, given, digits] = /^(.+)#([1-9]\d*)$/s.exec(name) ?? [];
+      const [, given, digits] = NUMBERED.exec(name) ?? [];
       if (given) this.#numbers.set(given, (this.#numbers.get(given) ?? new Set()).add(Number(digits)));
       const entry = this.#recorded.get(name);
       if (entry) entry.steps.push(step);
@@ -53,9 +61,15 @@ export class Repeats {
     }
   }
 
-  /** Whether this would get a pending step only by its position, although another branch may yet ask for exactly that one. */
+  /** Whether this would get a step only by its position, although another branch may yet ask for exactly that one. */
   isGuess(given: string, wanted: Wanted): boolean {
     const { unused } = this.#seriesOf(given);
+    if (wanted.signal) {
+      const [first, ...others] = unused.filter(({ isRace, steps }) => !isRace && steps[0]?.signal === wanted.signal);
+      const isSame = ({ steps }: Entry) => wanted.isLike(steps[0] as WireStep);
+      const same = first && !isSame(first) && others.find(isSame);
+      return Boolean(same && precedes(first, same));
+    }
     const isLike = ({ steps }: Entry) => steps.some((step) => step.kind === wanted.kind && wanted.isLike(step));
     return unused[0]?.steps[0]?.state === "pending" && !unused.some(isLike);
   }
@@ -63,6 +77,7 @@ export class Repeats {
   /** Branches may ask in another order than they did, so a wait prefers the step that is most like it. */
   choose(given: string, wanted: readonly Wanted[], isRace: boolean): Choice {
     const series = this.#seriesOf(given);
+    this.#keepApart(given);
     const all = ({ steps }: Entry, test: (one: Wanted, step: WireStep) => boolean) =>
       wanted.every((one, index) => !steps[index] || test(one, steps[index] as WireStep));
     const hasKinds = (entry: Entry) => entry.isRace === isRace && all(entry, (one, step) => one.kind === step.kind);
@@ -70,7 +85,9 @@ export class Repeats {
     const isSame = (entry: Entry) => fits(entry) && all(entry, (one, step) => one.isLike(step));
     const { unused, taken, previous } = series;
     const same = unused.find(isSame);
-    let entry = same ?? (wanted.some((one) => one.signal) ? unused.find(fits) : undefined);
+    const first = wanted.some((one) => one.signal) ? unused.find(fits) : undefined;
+    // A computed timeout may happen to equal a later one, which must not reorder the signals of a loop.
+    let entry = same && !(first && precedes(first, same)) ? same : first;
     let number = entry?.number ?? series.lowest;
     // By position, since a duration may be computed. But another signal's step is never this wait's.
     for (; !entry; number++) {
@@ -85,6 +102,14 @@ export class Repeats {
     for (taken.add(number); taken.has(series.lowest); ) series.lowest++;
     const twin = (same && unused.find(isSame)) ?? (previous && isSame(previous) ? previous : undefined);
     return { name: numbered(given, number), twin: twin?.steps[0], own: entry?.steps[0] };
+  }
+
+  /** If the handler itself has chosen a name like "order#17", that is no repeat of "order". */
+  #keepApart(name: string): void {
+    const [, given, digits] = NUMBERED.exec(name) ?? [];
+    if (!given || digits === "1") return;
+    const series = this.#seriesOf(given);
+    series.unused = series.unused.filter(({ number }) => number !== Number(digits));
   }
 
   #seriesOf(given: string): Series {

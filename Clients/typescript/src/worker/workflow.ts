@@ -133,7 +133,8 @@ export class Workflow {
 
   async #waitFor(name: string, options: WaitOptions, receipt: Receipt): Promise<unknown> {
     if (this.#host.isPastHandler) return this.#host.tooLate();
-    const plan = this.#beginWait(() => this.#planner.waitFor(name, options));
+    const choose = (mayGuess: boolean) => this.#beginWait(() => this.#planner.waitFor(name, options, mayGuess));
+    const plan = choose(false) ?? ((await this.#turns.take(0).then(() => choose(true))) as Plan);
     const over = this.#over(plan);
     if (over) await over;
     const step = this.journal.recorded(plan.names[0] as string);
