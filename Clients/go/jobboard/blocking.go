@@ -145,10 +145,16 @@ func (r *run) keepBusy(call func() error) error {
 
 // leaveWaits takes the error of a handler that has returned, and ends the waits that its goroutines are still in.
 func (r *run) leaveWaits(err error) {
+	var isNeeded bool
+	// The error's methods are users' code.
+	protect(func() error {
+		isNeeded = err == nil || errors.Is(err, ErrSuspended) || r.isStepsError(err)
+		return nil
+	}, func(error) {})
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, w := range r.blocking.waits {
-		if !w.isSettled && (err == nil || errors.Is(err, ErrSuspended)) {
+		if !w.isSettled && isNeeded {
 			w.suspendIn(&r.root)
 		}
 		w.end(invalid("the handler has returned before the wait has ended"))

@@ -32,6 +32,8 @@ type branch struct {
 	// blocked counts the waits and the calls of Parallel that it is in.
 	blocked    int
 	hasYielded bool
+	// passed counts the claim's steps up to the last one that it has asked for, or its parent had when it began.
+	passed int
 }
 
 func (b *branch) isHandler() bool { return !b.isGoroutine && b.fork == 0 }
@@ -98,7 +100,7 @@ func (s *scope) branch() *branch {
 		s.run.activity.hasGoroutines = true
 	}
 	if s.goroutines[id] == nil {
-		s.goroutines[id] = &branch{isGoroutine: true, anchor: s.own.anchor + "\ngo", isPositional: true}
+		s.goroutines[id] = &branch{isGoroutine: true, anchor: s.own.anchor + "\ngo", isPositional: true, passed: s.own.passed}
 	}
 	return s.goroutines[id]
 }

@@ -157,17 +157,42 @@ func TestGoroutinesThatAllWaitSuspendTheJobTogether(t *testing.T) {
 	equal(t, suspended(it.ctx, t, it.run(t, nil)).Suspended.Count, 2)
 }
 
-func TestAFailedStepIsRetriedAlthoughAnotherGoroutineWaits(t *testing.T) {
-	it := newTrial(t, func(ctx context.Context, job *job) (any, error) {
-		begun, waited := make(chan struct{}), make(chan error)
-		go func() { <-begun; waited <- awaitAny(ctx, "approval") }()
-		_, err := jobboard.Step(ctx, "ask", func(context.Context) (any, error) {
-			close(begun)
-			return nil, map[int]error{0: errBoom}[job.Failures]
+func TestAFailedStepIsRetriedButNotCountedWhileAnotherGoroutineWaits(t *testing.T) {
+	for name, failure := range map[string]error{"joined": errBoom, "at once": errBoom, "rejected": jobboard.Reject(errBoom)} {
+		t.Run(name, func(t *testing.T) {
+			var tries atomic.Int64
+			it := newTrial(t, func(ctx context.Context, _ *job) (any, error) {
+				waited := make(chan error, 1)
+				wait := sync.OnceFunc(func() { go func() { waited <- awaitAny(ctx, "approval") }() })
+				_, err := jobboard.Step(ctx, "ask", func(context.Context) (any, error) {
+					wait()
+					if tries.Add(1) > 1 {
+						return nil, nil
+					}
+					eventually(t, "the wait is recorded", func() bool { return hasSteps(ctx, jobboard.CurrentJob(ctx)) })
+					return nil, failure
+				})
+				if wait(); err != nil && name == "at once" {
+					return nil, err
+				}
+				return nil, errors.Join(err, <-waited)
+			})
+			handle := it.run(t, nil, jobboard.MaxFailures(1))
+			eventually(t, "the first run has ended", func() bool {
+				job := must(handle.Job(it.ctx))
+				equal(t, job.Failures, 0)
+				equal(t, job.LastFailure, "")
+				return job.Suspended != nil
+			})
+			if name == "rejected" {
+				equal(t, suspended(it.ctx, t, handle).Suspended.Count, 1)
+			} else {
+				it.awaitStep(t, handle, "ask", "done")
+			}
+			is(t, handle.Signal(it.ctx, "approval", nil), nil)
+			must(handle.Result(it.ctx))
 		})
-		return nil, errors.Join(err, <-waited)
-	})
-	equal(t, suspended(it.ctx, t, it.run(t, nil)).Failures, 1)
+	}
 }
 
 func TestASequentialHandlerSuspendsWithOneRequest(t *testing.T) {

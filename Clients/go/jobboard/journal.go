@@ -49,6 +49,10 @@ type journal struct {
 	// earlier has the names of what earlier runs have done, and settled their steps by order. Both lose their used front.
 	earlier []string
 	settled []*StepInfo
+	// places has the place of each step in the claim, from 1.
+	places map[string]int
+	// skipsResults is set once a wait was held up in vain. A result from inside another step is never asked for again.
+	skipsResults bool
 	// All steps are known up to lastOrder. Before format 5, those in front of the offset firstOpen are.
 	lastOrder, firstOpen int
 	// What the steps and signals take, with those that have only begun.
@@ -62,6 +66,7 @@ func newJournal(job *JobInfo) *journal {
 	j := &journal{
 		steps: make(map[string]StepInfo, len(job.Steps)), reopened: map[string]StepInfo{}, inbox: slices.Clone(job.Signals),
 		used: map[string]bool{}, received: map[string]bool{}, series: map[string]*series{}, warned: map[string]bool{},
+		places: make(map[string]int, len(job.Steps)),
 	}
 	for _, signal := range job.Signals {
 		j.count++
@@ -69,6 +74,7 @@ func newJournal(job *JobInfo) *journal {
 	}
 	for i, step := range job.Steps {
 		j.earlier = append(j.earlier, step.Name)
+		j.places[step.Name] = i + 1
 		j.see(step, i)
 		if step.Order > 0 && !isInternal(step.Name) {
 			j.settled = append(j.settled, &job.Steps[i])
@@ -189,11 +195,30 @@ func (j *journal) isReplayed() bool {
 	return len(j.earlier) == 0
 }
 
+// hasStepsAhead reports whether the job has work that this run has not asked for, and that may lie ahead of the branch.
+// What lies before the branch's last step was inside another step, or is no longer in the code.
+func (j *journal) hasStepsAhead(b *branch) bool {
+	return !j.isReplayed() && slices.ContainsFunc(j.earlier, func(name string) bool {
+		place, hasPlace := j.places[name]
+		return !j.used[name] && !isInternal(name) && (!hasPlace || place > b.passed)
+	})
+}
+
+// advance notes that a branch has asked for a step. A version may have been recorded long after the steps that follow it.
+func (j *journal) advance(b *branch, name string) {
+	if !isInternal(name) {
+		b.passed = max(b.passed, j.places[name])
+	}
+}
+
 // reaches reports whether this run has asked for all steps before this order. If it is late, it gives up on the others.
 func (j *journal) reaches(order int, isLate bool) bool {
 	for len(j.settled) > 0 && j.settled[0].Order < order {
-		if !isLate && !j.used[j.settled[0].Name] {
-			return false
+		if step := j.settled[0]; !j.used[step.Name] && !(j.skipsResults && step.Kind == "value") {
+			if !isLate {
+				return false
+			}
+			j.skipsResults = true
 		}
 		j.settled = j.settled[1:]
 	}

@@ -43,3 +43,16 @@ func TestOnlyADefaultLimitForgetsTheFailuresThatWereOvercome(t *testing.T) {
 	r.noteProgress("step")
 	expect(t, r.failures(), 0)
 }
+
+func TestAReplayWaitsOnlyOnceForResultsThatNoBranchAsksFor(t *testing.T) {
+	var steps []StepInfo
+	for i, kind := range []string{"value", "sleep", "value", "sleep", "signal", "sleep"} {
+		steps = append(steps, StepInfo{Name: memberName("step", i), Kind: kind, State: "done", Order: i + 1})
+	}
+	j := newJournal(&JobInfo{Steps: steps})
+	j.used["step[1]"], j.used["step[3]"] = true, true
+	expect(t, j.reaches(2, false), false)
+	expect(t, j.reaches(2, true), true)
+	expect(t, j.reaches(4, false), true)
+	expect(t, j.reaches(6, false), false)
+}

@@ -3,26 +3,60 @@ package jobboard
 import (
 	"errors"
 	"slices"
+	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 )
 
+// The sleeps "$retry", "$retry#2" and so on double from a second.
+const retryStep, maxRetryTimers = "$retry", 20
+
 // suspension takes the handler's error. It returns nil if the job neither waits nor starts again.
 func (r *run) suspension(err error) *ending {
 	r.mu.Lock()
-	stepErrors := slices.Clone(r.stepErrors)
+	waits := r.root.awaited
 	r.mu.Unlock()
-	hasFailed := slices.ContainsFunc(stepErrors, func(each error) bool { return errors.Is(err, each) })
+	isHandlers := func(w *wait) bool { return !w.branch.isGoroutine }
+	needsRetry := len(waits) > 0 && !slices.ContainsFunc(waits, isHandlers) && r.isStepsError(err) && !r.isFinal(err)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch {
 	case r.continuation != nil:
 		return continuing(r.job, *r.continuation, r.journal.unread(r.blocking.unrecorded))
-	case hasFailed && !slices.ContainsFunc(r.root.awaited, func(w *wait) bool { return !w.branch.isGoroutine }):
-		// As in Parallel, a step's retry must not wait for the other goroutines, which may need its work.
+	case len(waits) == 0:
 		return nil
-	case len(r.root.awaited) > 0:
-		return r.journal.suspension(r.job, r.root.awaited)
+	case needsRetry:
+		r.logger().Warn("a step has failed while another goroutine waits, and will be tried again", "error", err)
+		waits = slices.Concat(r.journal.retryTimer(), waits)
+	}
+	return r.journal.suspension(r.job, waits)
+}
+
+// isStepsError reports whether the handler's error comes from the function of a step.
+func (r *run) isStepsError(err error) bool {
+	r.mu.Lock()
+	stepErrors := slices.Clone(r.stepErrors)
+	r.mu.Unlock()
+	return slices.ContainsFunc(stepErrors, func(each error) bool { return errors.Is(err, each) })
+}
+
+func (r *run) isFinal(err error) bool {
+	return errors.As(err, &rejection{}) || (r.handler.retryIf != nil && !r.handler.retryIf(err))
+}
+
+// retryTimer returns a sleep that wakes the job for a step that has failed, since the other waits may need that step's work.
+// A failure would do that too, but could trash the job. It returns none after the last retry, or if the job is full.
+func (j *journal) retryTimer() []*wait {
+	for number := 1; number <= maxRetryTimers; number++ {
+		name := numbered(retryStep, number)
+		if j.steps[name].isSettled() {
+			continue
+		}
+		if _, err := j.take(name, "sleep", ""); err != nil {
+			break
+		}
+		body := deadlineAfter(time.Second<<(number-1)).addTo(stepBody(name, "sleep"), "delay_ms").End()
+		return []*wait{{kind: "sleep", names: []string{name}, unrecorded: []newStep{{name: name, kind: "sleep", body: body}}}}
 	}
 	return nil
 }

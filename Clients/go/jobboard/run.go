@@ -161,7 +161,7 @@ func (r *run) decide(err, cause error) *ending {
 		}
 		return r.withUnhandled(err, r.failed(text, retry.delay))
 	}
-	if errors.As(err, &rejection{}) || (r.handler.retryIf != nil && !r.handler.retryIf(err)) {
+	if r.isFinal(err) {
 		r.logger().Error("a job has failed, and goes to the trash without a retry", "error", text)
 		return r.withUnhandled(err, trash(r.job, text))
 	}

@@ -85,7 +85,10 @@ func (j *journal) addToSeries(steps []StepInfo) {
 		if i := strings.LastIndexByte(step.Name, '['); step.Race != 0 && i >= 0 {
 			name := step.Name[:i]
 			if races[name] == nil {
-				races[name] = j.addNumbered(StepInfo{Name: name, Kind: raceKind})
+				races[name] = j.addNumbered(StepInfo{Name: name, Kind: raceKind, StartedOn: step.StartedOn})
+			}
+			if step.isSettled() {
+				races[name].EndedOn = step.EndedOn
 			}
 			if step.Kind != "child" {
 				races[name].Digest = step.Digest
@@ -106,6 +109,27 @@ func (j *journal) addNumbered(step StepInfo) *numberedStep {
 	return added
 }
 
+// dropFromSeries takes a name that the handler has chosen. One like "order#17" is then no repeat of "order".
+func (j *journal) dropFromSeries(name string) {
+	base, number := splitNumber(name)
+	if s := j.series[base]; s != nil && number > 1 {
+		s.drop(number)
+	}
+}
+
+func (s *series) drop(number int) {
+	compare := func(step *numberedStep, number int) int { return cmp.Compare(step.number, number) }
+	if index, ok := slices.BinarySearchFunc(s.unused, number, compare); ok {
+		s.unused = slices.Delete(s.unused, index, index+1)
+	}
+}
+
+// mayPrecede reports whether this may be the wish's own step, and the other one a later round of the same loop.
+func (n *numberedStep) mayPrecede(other *numberedStep, w *wish) bool {
+	mayBeOwn := n.Digest == w.digest || (n.Digest == "" && w.kind == "signal")
+	return mayBeOwn && w.kind != "sleep" && !n.EndedOn.IsZero() && !n.EndedOn.After(other.StartedOn)
+}
+
 // best returns the index of the unused wait that is most like the wish. isSure says that no other branch has a better right.
 func (s *series) best(w *wish, b *branch, isSequential bool) (index int, best likeness, isSure bool) {
 	for i, step := range s.unused {
@@ -118,6 +142,9 @@ func (s *series) best(w *wish, b *branch, isSequential bool) (index int, best li
 		}
 		// A computed timeout may happen to equal a later one, which must not reorder the signals of a loop.
 		fits := (isSequential && w.kind != "sleep") || w.fits(step.StepInfo)
+		if best != unlike && !isOwn && s.unused[index].mayPrecede(step, w) {
+			fits = false
+		}
 		found := byPosition
 		switch {
 		case fits && isSequential && step.Digest == "" && best < byTerms:
@@ -151,9 +178,7 @@ func (s *series) take(w *wish, b *branch, isSequential bool) (name string, isAmb
 		number++
 	}
 	s.taken[number] = true
-	if index = slices.IndexFunc(s.unused, func(step *numberedStep) bool { return step.number == number }); index >= 0 {
-		s.unused = slices.Delete(s.unused, index, index+1)
-	}
+	s.drop(number)
 	use := seriesUse{b, w.kind, w.signal, w.terms, found}
 	isAmbiguous = !isSequential && slices.ContainsFunc(s.uses, use.mayBeSwappedWith)
 	s.uses = append(s.uses, use)

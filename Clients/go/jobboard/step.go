@@ -117,35 +117,41 @@ type openStep struct {
 	began  time.Time
 }
 
-// beginStep returns the step if it is recorded, and otherwise counts it as open.
-func (s *scope) beginStep(ctx context.Context, name string) (step StepInfo, isRecorded bool, err error) {
+// beginStep returns the step if it is recorded. Otherwise it counts it as open, and returns the scope for its function.
+func (s *scope) beginStep(ctx context.Context, name string) (step StepInfo, inner *scope, err error) {
 	r := s.run
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if err := s.admit(ctx); err != nil {
-		return step, false, err
+		return step, nil, err
 	}
-	if isRecorded, err = r.journal.take(name, "value", ""); err != nil {
-		return step, false, Reject(err)
+	isRecorded, err := r.journal.take(name, "value", "")
+	if err != nil {
+		return step, nil, Reject(err)
 	}
-	open := openStep{began: r.activity.last}
+	open, b := openStep{began: r.activity.last}, s.branch()
 	if s.step == "" {
-		open.branch = s.branch()
-		open.branch.pass(name)
+		open.branch = b
+		b.pass(name)
+	}
+	// The goroutines of a step share its branch, and one must not advance the others.
+	if isRecorded && (s.step == "" || userGoroutine() == "") {
+		r.journal.advance(b, name)
 	}
 	if !isRecorded {
 		r.openSteps[name] = open
+		inner = &scope{run: r, step: name, own: branch{passed: b.passed}}
 	}
 	if !isRecorded && !isInternal(name) {
 		r.warnOfNewerCode()
 	}
 	r.review()
-	return r.journal.steps[name], isRecorded, nil
+	return r.journal.steps[name], inner, nil
 }
 
 func (s *scope) runStep(ctx context.Context, name string, function func(context.Context) (any, error)) (StepInfo, error) {
-	step, isRecorded, err := s.beginStep(ctx, name)
-	if isRecorded || err != nil {
+	step, inner, err := s.beginStep(ctx, name)
+	if inner == nil {
 		return step, err
 	}
 	r := s.run
@@ -157,7 +163,7 @@ func (s *scope) runStep(ctx context.Context, name string, function func(context.
 		}
 		r.afterWork()
 	})
-	result, err := function(context.WithValue(ctx, scopeKey{}, &scope{run: r, step: name}))
+	result, err := function(context.WithValue(ctx, scopeKey{}, inner))
 	kind, state := "value", "done"
 	// An error that comes from the end of the run says nothing about the step.
 	if kept := (keptError{}); errors.As(err, &kept) && ctx.Err() == nil {

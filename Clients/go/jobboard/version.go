@@ -30,7 +30,7 @@ func HasVersion(ctx context.Context, name string) (has bool, err error) {
 	r.mu.Lock()
 	step, isKnown := r.journal.steps[name]
 	isKnown = isKnown && r.journal.used[name]
-	isNew := r.journal.isReplayed()
+	isNew := !r.journal.hasStepsAhead(s.branch())
 	r.mu.Unlock()
 	if !isKnown {
 		if step, err = s.runStep(ctx, name, func(context.Context) (any, error) { return isNew, nil }); err != nil {
@@ -46,8 +46,8 @@ func (s *scope) lockVersion(ctx context.Context, name string) (unlock func(), er
 	r := s.run
 	r.mu.Lock()
 	if err = s.admit(ctx); err == nil {
-		j := r.journal
-		err = s.letOthersReplay(ctx, s.branch(), func() bool { return j.steps[name].isSettled() || j.isReplayed() })
+		j, b := r.journal, s.branch()
+		err = s.letOthersReplay(ctx, b, func() bool { return j.steps[name].isSettled() || !j.hasStepsAhead(b) })
 	}
 	r.mu.Unlock()
 	if err != nil {

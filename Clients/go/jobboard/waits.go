@@ -80,6 +80,7 @@ func (w *wait) choose(wanted *wish) (string, error) {
 		b.hasYielded = !isSure()
 	}
 	name, isAmbiguous := s.take(wanted, b, isSequential)
+	r.journal.dropFromSeries(wanted.name)
 	if isAmbiguous {
 		r.warnOnce("concurrent waits are ambiguous, and may be swapped between runs; give each its own name", "step", name)
 	}
@@ -136,6 +137,7 @@ func (w *wait) steps() ([]StepInfo, error) {
 	steps := make([]StepInfo, len(w.names))
 	for i, name := range w.names {
 		steps[i] = r.journal.steps[name]
+		r.journal.advance(w.branch, name)
 		if steps[i].Kind == "signal" {
 			r.journal.received[name] = true
 		}
