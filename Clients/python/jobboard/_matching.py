@@ -143,11 +143,18 @@ class Matching:
 
     def name_of_wait(self, name: str, want: Want, asking: Asking) -> str | None:
         """None if the step that it would get may be another branch's, and it can wait to see that."""
-        if (series := self._series.get(name)) is None:
-            series = self._series[name] = _Series(self._recorded.get(name, []))
+        series = self._series_of(name)
+        # If the task itself has chosen a name like "order#17", that is no repeat of "order".
+        if match := _NUMBERED.fullmatch(name):
+            self._series_of(match[1]).use(int(match[2]))
         if (number := self._number(name, series, want, asking)) is None:
             return None
         return name if series.use(number) == 1 else f"{name}#{number}"
+
+    def _series_of(self, name: str) -> _Series:
+        if name not in self._series:
+            self._series[name] = _Series(self._recorded.get(name, []))
+        return self._series[name]
 
     def _number(self, name: str, series: _Series, want: Want, asking: Asking) -> int | None:
         asker = asking.asker
