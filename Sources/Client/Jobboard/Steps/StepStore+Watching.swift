@@ -103,7 +103,7 @@ extension StepStore {
                 let order = UInt64(state.withLockedValue { $0.news.lastOrder })
                 let page = try? await board.stepsPage(
                     of: job.id, settledAfter: order, limit: 1000, board: job.board, timeout: nil)
-                guard let page, let last = page.steps.last else { return }
+                guard let page, let last = page.steps.last, await mayBelieve(page.steps) else { return }
                 learn(page.steps, from: nil)
                 state.withLockedValue { $0.news.lastOrder = max($0.news.lastOrder, last.order) }
                 if page.next == nil { return }
@@ -114,11 +114,21 @@ extension StepStore {
             let range = state.withLockedValue { $0.news.range(from: start, claimed: claimed) }
             let page = try? await loop.board.stepsPage(
                 of: job.id, from: range.lowerBound, limit: min(range.count, 1000), board: job.board, timeout: nil)
-            guard let page, !page.steps.isEmpty else { return }
+            guard let page, !page.steps.isEmpty, await mayBelieve(page.steps) else { return }
             learn(page.steps, from: range.lowerBound)
             guard let next = page.next else { return }
             start = next
         }
+    }
+
+    /// Trashing a job cancels its children, which its run must not take for their failure.
+    private func mayBelieve(_ steps: [JobStep]) async -> Bool {
+        let hasNewFailure = steps.contains { $0.kind == .child && $0.state == .failed && step(named: $0.name)?.state != .failed }
+        guard hasNewFailure else { return true }
+        // This only checks the claim, since a session owns it.
+        let own = try? await loop.board.extend(
+            job.id, worker: loop.worker, fence: job.fence, lease: nil, board: job.board, timeout: nil)
+        return own != nil
     }
 
     private func learn(_ steps: [JobStep], from start: Int?) {

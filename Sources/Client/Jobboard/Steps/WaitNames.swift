@@ -41,6 +41,11 @@ package struct WaitNames: Sendable {
             steps.count == wanted.count && zip(steps, wanted).allSatisfy { Self.isSame($0, $1) }
         }
 
+        /// Whether it had ended before the other began, as in a loop.
+        func precedes(_ other: Entry) -> Bool {
+            steps.contains { step in step.endedOn.map { $0 <= other.steps[0].startedOn } ?? false }
+        }
+
         private static func isSame(_ step: JobStep, _ new: NewStep) -> Bool {
             switch new.deadline {
             // A computed timeout is 0 in all runs after its end.
@@ -74,10 +79,8 @@ package struct WaitNames: Sendable {
         var entries: [[UInt8]: [Entry]] = [:]
         for (group, steps) in groups {
             entries[group.name, default: []].append(Entry(number: 1, isRace: group.isRace, steps: steps))
-            guard let mark = group.name.lastIndex(of: UInt8(ascii: "#")) else { continue }
-            let digits = String(decoding: group.name[(mark + 1)...], as: UTF8.self)
-            guard let number = Int(digits), number > 1, "\(number)" == digits else { continue }
-            entries[Array(group.name[..<mark]), default: []].append(Entry(number: number, isRace: group.isRace, steps: steps))
+            guard let (stem, number) = Self.split(group.name) else { continue }
+            entries[stem, default: []].append(Entry(number: number, isRace: group.isRace, steps: steps))
         }
         families = entries.mapValues { (all: [Entry]) -> Family in
             let unused = all.filter { !passed.contains(Array($0.steps[0].name.utf8)) }.sorted { $0.number < $1.number }
@@ -93,16 +96,22 @@ package struct WaitNames: Sendable {
         _ name: String, for wanted: [NewStep], isRace: Bool = false, branch: UInt64 = 0, isConcurrent: Bool = false
     ) -> Choice {
         let key = Array(name.utf8)
+        // If the handler itself has chosen a name like "order#17", that is no repeat of "order".
+        if let (stem, number) = Self.split(key), let index = families[stem]?.unused.firstIndex(where: { $0.number == number }) {
+            families[stem]?.unused.remove(at: index)
+        }
         var family = families.removeValue(forKey: key) ?? Family()
         defer { families[key] = family }
-        let heedsTime = isConcurrent || !isRace && wanted.allSatisfy { $0.stepKind == .sleep }
-        if let (index, ground) = Self.find(wanted, isRace: isRace, in: family.unused, branch: branch, heedsTime: heedsTime) {
-            let entry = family.unused.remove(at: index)
-            return Choice(name: Self.numbered(name, entry.number), ground: ground, key: key, entry: entry)
-        }
         let suffix = isRace ? "[0]" : ""
         while family.numbers.contains(family.next) || passed.contains(Array((Self.numbered(name, family.next) + suffix).utf8)) {
             family.next += 1
+        }
+        let isSleep = !isRace && wanted.allSatisfy { $0.stepKind == .sleep }
+        let found = Self.find(wanted, isRace: isRace, in: family.unused, branch: branch, heedsTime: isConcurrent || isSleep)
+        // A gap is left by a sleep that was cancelled before it was recorded, which must not take the next one's step.
+        if let (index, ground) = found, !isSleep || ground != .position || family.unused[index].number < family.next {
+            let entry = family.unused.remove(at: index)
+            return Choice(name: Self.numbered(name, entry.number), ground: ground, key: key, entry: entry)
         }
         family.numbers.insert(family.next)
         let steps = wanted.map { (new: NewStep) -> JobStep in
@@ -134,9 +143,19 @@ package struct WaitNames: Sendable {
             return (own, .certain)
         }
         if heedsTime, let same = near.first(where: { unused[$0].isSame(as: wanted) && unused[$0].fits(wanted, isRace: isRace) }) {
-            return (same, .time)
+            // A computed timeout may happen to equal a later one, which must not reorder the signals of a loop.
+            let isLaterRound = same != first && wanted.contains { $0.signal != nil } && unused[first].precedes(unused[same])
+            if !isLaterRound { return (same, .time) }
         }
         return (first, .position)
+    }
+
+    /// The parts of `NAME#2` and so on.
+    private static func split(_ name: [UInt8]) -> (stem: [UInt8], number: Int)? {
+        guard let mark = name.lastIndex(of: UInt8(ascii: "#")) else { return nil }
+        let digits = String(decoding: name[(mark + 1)...], as: UTF8.self)
+        guard let number = Int(digits), number > 1, "\(number)" == digits else { return nil }
+        return (Array(name[..<mark]), number)
     }
 
     private static func numbered(_ name: String, _ number: Int) -> String { number == 1 ? name : "\(name)#\(number)" }
