@@ -65,6 +65,22 @@ def test_a_loop_keeps_its_signals_and_a_lost_one_is_logged(node: Board) -> None:
     assert "not received" in line and "continue-with" in line
 
 
+def test_a_loop_keeps_the_signal_of_a_wait_that_began_beside_its_continue_with(node: Board) -> None:
+    # Without the note, the wait goes on as if it had begun just before that was written.
+    script = """
+        [ "$(cat)" = 1 ] && exit 0
+        jobboard step continue-with --details 1
+        mv "$JOBBOARD_RUN_FOLDER/continued" note
+        jobboard step wait deposit
+        jobboard signal "$JOBBOARD_JOB" deposit
+        mv note "$JOBBOARD_RUN_FOLDER/continued"
+    """
+    job = post(node, "account", "--details", 0)
+    with working(node, script) as log:
+        node.ask("wait", job)
+    assert any("not received" in line for line in log)
+
+
 @pytest.mark.long
 def test_a_version_is_false_only_for_a_job_that_had_passed_it(node: Board) -> None:
     start = "set -e; jobboard step run outer -- jobboard step run inner -- true; jobboard step wait begin\n"

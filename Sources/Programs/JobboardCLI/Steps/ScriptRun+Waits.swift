@@ -88,6 +88,8 @@ extension ScriptRun {
     private func prepare(_ steps: [NewStep], in job: Job) throws {
         try requireRoom(for: steps, in: job)
         warnOfOlderCode(in: job)
+        // A continue-with that runs beside this command may read the job too early to see them.
+        try folder?.add(steps.filter { $0.signal != nil }.map(\.name), to: .unread)
     }
 
     /// Returns why some children have to wait. More children than a quota allows get through in parts, over several runs.

@@ -50,7 +50,7 @@ struct CommandHandler: Sendable {
     ) async throws -> JobboardWorker.Verdict? {
         if let details = folder.lines(of: .continued).first {
             let passed = folder.passed
-            let unread = folder.lines(of: .unread).filter { !passed.contains(Array($0.utf8)) }
+            let unread = Set(folder.lines(of: .unread).filter { !passed.contains(Array($0.utf8)) }).sorted()
             throw JobboardWorker.Suspend(continuingWith: Array(details.utf8), unread: unread)
         }
         if let reason = folder.lines(of: .postponed).first {
