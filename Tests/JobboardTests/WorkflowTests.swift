@@ -224,7 +224,7 @@ import Testing
             return 1
         }
         try await bench.working { () -> Void in
-            #expect(try await bench.suspended(id, at: "go").steps.map(\.name) == ["slow", "go"])
+            #expect(try await bench.suspended(id, at: "go").steps.map(\.name).sorted() == ["go", "slow"])
             try await board.signal(.job(id), "go")
             #expect(try await bench.ended(id).state == .complete)
         }

@@ -42,7 +42,7 @@ extension StepStore {
         }
         if let mismatch = claimed.mismatch(among: members) { warn(mismatch) }
         let isOpen = recorded.allSatisfy { $0.state == .reopened }
-        let steps = try await settle(isOpen ? members : recorded.map(NewStep.init(standingFor:)), on: board, isRace: true)
+        let steps = try await settle(isOpen ? members : recorded.map(NewStep.init(placeholderFor:)), on: board, isRace: true)
         guard let index = members.firstIndex(where: { $0.name.hasSameBytes(as: steps[0].name) }) else {
             throw JobboardWorker.Reject("step '\(steps[0].name)' has won, but first now has only \(waits.count) waits")
         }
@@ -92,10 +92,12 @@ extension StepStore {
             try check(wait)
             warnBeforeNewWork()
         }
-        let isInInbox = state.withLockedValue { (state: inout State) -> Bool in
-            wait.new.compactMap(\.signal).contains { name in state.news.inbox.contains { $0.name.hasSameBytes(as: name) } }
+        let maySettleAtOnce = state.withLockedValue { (state: inout State) -> Bool in
+            // It may take over the step of a cancelled wait, which is no longer polled.
+            wait.names.prefix(1).contains(where: state.cancelledWaits.contains)
+                || wait.new.compactMap(\.signal).contains { name in state.news.inbox.contains { $0.name.hasSameBytes(as: name) } }
         }
-        if isInInbox {
+        if maySettleAtOnce {
             await record([wait])
             await readNews()
             if isSettled(wait) { return }
@@ -171,7 +173,7 @@ extension StepStore {
 
 extension NewStep {
     /// For a step that is recorded, so that only its name and kind matter.
-    fileprivate init(standingFor step: JobStep) {
+    fileprivate init(placeholderFor step: JobStep) {
         switch step.kind {
         case .child: self.init(step.name, .child(NewJob(name: step.name)))
         case .signal: self.init(step.name, .signal(step.signal ?? ""))
