@@ -30,7 +30,7 @@ ROUND = 20
 def worker(app, urls, folder, concurrency):
     """Ends with SIGKILL."""
     variables = {**jobboard._nodes.inherited_environment(), unruly.MARKER: str(folder), "JOBBOARD_URL": ",".join(urls)}
-    options = ["--ttl=10s" if concurrency > 1 else "--ttl=2s", f"--concurrency={concurrency}", "--log-level=warning"]
+    options = ["--ttl=10s" if concurrency > 1 else "--ttl=2s", f"--concurrency={concurrency}", "--log-level=error"]
     command = [sys.executable, "-m", "jobboard", f"{tasks.__name__}:{app}", *options]
     process = subprocess.Popen(command, cwd=Path(__file__).parent, env=variables)
     try:

@@ -1,4 +1,4 @@
-"""Today's Python workers beside those of 0.3.0, and on a cluster that is not finalized."""
+"""Today's Python workers beside those of 0.3.0 and 0.4.0, and on a cluster that is not finalized."""
 
 import os
 import subprocess
@@ -36,15 +36,73 @@ def relay():
 
 jobboard.Worker(app, until_idle=0).run()
 """
+ORDER = """
+import jobboard
+
+app = jobboard.App()
+
+@app.task
+def pack(number):
+    return number
+
+@app.task
+def order(is_race):
+    run, results = jobboard.current(), []
+    if is_race:
+        run.first("race", jobboard.Sleep(0))
+    for number in range(4):
+        results.append(run.step(f"step{number}", lambda: jobboard.__version__))
+        results += run.call_all(f"pack{number}", [pack.job(1), pack.job(2)])
+        results.append(run.wait_for("go"))
+    return results
+
+jobboard.Worker(app, until_idle=0.5).run()
+"""
+
+
+def libraries(release, folder):
+    """The folders of a release's package and of today's, by version."""
+    commit = (RELEASES / release / "commit").read_text().strip()
+    archive = subprocess.run(["git", "-C", ROOT, "archive", f"{commit}:Clients/python"], capture_output=True, check=False)
+    if archive.returncode:
+        pytest.skip(f"this clone lacks release {release}")
+    subprocess.run(["tar", "-xC", folder], input=archive.stdout, check=True)
+    return {release: folder, jobboard.__version__: ROOT / "Clients/python"}
+
+
+@pytest.mark.parametrize("turns", [["0.4.0", jobboard.__version__] * 2, [jobboard.__version__, "0.4.0"] * 2])
+def test_workers_of_0_4_0_and_of_today_resume_each_others_waits(tmp_path, turns):
+    folders = libraries("0.4.0", tmp_path)
+    with LocalCluster() as cluster, jobboard.Client(cluster.urls, "orders", timeout=TIMEOUT) as client:
+
+        def work_until(version, is_done):
+            variables = os.environ | {"JOBBOARD_URL": cluster.urls[0], "JOBBOARD_BOARD": "orders"}
+            for _ in range(5):
+                subprocess.run([sys.executable, "-c", ORDER], cwd=folders[version], env=variables, check=True)
+                if is_done():
+                    return
+            pytest.fail(f"a worker of {version} doesn't get further")
+
+        def waits(job, count):
+            return sum(step.kind == "signal" for step in client.steps(job)) == count
+
+        job = client.post("order", {"is_race": False})
+        for number, version in enumerate(turns):
+            work_until(version, lambda number=number: waits(job, number + 1))
+            client.signal(job, "go", number)
+        work_until(turns[0], lambda: client.get(job).state == "COMPLETE")
+        assert client.get(job).result == [each for number, version in enumerate(turns) for each in (version, 1, 2, number)]
+
+        raced = client.post("order", {"is_race": True})
+        work_until(jobboard.__version__, lambda: waits(raced, 1))
+        client.signal(raced, "go")
+        work_until("0.4.0", lambda: "needs_newer_worker" in [each.reason for each in client.explain(raced).reasons])
+        work_until(jobboard.__version__, lambda: waits(raced, 2))
+        assert client.get(raced).failures == 0
 
 
 def test_workers_of_0_3_0_and_of_today_take_turns_without_repeating_a_step(tmp_path):
-    commit = (RELEASES / "0.3.0/commit").read_text().strip()
-    archive = subprocess.run(["git", "-C", ROOT, "archive", f"{commit}:Clients/python"], capture_output=True, check=False)
-    if archive.returncode:
-        pytest.skip("this clone lacks release 0.3.0")
-    subprocess.run(["tar", "-xC", tmp_path], input=archive.stdout, check=True)
-    folders = {"0.3.0": tmp_path, jobboard.__version__: ROOT / "Clients/python"}
+    folders = libraries("0.3.0", tmp_path)
     turns = [jobboard.__version__, "0.3.0"] * 2
     with LocalCluster() as cluster, jobboard.Client(cluster.urls, "relay", timeout=TIMEOUT) as client:
         job, lines = client.post("relay"), []
