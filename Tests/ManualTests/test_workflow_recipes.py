@@ -8,6 +8,7 @@ import jobboard
 import pytest
 
 PAGE = Path(__file__).parents[2] / "Docs/WorkflowRecipes.md"
+INTERRUPTED = 13
 
 
 @pytest.fixture
@@ -15,7 +16,16 @@ def page(job_board):
     """What the page defines. Its calls to the outside are collected in `effects`."""
     effects = []
     names = {"jobboard": jobboard, "app": jobboard.App(), "effects": effects, "__name__": "recipes"}
-    for name in ("charge", "refund_payment", "publish", "send_sms", "send_mail"):
+    payments = {}
+
+    def charge(id, idempotency_key):
+        payments[idempotency_key] = id
+        effects.append(("charge", id))
+        if id == INTERRUPTED:
+            raise jobboard.Reject("the answer is lost")
+
+    names |= {"charge": charge, "refund_if_charged": lambda key: effects.append(("refund", payments[key]))}
+    for name in ("publish", "send_sms", "send_mail"):
         names[name] = lambda value, name=name: effects.append((name, value))
     exec("\n".join(re.findall(r"(?s)```python\n(.*?)```", PAGE.read_text())), names)
     return SimpleNamespace(**names)
@@ -45,7 +55,7 @@ def test_a_workflow_is_compensated_at_its_deadline(page, job_board, monkeypatch)
     job = page.order_within_a_week.post(7)
     while len(page.effects) < 2:
         job_board.run_until_idle(page.app, idle=0.2)
-    assert (job.result(timeout=0), page.effects) == ("too late", [("charge", 7), ("refund_payment", 7)])
+    assert (job.result(timeout=0), page.effects) == ("too late", [("charge", 7), ("refund", 7)])
 
 
 def test_a_signal_starts_a_job_that_keeps_all_later_ones(page, job_board):
@@ -65,7 +75,13 @@ def test_only_a_charged_order_is_refunded(page, job_board):
     page.order.post(2).cancel()
     charged.cancel()
     job_board.run_until_idle(page.app)
-    assert page.effects == [("charge", 1), ("refund_payment", 1)]
+    assert page.effects == [("charge", 1), ("refund", 1)]
+
+
+def test_a_charge_that_was_not_recorded_is_refunded_too(page, job_board):
+    page.order.post(INTERRUPTED)
+    job_board.run_until_idle(page.app)
+    assert page.effects == [("charge", INTERRUPTED), ("refund", INTERRUPTED)]
 
 
 def test_a_job_keeps_the_path_that_it_has_passed(page, job_board):

@@ -336,6 +336,8 @@ class Run:
         else:
             text = "".join(traceback.format_exception(type(cause), cause, frames))
             fate = "goes to the trash without a retry" if is_rejected else self._fate()
+            if is_cut_off and isinstance(raised, ClaimLost):
+                fate = "has lost its claim, so this doesn't count as a failure"
             log.error("%s %s failed and %s", job.name, job.uuid, fate, exc_info=(type(cause), cause, frames))
         if is_rejected:
             return Trash(job, text)

@@ -99,7 +99,10 @@ enum ExplanationText {
         let job = "\(reason.name ?? "job") \(reason.waitsFor.first?.description ?? "") on \(reason.board ?? "")"
         let times = reason.failures == 1 ? "once" : "\(reason.failures ?? 0) times"
         let next = reason.until.map { "; next try \(RFC3339.text($0)), \(span(from: now, to: $0))" } ?? ""
-        return "descendant_failing: \(job) has failed \(times)\(next): \(reason.text ?? "no reason given")"
+        let lines = (reason.text ?? "").split(whereSeparator: \.isNewline)
+        // Python's tracebacks end with the error, and others begin with it.
+        let error = lines.first?.hasPrefix("Traceback") == true ? lines.last : lines.first
+        return "descendant_failing: \(job) has failed \(times)\(next): \(error ?? "no reason given")"
     }
 
     private static func span(from now: JobTimestamp, to end: JobTimestamp) -> String {

@@ -15,8 +15,9 @@ struct StepRunCommand: AsyncParsableCommand {
             can't be recorded, later runs fail instead of repeating the command. A command that fails is not recorded, and the \
             exit code is 10.
 
-            If the job is cancelled, the command gets SIGTERM. If it still exits with 0, it is recorded for the job's on_trash, \
-            so a command that gives up its work must exit with another code. That needs format 5.
+            If the job is cancelled, the command gets SIGTERM, and SIGKILL 5 seconds later. If it still exits with 0, it is \
+            recorded for the job's on_trash, so a command that gives up its work must exit with another code. \
+            That needs format 5.
 
             Example:
               jobboard step run charge -- ./charge.sh "$order"
