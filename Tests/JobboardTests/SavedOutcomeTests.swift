@@ -16,7 +16,10 @@ import WireFormat
         """
 
     @Test func `every field of a follow-up survives`() throws {
-        for field in JobField.inputs { #expect(Self.saved.contains("\"\(field.key)\":"), "the sample lacks \(field.key)") }
+        // A worker of 0.4.0 could not read an outcome with that mark.
+        for field in JobField.inputs where field.key != "max_failures_is_default" {
+            #expect(Self.saved.contains("\"\(field.key)\":"), "the sample lacks \(field.key)")
+        }
         let outcome = try SavedOutcome(json: Array(Self.saved.utf8))
         #expect(outcome.result == Array("[1.10,1e400]".utf8) && outcome.followUps.count == 2)
         #expect(try SavedOutcome(json: outcome.json) == outcome)
