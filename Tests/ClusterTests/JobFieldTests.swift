@@ -9,7 +9,9 @@ import WireFormat
 /// Fails when a field is added to `NewJob` or `Job` but not to `JobField.all`, or to the table but not to every interface.
 @Suite(.alone) struct JobFieldTests {
     let kin = ["parents", "parent_group", "after_unknown_group", "posted_by"]
-    let progress = ["steps", "signals", "suspended", "called_by", "on_trash_job", "omitted_steps"]
+    let progress = [
+        "steps", "signals", "suspended", "called_by", "on_trash_job", "omitted_steps", "lost_signals", "overcome_failures",
+    ]
 
     @Test func `the table has every stored property of a new job and of a job`() {
         let job = Job(
@@ -19,8 +21,10 @@ import WireFormat
         let setByBoard = ["schedule", "scheduled_for", "run_until", "checkpoint"] + kin + progress
         let posted = keys(of: NewJob("n"), PostOptions.Values()).union(extras).subtracting(setByBoard)
         #expect(posted == Set(JobField.inputs.map(\.key)))
-        // `duplicate` belongs to the response.
-        let stored = keys(of: job, RareFields.Values()).union(extras).union(["duplicate"]).subtracting(["max_delay_ms"])
+        // `duplicate` and `warnings` belong to the response.
+        let stored = keys(of: job, RareFields.Values()).union(extras).union(["duplicate", "warnings"]).subtracting([
+            "max_delay_ms"
+        ])
         #expect(stored == Set(JobField.outputs.map(\.key)))
         #expect(Set(JobField.all.map(\.key)).count == JobField.all.count)
     }
@@ -33,7 +37,10 @@ import WireFormat
             "claimEnd": ["lease_until", "session"], "isPartial": ["partial"], "isGone": ["gone"], "origin": [], "options": [],
             "rare": [], "extras": [], "turn": [], "part": [], "marks": [], "parents": kin, "workflow": [], "hasWaited": [],
             "inbox": ["signals"], "suspension": ["suspended"], "caller": ["called_by"], "hook": ["on_trash"],
-            "hookJob": ["on_trash_job"], "omitted": ["omitted_steps"],
+            "hookJob": ["on_trash_job"], "omitted": ["omitted_steps"], "overcome": ["overcome_failures"], "rank": [],
+            "needsRaces": [],
+            "cancelledRun": [], "undone": [], "ownerSeesRaces": ["steps_version"],
+            "isFailureLimitDefault": ["max_failures_is_default"], "isMaxFailuresDefault": ["max_failures_is_default"],
         ]
         let names = values.flatMap { Mirror(reflecting: $0).children.compactMap(\.label) }
         return Set(names.flatMap { renamed[$0] ?? [snakeCase($0)] })
@@ -46,7 +53,8 @@ import WireFormat
     @Test(.timeLimit(.minutes(3)))
     func `every field goes in and comes out through the library, the command line and HTTP`() async throws {
         let samples = FieldSample.common + FieldSample.absolute + FieldSample.relative + FieldSample.waiting
-        #expect(Set(samples.map(\.key)) == Set(JobField.inputs.map(\.key)))
+        // Only libraries mark their default, so there is no option for it.
+        #expect(Set(samples.map(\.key) + ["max_failures_is_default"]) == Set(JobField.inputs.map(\.key)))
         let description = try ClusterDescription(name: "test", nodesOnLoopback: 1, serveHTTP: true)
         let cluster = try TemporaryCluster(description, in: try TemporaryFolder(for: "test"))
         let client = try cluster.makeClient(timeout: .seconds(30))
@@ -58,8 +66,10 @@ import WireFormat
             for way in Interfaces.Way.allCases { try await postWaiting(way, &interfaces) }
             try await fillTheBoardsFields(&interfaces)
             try await fillTheWorkflowsFields(&interfaces)
-            // The mark needs a loss, which Tests/FlowTests/test_lost_ranges.py makes.
-            #expect(interfaces.keysWithValues == Set(JobField.outputs.map(\.key)).subtracting(["may_be_outdated"]))
+            try await fillTheFieldsOfFormatFive(&interfaces)
+            // The mark needs a loss, which Tests/FlowTests/test_lost_ranges.py makes. WorkflowRouteTests has the other two.
+            let elsewhere = ["may_be_outdated", "steps_version", "warnings"]
+            #expect(interfaces.keysWithValues == Set(JobField.outputs.map(\.key)).subtracting(elsewhere))
         } catch {
             Issue.record(error)
         }
@@ -121,6 +131,22 @@ import WireFormat
         // Cancelling the child changes its step, so the reads would differ.
         try await eventually("the child is cancelled") { try await client.job(child.id, board: board).state == .trashed }
         #expect(try await interfaces.read(parent.id, on: board).job.onTrashJob != nil)
+    }
+
+    private func fillTheFieldsOfFormatFive(_ interfaces: inout Interfaces) async throws {
+        let (client, board) = (interfaces.client, "progress")
+        var job = NewJob("order")
+        (job.id, job.maxFailures, job.isMaxFailuresDefault) = (.random(), 20, true)
+        try await client.post(job, board: board)
+        _ = try await client.claim(job.id, worker: "ann", board: board)
+        try await client.abandon(job.id, worker: "ann", delay: .zero, failure: "out of ink", board: board)
+        _ = try await client.claim(job.id, worker: "ann", board: board)
+        try await client.record([NewStep("print", .unstored)], of: job.id, worker: "ann", board: board)
+        let advanced = try await interfaces.read(job.id, on: board).job
+        #expect(advanced.overcomeFailures == 1 && advanced.isMaxFailuresDefault)
+        try await client.signal(.job(job.id), "late", board: board)
+        try await client.consume(job.id, worker: "ann", board: board)
+        #expect(try await interfaces.read(job.id, on: board).job.lostSignals == 1)
     }
 
     /// Takes a job through every step that sets a field.
@@ -211,7 +237,10 @@ private struct Interfaces {
         let card = try run(["show", "\(id)", "-o", "table"], on: board).output
         for member in try note(json) {
             // A card has a summary of these.
-            let summaries = ["steps": job.steps.map(\.name), "suspended": [job.suspension?.step.name ?? ""]]
+            let summaries = [
+                "steps": job.steps.map(\.name), "suspended": [job.suspension?.step.name ?? ""],
+                "max_failures_is_default": ["of 20 since its last step"],
+            ]
             for text in summaries[member.name] ?? Self.leaves(of: member.value) {
                 #expect(card.contains(text), "\(member.name) is not in:\n\(card)")
             }
