@@ -34,6 +34,14 @@ def allow_later_replay(frame):
     return frame | {"sent": frame["sent"].replace("8c95fe9dd768", "<now+3h>")} if "sent" in frame else frame
 
 
+def allow_event_of_lost_signal(step):
+    """From format 5 on, the script's unread signal leaves an event, which moves the jobs that are posted later."""
+    if step.get("run") == ["list", "--board", "exports"]:
+        for job in step["out"]:
+            job["position"] += 1
+    return step
+
+
 class Conversations(unittest.TestCase):
     def replay(self, name, differences, releases=NUMBERED, size=1):
         for release in releases:
@@ -43,6 +51,8 @@ class Conversations(unittest.TestCase):
                     record = [allow_own_address(allow_bodies(step)) for step in record]
                 if release.name == "0.2.0":
                     record = list(map(allow_later_replay, record))
+                if release.name == "0.4.0":
+                    record = list(map(allow_event_of_lost_signal, record))
                 found = differences(record, cluster, release)
                 self.assertEqual(len(found), 0, "\n" + "\n".join(found[:20]))
 

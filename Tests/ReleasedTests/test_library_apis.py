@@ -97,6 +97,7 @@ TYPESCRIPT_COMPATIBLE = [
 # The last text is the start of the expected complaint.
 TYPESCRIPT_BREAKING = [
     ("index", "parseJson, ", "", "parseJson is gone"),
+    ("run", "export interface Run {", "export interface Run<Input> {", "Run has other type parameters"),
     ("index", "export { App,", "export { type App,", "App is only a type"),
     ("testing", "export declare class TestNode", "declare class Node", "testing/TestNode is gone"),
     ("testing", "static start", "start", "TestNode.static start is gone"),

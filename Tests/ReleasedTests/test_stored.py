@@ -31,6 +31,15 @@ def holds_after_restore(step):
     return step["run"][0] not in ("history", "watch", "members", "upgrade")
 
 
+def with_hooks_first(step):
+    """A restored cluster has the newest format, in which `on_trash` jobs are claimed before others."""
+    if not step.get("http", ["", ""])[1].endswith("-hooks/claim"):
+        return step
+    jobs = step["out"][0]["jobs"]
+    ordered = sorted(jobs, key=lambda job: not job["name"].startswith("undo-"))
+    return step | {"out": [step["out"][0] | {"jobs": [job | {"fence": at["fence"]} for job, at in zip(ordered, jobs)]}]}
+
+
 def posts(dump):
     dump.check_returncode()
     return {(event["board"], event["uuid"]) for event in map(json.loads, dump.stdout.splitlines()) if event["event"] == "POSTED"}
@@ -60,6 +69,7 @@ class StoredClusters(StoredCase):
         done = cluster.run(["restore-backup", file, *cluster.serve_arguments(1)[1:]])
         self.assertEqual(done.returncode, 0, done)
         holding = {kind: list(filter(holds_after_restore, expected[kind])) for kind in ("reads", "writes")}
+        holding["writes"] = list(map(with_hooks_first, holding["writes"]))
         self.check_answers(cluster.start(), first, [])
         self.check_whole(cluster, expected | holding)
 

@@ -238,8 +238,11 @@ class Comparison {
     }
     if (first || second) {
       const [before, after] = [old.typeArguments ?? [], now.typeArguments ?? []];
-      if (before.length !== after.length || !before.every((each, index) => this.isSame(each, after[index]))) return changed;
-      if (first?.name.text === second?.name.text) {
+      const isSameName = first?.name.text === second?.name.text;
+      // The declarations are compared too, so a new type parameter can only serve new members.
+      const fits = isSameName ? before.length <= after.length : before.length === after.length;
+      if (!fits || !before.every((each, index) => this.isSame(each, after[index]))) return changed;
+      if (isSameName) {
         this.note(first, second, isGiven);
         return [];
       }

@@ -103,6 +103,11 @@ def _without_exchanges(hello):
     return _without_last_extension(hello, len(hello) - 2) if hello.endswith(b"\x05\x00") else hello
 
 
+def _without_hints(hello):
+    """Since 0.5.0, another follows, for the requests of format 5."""
+    return _without_last_extension(hello, len(hello) - 2) if hello.endswith(b"\x06\x00") else hello
+
+
 def _without_last_extension(hello, start):
     reader = Reader(hello[8:])
     reader.string(), reader.varint(), reader.varint() and reader.string(), reader.varint()
@@ -113,7 +118,7 @@ def _without_last_extension(hello, start):
 def described(body, data_format=2):
     """A node's frame without what varies: times, ports, measurements and the wording of errors."""
     if body.startswith(_HELLO):
-        known = _without_exchanges(body)
+        known = _without_exchanges(body := _without_hints(body))
         hello = {"number": "hello", "body": _text(_without_history(known, data_format))}
         return hello | ({"knows exchanges": known != body} if data_format >= 4 else {})
     # These have no jobs, but their measurements and random bytes can look like the start of one.

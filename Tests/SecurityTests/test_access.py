@@ -16,7 +16,7 @@ ROLES = {
     "schedule": "setSchedule pauseSchedule resumeSchedule runSchedule deleteSchedule",
     "post": "postJobs",
     "work": "claimJob claimNext claimFromBoards finishJobs extendClaim abandonJob consumeJob trashJob openSession keepSession "
-    "closeSession registerEntity recordSteps",
+    "closeSession registerEntity recordSteps continueJob windUpRun",
     "read": "listJobs countJobs getBoard listBoards explainJob findExplanation getHistory findHistory listDependants "
     "watchEvents watchAllEvents listSessions listEntities getCluster getNodes getMetrics getRecentMetrics listGroups "
     "getStoredJob",
@@ -46,6 +46,8 @@ BODIES = {
     "trashJob": {"who": "w", "fence": 1},
     "openSession": {"who": "w", "ttl_ms": 1000},
     "recordSteps": {"who": "w", "steps": [{"name": "a"}]},
+    "continueJob": {"who": "w"},
+    "windUpRun": {"who": "w", "ended": True},
     "signalJob": {"name": "s"},
     "signalByKey": {"key": "none", "name": "s"},
     "restoreSteps": {"afresh": True},

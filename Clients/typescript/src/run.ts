@@ -84,7 +84,7 @@ export interface Run<Input = unknown> {
   call<Details, Result>(
     name: string,
     task: Task<Details, Result>,
-    details: Given<Details>,
+    details: [Details][Details extends unknown ? 0 : never],
     options?: JobOptions & ChildOptions,
   ): Promise<Result>;
   /** The same for a task without details. */
