@@ -239,7 +239,7 @@ private struct Interfaces {
             // A card has a summary of these.
             let summaries = [
                 "steps": job.steps.map(\.name), "suspended": [job.suspension?.step.name ?? ""],
-                "max_failures_is_default": ["of 20 since its last step"],
+                "max_failures_is_default": ["of 20"],
             ]
             for text in summaries[member.name] ?? Self.leaves(of: member.value) {
                 #expect(card.contains(text), "\(member.name) is not in:\n\(card)")

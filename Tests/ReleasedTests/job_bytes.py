@@ -2,7 +2,7 @@
 
 import re
 
-_FLOW = 1 << 22
+_FLOW, _WORKFLOW = 1 << 22, 1 << 14
 # A job's length, and four bytes of flags that announce flow fields.
 _JOB = re.compile(rb"(?s)..\0\0[\x80-\xff]{3}[\x02\x03]")
 # The optional fields in their order, by flag. s: a text; v: a varint; b: a byte; i: an id; e: a time or none; p: parents;
@@ -76,8 +76,13 @@ def _as_released(job, data_format):
     reader = Reader(job)
     flags = reader.varint()
     fields = _read(reader, flags, _JOB_FIELDS, always="bbisssvvvvv")
-    if flow := reader.varint() & _KNOWN[data_format]:
-        return varint(flags) + fields + varint(flow) + _read(reader, flow, _FLOW_FIELDS)
+    flow = reader.varint() & _KNOWN[data_format]
+    known = _read(reader, flow & ~_WORKFLOW, _FLOW_FIELDS)
+    # A workflow that has only fields of format 5 reads as none.
+    if flow & _WORKFLOW and not Reader(reader.rest).varint() & 0xFF:
+        flow &= ~_WORKFLOW
+    if flow:
+        return varint(flags) + fields + varint(flow) + known + _read(reader, flow & _WORKFLOW, _FLOW_FIELDS)
     return varint(flags & ~_FLOW) + fields
 
 

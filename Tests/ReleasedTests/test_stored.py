@@ -35,9 +35,9 @@ def with_hooks_first(step):
     """A restored cluster has the newest format, in which `on_trash` jobs are claimed before others."""
     if not step.get("http", ["", ""])[1].endswith("-hooks/claim"):
         return step
-    jobs = step["out"][0]["jobs"]
-    ordered = sorted(jobs, key=lambda job: not job["name"].startswith("undo-"))
-    return step | {"out": [step["out"][0] | {"jobs": [job | {"fence": at["fence"]} for job, at in zip(ordered, jobs)]}]}
+    # The other hooks' parents were restored before the backup.
+    jobs = sorted(step["out"][0]["jobs"], key=lambda job: job["name"] not in ("undo-fired", "undo-armed"))
+    return step | {"out": [step["out"][0] | {"jobs": jobs}]}
 
 
 def posts(dump):

@@ -116,7 +116,7 @@ extension Model {
         case (_, .trash): trash(item, because: nil)
         case (_, .cancel):
             note(.bulkCancel)
-            trash(item, because: "cancelled")
+            trashUnderOwner(item, because: "cancelled")
         case (_, .purge): purge(item)
         case (_, .set(let changes)): set(item, changes)
         default:

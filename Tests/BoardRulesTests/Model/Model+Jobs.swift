@@ -18,6 +18,7 @@ extension Model {
 
     func endDelay(_ item: Item) {
         if item.turn != nil, !item.keepsTurn, item.board.settings.retryOrder == .last {
+            if item.run.fifth.rank == 1, !item.run.hasWaited { item.run.fifth.rank = 0 }
             emit(.changed, item)
             item.turn = position
             note(.retryLastAfterBackoff)

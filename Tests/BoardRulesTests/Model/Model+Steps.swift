@@ -229,6 +229,7 @@ extension Model {
         try check("the caller", job.calledBy?.position, run.caller?.position)
         try check("the hook", job.onTrash, run.hook)
         try check("the job of the hook", job.onTrashJob, run.hookJob)
+        try check("whether it has waited", job.workflow?.values.hasWaited ?? false, run.hasWaited)
         try check("the rank", Int(job.workflow?.values.rank ?? 0), run.fifth.rank)
         try check("the overcome failures", job.overcomeFailures, run.fifth.overcome.failures)
         try check("the steps to undo", job.workflow?.values.undone?.map(\.name), run.fifth.undone)

@@ -12,7 +12,9 @@ extension CommandMaker {
         let jobs = Array(live.filter(isWorkflow).sorted { $0.position > $1.position }.prefix(6))
         guard jobs.count > 1, random.chance(94) else { return postWorkflow() }
         let running = jobs.filter { $0.state == .claimed }
-        let job = random.pick(!running.isEmpty && random.chance(50) ? running : jobs)
+        let restored = live.filter { $0.suspension == nil && $0.steps.contains { $0.state == .reopened && $0.kind == .child } }
+        let job = random.pick(
+            !restored.isEmpty && usesRaces(25) ? restored : !running.isEmpty && random.chance(50) ? running : jobs)
         if random.chance(job.suspension == nil ? 10 : 50) { return signal(job) }
         if random.chance(job.suspension == nil ? 4 : 25) { return .cancel(board: job.board, job: job.id) }
         if job.suspension != nil, let key = job.key, random.chance(50) {
@@ -27,7 +29,7 @@ extension CommandMaker {
         if usesRaces(job.onTrash == nil ? 3 : 12) { return .cancel(board: job.board, job: job.id) }
         if usesRaces(12) { return .abandon(owner, delayMilliseconds: random.pick([0, nil]), failure: "again") }
         if usesRaces(5) {
-            return .workflow(.continueWith(owner, details: Array("3".utf8), unread: Array(Self.stepNames.prefix(6))))
+            return .workflow(.continueWith(owner, details: Array("3".utf8), unread: job.steps.suffix(2).map(\.name)))
         }
         guard random.chance(job.calledBy == nil ? 8 : 55) else { return record(for: random.chance(95) ? owner : credential()) }
         return .consume(owner, result: Array(random.pick(["", "7", "[1,2,3,4,5,6,7]", "[1,2,3,4,5,6,7]"]).utf8), followUps: [])
