@@ -5,6 +5,8 @@ import re
 _FLOW, _WORKFLOW = 1 << 22, 1 << 14
 # A job's length, and four bytes of flags that announce flow fields.
 _JOB = re.compile(rb"(?s)..\0\0[\x80-\xff]{3}[\x02\x03]")
+# An event's length, its flags with the one for a failure, and its kind.
+_NAMING_EVENT = re.compile(rb"(?s)[\x20-\x7f]\0\0\0[\x44\x47][\x03\x12\x13]")
 # The optional fields in their order, by flag. s: a text; v: a varint; b: a byte; i: an id; e: a time or none; p: parents;
 # w: a workflow; j: a posted job; f: its flow; t: a step; (…): a list.
 _JOB_FIELDS = {
@@ -25,6 +27,8 @@ _FLAGGED = {
 }
 # The flow fields that the release with a data format knows.
 _KNOWN = {2: 0xFF, 3: 0x3FFF, 4: 0x7FFF}
+# The flags of a workflow and of a step that 0.4.0 knows. The fields of the others come last.
+_KNOWN_FLAGS = {"w": 0xFF, "t": 0x1F}
 
 
 class Reader:
@@ -48,24 +52,26 @@ class Reader:
         return self.take(self.varint()).decode()
 
 
-def _skip(reader, layout):
-    for field in re.findall(r"\(.*?\)|.", layout):
-        if field[0] == "(":
-            _skip(reader, field[1:-1] * reader.varint())
-        elif field == "e":
-            reader.varints(reader.take(1)[0])
-        elif field in _FLAGGED:
-            _read(reader, reader.varint(), *_FLAGGED[field])
-        elif field == "v":
-            reader.varint()
-        else:
-            reader.take(reader.varint() if field == "s" else {"b": 1, "i": 16}[field])
+def _field(reader, field):
+    start = reader.rest
+    if field[0] == "(":
+        count = reader.varint()
+        return varint(count) + _read(reader, 0, {}, field[1:-1] * count)
+    if field in _FLAGGED:
+        flags = reader.varint() & _KNOWN_FLAGS.get(field, -1)
+        return varint(flags) + _read(reader, flags, *_FLAGGED[field])
+    if field == "e":
+        reader.varints(reader.take(1)[0])
+    elif field == "v":
+        reader.varint()
+    else:
+        reader.take(reader.varint() if field == "s" else {"b": 1, "i": 16}[field])
+    return start[: len(start) - len(reader.rest)]
 
 
 def _read(reader, flags, fields, always=""):
-    start = reader.rest
-    _skip(reader, always + "".join(layout for bit, layout in fields.items() if flags >> bit & 1))
-    return start[: len(start) - len(reader.rest)]
+    layout = always + "".join(layout for bit, layout in fields.items() if flags >> bit & 1)
+    return b"".join(_field(reader, field) for field in re.findall(r"\(.*?\)|.", layout))
 
 
 def varint(value):
@@ -79,7 +85,7 @@ def _as_released(job, data_format):
     flow = reader.varint() & _KNOWN[data_format]
     known = _read(reader, flow & ~_WORKFLOW, _FLOW_FIELDS)
     # A workflow that has only fields of format 5 reads as none.
-    if flow & _WORKFLOW and not Reader(reader.rest).varint() & 0xFF:
+    if flow & _WORKFLOW and not Reader(reader.rest).varint() & _KNOWN_FLAGS["w"]:
         flow &= ~_WORKFLOW
     if flow:
         return varint(flags) + fields + varint(flow) + known + _read(reader, flow & _WORKFLOW, _FLOW_FIELDS)
@@ -93,4 +99,18 @@ def without_additions(body, data_format):
         reader = Reader(body[match.start() :])
         job = _as_released(reader.take(int.from_bytes(reader.take(4), "little")), data_format)
         done, body = done + body[: match.start()] + len(job).to_bytes(4, "little") + job, reader.rest
+    return done + body
+
+
+def without_step_names(body):
+    """From format 5 on, the events EXTENDED, SUSPENDED and WOKEN name their steps, in the field for a failure."""
+    done = b""
+    while match := _NAMING_EVENT.search(body):
+        reader = Reader(body[match.start() + 4 :])
+        event = Reader(reader.take(match[0][0]))
+        flags = event.varint()
+        start = bytes([flags & ~4]) + _read(event, flags, {0: "s", 1: "v"}, always="bvvsis")
+        event.string()
+        plain = start + event.rest
+        done, body = done + body[: match.start()] + len(plain).to_bytes(4, "little") + plain, reader.rest
     return done + body
