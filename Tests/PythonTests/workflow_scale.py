@@ -101,7 +101,7 @@ def loop(program, count):
         if job.signals or len(job.steps) > 1:
             raise Failure(f"the job is left with {job.signals} and {job.steps}")
     tenths = [statistics.median(seconds[part * rounds // 10 : (part + 1) * rounds // 10]) / ROUND for part in range(10)]
-    print(f"{rounds * ROUND} signals arrived once, in order; {kills['workers']} killed workers, {kills['leaders']} killed leaders")
+    print(f"{rounds * ROUND} signals came once, in order; {kills['workers']} killed workers, {kills['leaders']} killed leaders")
     print("median ms for a signal, in each tenth of the run:", *(f"{1000 * each:.1f}" for each in tenths))
 
 

@@ -1,6 +1,7 @@
 """What happens to one program from outside: signals, the opening of gates, cancels, restores and purges."""
 
 import itertools
+import time
 from collections.abc import Callable
 from typing import Any
 
@@ -10,6 +11,8 @@ from Conformance.programs.record import Record
 
 #: Rounds of the harness for which a cancelled step stays held, so that a compensation has time to start too early.
 _HELD_AFTER_CANCEL = 8
+#: On a busy machine, those rounds could outlast the minute for which the cluster waits.
+_MOST_SECONDS_HELD = 2
 
 
 class Surroundings:
@@ -25,7 +28,7 @@ class Surroundings:
         #: Signals that wait for their time: what that is, the job, and the wait.
         self._unsent: list[tuple[str, str, Json]] = []
         self._done: set[str] = set()
-        self._rounds_since_cancel = 0
+        self._rounds_since_cancel, self._cancelled_at = 0, 0.0
 
     def job(self) -> Json:
         hook = {"name": "compensate", "details": {"at": self._hook_label}}
@@ -62,7 +65,9 @@ class Surroundings:
 
     def act(self, *, is_changed: bool) -> None:
         """Nothing is cancelled before the change of workers, since a killed worker delays a compensation by a minute."""
-        self._rounds_since_cancel += "cancel" in self._done
+        if "cancel" in self._done:
+            is_late = time.monotonic() - self._cancelled_at > _MOST_SECONDS_HELD
+            self._rounds_since_cancel += _HELD_AFTER_CANCEL if is_late and self._rounds_since_cancel else 1
         if is_changed:
             self._cancel()
             self._follow_trashing()
@@ -137,6 +142,7 @@ class Surroundings:
                 return
         if self._once("cancel"):
             self._note("cancelling")
+            self._cancelled_at = time.monotonic()
             if self._is_accepted(self.root, "cancel"):
                 self._note("cancelled")
 
