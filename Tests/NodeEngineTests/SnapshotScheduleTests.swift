@@ -1,3 +1,4 @@
+import BoardRules
 import Consensus
 import PeerProtocol
 import Testing
@@ -15,10 +16,55 @@ import Testing
         var schedule = SnapshotSchedule()
         let takesSnapshot = schedule.applied(Self.entry(.commands))
         #expect(!takesSnapshot)
-        #expect(schedule.hasGrown(minimum: 100, isShortOfDisk: false) && !schedule.hasGrown(minimum: 101, isShortOfDisk: false))
+        #expect(schedule.isDue(after: 100) && !schedule.isDue(after: 101))
         schedule.kept(storedBytes: 200)
-        #expect(!schedule.hasGrown(minimum: 100, isShortOfDisk: false))
-        #expect(schedule.hasGrown(minimum: 6400, isShortOfDisk: true), "it comes sooner if disk space is short")
+        #expect(!schedule.isDue(after: 100))
+        #expect(schedule.isDue(after: 6400, isShortOfDisk: true), "it comes sooner if disk space is short")
+    }
+
+    private static func events(_ kinds: JobEvent.Kind...) -> [JobEvent] { kinds.map(JobEvent.sample) }
+
+    /// Posts 100 blocks of 10,000 bytes, which add up to 2 MB of jobs.
+    private static func backlog(block: Int = 10_000, events: [JobEvent] = events(.posted)) -> SnapshotSchedule {
+        var schedule = SnapshotSchedule()
+        for count in 1...1_000_000 / block {
+            _ = schedule.applied(entry(.commands, bytes: block), events: events, jobBytes: 2 * block * count)
+        }
+        return schedule
+    }
+
+    @Test func `a large backlog that only grows is not copied into a snapshot, unless the disk is short`() {
+        let schedule = Self.backlog()
+        #expect(!schedule.isDue(after: 100_000) && schedule.isDue(after: 100_000, isShortOfDisk: true))
+        #expect(schedule.deferredBytes(minimum: 100_000, largeBacklog: 1_000_000) == 1_000_000)
+        #expect(schedule.deferredBytes(minimum: 1 << 40, largeBacklog: 1_000_000) == 0, "no snapshot would be due")
+        #expect(schedule.isDue(minimum: 100_000, largeBacklog: 2_000_001, isShortOfDisk: false), "a small one is")
+    }
+
+    @Test func `blocks that are small, or mostly about other things than posts, are no backlog`() {
+        #expect(Self.backlog(block: 1000).isDue(after: 100_000))
+        #expect(Self.backlog(events: Self.events(.posted, .claimed, .consumed)).isDue(after: 100_000))
+    }
+
+    @Test func `beside a backlog, a snapshot is due once as many bytes have passed through`() {
+        var schedule = Self.backlog()
+        for count in 1...100 {
+            #expect(!schedule.isDue(after: 100_000))
+            let jobBytes = 2_000_000 - 20_000 * (count % 2)
+            _ = schedule.applied(Self.entry(.commands, bytes: 10_000), events: Self.events(.posted), jobBytes: jobBytes)
+        }
+        #expect(schedule.isDue(after: 100_000))
+    }
+
+    @Test func `one snapshot is due when a large backlog is nearly drained`() {
+        var schedule = Self.backlog()
+        _ = schedule.applied(Self.entry(.commands), jobBytes: 125_001)
+        #expect(!schedule.isDue(after: 100_000))
+        _ = schedule.applied(Self.entry(.commands), jobBytes: 125_000)
+        #expect(schedule.isDue(after: 100_000) && !schedule.isDue(after: 1 << 40))
+        _ = schedule.applied(Self.entry(.snapshotMark), jobBytes: 125_000)
+        _ = schedule.applied(Self.entry(.commands), jobBytes: 0)
+        #expect(!schedule.isDue(after: 100_000) && schedule.deferredBytes(minimum: 1, largeBacklog: 1) == 0)
     }
 
     @Test func `one snapshot is taken at a time, and no mark is proposed meanwhile`() {
@@ -52,5 +98,11 @@ import Testing
         #expect(!schedule.isMarkWanted)
         schedule.wantMark(now: 5100)
         #expect(schedule.isMarkWanted)
+    }
+}
+
+extension SnapshotSchedule {
+    fileprivate func isDue(after minimum: UInt64, isShortOfDisk: Bool = false) -> Bool {
+        isDue(minimum: minimum, largeBacklog: 1_000_000, isShortOfDisk: isShortOfDisk)
     }
 }

@@ -2,6 +2,9 @@ extension BoardMachine {
     /// The accounted size of the outcomes that sessions keep.
     package var retainedBytes: Int { sessions.keptBytes }
 
+    /// The accounted size of the jobs in all states.
+    package var jobBytes: Int { slots.bytes }
+
     /// The number of idempotency keys that are kept, and their accounted size.
     package var idempotencyKeyCount: Int { idempotencyKeys.count }
     package var idempotencyBytes: Int { idempotencyKeys.bytes }

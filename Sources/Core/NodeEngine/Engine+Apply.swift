@@ -36,7 +36,7 @@ extension Engine {
             }
         }
         if entry.kind == .configuration { reportConfiguration(formerFormat: format) }
-        countForSnapshots(entry)
+        countForSnapshots(entry, events)
         notifyWaiters(events)
         return true
     }

@@ -59,6 +59,8 @@ package struct EngineSettings: Sendable {
     /// A snapshot is taken when the log has grown by this many bytes since the last one, or by the size of that one if it is
     /// larger.
     package var snapshotBytes: UInt64 = 64 << 20
+    /// Jobs of this accounted size are not copied into snapshots while they only pile up.
+    package var largeBacklogBytes = 64 << 20
     /// Events remembered so that a watch can resume.
     package var rememberedEvents = 100_000
     /// Requests that a leader remembers to have answered without an effect, at most.

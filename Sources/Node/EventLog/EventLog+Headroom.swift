@@ -42,9 +42,11 @@ extension EventLog {
     ///
     /// A spare is made only if the next snapshot still fits afterwards, since snapshots allow the log to be compacted. If the
     /// free space can't be determined, the last known state is kept.
-    package func wantsSpare() -> Bool {
+    ///
+    /// `deferred`: the size of a backlog that no snapshot has yet. It takes two snapshots to release its log.
+    package func wantsSpare(deferred: UInt64 = 0) -> Bool {
         guard let free = try? disk.freeSpace() else { return needsSpare }
-        space.isTight = free < options.segmentBytes + space.nextSnapshotBytes(on: disk)
+        space.isTight = free < options.segmentBytes + space.nextSnapshotBytes(on: disk) + 2 * deferred + deferred / 4
         return needsSpare && !space.isTight
     }
 

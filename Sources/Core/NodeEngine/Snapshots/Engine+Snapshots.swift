@@ -14,7 +14,8 @@ extension Engine {
         let newestIsLost = snapshots.repair.unrecoverable != nil && snapshots.repair.unrecoverable == replica.snapshot
         let isDue =
             newestIsLost || snapshots.schedule.isMarkWanted
-            || snapshots.schedule.hasGrown(minimum: settings.snapshotBytes, isShortOfDisk: headroom.disk.isShort)
+            || snapshots.schedule.isDue(
+                minimum: settings.snapshotBytes, largeBacklog: largeBacklog, isShortOfDisk: headroom.disk.isShort)
         guard isDue, replica.isTermStartCommitted, turn.acceptsWrites, !replica.isTransferringLeadership,
             snapshots.schedule.allowsMark(applied: state.index)
         else { return }
@@ -23,6 +24,14 @@ extension Engine {
         drive(.propose(kind: .snapshotMark, payload: [], commandCount: 0))
     }
 
+    /// The size of the backlog that no snapshot has yet. The disk must keep room for it.
+    package var deferredSnapshotBytes: UInt64 {
+        snapshots.schedule.deferredBytes(minimum: settings.snapshotBytes, largeBacklog: largeBacklog)
+    }
+
+    /// Nodes of 0.4.0 would not keep that room.
+    private var largeBacklog: Int { state.machine.format >= .five ? settings.largeBacklogBytes : .max }
+
     /// A running node lacks a block that peers have released, so it will never get it. Its state is whole in memory: a new
     /// snapshot makes the block unnecessary.
     private mutating func replaceBlockBySnapshot() {
@@ -30,8 +39,8 @@ extension Engine {
     }
 
     /// An entry was applied.
-    mutating func countForSnapshots(_ entry: Entry) {
-        guard snapshots.schedule.applied(entry) else { return }
+    mutating func countForSnapshots(_ entry: Entry, _ events: [JobEvent]) {
+        guard snapshots.schedule.applied(entry, events: events, jobBytes: state.machine.jobBytes) else { return }
         holdForArchive(.takeSnapshot(state.history.hasJournal ? state.forSaving : state, upTo: entry.summary))
     }
 
@@ -195,7 +204,7 @@ extension Engine {
         state.continueRecording(of: history, storesFinished: storesFinished)
         archive.installedSnapshot(before: state.history.nextPosition)
         snapshots.fetchedState = nil
-        snapshots.schedule.installed()
+        snapshots.schedule.installed(jobBytes: state.machine.jobBytes)
         effects.append(.notice(.installedSnapshot(index: snapshot.index)))
         if state.configuration != configuration { reportConfiguration(formerFormat: format) }
         recordEvents()

@@ -1,3 +1,4 @@
+import BoardRules
 import Consensus
 
 /// Decides when the next snapshot is due, and knows whether this node is writing one.
@@ -5,8 +6,7 @@ import Consensus
 /// The leader logs a *snapshot mark* when the log has grown enough, and every node takes its snapshot where it applies the
 /// mark. So all nodes have snapshots of the same entries, with equal bytes.
 struct SnapshotSchedule: Sendable {
-    /// Bytes of log since the last mark was applied.
-    private var bytesSinceMark: UInt64
+    private var growth: LogGrowth
     /// The entry of the last mark that this node proposed. No other is proposed until it is applied.
     private var proposedMark: LogIndex = 0
     /// A snapshot is being written.
@@ -23,15 +23,26 @@ struct SnapshotSchedule: Sendable {
     /// all others write theirs again and again.
     private static let wishPauses: ClosedRange<UInt64> = 5000...3_600_000
 
-    init(bytesSinceMark: UInt64 = 0, newestBytes: UInt64 = 0) {
-        self.bytesSinceMark = bytesSinceMark
+    init(growth: LogGrowth = LogGrowth(), newestBytes: UInt64 = 0) {
+        self.growth = growth
         self.newestBytes = newestBytes
     }
 
-    /// Whether the log has grown enough for a mark: by `minimum` bytes, or by the size of the newest snapshot if that is
-    /// larger. A snapshot lets the log be shortened, so they are taken sooner if the cluster is short of disk space.
-    func hasGrown(minimum: UInt64, isShortOfDisk: Bool) -> Bool {
-        bytesSinceMark >= (isShortOfDisk ? max(1, minimum / 64) : max(minimum, newestBytes))
+    /// Whether a snapshot would free enough of the log, or shorten a restart enough.
+    ///
+    /// That is so when the log has grown by `minimum` bytes, or by the size of the newest snapshot if that is larger. The posts
+    /// of a backlog of at least `largeBacklog` bytes count as a part of that snapshot instead, until most of it is drained.
+    /// Snapshots are taken sooner if the cluster is short of disk space.
+    func isDue(minimum: UInt64, largeBacklog: Int, isShortOfDisk: Bool) -> Bool {
+        guard !isShortOfDisk else { return growth.bytes >= max(1, minimum / 64) }
+        let (jobs, backlog) = (growth.jobBytes, deferredBytes(minimum: minimum, largeBacklog: largeBacklog))
+        if jobs.peak >= max(largeBacklog, Int(clamping: minimum)), jobs.now <= jobs.peak / 16 { return true }
+        return growth.bytes - backlog >= max(minimum, newestBytes + backlog)
+    }
+
+    /// The bytes of a backlog that are only in the log, although it has grown enough for a snapshot.
+    func deferredBytes(minimum: UInt64, largeBacklog: Int) -> UInt64 {
+        growth.jobBytes.peak >= largeBacklog && growth.bytes >= max(minimum, newestBytes) ? growth.backlogBytes : 0
     }
 
     /// No snapshot is being written, and no mark is in flight.
@@ -51,10 +62,10 @@ struct SnapshotSchedule: Sendable {
 
     /// Counts an applied entry; true if the node must take a snapshot of the state now. A mark is skipped if the snapshot of
     /// the one before is still being written.
-    mutating func applied(_ entry: Entry) -> Bool {
-        bytesSinceMark += UInt64(entry.block.count)
+    mutating func applied(_ entry: Entry, events: [JobEvent] = [], jobBytes: Int = 0) -> Bool {
+        growth.add(entry, events: events, jobBytes: jobBytes)
         guard entry.kind == .snapshotMark else { return false }
-        (bytesSinceMark, isMarkWanted) = (0, false)
+        isMarkWanted = false
         guard !isTaking else { return false }
         isTaking = true
         return true
@@ -67,5 +78,5 @@ struct SnapshotSchedule: Sendable {
     mutating func kept(storedBytes: UInt64) { newestBytes = storedBytes }
 
     /// The state now comes from a fetched snapshot.
-    mutating func installed() { bytesSinceMark = 0 }
+    mutating func installed(jobBytes: Int) { growth = LogGrowth(jobBytes: jobBytes) }
 }

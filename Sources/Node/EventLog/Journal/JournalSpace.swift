@@ -2,6 +2,8 @@
 struct JournalSpace {
     /// The size of the newest snapshot when the journal was opened or its last file begun. The next one needs space, too.
     var snapshotBytes: UInt64 = 0
+    /// The size of a backlog that no snapshot has yet.
+    var deferredBytes: UInt64 = 0
     /// Its limits of size and age have removed the positions before this one.
     var retired: UInt64 = 0
     /// The disk has no room for more files.
@@ -91,7 +93,10 @@ extension EventJournal {
         space.retired = max(space.retired, end)
     }
 
-    var neededSpace: UInt64 { options.freeBytes + 2 * space.snapshotBytes }
+    var neededSpace: UInt64 { options.freeBytes + 2 * space.snapshotBytes + 3 * space.deferredBytes }
+
+    /// Leaves more room than the log asks for, so that the journal runs short first. See `EventLog.wantsSpare`.
+    package func leaveRoom(forDeferred bytes: UInt64) { space.deferredBytes = bytes }
 
     /// Throws `noSpace` while the disk is short of space. Before format 4 it first removes all files but the last, the oldest
     /// first; from then on that takes an order.

@@ -86,6 +86,7 @@ final class EngineLoop: PeerListener, ClientListener, NIOScheduledCallbackHandle
         ticks.count += 1
         let count = ticks.count
         if count % 20 == 0 {
+            storage.leaveRoom(forDeferred: turns.engine.deferredSnapshotBytes)
             storage.disk.addChecks()
             storage.journal?.flush()
             storage.tendBackups()

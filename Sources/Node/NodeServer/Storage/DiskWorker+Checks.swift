@@ -92,7 +92,7 @@ extension DiskWorker {
     /// segment itself and reports the error.
     func checkFreeSpace() {
         spares.checked(now: now)
-        if !spares.isBusy, log.wantsSpare() { spares.start { self.add([.spareEnded($0)]) } }
+        if !spares.isBusy, log.wantsSpare(deferred: spares.deferredBytes) { spares.start { self.add([.spareEnded($0)]) } }
         reportHeadroom()
     }
 }

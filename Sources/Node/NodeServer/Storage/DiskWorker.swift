@@ -34,6 +34,8 @@ final class DiskWorker: @unchecked Sendable {
         case erase
         /// The preparation of a spare segment has ended. If it failed: the reason.
         case spareEnded(DiskError.Reason?)
+        /// See `EventLog.wantsSpare`.
+        case leaveRoom(forDeferred: UInt64)
         /// Durably note the last opening of a peer's data folder that this node has seen.
         case meet(NodeID, OpeningMark)
         /// The same for a peer's folder that has grown older while it was open.
@@ -178,6 +180,7 @@ final class DiskWorker: @unchecked Sendable {
             spares.ended()
             try log.spareEnded(failure)
             checkFreeSpace()
+        case .leaveRoom(let bytes): spares.deferredBytes = bytes
         case .meet(let peer, let opening):
             try log.meet(peer.rawValue, opening)
             listener.noted(peer, opening)

@@ -76,6 +76,12 @@ final class JournalWorker: @unchecked Sendable {
         }
     }
 
+    func leaveRoom(forDeferred bytes: UInt64) {
+        queue.async { [self] in
+            for part in ArchivePart.allCases { service.files(of: part)?.leaveRoom(forDeferred: bytes) }
+        }
+    }
+
     var readings: [BudgetReading] { size.withLockedValue { [$0.events, $0.finished] } }
 
     var shortParts: [ArchivePart] { short.withLockedValue { $0 } }

@@ -7,6 +7,8 @@ struct SpareMaker {
     private let folder: String
     private let options: EventLogOptions
     private(set) var isBusy = false
+    /// See `EventLog.wantsSpare`.
+    var deferredBytes: UInt64 = 0
     /// When the free space is checked next, in nanoseconds.
     private var nextCheckAt: UInt64 = 0
 

@@ -21,6 +21,8 @@ struct StorageWorkers {
     /// Work for the log's thread that is handed over together, since a write costs one sync however many there are.
     private var work: [DiskWorker.Work] = []
     private let combinedCandidates: Int
+    /// What the log and the journal were told last.
+    private var deferredBytes: UInt64 = 0
 
     init(
         disk: DiskWorker, snapshots: SnapshotWorker, journal: JournalWorker? = nil, backups: BackupServer,
@@ -77,6 +79,13 @@ struct StorageWorkers {
     mutating func tendBackups() {
         backups.tick()
         if releasable != nil, !backups.holdsLog, let index = releasable.take() { disk.add([.release(through: index)]) }
+    }
+
+    /// Keeps room on the disk for snapshots of a backlog of this size.
+    mutating func leaveRoom(forDeferred bytes: UInt64) {
+        guard exchange(&deferredBytes, with: bytes) != bytes else { return }
+        disk.add([.leaveRoom(forDeferred: bytes)])
+        journal?.leaveRoom(forDeferred: bytes)
     }
 
     /// Adds what the workers know.
