@@ -13,8 +13,7 @@ package struct ContentDigest: Hashable, Sendable {
         // Two hashes that begin in different states, so that a collision of one is none of the other.
         var (first, second) = (Mixer(), Mixer())
         second.combine(1 as UInt64)
-        first.combine(bytes)
-        second.combine(bytes)
+        Mixer.combine(bytes, into: &first, and: &second)
         (high, low) = (first.value, second.value)
     }
 }

@@ -34,7 +34,11 @@ package enum JSONSyntax {
 
     /// The text without the white space between its tokens. An invalid text stays as it is.
     package static func compacted(_ text: [UInt8]) -> [UInt8] {
-        guard text.contains(where: { $0 <= 0x20 }), isValid(text) else { return text }
+        let hasSpace = text.withUnsafeBytes { buffer in
+            var scanner = JSONScanner(bytes: buffer)
+            return scanner.hasSpaceBetweenTokens()
+        }
+        guard hasSpace, isValid(text) else { return text }
         var (isInString, isEscaped) = (false, false)
         return text.filter { byte in
             if byte == UInt8(ascii: "\""), !isEscaped { isInString.toggle() }
@@ -90,6 +94,15 @@ private struct JSONScanner {
             }
             if !more { return true }
         }
+    }
+
+    /// Meaningless for an invalid text.
+    mutating func hasSpaceBetweenTokens() -> Bool {
+        while slot < bytes.count {
+            if byte <= 0x20 { return true }
+            if byte != UInt8(ascii: "\"") { slot += 1 } else if !string() { return false }
+        }
+        return false
     }
 
     /// Called after a value. True if another value must follow, false at the end of the text, nil for an error.
@@ -220,8 +233,25 @@ private struct JSONScanner {
                 break
             }
             next += 8
+            if next - slot == 32 { next = skipLongRun(from: next, of: start) }
         }
         slot = next
+    }
+
+    /// The same in steps of 32 bytes, up to the first step with such a byte.
+    private func skipLongRun(from first: Int, of start: UnsafeRawPointer) -> Int {
+        var next = first
+        while next <= bytes.count &- 32 {
+            var special: UInt8 = 0
+            // Without branches, so that the compiler makes vector instructions of it.
+            for offset in 0..<32 {
+                let byte = start.load(fromByteOffset: next &+ offset, as: Int8.self)
+                special |= (byte < 0x20 ? 1 : 0) | (byte == 0x22 ? 1 : 0) | (byte == 0x5c ? 1 : 0)
+            }
+            guard special == 0 else { break }
+            next &+= 32
+        }
+        return next
     }
 
     private mutating func escape() -> Bool {

@@ -82,18 +82,36 @@ package struct Mixer {
     /// Starts with the length, so that moving bytes between adjacent texts changes the hash.
     private mutating func combine(_ bytes: UnsafeRawBufferPointer) {
         combine(UInt64(bytes.count))
+        var mixed = state
+        Self.forEachWord(of: bytes) { mixed = Self.fold($0, into: mixed) }
+        state = mixed
+    }
+
+    /// Like `combine` on each of them, in the time that one takes: each step waits for the result of the last.
+    static func combine(_ bytes: [UInt8], into first: inout Mixer, and second: inout Mixer) {
+        first.combine(UInt64(bytes.count))
+        second.combine(UInt64(bytes.count))
+        bytes.withUnsafeBytes { bytes in
+            var (one, other) = (first.state, second.state)
+            forEachWord(of: bytes) { (one, other) = (fold($0, into: one), fold($0, into: other)) }
+            (first.state, second.state) = (one, other)
+        }
+    }
+
+    /// The last word is filled up with zeros.
+    @inline(__always)
+    private static func forEachWord(of bytes: UnsafeRawBufferPointer, _ body: (UInt64) -> Void) {
         guard let start = bytes.baseAddress else { return }
         let words = bytes.count & ~7
-        var (mixed, offset) = (state, 0)
+        var offset = 0
         while offset < words {
-            mixed = Self.fold(UInt64(littleEndian: start.loadUnaligned(fromByteOffset: offset, as: UInt64.self)), into: mixed)
+            body(UInt64(littleEndian: start.loadUnaligned(fromByteOffset: offset, as: UInt64.self)))
             offset &+= 8
         }
-        state = mixed
         guard words < bytes.count else { return }
         var tail: UInt64 = 0
         for offset in words..<bytes.count { tail |= UInt64(bytes[offset]) << UInt64(8 * (offset - words)) }
-        combine(tail)
+        body(tail)
     }
 
     /// The hash of everything combined so far. Snapshots contain it, so it shares no code with the random generator.
