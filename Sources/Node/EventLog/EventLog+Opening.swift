@@ -56,7 +56,7 @@ extension EventLog {
     package static func open(
         on disk: any Disk, identity: LogIdentity, membership: Membership? = nil, options: EventLogOptions = EventLogOptions(),
         wasEmptied: Bool = false, begins: Bool = false, chance: UInt16 = 0, lacking: OpeningMark? = nil,
-        accepting accept: (Recovery) throws(EventLogError) -> Void = { _ in }
+        keeping kept: VerifiedBlocks? = nil, accepting accept: (Recovery) throws(EventLogError) -> Void = { _ in }
     ) throws(EventLogError) -> (EventLog, Recovery) {
         guard identity.cluster.utf8.count <= Superblock.maxNameBytes else {
             throw EventLogError(.wrongIdentity, "a cluster's name must be at most \(Superblock.maxNameBytes) bytes")
@@ -69,7 +69,7 @@ extension EventLog {
         } catch {
             throw EventLogError(error)
         }
-        let reading = try LogReading.read(on: disk, identity: identity)
+        let reading = try LogReading.read(on: disk, identity: identity, keeping: kept)
         do throws(EventLogError) {
             try reading.check(membership, begins: begins)
         } catch {

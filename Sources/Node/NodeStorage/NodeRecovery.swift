@@ -45,10 +45,11 @@ package struct NodeRecovery {
         let snapshotService = SnapshotService(on: disk, settings: settings, chunkBytes: chunkBytes)
         var start = Start()
         var luck = SplitMix64(seed: seed ^ 0x4f50_454e)
+        let verified = VerifiedBlocks(limit: Int(clamping: settings.replica.memoryBytes / 2))
         let (log, recovery) = try EventLog.open(
             on: disk, identity: identity, membership: Membership(voters: voters.map(\.rawValue)), options: options,
             wasEmptied: emptyLog == .lost, begins: emptyLog == .beginning && lacking == nil,
-            chance: UInt16(truncatingIfNeeded: luck.next()), lacking: lacking
+            chance: UInt16(truncatingIfNeeded: luck.next()), lacking: lacking, keeping: verified
         ) { found throws(EventLogError) in
             start = try Start(found, snapshotService, isAlone: voters.count == 1)
             if emptyLog == .beginning, start.log?.hardState.term == 0, !Configuration.allows(voters: found.founders.count) {
@@ -72,8 +73,8 @@ package struct NodeRecovery {
             }
             if recovery.missing?.indexes.last == recovery.last.index { try reset(log) }
             let engine = try recover(
-                suffix, start.snapshot, log, node: node, voters: founders, settings: settings, journal: journal, seed: seed,
-                now: now)
+                suffix, start.snapshot, log, verified, node: node, voters: founders, settings: settings, journal: journal,
+                seed: seed, now: now)
             // A superblock that was rebuilt has forgotten the format.
             try log.raise(to: engine.replica.configuration.format)
             return .whole(
@@ -169,7 +170,7 @@ package struct NodeRecovery {
     }
 
     private static func recover(
-        _ found: RecoveredLog, _ snapshot: RecoveredSnapshot?, _ log: EventLog, node: NodeID, voters: [NodeID],
+        _ found: RecoveredLog, _ snapshot: RecoveredSnapshot?, _ log: EventLog, _ verified: VerifiedBlocks, node: NodeID, voters: [NodeID],
         settings: EngineSettings, journal: JournalService?, seed: UInt64, now: Moment
     ) throws -> Engine {
         let tag = log.cluster
@@ -178,7 +179,7 @@ package struct NodeRecovery {
             blockEncoder: BlockEncoder { BlockCodec.seal($0, cluster: tag) },
             blockDecoder: BlockDecoder { try? BlockCodec.payload(of: $0) },
             seed: seed, now: now
-        ) { try log.read(from: $0, through: $1, maxBytes: readBytes) }
+        ) { try verified.read(from: $0, through: $1, maxBytes: readBytes, of: log) }
     }
 }
 

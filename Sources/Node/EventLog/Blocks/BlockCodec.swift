@@ -99,7 +99,7 @@ package enum BlockCodec {
         return entry.block.withUnsafeBytes { Int($0.integer(at: 52, as: UInt32.self)) }
     }
 
-    private static func entry(_ header: BlockHeader, digest: Digest, block: [UInt8]) -> Entry {
+    static func entry(_ header: BlockHeader, digest: Digest, block: [UInt8]) -> Entry {
         Entry(
             kind: header.kind, term: header.term, index: header.index, time: header.time, firstCommand: header.firstCommand,
             commandCount: header.commandCount, parent: header.parent, digest: digest, block: block)

@@ -22,7 +22,9 @@ struct LogReading {
     /// `identity`: the expected owner of the folder; nil to accept any.
     ///
     /// Throws `wrongIdentity`, and `damaged` if neither the superblock nor the segments tell enough.
-    static func read(on disk: any Disk, identity: LogIdentity?) throws(EventLogError) -> LogReading {
+    static func read(
+        on disk: any Disk, identity: LogIdentity?, keeping kept: VerifiedBlocks? = nil
+    ) throws(EventLogError) -> LogReading {
         do {
             // Read the superblock first: every segment that it names then exists, even if a running node adds more.
             var folder = try LogFolder(on: disk)
@@ -34,7 +36,7 @@ struct LogReading {
             let first = superblock.newest?.notes?.firstSegment ?? 0
             let held = segments.filter { $0.number >= first }
             let catalog = LogScanner.scan(
-                held, on: disk, cluster: owner.cluster, node: owner.identity.node, superblock: superblock.newest)
+                held, on: disk, cluster: owner.cluster, node: owner.identity.node, superblock: superblock.newest, keeping: kept)
             if let (what, offset) = catalog.newer { throw EventLogError.newer(what, in: held[offset].name) }
             let (patches, blocks) = try PatchFile.open(folder.patches, on: disk, cluster: owner.cluster)
             let scan = try LogAssembly.assemble(catalog, patches: blocks, segments: held, superblock: superblock, on: disk)

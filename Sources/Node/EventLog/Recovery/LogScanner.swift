@@ -31,15 +31,17 @@ struct LogScanner {
     }
 
     private var isFirst: Bool
+    private var kept: VerifiedBlocks?
     /// Nil if there is no superblock.
     private let firstSegment: UInt64?
 
     /// `segments`: all that were not released. `end`: the last frame that counts; later ones are ignored.
     static func scan(
         _ segments: [SegmentFile], on disk: any Disk, cluster: UInt64, node: UInt64, superblock: Superblock?,
-        through end: UInt64? = nil
+        through end: UInt64? = nil, keeping kept: VerifiedBlocks? = nil
     ) -> FrameCatalog {
         var scanner = LogScanner(segments, cluster: cluster, node: node, superblock: superblock, end: end)
+        scanner.kept = kept
         scanner.limits = segments.compactMap { scanner.start(SegmentReader($0, on: disk))?.0 }
         for (segmentIndex, segment) in segments.enumerated() {
             let reader = SegmentReader(segment, on: disk)
@@ -192,7 +194,8 @@ struct LogScanner {
             return true
         case .block:
             guard
-                let block = reader.block(at: offset + UInt64(FramePrefix.byteCount), cluster: cluster, sequence: prefix.sequence),
+                let block = reader.block(
+                    at: offset + UInt64(FramePrefix.byteCount), cluster: cluster, sequence: prefix.sequence, keeping: kept),
                 block.location.length == prefix.payloadLength, block.isWhole || !isWhole
             else { return false }
             catalog.blocks.append(block)

@@ -1,10 +1,11 @@
 import Consensus
 
-/// Reads a segment from front to back through a buffer of a few MiB.
+/// Reads a segment from front to back through a buffer.
 ///
 /// A page that the disk can't read is replaced by zeros, so that it is treated like corrupt data.
 final class SegmentReader {
-    private static let windowBytes: UInt64 = 2 << 20
+    /// A larger block is read on its own, and can then be kept without a copy.
+    private static let windowBytes: UInt64 = 64 << 10
 
     let segment: SegmentFile
     private let disk: any Disk
@@ -90,7 +91,9 @@ final class SegmentReader {
 
 extension SegmentReader {
     /// The block at `offset`, if its header is valid and it does not extend beyond the file. `sequence`: the number of its frame.
-    func block(at offset: UInt64, cluster: UInt64, sequence: UInt64, isPatch: Bool = false) -> ScannedBlock? {
+    func block(
+        at offset: UInt64, cluster: UInt64, sequence: UInt64, isPatch: Bool = false, keeping kept: VerifiedBlocks? = nil
+    ) -> ScannedBlock? {
         guard offset <= LogBounds.segmentBytes else { return nil }
         let parsed = bytes(at: offset, count: UInt64(BlockHeader.byteCount)) {
             try? BlockHeader.parse($0, cluster: cluster).get()
@@ -101,10 +104,18 @@ extension SegmentReader {
             Hashing.digest($0.part(BlockHeader.byteCount..<$0.count)) == header.bodyDigest
         }
         guard let whole else { return nil }
+        let summary = header.summary(digest: digest)
+        if whole {
+            kept?.add(summary) {
+                load(at: offset, count: length).map {
+                    BlockCodec.entry(header, digest: digest, block: $0 == window.indices ? window : Array(window[$0]))
+                }
+            }
+        }
         let location = BlockLocation(
             segment: UInt32(segment.number), offset: UInt32(offset), length: UInt32(length), isPatch: isPatch)
         return ScannedBlock(
-            sequence: sequence, summary: header.summary(digest: digest), parent: header.parent, location: location,
+            sequence: sequence, summary: summary, parent: header.parent, location: location,
             rawLength: header.rawLength, isWhole: whole)
     }
 }
