@@ -21,6 +21,8 @@ package protocol Disk: AnyObject {
     func read(_ file: FileID, at offset: UInt64, count: Int) throws(DiskError) -> [UInt8]
     /// Writes all of the bytes, or throws.
     func write(_ file: FileID, at offset: UInt64, _ bytes: UnsafeRawBufferPointer) throws(DiskError)
+    /// Like `write`, for whole pages that are synced next and hardly ever read. Their memory begins on a page, too.
+    func writePages(_ file: FileID, at offset: UInt64, _ bytes: UnsafeRawBufferPointer) throws(DiskError)
     /// Returns when everything written to the file before is on stable storage (fdatasync).
     func sync(_ file: FileID) throws(DiskError)
     /// Replaces a file that already has the new name.
@@ -35,6 +37,10 @@ package protocol Disk: AnyObject {
 }
 
 extension Disk {
+    package func writePages(_ file: FileID, at offset: UInt64, _ bytes: UnsafeRawBufferPointer) throws(DiskError) {
+        try write(file, at: offset, bytes)
+    }
+
     /// A disk in memory takes no time.
     package func probe() throws(DiskError) {}
 }

@@ -1,7 +1,7 @@
 import Glibc
 import Synchronization
 
-/// A data folder on a real disk. With `CopyOnWrite` and `FileTrouble`, the only part of the log that makes system calls.
+/// A data folder on a real disk. With its helpers in this folder, the only part of the log that makes system calls.
 package final class PosixDisk: Disk {
     /// What the folder is opened for.
     package enum Access: Sendable {
@@ -24,6 +24,7 @@ package final class PosixDisk: Disk {
     private var names: [Int32: String] = [:]
     /// The device and inode of open files that `isInPlace` has looked at, which it does after every sync.
     private var identities: [Int32: (dev_t, ino_t)] = [:]
+    private var direct = DirectWrites()
 
     /// The number of descriptors that all instances in this process hold.
     package static var openDescriptors: Int { descriptors.load(ordering: .relaxed) }
@@ -119,6 +120,7 @@ package final class PosixDisk: Disk {
     }
 
     package func close(_ file: FileID) {
+        direct.end(for: file.rawValue)
         // The result can be ignored: what must be durable was synced, and Linux releases the descriptor in any case.
         if names.removeValue(forKey: file.rawValue) != nil { Self.release(file.rawValue) }
         identities[file.rawValue] = nil
@@ -131,6 +133,7 @@ package final class PosixDisk: Disk {
     }
 
     package func read(_ file: FileID, at offset: UInt64, count: Int) throws(DiskError) -> [UInt8] {
+        direct.end(for: file.rawValue)
         var failure: Int32 = 0
         let bytes = [UInt8](unsafeUninitializedCapacity: count) { buffer, initialized in
             while initialized < count {
@@ -148,12 +151,23 @@ package final class PosixDisk: Disk {
     }
 
     package func write(_ file: FileID, at offset: UInt64, _ bytes: UnsafeRawBufferPointer) throws(DiskError) {
+        direct.end(for: file.rawValue)
+        try put(bytes, into: file, at: offset)
+    }
+
+    package func writePages(_ file: FileID, at offset: UInt64, _ bytes: UnsafeRawBufferPointer) throws(DiskError) {
+        direct.begin(for: file.rawValue)
+        try put(bytes, into: file, at: offset)
+    }
+
+    private func put(_ bytes: UnsafeRawBufferPointer, into file: FileID, at offset: UInt64) throws(DiskError) {
         var done = 0
         while done < bytes.count {
             let rest = UnsafeRawBufferPointer(rebasing: bytes[done...])
             let put = try Self.callRetryingOnNoMemory("pwrite", full(file)) {
                 while true {
                     let put = pwrite(file.rawValue, rest.baseAddress, rest.count, off_t(offset) + off_t(done))
+                    if put < 0, errno == EINVAL, direct.giveUp(on: file.rawValue) { continue }
                     guard put < 0, errno == ENOSPC else { return put }
                     let end = off_t(offset) + off_t(bytes.count)
                     if CopyOnWrite.makeRoom(for: file.rawValue, upTo: end, ballast: Self.lockName, in: folder) { continue }

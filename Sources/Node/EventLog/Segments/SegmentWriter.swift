@@ -49,7 +49,7 @@ struct SegmentWriter {
         invariant(end <= last.capacity, "a batch that runs over the end of \(last.name)")
         counters.writes += 1
         counters.diskBytes += UInt64(batch.count)
-        try disk.write(last.file, at: tail, batch.bytes)
+        try disk.writePages(last.file, at: tail, batch.bytes)
         counters.syncs += 1
         try disk.sync(last.file)
         lastBatch = tail

@@ -23,11 +23,13 @@ package enum SparePreparer {
         if try disk.list().contains(name) { try disk.remove(name) }
         let file = try disk.open(name, create: true)
         do {
-            let zeros = [UInt8](repeating: 0, count: Int(min(UInt64(pieceBytes), bytes)))
+            let zeros = UnsafeMutableRawBufferPointer.allocate(byteCount: min(pieceBytes, Int(bytes)), alignment: Int(pageBytes))
+            defer { zeros.deallocate() }
+            zeros.initializeMemory(as: UInt8.self, repeating: 0)
             var offset: UInt64 = 0
             while offset < bytes {
                 let count = Int(min(UInt64(zeros.count), bytes - offset))
-                try disk.write(file, at: offset, count == zeros.count ? zeros : Array(zeros[..<count]))
+                try disk.writePages(file, at: offset, zeros.part(0..<count))
                 offset += UInt64(count)
             }
             try disk.sync(file)
