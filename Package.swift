@@ -114,7 +114,8 @@ package.targets += layer(
     .systemLibrary(name: "CLZ4", pkgConfig: "liblz4", providers: [.apt(["liblz4-dev"])]),
     module("EventLog", ["CLZ4", "Consensus", crypto]),
     module("NodeStorage", engine + ["EventLog"]),
-    module("NodeServer", node + ["Transport", "TransportTLS", crypto, logging, lifecycle, deque] + nio),
+    .systemLibrary(name: "CMalloc"),
+    module("NodeServer", node + ["CMalloc", "Transport", "TransportTLS", crypto, logging, lifecycle, deque] + nio),
     // The console's files, as they are served. Changing one rebuilds this target.
     .target(name: "CConsole", exclude: ["Files", "ThirdParty.md"]),
     module("HTTPGateway", values + ["CConsole", "Jobboard", "Transport", "TransportTLS", logging, lifecycle, deque, http1] + nio))

@@ -22,7 +22,9 @@ import Testing
         #expect(schedule.isDue(after: 6400, isShortOfDisk: true), "it comes sooner if disk space is short")
     }
 
-    private static func events(_ kinds: JobEvent.Kind...) -> [JobEvent] { kinds.map(JobEvent.sample) }
+    private static func events(_ kinds: JobEvent.Kind...) -> [JobEvent] {
+        kinds.map { JobEvent(position: 1, kind: $0, time: JobTimestamp(milliseconds: 0), board: "b", job: nil, name: nil) }
+    }
 
     /// Posts 100 blocks of 10,000 bytes, which add up to 2 MB of jobs.
     private static func backlog(block: Int = 10_000, events: [JobEvent] = events(.posted)) -> SnapshotSchedule {

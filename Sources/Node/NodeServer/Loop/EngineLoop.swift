@@ -96,6 +96,7 @@ final class EngineLoop: PeerListener, ClientListener, NIOScheduledCallbackHandle
         if count % 10 == 3 { endRelaysOnceSick() }
         if count % 100 == 0 {
             storage.snapshots.scrub()
+            storage.tendMemory(stateBytes: turns.engine.state.machine.accountedBytes)
             if count % 500 == 0 { storage.journal?.writeFinished(isThorough: false) }
             connections.sweep()
         }

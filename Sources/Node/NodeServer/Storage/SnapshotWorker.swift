@@ -1,3 +1,4 @@
+import CMalloc
 import Consensus
 import Dispatch
 import EventLog
@@ -53,6 +54,11 @@ final class SnapshotWorker: @unchecked Sendable {
 
     func free(_ former: FormerState) {
         computing.async { former.free() }
+    }
+
+    /// See `MemoryReturn`.
+    func returnFreedMemory() {
+        computing.async { malloc_trim(0) }
     }
 
     var isWriting: Bool { unwritten.load(ordering: .relaxed) > 0 }

@@ -23,6 +23,7 @@ struct StorageWorkers {
     private let combinedCandidates: Int
     /// What the log and the journal were told last.
     private var deferredBytes: UInt64 = 0
+    private var memory = MemoryReturn()
 
     init(
         disk: DiskWorker, snapshots: SnapshotWorker, journal: JournalWorker? = nil, backups: BackupServer,
@@ -86,6 +87,11 @@ struct StorageWorkers {
         guard exchange(&deferredBytes, with: bytes) != bytes else { return }
         disk.add([.leaveRoom(forDeferred: bytes)])
         journal?.leaveRoom(forDeferred: bytes)
+    }
+
+    /// To be called once a second.
+    mutating func tendMemory(stateBytes: Int) {
+        if memory.isDue(stateBytes: stateBytes, isHeld: snapshots.isWriting) { snapshots.returnFreedMemory() }
     }
 
     /// Adds what the workers know.

@@ -1,0 +1,2 @@
+// Swift's Glibc module lacks malloc_trim.
+#include <malloc.h>
