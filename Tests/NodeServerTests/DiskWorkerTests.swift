@@ -95,11 +95,11 @@ import WireFormat
         worker.start()
         let writes = Self.writes(40)
         for write in writes.dropLast() {
-            worker.addOrPerform(write)
+            if worker.addOrPerform(write) { words.heard(.persisted(upTo: write.number)) }
             #expect(words.wait { persisted, _ in persisted == write.number }, "\(words.now)")
         }
         disk.failNextSync()
-        worker.addOrPerform(writes[39])
+        #expect(!worker.addOrPerform(writes[39]))
         #expect(!words.wait { persisted, _ in persisted == 40 })
         worker.stop()
         #expect(words.now.persisted == 39 && words.now.failure?.contains("the disk failed") == true)

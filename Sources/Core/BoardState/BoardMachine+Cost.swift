@@ -24,7 +24,7 @@ extension BoardMachine {
             + archiveBytes
     }
 
-    private var archiveBytes: Int {
+    static func cost(of archive: [ArchivePart: ArchivePlan]) -> Int {
         StateCost.archivePlan
             * archive.values.reduce(0) { $0 + 1 + $1.limits.count + $1.lost.ranges.count + $1.skipped.ranges.count }
     }

@@ -54,7 +54,11 @@ package struct BoardMachine: Sendable {
     /// Empty before format 5. It has a fixed limit, and is left out of `accountedBytes`, so that a purge never takes memory.
     package internal(set) var purges = PurgeLedger()
     /// What the cluster keeps of each part, once a leader has logged that.
-    package internal(set) var archive: [ArchivePart: ArchivePlan] = [:]
+    package internal(set) var archive: [ArchivePart: ArchivePlan] = [:] {
+        didSet { archiveBytes = Self.cost(of: archive) }
+    }
+    /// Every turn needs it.
+    private(set) var archiveBytes = 0
     /// The format whose rules apply. Every log starts in format 1, until an entry raises it.
     package private(set) var format = DataFormat.one
     /// Events up to here happened under the rules of format 1 or 2.

@@ -170,7 +170,8 @@ package struct NodeRecovery {
     }
 
     private static func recover(
-        _ found: RecoveredLog, _ snapshot: RecoveredSnapshot?, _ log: EventLog, _ verified: VerifiedBlocks, node: NodeID, voters: [NodeID],
+        _ found: RecoveredLog, _ snapshot: RecoveredSnapshot?, _ log: EventLog, _ verified: VerifiedBlocks, node: NodeID,
+        voters: [NodeID],
         settings: EngineSettings, journal: JournalService?, seed: UInt64, now: Moment
     ) throws -> Engine {
         let tag = log.cluster

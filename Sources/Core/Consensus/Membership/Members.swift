@@ -29,7 +29,7 @@ package final class Members: Sendable {
     func offset(of node: NodeID) -> Int? { all.firstIndex(of: node) }
 
     /// No other node is needed for a quorum.
-    var isOnlyVoter: Bool { voterOffsets.allSatisfy { all[$0] == id } }
+    package var isOnlyVoter: Bool { voterOffsets.allSatisfy { all[$0] == id } }
 
     /// A leaving node stands until it knows that its leaving is committed: its log may be the only one that can win.
     package var mayStand: Bool { logged.latest.isVoter(id) || logged.pending?.leaving.contains(id) == true }

@@ -30,7 +30,9 @@ struct ArchiveQueue: Sendable {
 
     func bytes(of part: ArchivePart) -> Int { waitingBytes[part] + writingBytes[part] + stuckBytes[part] }
 
-    var backlogs: PerPart<Bool> { PerPart { 2 * bytes(of: $0) > limit } }
+    var backlogs: PerPart<Bool> { PerPart(isBacklogged) }
+
+    func isBacklogged(_ part: ArchivePart) -> Bool { 2 * bytes(of: part) > limit }
 
     /// Enough is stuck that the peers should sync, so that it can be dropped before it holds back writes.
     var hasMuchStuck: Bool { 8 * max(stuckBytes.events, stuckBytes.finished) > limit }

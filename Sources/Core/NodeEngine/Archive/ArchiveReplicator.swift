@@ -50,10 +50,8 @@ struct ArchiveReplicator: Sendable {
 
     /// The peers don't know yet that a backlog has begun or ended.
     var hasNews: Bool {
-        reports.own.map {
-            $0[.events].isBacklogged != queue.backlogs.events || $0[.finished].isBacklogged != queue.backlogs.finished
-        }
-            ?? false
+        guard let reported = reports.ownBacklogs else { return false }
+        return reported.events != queue.isBacklogged(.events) || reported.finished != queue.isBacklogged(.finished)
     }
 
     /// Precondition: the node has submitted all its finished jobs. Returns the readers that no peer has answered in time.

@@ -8,6 +8,8 @@ struct ArchiveReports: Sendable {
     let freshness: UInt64
     /// Nil until the first round of upkeep has ended.
     private(set) var own: ArchiveReport?
+    /// What it says of the disk's backlogs. Every turn looks at this.
+    private(set) var ownBacklogs: (events: Bool, finished: Bool)?
     /// With the time of its arrival. Never iterated.
     private var others: [NodeID: (report: ArchiveReport, at: UInt64)] = [:]
     /// Reports are numbered from here on, so that no echo of an earlier process fits.
@@ -44,7 +46,7 @@ struct ArchiveReports: Sendable {
     }
 
     mutating func setOwn(_ report: ArchiveReport) {
-        own = report
+        (own, ownBacklogs) = (report, (report[.events].isBacklogged, report[.finished].isBacklogged))
         for part in ArchivePart.allCases { shortSince[part] = report[part].isShort ? shortSince[part] ?? sent + 1 : nil }
     }
 

@@ -45,6 +45,7 @@ extension Engine {
     mutating func reviewHolds() {
         if !headroom.memory.isTight, !holds.childBoards.isEmpty { holds.childBoards = [:] }
         if !holds.earlierBytes.isEmpty, !headroom.memory.isNearlyFull { holds.earlierBytes = [:] }
+        guard !holds.leastRanks.isEmpty else { return }
         for board in holds.leastRanks.keys.sorted() { reviewHold(on: board) }
     }
 

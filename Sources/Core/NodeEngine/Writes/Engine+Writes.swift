@@ -151,6 +151,9 @@ extension Engine {
     /// Whether writes wait to be proposed or committed.
     package var hasPendingWrites: Bool { !leader.writes.isEmpty || replica.commit < replica.log.lastIndex }
 
+    /// This node leads, and has nothing to do about its own sync of a new entry until a follower answers.
+    package var awaitsFollowers: Bool { leads && !replica.members.isOnlyVoter && leader.writes.isEmpty }
+
     /// Logs the time alone if a deadline has passed and there is nothing else to log.
     mutating func proposeTickWhenDue() {
         guard replica.isTermStartCommitted, turn.acceptsWrites, !replica.isTransferringLeadership, headroom.disk > .exhausted,

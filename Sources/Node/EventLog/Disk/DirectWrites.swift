@@ -3,12 +3,6 @@ import Glibc
 /// Lets writes to one file at a time bypass the page cache, which saves allocating, filling and flushing its pages. They still
 /// need a sync, since the disk has a cache of its own.
 struct DirectWrites {
-    #if arch(arm64)
-        private static let flag: Int32 = 0o200000
-    #else
-        private static let flag: Int32 = 0o40000
-    #endif
-
     /// The descriptor that has O_DIRECT.
     private var file: Int32?
     private var isRefused = false
@@ -17,7 +11,7 @@ struct DirectWrites {
     mutating func begin(for new: Int32) {
         guard file != new, !isRefused else { return }
         if let file { end(for: file) }
-        if fcntl(new, F_SETFL, Self.flag) == 0 { file = new } else { isRefused = true }
+        if fcntl(new, F_SETFL, __O_DIRECT) == 0 { file = new } else { isRefused = true }
     }
 
     /// To be called before any other use of a file than a sync, since only whole pages could be read or written.

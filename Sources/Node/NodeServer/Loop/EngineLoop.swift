@@ -165,16 +165,6 @@ final class EngineLoop: PeerListener, ClientListener, NIOScheduledCallbackHandle
 
     var links: [NodeID: PeerLink] { peers.links }
 
-    func updateHistory() {
-        peers.histories.own = NodeHistory(
-            turns.engine.replica, cluster: turns.engine.settings.cluster, generation: storage.generation)
-    }
-
-    var history: ClusterHistory? {
-        updateHistory()
-        return peers.histories.own?.history(of: turns.engine.replica.id)
-    }
-
     func meet(_ peer: NodeID, _ facts: PeerFacts, then go: @escaping () -> Void) {
         loop.preconditionInEventLoop()
         receive(peers.formats.offered(facts.formats, by: peer))
@@ -228,13 +218,6 @@ final class EngineLoop: PeerListener, ClientListener, NIOScheduledCallbackHandle
         guard !phase.contains(.isStopped) else { return }
         clients.reply(client, response)
         clients.flush()
-    }
-
-    var hello: ClientHello {
-        ClientHello(
-            cluster: turns.engine.settings.cluster, node: turns.engine.replica.id.rawValue, leader: turns.engine.leaderAddress,
-            term: turns.engine.ledTerm, members: turns.engine.memberAddresses
-        ).naming(history).knowingExchanges.knowingHints
     }
 
     /// A snapshot was fetched, and its state may replace the node's. To free the old state of a million jobs takes a good part of
@@ -309,9 +292,11 @@ final class EngineLoop: PeerListener, ClientListener, NIOScheduledCallbackHandle
         guard !phase.contains(.isStopped), turns.isDue else { return }
         phase.insert(.isInTurn)
         defer { phase.remove(.isInTurn) }
-        var effects = turns.run(at: Self.now())
-        carryOut(&effects)
-        turns.reuse(&effects)
+        repeat {
+            var effects = turns.run(at: Self.now())
+            carryOut(&effects)
+            turns.reuse(&effects)
+        } while submitToDisk()
         finishLeadershipTransfer()
         if turns.hasDeferredWork { scheduleDeferred() }
     }
@@ -342,8 +327,14 @@ final class EngineLoop: PeerListener, ClientListener, NIOScheduledCallbackHandle
         }
         turns.passEvents()
         clients.flush()
-        // The disk comes last, since it may sync on this thread. Such a sync leads to the next turn without a look at the
-        // sockets. So writes that follow from each other, such as a single node's bulk steps, go to the disk's thread.
-        if storage.hasWork { storage.submit(mayBlock: phase.remove(.hasReadSockets) != nil) }
+    }
+
+    /// The disk comes last in a turn, since it may sync on this thread. Returns true if it has, and another turn is due at once.
+    private func submitToDisk() -> Bool {
+        // That turn comes without a look at the sockets. So writes that follow from each other, such as a single node's bulk
+        // steps, go to the disk's thread.
+        guard storage.hasWork, let number = storage.submit(mayBlock: phase.remove(.hasReadSockets) != nil) else { return false }
+        turns.add(.persisted(upTo: number))
+        return !turns.engine.awaitsFollowers
     }
 }

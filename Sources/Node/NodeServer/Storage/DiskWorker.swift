@@ -95,14 +95,21 @@ final class DiskWorker: @unchecked Sendable {
     /// Queues work. Writes that are queued while the disk is busy share the next sync.
     func add(_ work: [Work]) { inbox.add(work) }
 
-    /// Does a write on the calling thread, which saves two wake-ups, if it is likely to be quick. Otherwise queues it.
-    func addOrPerform(_ write: LogWrite) {
-        guard inbox.borrow() else { return add([.write(write)]) }
+    /// Does a write on the calling thread, which saves two wake-ups, if it is likely to be quick. Otherwise queues it. Returns
+    /// true if it is durable now, which is then not reported.
+    func addOrPerform(_ write: LogWrite) -> Bool {
+        guard inbox.borrow() else {
+            add([.write(write)])
+            return false
+        }
         defer { inbox.giveBack() }
         guard writes.areQuick(at: DispatchTime.now().uptimeNanoseconds), !spares.isBusy, log.takesOneSmallSync(write) else {
-            return add([.write(write)])
+            add([.write(write)])
+            return false
         }
-        do { try persist([write]) } catch { add([.fail(error)]) }
+        var isDurable = false
+        do { try persist([write]) { _ in isDurable = true } } catch { add([.fail(error)]) }
+        return isDurable
     }
 
     /// Blocks while `addOrPerform` writes. From then on, it only queues.
@@ -222,6 +229,10 @@ final class DiskWorker: @unchecked Sendable {
     }
 
     private func persist(_ new: [LogWrite]) throws(EventLogError) {
+        try persist(new) { listener.report(.persisted(upTo: $0)) }
+    }
+
+    private func persist(_ new: [LogWrite], report: (UInt64) -> Void) throws(EventLogError) {
         writes.add(new)
         guard !writes.waiting.isEmpty else { return }
         let start = DispatchTime.now().uptimeNanoseconds
@@ -236,7 +247,7 @@ final class DiskWorker: @unchecked Sendable {
         guard let last = writes.finish(done, since: start, now: DispatchTime.now().uptimeNanoseconds) else { return }
         // What was written to a folder that has been replaced is lost at the next start.
         try log.checkFolderIsInPlace()
-        listener.report(.persisted(upTo: last))
+        report(last)
         if log.needsSpare { checkFreeSpace() }
     }
 

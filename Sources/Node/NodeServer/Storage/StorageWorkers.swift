@@ -104,15 +104,15 @@ struct StorageWorkers {
 
     var hasWork: Bool { !work.isEmpty }
 
-    /// Hands over the work for the log. `mayBlock`: a quick sync may be done on this thread.
-    mutating func submit(mayBlock: Bool) {
+    /// Starts the work for the log. `mayBlock`: a quick sync may be done on this thread. Returns the number of that write.
+    mutating func submit(mayBlock: Bool) -> UInt64? {
+        defer { work.removeAll(keepingCapacity: true) }
         // The sync of a snapshot can hold up others on the same file system.
         if mayBlock, work.count == 1, case .write(let write) = work[0], !snapshots.isWriting {
-            disk.addOrPerform(write)
-        } else {
-            disk.add(work)
+            return disk.addOrPerform(write) ? write.number : nil
         }
-        work.removeAll(keepingCapacity: true)
+        disk.add(work)
+        return nil
     }
 
     /// Finishes the work that was handed over, and closes the log. Returns false if that takes longer than this time, for example
