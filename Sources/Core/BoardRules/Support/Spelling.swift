@@ -50,6 +50,21 @@ package enum Spelling {
         return (0...20).contains(shift) ? UInt64(digits + String(repeating: "0", count: shift)) : nil
     }
 
+    // Requests have numbers in their headers and bodies. These overloads read plain ones without the cost of generic code.
+    package static func wholeNumber(_ text: String) -> UInt64? { plainNumber(text) ?? wholeNumber(text[...]) }
+    package static func decimal(_ text: String) -> UInt64? { plainNumber(text) ?? decimal(text[...]) }
+
+    /// Nil unless the text is only digits, and too few of them to overflow.
+    private static func plainNumber(_ text: String) -> UInt64? {
+        guard (1...19).contains(text.utf8.count) else { return nil }
+        var number: UInt64 = 0
+        for byte in text.utf8 {
+            guard (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(byte) else { return nil }
+            number = 10 * number + UInt64(byte - UInt8(ascii: "0"))
+        }
+        return number
+    }
+
     static func isDigit(_ character: Character) -> Bool { character.isASCII && character.isNumber }
 }
 
