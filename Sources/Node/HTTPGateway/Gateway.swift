@@ -57,7 +57,8 @@ package final class Gateway: Service {
             settings, callers: settings.security.nodes.map { _ in Callers(client, settings.security, logger: logger) },
             tail: tail, activity: Activity(limit: settings.limits.waits), meters: meters, unsent: unsent)
         let services = Services(client: client, shared: shared)
-        let loops = executors.map { GatewayLoop($0, services) }
+        let balancer = LoopBalancer(group)
+        let loops = executors.map { GatewayLoop($0, services, balancer) }
         let result: Result<Void, any Error>
         do {
             result = .success(try await withTaskExecutorPreference(first) { try await serve(services, loops, group) })

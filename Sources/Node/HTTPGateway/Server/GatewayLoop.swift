@@ -13,14 +13,15 @@ final class GatewayLoop: @unchecked Sendable {
     let services: Services
     let times: (request: TimeAmount, read: TimeAmount, idle: TimeAmount)
     private let pacer: HandshakePacer
+    private let balancer: LoopBalancer
     /// Those that are open, or still have a task.
     private var handlers: [ObjectIdentifier: ConnectionHandler] = [:]
     /// Set once it shuts down.
     private var drained: EventLoopPromise<Void>?
 
-    init(_ executor: EventLoopTaskExecutor, _ services: Services) {
+    init(_ executor: EventLoopTaskExecutor, _ services: Services, _ balancer: LoopBalancer) {
         let limits = services.settings.limits
-        (self.executor, self.services, eventLoop) = (executor, services, executor.loop)
+        (self.executor, self.services, self.balancer, eventLoop) = (executor, services, balancer, executor.loop)
         responder = Responder(RouteTable.all, services: services)
         times = (TimeAmount(limits.requestTime), TimeAmount(limits.readTime), TimeAmount(limits.idleTime))
         pacer = HandshakePacer(loop: eventLoop)
@@ -41,6 +42,8 @@ final class GatewayLoop: @unchecked Sendable {
         let most = 2 * limits.headerBytes + (64 << 10)
         try pipeline.addHandler(ByteToMessageHandler(HTTPRequestDecoder(limitConfiguration: sizes), maximumBufferSize: most))
         try pipeline.addHandler(handler)
+        balancer.count(1, on: eventLoop)
+        channel.closeFuture.whenComplete { [balancer, eventLoop] _ in balancer.count(-1, on: eventLoop) }
     }
 
     func add(_ handler: ConnectionHandler) { handlers[ObjectIdentifier(handler)] = handler }
