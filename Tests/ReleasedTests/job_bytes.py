@@ -1,12 +1,12 @@
-"""Reads the jobs in a node's binary answers as a release does, which skips the flow fields that it doesn't know."""
+"""Reads the jobs and events in a node's binary answers as a release does, which skips the fields that it doesn't know."""
 
 import re
 
 _FLOW, _WORKFLOW = 1 << 22, 1 << 14
 # A job's length, and four bytes of flags that announce flow fields.
 _JOB = re.compile(rb"(?s)..\0\0[\x80-\xff]{3}[\x02\x03]")
-# An event's length, its flags with the one for a failure, and its kind.
-_NAMING_EVENT = re.compile(rb"(?s)[\x20-\x7f]\0\0\0[\x44\x47][\x03\x12\x13]")
+# An event's length, two bytes of flags that announce a step, and a kind that has one.
+_EVENT = re.compile(rb"(?s)[^\0]\0\0\0[\xc0\xc3]\x02[\x03\x12\x13]")
 # The optional fields in their order, by flag. s: a text; v: a varint; b: a byte; i: an id; e: a time or none; p: parents;
 # w: a workflow; j: a posted job; f: its flow; t: a step; (…): a list.
 _JOB_FIELDS = {
@@ -78,7 +78,7 @@ def varint(value):
     return bytes([value]) if value < 0x80 else bytes([value & 0x7F | 0x80]) + varint(value >> 7)
 
 
-def _as_released(job, data_format):
+def _released_job(job, data_format):
     reader = Reader(job)
     flags = reader.varint()
     fields = _read(reader, flags, _JOB_FIELDS, always="bbisssvvvvv")
@@ -92,25 +92,22 @@ def _as_released(job, data_format):
     return varint(flags & ~_FLOW) + fields
 
 
-def without_additions(body, data_format):
-    """An answer whose jobs are cut to what the release with this data format reads."""
+def _released_event(event):
+    reader = Reader(event)
+    flags = reader.varint() & 0xFF
+    return varint(flags) + _read(reader, flags, {0: "s", 1: "v", 6: "v"}, always="bvvsis")
+
+
+def _with_items_cut(body, start, cut):
     done = b""
-    while match := _JOB.search(body):
+    while match := start.search(body):
         reader = Reader(body[match.start() :])
-        job = _as_released(reader.take(int.from_bytes(reader.take(4), "little")), data_format)
-        done, body = done + body[: match.start()] + len(job).to_bytes(4, "little") + job, reader.rest
+        item = cut(reader.take(int.from_bytes(reader.take(4), "little")))
+        done, body = done + body[: match.start()] + len(item).to_bytes(4, "little") + item, reader.rest
     return done + body
 
 
-def without_step_names(body):
-    """From format 5 on, the events EXTENDED, SUSPENDED and WOKEN name their steps, in the field for a failure."""
-    done = b""
-    while match := _NAMING_EVENT.search(body):
-        reader = Reader(body[match.start() + 4 :])
-        event = Reader(reader.take(match[0][0]))
-        flags = event.varint()
-        start = bytes([flags & ~4]) + _read(event, flags, {0: "s", 1: "v"}, always="bvvsis")
-        event.string()
-        plain = start + event.rest
-        done, body = done + body[: match.start()] + len(plain).to_bytes(4, "little") + plain, reader.rest
-    return done + body
+def without_additions(body, data_format):
+    """An answer whose jobs and events are cut to what the release with this data format reads."""
+    body = _with_items_cut(body, _JOB, lambda job: _released_job(job, data_format))
+    return _with_items_cut(body, _EVENT, _released_event)

@@ -12,7 +12,7 @@ import time
 from collections import defaultdict
 from contextlib import ExitStack, suppress
 
-from job_bytes import Reader, without_additions, without_step_names
+from job_bytes import Reader, without_additions
 from jobboard._nodes import TIMEOUT, free_port
 from matching import differences, relative_time
 
@@ -122,8 +122,7 @@ def described(body, data_format=2):
         hello = {"number": "hello", "body": _text(_without_history(known, data_format))}
         return hello | ({"knows exchanges": known != body} if data_format >= 4 else {})
     # These have no jobs, but their measurements and random bytes can look like the start of one.
-    has_jobs = body[0] not in (_STATUS, _DIGEST, _BACKUP)
-    reader = Reader(without_step_names(without_additions(body, data_format)) if has_jobs else body)
+    reader = Reader(body if body[0] in (_STATUS, _DIGEST, _BACKUP) else without_additions(body, data_format))
     answer = {"tag": reader.take(1)[0], "number": reader.varint()}
     if answer["tag"] == _STATUS:
         return answer | _status(reader)

@@ -57,6 +57,28 @@ struct GoldenBytesTests {
         #expect(GoldenSample("event", writer.bytes, "").hex == "2c0b06d00f0164016e016603")
     }
 
+    @Test(arguments: [JobEvent.Kind.extended, .suspended, .woken, .recordedLate])
+    func `an event's step is stored as a failure, but is a last field in an answer`(kind: JobEvent.Kind) throws {
+        let event = JobEvent(
+            position: 6, kind: kind, time: JobTimestamp(milliseconds: 1000), board: "d", job: nil, name: nil, failure: "s",
+            previous: 5)
+        let (start, step): ([UInt8], [UInt8]) = ([kind.rawValue, 6, 0xd0, 0x0f, 1, 0x64], [1, 0x73])
+        var writer = ByteWriter()
+        writer.event(event)
+        #expect(writer.bytes == Array([[0x5c], start, step, [5]].joined()))
+
+        let answer = Response.events(EventBatch(after: .init(text: "a"), events: [event], through: .init(text: "b")))
+        let (bytes, item) = (body(of: answer, number: 5), Array([[0xd8, 0x02], start, [5], step].joined()))
+        #expect(Array(bytes.suffix(item.count)) == item)
+        #expect(try bytes.withUnsafeBytes { try ClientCodec.decodeResponse($0) } == (5, answer))
+        #expect(throws: WireError.newer("unknown flags 256")) {
+            try item.withUnsafeBytes {
+                var stored = ByteReader($0)
+                _ = try stored.event()
+            }
+        }
+    }
+
     @Test func `small messages stay small`() {
         var dice = Dice(seed: 20)
         for _ in 0..<1000 {

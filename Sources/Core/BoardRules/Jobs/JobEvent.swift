@@ -196,7 +196,7 @@ extension JobEvent {
         /// A run that was cancelled has recorded the steps that it had begun.
         public static var recordedLate: Kind { Kind(rawValue: 22) }
 
-        fileprivate var namesSteps: Bool { self == .extended || self == .suspended || self == .woken || self == .recordedLate }
+        package var namesSteps: Bool { self == .extended || self == .suspended || self == .woken || self == .recordedLate }
 
         /// The names of the known kinds, by number; the first has the number 1.
         private static let names = [

@@ -33,16 +33,21 @@ extension ByteWriter {
         varint(UInt64(events.count))
         for event in events {
             let item = beginFrame()
-            self.event(event)
+            // Clients of 0.4.0 skip the step, but would show it if it came as a failure.
+            self.event(event, failure: event.failure, step: event.step)
             endFrame(item)
         }
     }
 
-    package mutating func event(_ event: JobEvent) {
+    /// An event as it is stored and sent to peers, with its step in the field for a failure.
+    package mutating func event(_ event: JobEvent) { self.event(event, failure: event.text, step: nil) }
+
+    @inline(__always)
+    private mutating func event(_ event: JobEvent, failure: String?, step: String?) {
         varint(
-            flag(event.owner != nil, 0) | flag(event.fence != nil, 1) | flag(event.text != nil, 2)
+            flag(event.owner != nil, 0) | flag(event.fence != nil, 1) | flag(failure != nil, 2)
                 | flag(event.job == nil, 3) | flag(event.name == nil, 4) | flag(event.flow != nil, 5)
-                | flag(event.previous != nil, 6) | flag(event.bulk != nil, 7))
+                | flag(event.previous != nil, 6) | flag(event.bulk != nil, 7) | flag(step != nil, 8))
         u8(event.kind.rawValue)
         varint(event.position)
         timestamp(event.time)
@@ -51,10 +56,11 @@ extension ByteWriter {
         if let name = event.name { string(name) }
         if let owner = event.owner { string(owner) }
         if let fence = event.fence { varint(fence) }
-        if let text = event.text { string(text) }
+        if let failure { string(failure) }
         if let flow = event.flow { u8(flow.rawValue) }
         if let previous = event.previous { varint(previous) }
         if let bulk = event.bulk { varint(bulk) }
+        if let step { string(step) }
     }
 
     /// The headroom as two bits; 0 means ample.
@@ -184,22 +190,32 @@ extension ByteReader {
         events.reserveCapacity(count)
         for _ in 0..<count {
             var item = try item()
-            events.append(try item.event())
+            events.append(try item.event(knownFlags: 0b1_1111_1111))
             try item.finish()
         }
         return events
     }
 
-    package mutating func event() throws(WireError) -> JobEvent {
-        let flags = try flags(known: 0b1111_1111)
+    /// An event as it is stored and sent to peers.
+    package mutating func event() throws(WireError) -> JobEvent { try event(knownFlags: 0b1111_1111) }
+
+    private mutating func event(knownFlags: UInt64) throws(WireError) -> JobEvent {
+        let flags = try flags(known: knownFlags)
         let kind = JobEvent.Kind(rawValue: try u8())
         guard kind.isKnown || skipsUnknown else { throw .newer("unknown event \(kind.rawValue)") }
+        let (position, time, board) = (try varint(), try timestamp(), try string())
+        let job = try flags.has(3) ? nil : jobID()
+        let name = try flags.has(4) ? nil : string()
+        let owner = try flags.has(0) ? string() : nil
+        let fence = try flags.has(1) ? varint() : nil
+        var text = try flags.has(2) ? string() : nil
+        let flow = try flags.has(5) ? flow() : nil
+        let previous = try flags.has(6) ? varint() : nil
+        let bulk = try flags.has(7) ? varint() : nil
+        if flags.has(8), kind.namesSteps { text = try string() }
         return JobEvent(
-            position: try varint(), kind: kind, time: try timestamp(), board: try string(),
-            job: try flags.has(3) ? nil : jobID(), name: try flags.has(4) ? nil : string(),
-            owner: try flags.has(0) ? string() : nil, fence: try flags.has(1) ? varint() : nil,
-            failure: try flags.has(2) ? string() : nil, flow: try flags.has(5) ? flow() : nil,
-            previous: try flags.has(6) ? varint() : nil, bulk: try flags.has(7) ? varint() : nil)
+            position: position, kind: kind, time: time, board: board, job: job, name: name, owner: owner, fence: fence,
+            failure: text, flow: flow, previous: previous, bulk: bulk)
     }
 
     private static func headroom(lacking lack: UInt64) -> DiskHeadroom {
