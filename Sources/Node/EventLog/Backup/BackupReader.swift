@@ -5,7 +5,7 @@ import Crypto
 ///
 /// Accepts any bytes: invalid ones throw `damaged` or `newer`, after which the reader must not be used. It holds one item at a
 /// time.
-package struct BackupReader {
+package struct BackupReader: Sendable {
     package enum Part: Sendable {
         /// The next bytes of the snapshot's state.
         case state([UInt8])

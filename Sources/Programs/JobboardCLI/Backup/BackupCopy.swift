@@ -10,11 +10,13 @@ final class BackupCopy {
 
     /// How long a source may say that it is not ready. It reads its whole log before the first piece.
     private static let longestWait = Duration.seconds(300)
+    /// Leaves room for the frame. NIO rounds buffers up to a power of two, and a node maps each one of 2 MiB from the system.
+    private static let largestPiece = BackupStep.maxPieceBytes - 1024
 
     private let output: BackupOutput
     private let rate: ByteRate?
     private var progress = ProgressBar()
-    private var reader = BackupReader()
+    private var pipeline: BackupPipeline
     private var archiveBytes: UInt64 = 0
     /// When the rate allows the next piece.
     private var due = ContinuousClock.now
@@ -22,6 +24,7 @@ final class BackupCopy {
     init(to output: BackupOutput, rate: ByteRate?) {
         self.output = output
         self.rate = rate
+        pipeline = BackupPipeline(to: output)
     }
 
     var isStandardOutput: Bool { output.isStandardOutput }
@@ -39,54 +42,55 @@ final class BackupCopy {
     ) async throws -> Copied {
         defer { progress.clear() }
         try output.startAgain()
-        (reader, self.archiveBytes) = (BackupReader(), archiveBytes)
+        (pipeline, self.archiveBytes) = (BackupPipeline(to: output), archiveBytes)
         var lastPiece = ContinuousClock.now
-        while reader.byteCount < reader.header?.fileBytes ?? .max {
-            try Task.checkCancellation()
-            let piece = try await read(reader.byteCount, pieceBytes)
-            guard !piece.isEmpty else {
+        while pipeline.byteCount < pipeline.header?.fileBytes ?? .max {
+            guard try await copyPiece({ try await read(pipeline.byteCount, pieceBytes) }) else {
                 guard .now - lastPiece < Self.longestWait else { throw EventLogError(.disk, "it has stopped sending data") }
                 continue
             }
-            try await write(piece)
+            // Only the header tells whether there is more to read.
+            if pipeline.header == nil { try await pipeline.advance { [] } }
             lastPiece = .now
         }
-        if reader.header?.hasArchive == true {
+        if pipeline.header?.hasArchive == true {
             for part in ArchivePart.allCases { try await copy(part, from: archive) }
-            try await write(reader.ending)
+            let ending = try await pipeline.ending()
+            _ = try await copyPiece { ending }
         }
-        let header = try reader.finish().header
-        try output.finish()
-        return (header, reader.byteCount)
+        return (try await pipeline.finish(), pipeline.byteCount)
     }
 
     /// Ten pieces a second keep a limited rate even.
-    private var pieceBytes: Int { Int(max(1, min((rate?.bytesPerSecond ?? .infinity) / 10, Double(BackupStep.maxPieceBytes)))) }
+    private var pieceBytes: Int { Int(max(1, min((rate?.bytesPerSecond ?? .infinity) / 10, Double(Self.largestPiece)))) }
 
     private func copy(_ part: ArchivePart, from archive: (ArchivePart, UInt64) async throws -> [UInt8]) async throws {
-        var position: UInt64 = 1
-        while case let blocks = try await archive(part, position), !blocks.isEmpty {
-            let (bytes, next) = try BackupArchive.items(for: blocks, of: part.kind)
-            for start in stride(from: 0, to: bytes.count, by: pieceBytes) {
-                try Task.checkCancellation()
-                try await write(Array(bytes[start...].prefix(pieceBytes)))
+        var (position, rest) = (1 as UInt64, ArraySlice<UInt8>())
+        func nextPiece() async throws -> [UInt8] {
+            if rest.isEmpty {
+                let items = try BackupArchive.items(for: try await archive(part, position), of: part.kind)
+                (rest, position) = (items.bytes[...], items.next)
             }
-            position = next
+            defer { rest = rest.dropFirst(pieceBytes) }
+            return Array(rest.prefix(pieceBytes))
         }
+        while try await copyPiece(nextPiece) {}
     }
 
-    private func write(_ piece: [UInt8]) async throws {
-        reader.add(piece)
-        while try reader.next() != nil {}
-        try output.write(piece)
-        if let header = reader.header {
-            let total = max(reader.byteCount, header.fileBytes + (header.hasArchive ? archiveBytes : 0))
-            progress.draw(done: reader.byteCount, of: total, BackupText.progress(reader.byteCount, of: total))
+    /// Returns false if the piece was empty.
+    private func copyPiece(_ fetch: () async throws -> [UInt8]) async throws -> Bool {
+        try Task.checkCancellation()
+        let count = try await pipeline.advance(fetching: fetch)
+        guard count > 0 else { return false }
+        if let header = pipeline.header {
+            let total = max(pipeline.byteCount, header.fileBytes + (header.hasArchive ? archiveBytes : 0))
+            progress.draw(done: pipeline.byteCount, of: total, BackupText.progress(pipeline.byteCount, of: total))
         }
-        guard let rate else { return }
+        guard let rate else { return true }
         // A pause is not made up for with a burst.
-        due = max(due, .now - .milliseconds(100)) + .seconds(Double(piece.count) / rate.bytesPerSecond)
+        due = max(due, .now - .milliseconds(100)) + .seconds(Double(count) / rate.bytesPerSecond)
         try await Task.sleep(until: due)
+        return true
     }
 
     /// Discards an incomplete file.

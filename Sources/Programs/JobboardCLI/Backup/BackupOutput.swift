@@ -3,9 +3,12 @@ import EventLog
 import Glibc
 
 /// Where a backup is written: a pipe or device, or a file that gets its name when it is complete and durable.
-final class BackupOutput {
+///
+/// `@unchecked`: used by one task at a time.
+final class BackupOutput: @unchecked Sendable {
     /// Linux's `O_TMPFILE`, which Glibc's module lacks. Such a file has no name, so `kill -9` leaves nothing behind.
     private static let unnamed = 0o20_000_000 | O_DIRECTORY
+    private static let flushBytes = 8 << 20
 
     private let name: String
     private let file: Int32
@@ -14,6 +17,7 @@ final class BackupOutput {
     /// The file's name until then, if it has one.
     private var temporary: String?
     private var hasWritten = false
+    private var unflushedBytes = 0
     private(set) var isStandardOutput = false
 
     init(path given: String) throws(CommandFailure) {
@@ -46,9 +50,15 @@ final class BackupOutput {
     }
 
     func write(_ bytes: [UInt8]) throws(CommandFailure) {
+        guard !bytes.isEmpty else { return }
         hasWritten = true
         errno = Console.write(bytes, to: file)
         try check(errno == 0)
+        unflushedBytes += bytes.count
+        guard path != nil, unflushedBytes >= Self.flushBytes else { return }
+        // Starts the writeback without waiting for it. The final sync then has little to do, and reports any error.
+        posix_fadvise(file, 0, 0, POSIX_FADV_DONTNEED)
+        unflushedBytes = 0
     }
 
     func finish() throws(CommandFailure) {
