@@ -26,6 +26,9 @@ package struct SnapshotDecoder: Sendable {
         case failed
     }
 
+    /// The size of the magic and the format.
+    private static let startLength = 8
+
     private let limits: BoardLimits
     private let rememberedEvents: Int
     /// Nil if the state is to be read.
@@ -63,18 +66,32 @@ package struct SnapshotDecoder: Sendable {
 
     /// Decodes the next bytes.
     package mutating func take(_ piece: [UInt8]) throws(SnapshotError) {
-        var all: [UInt8] = []
-        swap(&all, &pending)
-        if all.isEmpty { all = piece } else { all.append(contentsOf: piece) }
         do {
-            let read = try all.withUnsafeBytes { try readRecords($0) }
-            bytes += UInt64(read)
-            if read == 0 { swap(&all, &pending) } else { pending = Array(all[read...]) }
+            var rest = piece[...]
+            // Only a record that spans pieces is copied.
+            while !pending.isEmpty, !rest.isEmpty {
+                let missing = pendingLength - pending.count
+                var record: [UInt8] = []
+                swap(&record, &pending)
+                record += rest.prefix(missing)
+                rest = rest.dropFirst(missing)
+                if try record.withUnsafeBytes({ try readRecords($0) }) == 0 { swap(&record, &pending) }
+            }
+            let read = try rest.withUnsafeBytes { try readRecords($0) }
+            pending += rest.dropFirst(read)
         } catch {
             stage = .failed
             restorer = nil
             throw error as? SnapshotError ?? SnapshotError("\(error)")
         }
+    }
+
+    /// The size of the incomplete record, as far as its received part tells.
+    private var pendingLength: Int {
+        if case .start = stage { return Self.startLength }
+        guard pending.count >= SnapshotFormat.prefixLength else { return SnapshotFormat.prefixLength }
+        return SnapshotFormat.prefixLength
+            + Int(UInt32(littleEndian: pending.withUnsafeBytes { $0.loadUnaligned(as: UInt32.self) }))
     }
 
     /// Returns the state, once all bytes are decoded. Only the fuzzer skips the fingerprint.
@@ -121,8 +138,8 @@ package struct SnapshotDecoder: Sendable {
     private mutating func readRecords(_ all: UnsafeRawBufferPointer) throws -> Int {
         var offset = 0
         if case .start = stage {
-            guard all.count >= 8 else { return 0 }
-            var reader = ByteReader(UnsafeRawBufferPointer(rebasing: all[..<8]))
+            guard all.count >= Self.startLength else { return 0 }
+            var reader = ByteReader(UnsafeRawBufferPointer(rebasing: all[..<Self.startLength]))
             guard try reader.u32() == SnapshotFormat.magic else { throw SnapshotError("not a snapshot") }
             let version = try reader.u32()
             guard let format = UInt16(exactly: version).flatMap(DataFormat.init) else {
@@ -130,7 +147,7 @@ package struct SnapshotDecoder: Sendable {
             }
             self.format = format
             stage = .state
-            offset = 8
+            offset = Self.startLength
         }
         while all.count - offset >= SnapshotFormat.prefixLength {
             let length = Int(UInt32(littleEndian: all.loadUnaligned(fromByteOffset: offset, as: UInt32.self)))
@@ -151,6 +168,7 @@ package struct SnapshotDecoder: Sendable {
             }
         }
         if case .done = stage, offset < all.count { throw SnapshotError("unexpected bytes after the end") }
+        bytes += UInt64(offset)
         return offset
     }
 
