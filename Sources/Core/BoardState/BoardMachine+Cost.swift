@@ -13,18 +13,20 @@ extension BoardMachine {
 
     /// The accounted size of the whole state: jobs in all states, kept outcomes, sessions, entities, idempotency keys,
     /// bulk operations, boards, groups and schedules.
+    @inline(__always)
     package var accountedBytes: Int {
         StateCost.empty + slots.bytes + sessions.accountedBytes + owningSessions.bytes + boardCount * StateCost.board
             + boards.policies.bytes + timedKeys.bytes + idempotencyKeys.bytes + bulk.bytes + flowBytes
     }
 
+    @inline(__always)
     private var flowBytes: Int {
         guard !follows(.hasNoFlow) else { return 0 }
         return groups.bytes + schedules.bytes + deferred.count * StateCost.deferredWork + batches.bytes + deletions.bytes
             + archiveBytes
     }
 
-    static func cost(of archive: [ArchivePart: ArchivePlan]) -> Int {
+    func countArchiveBytes() -> Int {
         StateCost.archivePlan
             * archive.values.reduce(0) { $0 + 1 + $1.limits.count + $1.lost.ranges.count + $1.skipped.ranges.count }
     }

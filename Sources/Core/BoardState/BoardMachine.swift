@@ -55,9 +55,9 @@ package struct BoardMachine: Sendable {
     package internal(set) var purges = PurgeLedger()
     /// What the cluster keeps of each part, once a leader has logged that.
     package internal(set) var archive: [ArchivePart: ArchivePlan] = [:] {
-        didSet { archiveBytes = Self.cost(of: archive) }
+        didSet { archiveBytes = countArchiveBytes() }
     }
-    /// Every turn needs it.
+    /// The accounted size of `archive`.
     private(set) var archiveBytes = 0
     /// The format whose rules apply. Every log starts in format 1, until an entry raises it.
     package private(set) var format = DataFormat.one

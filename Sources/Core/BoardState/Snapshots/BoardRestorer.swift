@@ -52,6 +52,8 @@ package struct BoardRestorer: Sendable {
         machine.boards.totals.complete = machine.boards.completeElsewhere
     }
 
+    /// Inlined, since a call would copy the restorer.
+    @inline(__always)
     func requireWithinCount() throws(BrokenInvariant) {
         let bytes = machine.accountedBytes + (check?.earlierBytes ?? 0)
         try require(bytes <= accountedBytes, "the state is larger than the \(accountedBytes) bytes in its counters")
@@ -146,7 +148,7 @@ package struct BoardRestorer: Sendable {
         let slot = try insert(saved)
         let board = machine.slots[slot].board
         machine.move(slot, from: nil, to: job.state)
-        machine.link(slot, isNew: false)
+        if job.rare != nil { machine.link(slot, isNew: false) }
         let lane = machine.lane(of: slot)
         guard job.state != .trashed else {
             try require(!saved.isReady && !saved.expiryArmed && !saved.hasLostKey, "\(job.id) is in the trash and active")
@@ -235,7 +237,7 @@ package struct BoardRestorer: Sendable {
         // A record can't express these faults, so `inspect` would not find them.
         try require((job.owner != nil) == (job.fence != nil), "\(job.id): owner and fence differ")
         try require((job.claimEnd != nil) == (job.state == .claimed), "\(job.id): lease and state differ")
-        try checkExtras(of: saved)
+        if job.rare != nil { try checkExtras(of: saved) }
         let record = JobRecord(job, content: saved.content, board: board, lastEvent: saved.lastEvent)
         let slot = machine.slots.insert(record, name: job.name, owner: job.owner, details: job.details)
         machine.slots.bytes += machine.slots.cost(of: slot)
