@@ -55,6 +55,13 @@ import Testing
         #expect(table[first] == "resize" && table.capacity == 5001)
     }
 
+    @Test func `a free entry is not taken for an empty text`() {
+        var table = SharedTexts()
+        table.release(table.add("a"))
+        let (empty, other) = (table.add(""), table.add("b"))
+        #expect(table[empty] == "" && table[other] == "b")
+    }
+
     @Test func `each spelling of a text keeps its bytes`() {
         // Equal texts of equal length. With this many orders of the marks, some have the same place in the cache.
         var random = SeededRandom(seed: 1)

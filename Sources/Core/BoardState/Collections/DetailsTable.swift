@@ -67,7 +67,8 @@ struct DetailsTable: Sendable {
                 }
             }
             (packed, places, used) = (bytes, moved, bytes.count)
-            if loose.allSatisfy(\.isEmpty) { loose = [] }
+            // A key path to `isEmpty` would be interpreted for each element.
+            if loose.allSatisfy({ $0.isEmpty }) { loose = [] }
         }
     }
 

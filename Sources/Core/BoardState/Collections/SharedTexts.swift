@@ -16,6 +16,8 @@ struct SharedTexts: Sendable {
     /// By hash, the entry that was added last.
     private var cache = ContiguousArray<Int32>(repeating: -1, count: cacheSize)
     private var firstFree: Int32 = -1
+    /// The result of the last `add`.
+    private var last: Int32 = -1
 
     /// The number of entries, in use or free.
     var capacity: Int { entries.count }
@@ -26,6 +28,11 @@ struct SharedTexts: Sendable {
 
     /// Each call needs a `release` of its result.
     mutating func add(_ text: String) -> Int32 {
+        // Short texts with the same bytes are identical, and jobs come in runs of one name.
+        if last >= 0, entries[Int(last)].uses > 0, self[last]._isIdentical(to: text) {
+            entries[Int(last)].uses += 1
+            return last
+        }
         var text = text
         let (place, known) = text.withUTF8 { bytes in
             let place = bytes.reduce(0) { $0 &* 31 &+ Int($1) } & (Self.cacheSize - 1)
@@ -41,7 +48,8 @@ struct SharedTexts: Sendable {
             cache[place] = Int32(entries.count)
             entries.append(Entry(text: text, uses: 1))
         }
-        return cache[place]
+        last = cache[place]
+        return last
     }
 
     /// Compares bytes, since `==` would take another spelling of the same text for it.
