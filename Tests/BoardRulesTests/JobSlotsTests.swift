@@ -48,6 +48,7 @@ import Testing
             }
             isIn[slot].toggle()
             guard step % 10_000 == 0 else { continue }
+            index.prefetch { ids.map { (board, $0) } }
             #expect(ids.indices.map { slot in index.slot(board, ids[slot]) { $0 == Slot(slot) } != nil } == isIn)
             #expect(index.count == isIn.count { $0 })
         }

@@ -90,6 +90,21 @@ struct JobIndex: Sendable {
         }
     }
 
+    /// Brings the entries that finding and inserting these jobs will need into the processor's cache. Here the misses overlap,
+    /// since no branch waits for them.
+    @inline(never)
+    func prefetch(_ jobs: () -> [(board: BoardIndex, id: JobID)]) {
+        guard pages.count >= manyPages / 8 else { return }
+        var lowest = Slot.nowhere.raw
+        for job in jobs() {
+            let hash = hash(job.board, job.id)
+            lowest = min(lowest, home(of: hash).slot.raw)
+            if !newest.isEmpty { lowest = min(lowest, home(of: newest[place(of: hash)].hash).slot.raw) }
+        }
+        // Without a use, the compiler would drop the loads.
+        guard lowest == Slot.nowhere.raw else { fatalError("the index has the slot \(lowest)") }
+    }
+
     /// Precondition: the job is not in the index.
     mutating func insert(_ board: BoardIndex, _ id: JobID, slot: Slot) {
         var entry = Entry(hash: hash(board, id), slot: slot)
@@ -129,6 +144,9 @@ struct JobIndex: Sendable {
 
     @inline(__always)
     private func page(of hash: UInt32) -> Int { Int(directory[Int(hash) >> Self.shift & (directory.count - 1)]) }
+
+    @inline(__always)
+    private func home(of hash: UInt32) -> Entry { pages[page(of: hash)].entries[Int(hash) & Self.mask] }
 
     @inline(__always)
     private func place(of hash: UInt32) -> Int { Int(hash) & (newest.count - 1) }

@@ -33,8 +33,14 @@ extension BoardMachine {
         var (positions, fences) = ([UInt64](), [UInt64]())
         positions.reserveCapacity(slots.count)
         var bytes = 0
-        for slot in slots.indices where slots[slot].position != 0 {
+        for slot in slots.indices {
+            if slot.offset % 128 == 0 {
+                let next = slot..<Slot(min(slot.offset + 128, slots.indices.count))
+                slots.index.prefetch { next.map { (slots[$0].board, slots[$0].id) } }
+            }
+            guard slots[slot].position != 0 else { continue }
             let job = slots[slot]
+            try require(slots.find(job.id, on: job.board) == slot, "\(job.id) is not found in its slot")
             bytes += slots.cost(of: slot)
             positions.append(job.position)
             try require(job.position <= lastPosition, "\(job.id): bad position")
@@ -56,10 +62,6 @@ extension BoardMachine {
             if let key = job.key, job.isOnBoard, !job.keyIsFree {
                 try require(keys[job.board, key] == slot, "\(job.id) does not hold its key")
             }
-        }
-        // In a loop of its own, so that the cache misses of several jobs overlap.
-        for slot in slots.indices where slots[slot].position != 0 {
-            try require(slots.find(slots[slot].id, on: slots[slot].board) == slot, "\(slots[slot].id) is not found in its slot")
         }
         try require(bytes == slots.bytes, "the bytes of the jobs differ from a recount")
         try require(positions.count == slots.count && slots.count == slots.index.count, "slots and identities differ in number")

@@ -118,10 +118,12 @@ extension BoardMachine {
         let board = boards.indexes[name]
         var steps: [PostStep] = []
         steps.reserveCapacity(jobs.count)
-        var seenIDs = [JobID: Int](minimumCapacity: jobs.count > 1 ? jobs.count : 0)
+        if let board { slots.index.prefetch { jobs.map { (board, $0.id) } } }
+        // Its slots are indexes in `jobs`. It hashes ids several times faster than a dictionary.
+        var seenIDs = jobs.count > 1 ? JobIndex() : nil
         var seenKeys: [HashedText: Int] = [:]
         for (index, job) in jobs.enumerated() {
-            if let earlier = seenIDs[job.id] {
+            if let earlier = seenIDs?.slot(.nowhere, job.id, where: { jobs[$0.offset].id == job.id })?.offset {
                 guard jobs[earlier] == job else { throw Self.otherContent(job, index, of: jobs.count) }
                 steps.append(steps[earlier].hasEffect ? .same(earlier) : steps[earlier])
                 continue
@@ -136,7 +138,7 @@ extension BoardMachine {
                 step = job.onConflict == .same ? .same(earlier) : .amend(earlier, jobs[earlier].id)
             }
             if step.isNew, let key { seenKeys[key] = index }
-            if jobs.count > 1 { seenIDs[job.id] = index }
+            seenIDs?.insert(.nowhere, job.id, slot: Slot(index))
             steps.append(step)
         }
         try checkCapacity(news: steps.count(where: \.isNew), on: name)

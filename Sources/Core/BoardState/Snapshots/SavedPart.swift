@@ -51,6 +51,13 @@ package enum SavedSection: UInt8, Sendable {
 }
 
 extension BoardRestorer {
+    /// Adds jobs that are on a board or in the trash. With a large index, that is faster than one at a time.
+    package mutating func add(_ jobs: [SavedJob]) throws(BrokenInvariant) {
+        let lastBoard = machine.boards.count - 1
+        machine.slots.index.prefetch { jobs.map { (BoardIndex(min(Int($0.board), lastBoard)), $0.job.id) } }
+        for job in jobs { try add(job) }
+    }
+
     package mutating func add(_ part: SavedPart) throws(BrokenInvariant) {
         switch part {
         case .section: break

@@ -28,6 +28,7 @@ package struct SnapshotDecoder: Sendable {
 
     /// The size of the magic and the format.
     private static let startLength = 8
+    private static let jobsAtOnce = 64
 
     private let limits: BoardLimits
     private let rememberedEvents: Int
@@ -149,6 +150,7 @@ package struct SnapshotDecoder: Sendable {
             stage = .state
             offset = Self.startLength
         }
+        var jobs: [SavedJob] = []
         while all.count - offset >= SnapshotFormat.prefixLength {
             let length = Int(UInt32(littleEndian: all.loadUnaligned(fromByteOffset: offset, as: UInt32.self)))
             guard length <= SnapshotFormat.longestRecord else {
@@ -157,7 +159,7 @@ package struct SnapshotDecoder: Sendable {
             let start = offset + SnapshotFormat.prefixLength
             guard length <= all.count - start else { break }
             var reader = ByteReader(UnsafeRawBufferPointer(rebasing: all[start..<start + length]))
-            try read(&reader, at: bytes + UInt64(offset))
+            try read(&reader, at: bytes + UInt64(offset), jobs: &jobs)
             try reader.finish()
             records += 1
             offset = start + length
@@ -167,12 +169,19 @@ package struct SnapshotDecoder: Sendable {
                 throw SnapshotError("the snapshot is longer than its declared \(accounted.state &+ accounted.events) bytes")
             }
         }
+        try add(&jobs)
         if case .done = stage, offset < all.count { throw SnapshotError("unexpected bytes after the end") }
         bytes += UInt64(offset)
         return offset
     }
 
-    private mutating func read(_ reader: inout ByteReader, at start: UInt64) throws {
+    private mutating func add(_ jobs: inout [SavedJob]) throws(BrokenInvariant) {
+        try restorer?.add(jobs)
+        jobs.removeAll(keepingCapacity: true)
+    }
+
+    /// `jobs`: those that were read and not yet added.
+    private mutating func read(_ reader: inout ByteReader, at start: UInt64, jobs: inout [SavedJob]) throws {
         switch stage {
         case .state:
             try expect(SnapshotFormat.stateKind, try reader.u8())
@@ -214,7 +223,7 @@ package struct SnapshotDecoder: Sendable {
             }
             goOn(section, left: count)
         case .items(let section, let left):
-            try readItem(section, left: left - 1, &reader)
+            try readItem(section, left: left - 1, &reader, jobs: &jobs)
         case .keys(let left, let boards):
             try restorer?.add(try reader.savedTimedKey())
             if left > 1 { stage = .keys(left - 1, boards: boards) } else { goOn(.boards, left: boards) }
@@ -243,13 +252,17 @@ package struct SnapshotDecoder: Sendable {
         stage = .done
     }
 
-    private mutating func readItem(_ section: SavedSection, left: UInt64, _ reader: inout ByteReader) throws {
+    private mutating func readItem(_ section: SavedSection, left: UInt64, _ reader: inout ByteReader, jobs: inout [SavedJob])
+        throws
+    {
         switch section {
         case .boards:
             let board = try reader.savedBoard()
             try restorer?.add(board)
             if board.timedKeys > 0 { return stage = .keys(board.timedKeys, boards: left) }
-        case .jobs: try restorer?.add(try reader.savedJob())
+        case .jobs:
+            jobs.append(try reader.savedJob())
+            if left == 0 || jobs.count == Self.jobsAtOnce { try add(&jobs) }
         case .completed: try restorer?.addCompleted(try reader.savedJob())
         case .keys: try restorer?.add(try reader.savedKey())
         case .bulkOperations: try restorer?.add(try reader.bulkOperation())
