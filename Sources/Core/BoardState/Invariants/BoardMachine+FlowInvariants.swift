@@ -1,11 +1,11 @@
 /// Recounts from the jobs what groups, schedules and dependencies keep in their indexes.
 extension BoardMachine {
-    func checkFlow(isWhole: Bool) throws(BrokenInvariant) {
+    func checkFlow(_ special: [Slot], isWhole: Bool) throws(BrokenInvariant) {
         var members: [GroupIndex: [Slot]] = [:]
         var counted = Array(repeating: Board.FlowCounts(), count: boards.count)
         var live: [BoardKey: Set<Slot>] = [:]
         var (edges, exposed) = ([Dependencies.Edge](), [DependencySource]())
-        for slot in slots.indices where slots[slot].position != 0 && slots[slot].state != .complete {
+        for slot in special where slots[slot].state != .complete {
             guard let values = slots[slot].extras?.values else { continue }
             let job = slots[slot]
             if let name = values.group {

@@ -16,21 +16,23 @@ extension BoardMachine {
     ///
     /// `isWhole`: false for one page of a state, see `StateHash`.
     func inspect(isWhole: Bool = true) throws(BrokenInvariant) {
-        try checkJobs()
+        let special = try checkJobs()
         try checkBoards(isWhole: isWhole)
-        if !follows(.hasNoFlow) { try checkFlow(isWhole: isWhole) }
-        if !follows(.hasNoWorkflows) { try checkWorkflows(isWhole: isWhole) }
-        try checkTimers()
+        if !follows(.hasNoFlow) { try checkFlow(special, isWhole: isWhole) }
+        if !follows(.hasNoWorkflows) { try checkWorkflows(special, isWhole: isWhole) }
+        try checkTimers(special)
         try checkSessions()
-        try checkOwningSessions()
-        try checkCompleted()
-        if !follows(.keepsNoParents) { try checkParentIndex(isWhole: isWhole) }
+        try checkOwningSessions(special)
+        try checkCompleted(special)
+        if !follows(.keepsNoParents) { try checkParentIndex(special, isWhole: isWhole) }
         try idempotencyKeys.check(at: now, most: (withReserve(limits.idempotencyKeys), withReserve(limits.idempotencyBytes)))
         try checkBulkOperations()
     }
 
-    private func checkJobs() throws(BrokenInvariant) {
-        var (positions, fences) = ([UInt64](), [UInt64]())
+    /// Returns the special jobs: those that are not ready, or have extras or an expiry timer. The checks of all such things
+    /// need only them, which saves each a pass over a whole backlog.
+    private func checkJobs() throws(BrokenInvariant) -> [Slot] {
+        var (positions, fences, special) = ([UInt64](), [UInt64](), [Slot]())
         positions.reserveCapacity(slots.count)
         var bytes = 0
         for slot in slots.indices {
@@ -43,6 +45,7 @@ extension BoardMachine {
             try require(slots.find(job.id, on: job.board) == slot, "\(job.id) is not found in its slot")
             bytes += slots.cost(of: slot)
             positions.append(job.position)
+            if !job.isReady || job.extras != nil || job.expiryArmed { special.append(slot) }
             try require(job.position <= lastPosition, "\(job.id): bad position")
             try require(job.lastModified >= job.createdOn && job.lastModified <= now, "\(job.id): bad times")
             let isClaimed = job.state == .claimed
@@ -67,6 +70,7 @@ extension BoardMachine {
         try require(positions.count == slots.count && slots.count == slots.index.count, "slots and identities differ in number")
         if let position = Self.repeated(in: positions) { throw BrokenInvariant("two jobs have position \(position)") }
         if let fence = Self.repeated(in: fences) { throw BrokenInvariant("fence \(fence) was given twice") }
+        return special
     }
 
     /// A number that occurs twice. Those of a restored state are mostly in order, so sorting is much faster than a set.
@@ -187,9 +191,9 @@ extension BoardMachine {
     }
 
     /// Checks that there is a timer for each deadline, and no other.
-    private func checkTimers() throws(BrokenInvariant) {
+    private func checkTimers(_ special: [Slot]) throws(BrokenInvariant) {
         var expected: [Timer] = []
-        for slot in slots.indices where slots[slot].position != 0 && (!slots[slot].isReady || slots[slot].rare != nil) {
+        for slot in special {
             let record = slots[slot]
             if let end = record.leaseUntil { expected.append(timer(.lease, end, of: slot)) }
             if let end = record.extras?.values.runUntil { expected.append(timer(.run, end, of: slot)) }
@@ -219,9 +223,9 @@ extension BoardMachine {
     }
 
     /// Checks that sessions own exactly the claims that say so, and that all counts are right.
-    private func checkOwningSessions() throws(BrokenInvariant) {
+    private func checkOwningSessions(_ special: [Slot]) throws(BrokenInvariant) {
         var expected: [UInt64: [OwningSession.Claim]] = [:]
-        for slot in slots.indices {
+        for slot in special {
             guard let number = slots[slot].session else { continue }
             expected[number, default: []].append(.init(fence: slots[slot].fence ?? 0, slot: slot))
         }

@@ -1,6 +1,6 @@
 /// Recounts from the jobs which complete ones are remembered, and what keeps them.
 extension BoardMachine {
-    func checkCompleted() throws(BrokenInvariant) {
+    func checkCompleted(_ special: [Slot]) throws(BrokenInvariant) {
         try require(!completed.isOver(limits.sharedRetention), "too many complete jobs are remembered")
         var (remembered, shared) = (0, CompletedLimits())
         for index in boards.indices {
@@ -12,8 +12,7 @@ extension BoardMachine {
         }
         try require(shared.jobs == completed.count && shared.bytes == completed.bytes, "the shared totals differ from a recount")
         try require(boards.reduce(0) { $0 + $1.pinned.bytes } == boards.pinnedBytes, "the pinned bytes differ from a recount")
-        var complete = 0
-        for slot in slots.indices where slots[slot].state == .complete { complete += 1 }
+        let complete = special.count { slots[$0].state == .complete }
         try require(complete == remembered, "a complete job is not in the list of remembered ones")
     }
 
@@ -33,9 +32,9 @@ extension BoardMachine {
         try require(Set(entries.map(\.slot)).count == memory.count, "a complete job is remembered twice")
     }
 
-    func checkParentIndex(isWhole: Bool) throws(BrokenInvariant) {
-        try parentIndex.check(against: slots)
-        for slot in slots.indices where slots[slot].extras != nil {
+    func checkParentIndex(_ special: [Slot], isWhole: Bool) throws(BrokenInvariant) {
+        try parentIndex.check(against: special, in: slots)
+        for slot in special where slots[slot].extras != nil {
             if isWhole, slots[slot].has(.isPinned) { try checkWillBeReleased(slot) }
             guard slots[slot].hasPins, let range = slots[slot].extras?.values.parents?.batch, range.through == nil else {
                 continue

@@ -1,8 +1,8 @@
 extension BoardMachine {
     /// Recounts the indexes of calls and of jobs that are set aside, and checks that no wake-up was lost.
-    func checkWorkflows(isWhole: Bool) throws(BrokenInvariant) {
+    func checkWorkflows(_ special: [Slot], isWhole: Bool) throws(BrokenInvariant) {
         var (expected, aside, ranks) = (CallIndex(), [SetAsideJob](), RankedJobs())
-        for slot in slots.indices where slots[slot].extras != nil {
+        for slot in special where slots[slot].extras != nil {
             let job = slots[slot]
             if job.has(.isSetAside) { aside.append(entryAside(slot)) }
             guard let values = job.workflow?.values else { continue }

@@ -98,9 +98,10 @@ struct ParentIndex: Sendable {
     func hasPin(like link: ParentLink) -> Bool { pins.next(after: link.with(position: 0)) != nil }
 
     /// Compares with what the jobs say.
-    func check(against slots: JobSlots) throws(BrokenInvariant) {
+    /// `jobs`: at least those with extras.
+    func check(against jobs: [Slot], in slots: JobSlots) throws(BrokenInvariant) {
         var (all, pinning, numbered, inTrash) = ([ParentLink](), [ParentLink](), [Part](), 0)
-        for slot in slots.indices {
+        for slot in jobs {
             guard let values = slots[slot].extras?.values else { continue }
             if let part = values.part { numbered.append(Part(part: part, slot: slot)) }
             let own = slots[slot].parentLinks(in: slot)
