@@ -20,6 +20,7 @@ import Testing
         for step in 0..<12_000 {
             let slot = random.below(model.count)
             #expect(table.count(of: Slot(slot)) == model[slot].count && table[Slot(slot)] == model[slot])
+            table.withBytes(of: Slot(slot)) { #expect(Array($0) == model[slot]) }
             #expect(table.take(from: Slot(slot)) == model[slot])
             // The table empties and fills in turns.
             model[slot] = step / 3000 % 2 == 0 ? [] : details()

@@ -80,7 +80,7 @@ package struct Mixer {
     }
 
     /// Starts with the length, so that moving bytes between adjacent texts changes the hash.
-    private mutating func combine(_ bytes: UnsafeRawBufferPointer) {
+    package mutating func combine(_ bytes: UnsafeRawBufferPointer) {
         combine(UInt64(bytes.count))
         var mixed = state
         Self.forEachWord(of: bytes) { mixed = Self.fold($0, into: mixed) }

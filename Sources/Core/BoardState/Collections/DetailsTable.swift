@@ -32,6 +32,12 @@ struct DetailsTable: Sendable {
         @inline(__always)
         func count(at index: Int) -> Int { isPacked(index) ? Int(places[index].count) : loose.isEmpty ? 0 : loose[index].count }
 
+        @inline(__always)
+        func withBytes(at index: Int, _ body: (UnsafeRawBufferPointer) -> Void) {
+            guard isPacked(index) else { return self[index].withUnsafeBytes(body) }
+            packed.withUnsafeBytes { body(UnsafeRawBufferPointer(rebasing: $0[places[index].range])) }
+        }
+
         mutating func put(_ details: consuming [UInt8], at index: Int) {
             if loose.isEmpty { loose = ContiguousArray(repeating: [], count: DetailsTable.pageLength) }
             loose[index] = details
@@ -98,6 +104,13 @@ struct DetailsTable: Sendable {
     func count(of slot: Slot) -> Int {
         let (page, index) = Self.place(of: slot)
         return pages[page].count(at: index)
+    }
+
+    /// Unlike the subscript, it doesn't copy packed details.
+    @inline(__always)
+    func withBytes(of slot: Slot, _ body: (UnsafeRawBufferPointer) -> Void) {
+        let (page, index) = Self.place(of: slot)
+        pages[page].withBytes(at: index, body)
     }
 
     /// Precondition: the slot has none, and all lower slots have been used.

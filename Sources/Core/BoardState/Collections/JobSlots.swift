@@ -2,7 +2,7 @@
 struct JobSlots: Sendable {
     private var records = Pages<JobRecord>()
     private var texts = SharedTexts()
-    private var details = DetailsTable()
+    private(set) var details = DetailsTable()
     private var free = Pages<Slot>()
     private(set) var index = JobIndex()
     /// The accounted size of all jobs (`StateCost`): on boards, in the trash and remembered.

@@ -94,7 +94,7 @@ struct StateHash: Sendable {
         for slot in page.slots.indices where page.slots[slot].position != 0 {
             let record = page.slots[slot]
             var mixer = Mixer()
-            mixer.combine(page.job(in: slot))
+            mixer.combine(record, in: slot, of: page)
             mixer.combine(record.content)
             mixer.combine(record.lastEvent)
             mixer.combine(record.isReady ? 1 : 0 as UInt64)
@@ -220,19 +220,20 @@ extension Mixer {
         combine(job.end)
     }
 
-    fileprivate mutating func combine(_ job: Job) {
+    @inline(__always)
+    fileprivate mutating func combine(_ job: JobRecord, in slot: Slot, of machine: BoardMachine) {
         combine(job.id)
-        combine(job.board)
-        combine(job.name)
-        combine(job.details)
+        combine(machine.boardName(of: slot))
+        combine(machine.slots.name(of: slot))
+        machine.slots.details.withBytes(of: slot) { combine($0) }
         combine(UInt64(job.priority.rawValue) << 8 | UInt64(job.state.rawValue))
         combine(job.createdOn)
         combine(job.position)
         combine(job.lastModified)
-        combine(job.owner)
+        combine(machine.slots.owner(of: slot))
         combine(job.fence)
         combine(job.claimEnd)
-        combine(UInt64(job.claims) << 32 | UInt64(job.failures))
+        combine(UInt64(job.claimCount) << 32 | UInt64(job.failureCount))
         guard let rare = job.rare?.values else { return combine(0 as UInt64) }
         combine(rare.book)
         combine(rare.key)
