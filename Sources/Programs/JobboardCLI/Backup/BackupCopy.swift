@@ -43,54 +43,60 @@ final class BackupCopy {
         defer { progress.clear() }
         try output.startAgain()
         (pipeline, self.archiveBytes) = (BackupPipeline(to: output), archiveBytes)
+        do {
+            try await copyState(from: read)
+            if pipeline.header?.hasArchive == true {
+                for part in ArchivePart.allCases { try await copy(part, from: archive) }
+                try await pipeline.endArchive()
+            }
+            return (try await pipeline.finish(), pipeline.byteCount)
+        } catch {
+            await pipeline.abandon()
+            throw error
+        }
+    }
+
+    private func copyState(from read: (UInt64, Int) async throws -> [UInt8]) async throws {
         var lastPiece = ContinuousClock.now
         while pipeline.byteCount < pipeline.header?.fileBytes ?? .max {
-            guard try await copyPiece({ try await read(pipeline.byteCount, pieceBytes) }) else {
+            try Task.checkCancellation()
+            let piece = try await read(pipeline.byteCount, pieceBytes)
+            guard !piece.isEmpty else {
                 guard .now - lastPiece < Self.longestWait else { throw EventLogError(.disk, "it has stopped sending data") }
                 continue
             }
+            try await write(piece)
             // Only the header tells whether there is more to read.
-            if pipeline.header == nil { try await pipeline.advance { [] } }
+            if pipeline.header == nil { try await pipeline.awaitVerification() }
             lastPiece = .now
         }
-        if pipeline.header?.hasArchive == true {
-            for part in ArchivePart.allCases { try await copy(part, from: archive) }
-            let ending = try await pipeline.ending()
-            _ = try await copyPiece { ending }
-        }
-        return (try await pipeline.finish(), pipeline.byteCount)
     }
 
     /// Ten pieces a second keep a limited rate even.
     private var pieceBytes: Int { Int(max(1, min((rate?.bytesPerSecond ?? .infinity) / 10, Double(Self.largestPiece)))) }
 
     private func copy(_ part: ArchivePart, from archive: (ArchivePart, UInt64) async throws -> [UInt8]) async throws {
-        var (position, rest) = (1 as UInt64, ArraySlice<UInt8>())
-        func nextPiece() async throws -> [UInt8] {
-            if rest.isEmpty {
-                let items = try BackupArchive.items(for: try await archive(part, position), of: part.kind)
-                (rest, position) = (items.bytes[...], items.next)
+        var position: UInt64 = 1
+        while case let blocks = try await archive(part, position), !blocks.isEmpty {
+            let (bytes, next) = try BackupArchive.items(for: blocks, of: part.kind)
+            for start in stride(from: 0, to: bytes.count, by: pieceBytes) {
+                try Task.checkCancellation()
+                try await write(Array(bytes[start...].prefix(pieceBytes)))
             }
-            defer { rest = rest.dropFirst(pieceBytes) }
-            return Array(rest.prefix(pieceBytes))
+            position = next
         }
-        while try await copyPiece(nextPiece) {}
     }
 
-    /// Returns false if the piece was empty.
-    private func copyPiece(_ fetch: () async throws -> [UInt8]) async throws -> Bool {
-        try Task.checkCancellation()
-        let count = try await pipeline.advance(fetching: fetch)
-        guard count > 0 else { return false }
+    private func write(_ piece: [UInt8]) async throws {
+        try await pipeline.add(piece)
         if let header = pipeline.header {
             let total = max(pipeline.byteCount, header.fileBytes + (header.hasArchive ? archiveBytes : 0))
             progress.draw(done: pipeline.byteCount, of: total, BackupText.progress(pipeline.byteCount, of: total))
         }
-        guard let rate else { return true }
+        guard let rate else { return }
         // A pause is not made up for with a burst.
-        due = max(due, .now - .milliseconds(100)) + .seconds(Double(count) / rate.bytesPerSecond)
+        due = max(due, .now - .milliseconds(100)) + .seconds(Double(piece.count) / rate.bytesPerSecond)
         try await Task.sleep(until: due)
-        return true
     }
 
     /// Discards an incomplete file.

@@ -3,11 +3,13 @@ import EventLog
 
 /// Fetches, verifies and writes three consecutive pieces of a backup at the same time. A piece is verified before it is written.
 ///
-/// It must not be used after a failure.
+/// After a failure, only `abandon` may be called.
 final class BackupPipeline {
     private let output: BackupOutput
     private let verifier = Verifier()
-    private var (unverified, unwritten) = ([UInt8](), [UInt8]())
+    /// The work on the last two pieces.
+    private var verifying: Task<(piece: [UInt8], header: BackupHeader?), any Error>?
+    private var writing: Task<Void, any Error>?
     /// Nil until its bytes are verified.
     private(set) var header: BackupHeader?
     /// The number of bytes that were fetched.
@@ -15,33 +17,38 @@ final class BackupPipeline {
 
     init(to output: BackupOutput) { self.output = output }
 
-    /// Moves the earlier pieces one stage on while `fetch` gets the next one, which may be empty. Returns its size.
-    @discardableResult
-    func advance(fetching fetch: () async throws -> [UInt8]) async throws -> Int {
-        let (verifier, output, toVerify, toWrite) = (verifier, output, unverified, unwritten)
-        async let verified = verifier.take(toVerify)
-        async let written: Void = output.write(toWrite)
-        let fetched = try await fetch()
-        try await written
-        header = try await verified
-        (unwritten, unverified) = (unverified, fetched)
-        byteCount += UInt64(fetched.count)
-        return fetched.count
+    /// Returns as soon as the earlier pieces have moved one stage on.
+    func add(_ piece: [UInt8]) async throws {
+        try await awaitVerification()
+        byteCount += UInt64(piece.count)
+        verifying = Task { [verifier] in (piece, try await verifier.take(piece)) }
     }
 
-    /// The bytes that end a backup after its archive.
-    func ending() async throws -> [UInt8] {
-        try await advance { [] }
-        return await verifier.reader.ending
+    /// Waits until all pieces are verified.
+    func awaitVerification() async throws {
+        guard let verified = try await verifying?.value else { return }
+        try await writing?.value
+        (verifying, header) = (nil, verified.header)
+        writing = Task { [output] in try output.write(verified.piece) }
+    }
+
+    /// Adds the bytes that end a backup after its archive.
+    func endArchive() async throws {
+        try await awaitVerification()
+        try await add(verifier.reader.ending)
     }
 
     /// Verifies and writes the rest, and completes the destination.
     func finish() async throws -> BackupHeader {
-        while !unverified.isEmpty || !unwritten.isEmpty { try await advance { [] } }
+        try await awaitVerification()
+        try await writing?.value
         let header = try await verifier.reader.finish().header
         try output.finish()
         return header
     }
+
+    /// Waits until the destination is no longer written to.
+    func abandon() async { _ = await writing?.result }
 }
 
 private actor Verifier {
