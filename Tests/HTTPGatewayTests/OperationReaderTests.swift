@@ -28,6 +28,16 @@ struct OperationReaderTests {
         }
     }
 
+    @Test func `the direct reader knows every key of a job, however long, and no similar one`() {
+        let keys = JobField.inputs.map(\.key)
+        let words = Vocabulary(keys)
+        func index(_ key: String) -> Int? { try? JSONCursor.read(Array("\"\(key)\"".utf8)) { try $0.word(words) } }
+        for (offset, key) in keys.enumerated() {
+            #expect(index(key) == offset, "\(key)")
+            #expect([key + "x", "x" + key, String(key.dropLast())].allSatisfy { index($0) == nil }, "\(key)")
+        }
+    }
+
     @Test(arguments: [false, true]) func `the readers agree on odd and on mutated operations`(mutates: Bool) {
         var samples = OperationSamples(random: SplitMix64(seed: 2), oddEvery: mutates ? 0 : 12)
         var (read, refused) = (0, 0)

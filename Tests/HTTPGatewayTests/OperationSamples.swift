@@ -23,7 +23,7 @@ struct OperationSamples {
         "key_until": [#""claimed""#], "book": [#"{"uuid":\#(id),"name":""}"#], "on_trash": [#"{"name":"h","details":1}"#],
         "value": json, "child_board": [#""c""#, "null"], "suspend": [#"{"all":["a"]}"#, #"{"any": ["a", "é"]}"#, "null"],
         "timeout_ms": ["0", "9"], "until": [#""2030-01-01T00:00:00Z""#], "signal": [#""s""#, "null"],
-        "detach": ["true", "false"],
+        "detach": ["true", "false"], "max_failures_is_default": ["true", "false", "null"],
     ]
     private static let odd = [
         "null", "0", "00", "01", "-1", "1.0", "1e2", "99", "1025", "4294967296", "9007199254740992", "18446744073709551617",
@@ -48,7 +48,7 @@ struct OperationSamples {
     ]
     private static let jobKeys = [
         "uuid", "details", "priority", "key", "tags", "max_failures", "expires_after_ms", "group", "traceparent", "after",
-        "not_before", "key_until", "book", "lease_ms", "delay_ms", "on_trash",
+        "not_before", "key_until", "book", "lease_ms", "delay_ms", "on_trash", "max_failures_is_default",
     ]
     private static let allKeys = values.keys.sorted() + ["job", "action", "state", "", #"na\u006de"#, "a_key_of_17_bytes"]
 

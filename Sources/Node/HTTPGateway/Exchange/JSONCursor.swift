@@ -115,7 +115,11 @@ struct JSONCursor {
             guard byte > UInt8(ascii: "\"") else { break }
             packed = packed &<< 8 | UInt128(byte)
         }
-        throw Unusual()
+        guard let quote = find("\"", in: slot..<bytes.count),
+            let index = words.index(ofLong: UnsafeBufferPointer(rebasing: bytes[slot..<quote]))
+        else { throw Unusual() }
+        slot = quote + 1
+        return index
     }
 
     /// Digits only. A fraction or an exponent fails at whatever is read next.
