@@ -38,9 +38,9 @@ package struct ClusterSecret: Sendable {
 
     /// The key for the data that `sender` sends on one stream. Both hellos contain random bytes, so every stream has different
     /// keys.
-    func streamKey(of sender: PeerRole, _ greetings: PeerTranscript) -> SymmetricKey {
+    func streamKey(of sender: PeerRole, _ greetings: PeerTranscript, use: String = "") -> SymmetricKey {
         HKDF<SHA256>.deriveKey(
-            inputKeyMaterial: streamKey, salt: greetings.bytes, info: Array("jobboard stream \(sender.rawValue)".utf8),
+            inputKeyMaterial: streamKey, salt: greetings.bytes, info: Array("jobboard stream \(sender.rawValue)\(use)".utf8),
             outputByteCount: 32)
     }
 }

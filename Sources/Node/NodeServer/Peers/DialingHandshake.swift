@@ -58,7 +58,7 @@ struct DialingHandshake {
             }
             state = .done
             if let refusal = context.refusal(of: peer, facts, isDialled: true, isCheck: isCheck) { throw WireError(refusal) }
-            return .proved(StreamKeys(context.secret, own: .dialer, greetings), facts)
+            return .proved(StreamKeys(context.secret, own: .dialer, greetings, formats: facts.formats), facts)
         case .done:
             throw WireError("it sent a handshake message after the handshake")
         }
@@ -126,7 +126,8 @@ struct AcceptingHandshake {
             let own = PeerCodec.encode(PeerProof(code: context.secret.proof(by: .acceptor, of: greetings)))
             if let refusal = context.refusal(of: peer, facts, isDialled: false) { return .refuse(sending: own, reason: refusal) }
             if facts.isCheck { return .checked(peer, sending: own) }
-            return .proved(peer, sending: own, StreamKeys(context.secret, own: .acceptor, greetings), facts)
+            return .proved(
+                peer, sending: own, StreamKeys(context.secret, own: .acceptor, greetings, formats: facts.formats), facts)
         case .done:
             throw WireError("it sent a handshake message after the handshake")
         }

@@ -6,20 +6,26 @@ import FoundationEssentials
 /// was altered, left out, repeated, reordered or copied from another stream is detected.
 ///
 /// GMAC costs a fraction of HMAC-SHA-256. So block bodies are covered too, although their digests already protect them: an
-/// exception would save too little.
+/// exception would save too little. But each call has a high fixed cost, so short records get a `ShortRecordCode`.
 struct RecordCode {
     static let byteCount = 16
 
+    /// The largest record with a short code, with its length.
+    static let largestShort = 1024
+
     private let key: SymmetricKey
+    private let short: ShortRecordCode?
     private var offset: UInt64 = 0
 
-    init(_ key: SymmetricKey) {
-        self.key = key
+    init(_ keys: RecordKeys) {
+        key = keys.long
+        short = keys.short.map(ShortRecordCode.init)
     }
 
     /// The code of the next record.
     mutating func next(over bytes: UnsafeRawBufferPointer) -> SIMD2<UInt64> {
         defer { offset += 1 }
+        if let short, bytes.count <= Self.largestShort { return short.code(number: offset, over: bytes) }
         do {
             let nonce = try withUnsafeBytes(of: SIMD2(offset.littleEndian, 0)) {
                 try AES.GCM.Nonce(data: UnsafeRawBufferPointer(rebasing: $0.prefix(12)))
@@ -38,4 +44,11 @@ struct RecordCode {
         let difference = expected ^ code.loadUnaligned(as: SIMD2<UInt64>.self)
         return difference.x | difference.y == 0
     }
+}
+
+/// The keys of one direction of a stream.
+struct RecordKeys: Sendable, Equatable {
+    let long: SymmetricKey
+    /// Nil if the other node is older than format 5.
+    var short: SymmetricKey?
 }

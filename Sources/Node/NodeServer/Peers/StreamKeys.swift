@@ -1,3 +1,4 @@
+import Consensus
 import Crypto
 import NIOCore
 import NodeEngine
@@ -6,12 +7,17 @@ import WireFormat
 
 /// The keys of one stream, one for each direction.
 struct StreamKeys: Sendable, Equatable {
-    let sending: SymmetricKey
-    let receiving: SymmetricKey
+    let sending: RecordKeys
+    let receiving: RecordKeys
 
-    init(_ secret: ClusterSecret, own: PeerRole, _ greetings: PeerTranscript) {
-        sending = secret.streamKey(of: own, greetings)
-        receiving = secret.streamKey(of: own.other, greetings)
+    /// `formats`: those in the other node's hello.
+    init(_ secret: ClusterSecret, own: PeerRole, _ greetings: PeerTranscript, formats: FormatRange) {
+        func keys(of sender: PeerRole) -> RecordKeys {
+            RecordKeys(
+                long: secret.streamKey(of: sender, greetings),
+                short: formats.newest >= DataFormat.five.rawValue ? secret.streamKey(of: sender, greetings, use: " short") : nil)
+        }
+        (sending, receiving) = (keys(of: own), keys(of: own.other))
     }
 }
 
@@ -20,8 +26,8 @@ struct StreamKeys: Sendable, Equatable {
 struct RecordSealer {
     private var code: RecordCode
 
-    init(_ key: SymmetricKey) {
-        code = RecordCode(key)
+    init(_ keys: RecordKeys) {
+        code = RecordCode(keys)
     }
 
     /// The records for these frames; a ping when there are none.
@@ -73,8 +79,8 @@ struct StreamInput {
     }
 
     /// From here on the data consists of records.
-    mutating func begin(_ key: SymmetricKey) {
-        code = RecordCode(key)
+    mutating func begin(_ keys: RecordKeys) {
+        code = RecordCode(keys)
     }
 
     /// A frame or record has begun and is not complete.
