@@ -9,7 +9,9 @@ package struct ContentDigest: Hashable, Sendable {
         self.low = low
     }
 
-    package init(of bytes: [UInt8]) {
+    package init(of bytes: [UInt8]) { self = bytes.withUnsafeBytes { ContentDigest(of: $0) } }
+
+    package init(of bytes: UnsafeRawBufferPointer) {
         // Two hashes that begin in different states, so that a collision of one is none of the other.
         var (first, second) = (Mixer(), Mixer())
         second.combine(1 as UInt64)

@@ -88,24 +88,62 @@ package struct Mixer {
     }
 
     /// Like `combine` on each of them, in the time that one takes: each step waits for the result of the last.
-    static func combine(_ bytes: [UInt8], into first: inout Mixer, and second: inout Mixer) {
+    static func combine(_ bytes: UnsafeRawBufferPointer, into first: inout Mixer, and second: inout Mixer) {
         first.combine(UInt64(bytes.count))
         second.combine(UInt64(bytes.count))
-        bytes.withUnsafeBytes { bytes in
-            var (one, other) = (first.state, second.state)
-            forEachWord(of: bytes) { (one, other) = (fold($0, into: one), fold($0, into: other)) }
-            (first.state, second.state) = (one, other)
+        var (one, other) = (first.state, second.state)
+        forEachWord(of: bytes) { (one, other) = (fold($0, into: one), fold($0, into: other)) }
+        (first.state, second.state) = (one, other)
+    }
+
+    /// The same for a text of its own in each of the mixers, three at a time.
+    static func combine(into mixers: inout [Mixer], _ text: (Int) -> [UInt8]) {
+        let together = mixers.count - mixers.count % 3
+        for index in stride(from: 0, to: together, by: 3) {
+            text(index).withUnsafeBytes { first in
+                text(index + 1).withUnsafeBytes { second in
+                    text(index + 2).withUnsafeBytes { combine((first, second, $0), into: &mixers, at: index) }
+                }
+            }
         }
+        for index in together..<mixers.count { mixers[index].combine(text(index)) }
+    }
+
+    private static func combine(
+        _ texts: (UnsafeRawBufferPointer, UnsafeRawBufferPointer, UnsafeRawBufferPointer), into mixers: inout [Mixer],
+        at index: Int
+    ) {
+        var first = fold(UInt64(texts.0.count), into: mixers[index].state)
+        var second = fold(UInt64(texts.1.count), into: mixers[index + 1].state)
+        var third = fold(UInt64(texts.2.count), into: mixers[index + 2].state)
+        let common = min(texts.0.count, texts.1.count, texts.2.count) & ~7
+        for offset in stride(from: 0, to: common, by: 8) {
+            first = fold(word(at: offset, of: texts.0), into: first)
+            second = fold(word(at: offset, of: texts.1), into: second)
+            third = fold(word(at: offset, of: texts.2), into: third)
+        }
+        func finished(_ state: UInt64, _ text: UnsafeRawBufferPointer) -> Mixer {
+            var state = state
+            forEachWord(of: UnsafeRawBufferPointer(rebasing: text[common...])) { state = fold($0, into: state) }
+            return Mixer(state: state)
+        }
+        mixers[index] = finished(first, texts.0)
+        mixers[index + 1] = finished(second, texts.1)
+        mixers[index + 2] = finished(third, texts.2)
+    }
+
+    @inline(__always)
+    private static func word(at offset: Int, of bytes: UnsafeRawBufferPointer) -> UInt64 {
+        UInt64(littleEndian: bytes.loadUnaligned(fromByteOffset: offset, as: UInt64.self))
     }
 
     /// The last word is filled up with zeros.
     @inline(__always)
     private static func forEachWord(of bytes: UnsafeRawBufferPointer, _ body: (UInt64) -> Void) {
-        guard let start = bytes.baseAddress else { return }
         let words = bytes.count & ~7
         var offset = 0
         while offset < words {
-            body(UInt64(littleEndian: start.loadUnaligned(fromByteOffset: offset, as: UInt64.self)))
+            body(word(at: offset, of: bytes))
             offset &+= 8
         }
         guard words < bytes.count else { return }
@@ -120,31 +158,5 @@ package struct Mixer {
         mixed = (mixed ^ (mixed >> 30)) &* 0xbf58_476d_1ce4_e5b9
         mixed = (mixed ^ (mixed >> 27)) &* 0x94d0_49bb_1331_11eb
         return mixed ^ (mixed >> 31)
-    }
-}
-
-extension NewJob {
-    /// A hash of the posted content and the board. It distinguishes a repeated post from a different one with the same UUID, even
-    /// if the job has changed since or has lost its details. The trace context is left out: each attempt to post has its own.
-    /// So is what to do with another job that has the key.
-    package func content(on board: String) -> UInt64 {
-        var mixer = Mixer()
-        mixer.combine(board)
-        mixer.combine(name)
-        mixer.combine(details)
-        mixer.combine(UInt64(priority.rawValue))
-        mixer.combine(book)
-        mixer.combine(key)
-        mixer.combine(notBefore)
-        mixer.combine(delayMilliseconds)
-        mixer.combine(expiresAfterMilliseconds)
-        mixer.combine(leaseMilliseconds)
-        mixer.combine(failureLimit)
-        mixer.combine(lostClaimLimit)
-        for tag in tags { mixer.combine(tag) }
-        if keyUntil != .ended { mixer.combine(keyUntil) }
-        if let keyMilliseconds { mixer.combine(keyMilliseconds) }
-        if let extras { mixer.combine(extras) }
-        return mixer.value
     }
 }

@@ -51,8 +51,9 @@ extension BoardMachine {
 
     mutating func post(new jobs: [NewJob], on name: String, events: inout [JobEvent]) -> Applied {
         let board = boardForPost(name)
-        let first = insert(jobs[0], on: board, events: &events)
-        return .posted(first, (1..<jobs.count).map { insert(jobs[$0], on: board, events: &events) })
+        let contents = jobs.count > 2 ? NewJob.contents(of: jobs, on: name) : nil
+        let first = insert(jobs[0], on: board, content: contents?[0], events: &events)
+        return .posted(first, (1..<jobs.count).map { insert(jobs[$0], on: board, content: contents?[$0], events: &events) })
     }
 
     mutating func post(_ jobs: [NewJob], _ steps: [PostStep], on name: String, events: inout [JobEvent]) -> Applied {
@@ -224,12 +225,12 @@ extension BoardMachine {
 
     /// Adds a new job to a board. The job's position is that of its POSTED event.
     ///
-    /// `poster`: the job whose follow-up or `on_trash` it is. `holders`: see `keyHolders`.
+    /// `poster`: the job whose follow-up or `on_trash` it is. `holders`: see `keyHolders`. `content`: its hash, if that is known.
     mutating func insert(
         _ new: NewJob, on board: BoardIndex, poster: Slot? = nil, caller: JobCaller? = nil, rank: UInt8 = 0,
-        holders: KeyHolders = [:], events: inout [JobEvent]
+        holders: KeyHolders = [:], content: UInt64? = nil, events: inout [JobEvent]
     ) -> Slot {
-        let content = new.content(on: boards[board].name)
+        let content = content ?? new.content(on: boards[board].name)
         let position = lastPosition + 1
         var rare = new.options == nil && poster == nil ? nil : rareFields(of: new, on: board, poster, holders)
         if let caller {

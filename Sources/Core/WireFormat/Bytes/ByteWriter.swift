@@ -32,6 +32,22 @@ package struct ByteWriter: ~Copyable {
 
     package func append(to output: inout [UInt8]) { output.append(contentsOf: written) }
 
+    package func withBytes<Result>(_ body: (UnsafeRawBufferPointer) -> Result) -> Result { body(written) }
+
+    /// Saves the copies that growing step by step would make.
+    package mutating func reserve(_ size: Int) { _ = room(for: size) }
+
+    /// Drops all bytes from this offset on.
+    package mutating func truncate(to offset: Int) {
+        precondition((0...count).contains(offset), "an offset of \(offset) in \(count) bytes")
+        count = offset
+    }
+
+    /// Empties it for another use. Memory of more than `capacity` bytes is freed.
+    package mutating func removeAll(keepingUpTo capacity: Int) {
+        if memory.count > capacity { self = ByteWriter() } else { count = 0 }
+    }
+
     private var written: UnsafeRawBufferPointer { UnsafeRawBufferPointer(start: memory.baseAddress, count: count) }
 
     /// Where the next `size` bytes may be written.

@@ -26,10 +26,11 @@ extension IdempotencyKey {
         let normalized = command.withoutHints.normalized
         let command = keepsSpaces ? normalized : normalized.compacted
         let call = SessionCommand(session: 0, sequence: 0, acknowledgedBelow: 0, command: command)
-        let content = CommandCodec.encode([call])
-        // The first byte is the command's tag.
-        let name = Name(text: ContentDigest(of: content.prefix(1) + Array(text.utf8)))
-        self.init(name: name, content: ContentDigest(of: content), isAutomatic: text.hasPrefix(Self.automaticPrefix))
+        var content = ByteWriter()
+        CommandCodec.append(call, to: &content)
+        let (tag, digest) = content.withBytes { ($0[0], ContentDigest(of: $0)) }
+        let name = Name(text: ContentDigest(of: [tag] + text.utf8))
+        self.init(name: name, content: digest, isAutomatic: text.hasPrefix(Self.automaticPrefix))
     }
 }
 
