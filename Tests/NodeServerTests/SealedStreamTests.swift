@@ -6,9 +6,9 @@ import WireFormat
 @testable import NodeServer
 
 @Suite struct SealedStreamTests {
-    private static func keys(_ role: PeerRole, stream: UInt8 = 0) -> StreamKeys {
+    private static func keys(_ role: PeerRole, stream: UInt8 = 0, format: DataFormat = .newest) -> StreamKeys {
         let greetings = [stream].withUnsafeBytes { PeerTranscript(dialer: $0, acceptor: $0) }
-        return StreamKeys(ClusterSecret("s", cluster: "c"), own: role, greetings)
+        return StreamKeys(ClusterSecret("s", cluster: "c"), own: role, greetings, formats: FormatRange(1, format.rawValue))
     }
 
     private static func sealer(stream: UInt8 = 0) -> RecordSealer { RecordSealer(keys(.dialer, stream: stream).sending) }
@@ -95,8 +95,14 @@ import WireFormat
         #expect(error == WireError("a record of \(length) bytes"))
     }
 
+    @Test func `a stream with a node of format 4 has no key for short records`() {
+        let (old, new) = (Self.keys(.dialer, format: .four), Self.keys(.dialer))
+        #expect(old.sending == RecordKeys(long: new.sending.long) && old.receiving.short == nil)
+        #expect(new.sending.short != new.sending.long && new.sending.short != new.receiving.short)
+    }
+
     @Test func `a record has these bytes`() {
-        // Length, content, and AES-256-GMAC over both under the key of the dialler's direction with nonce 0.
+        // Length, content, and a code over both.
         var sealer = Self.sealer()
         let bytes = Self.seal([0xaa, 0xbb], with: &sealer)
         #expect(bytes.count == 4 + 2 + 16)

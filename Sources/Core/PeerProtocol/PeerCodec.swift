@@ -1,5 +1,5 @@
 package import Consensus
-import WireFormat
+package import WireFormat
 
 /// The encoding of messages between nodes: frames on TCP, or a body alone in a datagram.
 package enum PeerCodec {
@@ -26,11 +26,15 @@ package enum PeerCodec {
     }
 
     /// Appends the whole TCP frame. The caller must keep the entries' size within `Framing.maximumPeerFrame`.
+    package static func append(_ frame: PeerFrame, to writer: inout ByteWriter) {
+        let offset = writer.beginFrame()
+        appendBody(frame, to: &writer)
+        writer.endFrame(offset)
+    }
+
     package static func append(_ frame: PeerFrame, to output: inout [UInt8]) {
         ByteWriter.onStack { writer in
-            let offset = writer.beginFrame()
-            appendBody(frame, to: &writer)
-            writer.endFrame(offset)
+            append(frame, to: &writer)
             writer.append(to: &output)
         }
     }

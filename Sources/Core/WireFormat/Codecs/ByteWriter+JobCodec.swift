@@ -71,7 +71,8 @@ extension ByteWriter {
 
     mutating func newJobs(_ jobs: [NewJob]) {
         varint(UInt64(jobs.count))
-        for job in jobs { newJob(job) }
+        if jobs.count > 1 { reserve(jobs.indices.reduce(0) { $0 + jobs[$1].details.count + Self.usualJobBytes }) }
+        for offset in jobs.indices { newJob(jobs[offset]) }
     }
 
     /// `withBoard`: false if the reader knows the board.
@@ -150,7 +151,15 @@ extension ByteWriter {
 
     package mutating func jobs(_ jobs: [Job]) {
         varint(UInt64(jobs.count))
+        reserve(for: jobs)
         for offset in jobs.indices { answered(jobs[offset]) }
+    }
+
+    /// More than most jobs take besides their details.
+    private static var usualJobBytes: Int { 128 }
+
+    mutating func reserve(for jobs: [Job]) {
+        if jobs.count > 1 { reserve(jobs.indices.reduce(0) { $0 + jobs[$1].details.count + Self.usualJobBytes }) }
     }
 }
 

@@ -44,12 +44,12 @@ extension ClientCodec {
     /// Appends a response's whole frame.
     package static func append(_ response: Response, number: UInt64, to output: inout [UInt8]) {
         ByteWriter.onStack { writer in
-            appendFrame(response, number: number, to: &writer)
+            append(response, number: number, to: &writer)
             writer.append(to: &output)
         }
     }
 
-    private static func appendFrame(_ response: Response, number: UInt64, to writer: inout ByteWriter) {
+    package static func append(_ response: Response, number: UInt64, to writer: inout ByteWriter) {
         let frame = writer.beginFrame()
         writer.u8(tag(response).rawValue)
         writer.varint(number)
@@ -259,6 +259,7 @@ extension ClientCodec {
         case .posted(let jobs, let duplicates):
             precondition(jobs.count == duplicates.count, "\(jobs.count) jobs posted, \(duplicates.count) marks")
             writer.varint(UInt64(jobs.count))
+            writer.reserve(for: jobs)
             for (job, duplicate) in zip(jobs, duplicates) {
                 writer.bool(duplicate)
                 writer.answered(job)

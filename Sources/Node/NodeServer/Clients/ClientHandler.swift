@@ -25,7 +25,7 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
     /// The history that the client was told, and whether it cares; nil until it has greeted.
     private(set) var told: (history: ClusterHistory?, isFollowed: Bool)?
     private var handshakeTimer: Scheduled<Void>?
-    private var output: [UInt8] = []
+    private var output = ByteWriter()
     private var unsent = UnsentBytes()
     private var requests: OpenRequests
     private var pause = ReadPause()
@@ -171,7 +171,7 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
         told = (own.history, hello.followsHistory)
         if access?.isRefused == true, let context {
             // It learns no addresses, and still counts as a handshake: its requests are refused until the time for that is up.
-            output += ClientCodec.encode(ClientHello(cluster: own.cluster, node: 0, leader: nil))
+            output.raw(ClientCodec.encode(ClientHello(cluster: own.cluster, node: 0, leader: nil)))
             guard let delay else { return flush() }
             context.eventLoop.assumeIsolated().scheduleTask(in: delay) { self.flush() }
             return
@@ -187,7 +187,7 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
             return RelayHandler.relay(
                 context, accepted, in: node.connections, hello: hello.naming(own.history), to: leader, tls: access?.relayDialer)
         }
-        output += ClientCodec.encode(own)
+        output.raw(ClientCodec.encode(own))
         flush()
         _ = try ClientHello.formats.newestInCommon(with: hello.formats)
         if !hello.cluster.isEmpty, hello.cluster != own.cluster { refuse("it expects cluster \"\(hello.cluster)\"") }
@@ -212,6 +212,8 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
 
     // MARK: Answers
 
+    private static var keptOutputBytes: Int { 64 << 10 }
+
     /// Adds a response to the output of the next flush. Returns true if it is the first one.
     func write(_ response: Response, number: UInt64) -> Bool {
         requests.ended(number, with: response)
@@ -224,7 +226,7 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
         }
         if output.count - start - Framing.prefixLength > Framing.maximumClientFrame {
             // The client would reject a frame this large, and then repeat its request forever.
-            output.removeSubrange(start...)
+            output.truncate(to: start)
             let error = JobboardError(
                 .tooLarge, "the response exceeds the maximum frame size; request fewer items", outcome: .unknown)
             ClientCodec.append(.failed(error), number: number, to: &output)
@@ -245,10 +247,10 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
 
     func flush() {
         hasOwnAnswers = false
-        guard let context, !output.isEmpty else { return output.removeAll() }
+        guard let context, output.count > 0 else { return output.removeAll(keepingUpTo: Self.keptOutputBytes) }
         let count = output.count
-        let buffer = context.channel.allocator.buffer(bytes: output)
-        output.removeAll(keepingCapacity: count < 64 << 10)
+        let buffer = output.withBytes { ByteBuffer(bytes: $0) }
+        output.removeAll(keepingUpTo: Self.keptOutputBytes)
         unsent.count += count
         let bound = NIOLoopBound(self, eventLoop: context.eventLoop)
         context.writeAndFlush(wrapOutboundOut(buffer)).whenComplete { result in

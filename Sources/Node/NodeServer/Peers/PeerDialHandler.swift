@@ -128,14 +128,16 @@ final class PeerDialHandler: ChannelInboundHandler {
         readAll()
     }
 
-    /// Sends frames. Returns nil if the stream is not open.
-    func send(_ frames: [UInt8]) -> EventLoopFuture<Void>? {
-        guard let channel, case .open(var sealer, var watch) = state else { return nil }
+    /// The records for these frames, which must be sent next; nil if the stream is not open.
+    func seal(_ frames: UnsafeRawBufferPointer) -> ByteBuffer? {
+        guard channel != nil, case .open(var sealer, var watch) = state else { return nil }
         watch.sent(at: PeerContext.now())
         let records = sealer.seal(frames, into: &output)
         state = .open(sealer, watch)
-        return channel.writeAndFlush(wrapOutboundOut(records))
+        return records
     }
+
+    func send(_ records: ByteBuffer) -> EventLoopFuture<Void>? { channel?.writeAndFlush(wrapOutboundOut(records)) }
 
     /// Sends a ping after a pause, and closes the stream if the peer has been silent for too long.
     func checkSilence() {
@@ -145,7 +147,7 @@ final class PeerDialHandler: ChannelInboundHandler {
         state = .open(sealer, watch)
         switch verdict {
         case .healthy: break
-        case .ping: _ = send([])
+        case .ping: _ = seal(UnsafeRawBufferPointer(start: nil, count: 0)).flatMap(send)
         case .dead(let inRecord): refuse(StreamText.dead(inRecord: inRecord))
         }
     }

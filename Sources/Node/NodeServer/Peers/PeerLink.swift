@@ -28,7 +28,7 @@ final class PeerLink {
     /// Consecutive failures; a stream that lasted for more than 5 s resets the count.
     private var failures: Int64 = 0
     private var isNameFailing = false
-    private var output: [UInt8] = []
+    private var output = ByteWriter()
     /// Bytes written to the channel that the system has not accepted yet.
     private(set) var unsent = 0
     /// How often the stream was closed because the peer did not read, and the bytes sent and received since they were last
@@ -128,7 +128,7 @@ final class PeerLink {
         }
         failures += 1
         state = .waiting(until: .now() + .milliseconds(min(1000, 20 << min(failures, 6))))
-        output.removeAll()
+        output.removeAll(keepingUpTo: 0)
         guard wasOpen, announce else { return }
         node.logger.info("peer disconnected", metadata: [LogKey.peer: "\(peer)"])
         node.receive(.peerStreamLost(peer))
@@ -142,11 +142,13 @@ final class PeerLink {
 
     func send(_ transfer: Transfer, from own: NodeID) {
         guard case .open = state else { return }
-        TransferCodec.append(transfer, from: own, to: &output)
+        var frame: [UInt8] = []
+        TransferCodec.append(transfer, from: own, to: &frame)
+        output.raw(frame)
     }
 
     func flush() {
-        guard case .open(let stream, _) = state, !output.isEmpty else { return }
+        guard case .open(let stream, _) = state, output.count > 0 else { return }
         let count = output.count
         unsent += count
         counts.traffic += count
@@ -156,12 +158,14 @@ final class PeerLink {
             node.logger.warning("peer is not reading", metadata: [LogKey.peer: "\(peer)"])
             return stream.close()
         }
-        if let sending = stream.send(output) {
+        // Sending may close the stream, which empties `output`.
+        let records = output.withBytes(stream.seal)
+        output.removeAll(keepingUpTo: 4 << 20)
+        if let sending = records.flatMap(stream.send) {
             sending.assumeIsolated().whenComplete { _ in self.unsent -= count }
         } else {
             unsent -= count
         }
-        output.removeAll(keepingCapacity: count < 4 << 20)
     }
 
     /// The use of the budget for unsent bytes to a peer, by the peer with the most.

@@ -31,7 +31,7 @@ struct RecordSealer {
     }
 
     /// The records for these frames; a ping when there are none.
-    mutating func seal(_ frames: [UInt8], into output: inout ReusedBuffer) -> ByteBuffer {
+    mutating func seal(_ frames: UnsafeRawBufferPointer, into output: inout ReusedBuffer) -> ByteBuffer {
         let count = max(1, (frames.count + Framing.maximumRecord - 1) / Framing.maximumRecord)
         return output.filled(size: frames.count + count * (Framing.prefixLength + RecordCode.byteCount)) { buffer in
             append(frames, as: count, &buffer)
@@ -41,16 +41,13 @@ struct RecordSealer {
     /// The same for a rare write.
     mutating func seal(_ frames: [UInt8]) -> ByteBuffer {
         var output = ReusedBuffer()
-        return seal(frames, into: &output)
+        return frames.withUnsafeBytes { seal($0, into: &output) }
     }
 
-    private mutating func append(_ frames: [UInt8], as count: Int, _ buffer: inout ByteBuffer) {
-        frames.withUnsafeBytes { frames in
-            for record in 0..<count {
-                let start = record * Framing.maximumRecord
-                append(
-                    UnsafeRawBufferPointer(rebasing: frames[start..<min(start + Framing.maximumRecord, frames.count)]), &buffer)
-            }
+    private mutating func append(_ frames: UnsafeRawBufferPointer, as count: Int, _ buffer: inout ByteBuffer) {
+        for record in 0..<count {
+            let start = record * Framing.maximumRecord
+            append(UnsafeRawBufferPointer(rebasing: frames[start..<min(start + Framing.maximumRecord, frames.count)]), &buffer)
         }
     }
 
