@@ -87,6 +87,15 @@ def test_a_path_can_not_add_headers_and_surplus_bytes_are_not_the_next_answer():
         assert seen[0][0].startswith(b"POST /prefix/%C3%A9%20%23%0D%0AA:%20b HTTP/1.1\r\nHost: 127.0.0.1:")
 
 
+def test_each_request_has_its_own_head():
+    with serving(PLAIN) as (attempt, seen):
+        for path, body in ("/a", b"1"), ("/a", b"22"), ("/b", b"22"), ("/b", None):
+            attempt(path, body)
+            head, _, sent = seen[0][-1].partition(b"\r\n\r\n")
+            assert head.startswith(f"POST /prefix{path} ".encode()) and head.endswith(b"Content-Length: %d" % len(sent))
+            assert (sent, b"Content-Type" in head) == (body or b"", body is not None)
+
+
 def test_a_refusal_is_read_although_the_body_was_not():
     with serving(b"HTTP/1.1 413 Large\r\nContent-Length: 0\r\n\r\n", closes=True) as (attempt, _):
         assert attempt(body=bytes(32 << 20)).status == 413

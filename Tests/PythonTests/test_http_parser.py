@@ -13,6 +13,7 @@ from types import SimpleNamespace
 import pytest
 from jobboard import _connections
 from jobboard._core.attempts import Reply
+from jobboard._nodes import wait_for
 
 SEEDS = range(int(os.environ.get("PARSER_SEEDS", "1500")))
 #: Bodies are made of these, so that they look like framing.
@@ -137,6 +138,35 @@ def test_a_damaged_answer_is_refused_or_read_alike():
             others = filter(None, [other] if (other := theirs(data)) else repaired)
             assert any((read[0].status, read[0].body) == (reply.status, reply.body) for reply, _ in others), seed
     assert min(outcomes["refused"], outcomes["read"]) > len(SEEDS) / 10, outcomes
+
+
+def test_a_nodes_answer_has_the_usual_head_and_is_read_as_any_other(direct, monkeypatch):
+    def reader(connection, timeout, read=_connections._Reader):
+        return read(SimpleNamespace(recv=lambda most: pieces.append(connection.recv(most)) or pieces[-1]), timeout)
+
+    def has_usual_head():
+        pieces.clear()
+        direct.post("any")
+        return _connections._USUAL_HEAD.match(b"".join(pieces).decode())
+
+    def read(data):
+        try:
+            return _connections._Reader(SimpleNamespace(recv=io.BytesIO(data).read), 3600).answer()
+        except OSError:
+            return None
+
+    pieces = []
+    with monkeypatch.context() as patch:
+        patch.setattr(_connections, "_Reader", reader)
+        # A new node may not have named its leader yet.
+        wait_for(has_usual_head)
+    data = b"".join(pieces)
+    assert read(data) == theirs(data)
+    edits = itertools.product(range(len(data) + 1), [b"", b" ", b"0", b"\n", b"\r\n", b"\xb2"], (0, 1))
+    answers = [data[:at] + new + data[at + replaced :] for at, new, replaced in edits]
+    with_shortcut = list(map(read, answers))
+    monkeypatch.setattr(_connections, "_USUAL_HEAD", re.compile("(?!)"))
+    assert with_shortcut == list(map(read, answers))
 
 
 def test_garbage_is_refused():

@@ -28,6 +28,12 @@ _UNSAFE = re.compile(r'[^!"$-~]')
 _STATUS = re.compile(r"HTTP/1\.([01])[ \t]+([1-9][0-9][0-9])\s")
 _NAMES = "content-length|transfer-encoding|connection|date|location|jobboard-(?:cluster|node|leader|sick)"
 _FIELDS = re.compile(rf"\n({_NAMES}):[ \t]*((?:[^\r\n]*[^ \t\r\n])?)", re.ASCII | re.IGNORECASE)
+#: The head of a node's answer to a write. Reading any other one takes several times as long.
+_USUAL_HEAD = re.compile(
+    r"HTTP/1\.1 (200|201) [a-zA-Z]+\r\nDate: ([A-Z][ -~]+ GMT)\r\nContent-Type: application/json\r\nCache-Control: no-store\r\n"
+    r"X-Content-Type-Options: nosniff\r\nX-Request-Id: [!-~]+\r\nServer-Timing: [!-~]+\r\nContent-Length: ([0-9]{1,5})\r\n"
+    r"Jobboard-Node: ([0-9]+)\r\nJobboard-Term: [0-9]+\r\nJobboard-Leader: ([0-9]+)\r\nJobboard-Cluster: ([!-~]+)\r\n\r\n"
+)
 _CHUNK = re.compile(r"([0-9a-fA-F]{1,16})[ \t]*(?:;|\r?\n)")
 _END_OF_HEAD, _END_OF_LINE = re.compile(rb"\n\r?\n"), re.compile(rb"\n")
 
@@ -42,11 +48,15 @@ class _Reader:
 
     def __init__(self, connection: socket.socket | Transfer, timeout: float) -> None:
         self._connection, self._end = connection, time.monotonic() + timeout
-        self._data = bytearray(connection.recv(65536))
-        self._start = 0
+        self._first = connection.recv(65536)
+        self._data, self._start = bytearray(self._first), 0
 
     def answer(self) -> tuple[Reply, bool]:
         """Also returns whether the connection can take another request."""
+        if usual := _USUAL_HEAD.match(self._first.decode("latin-1")):
+            code, date, size, node, leader, history = usual.groups()
+            if len(body := self._first[usual.end() :]) == int(size):
+                return Reply(int(code), body, date, history, node, leader), True
         if not b"HTTP/".startswith(self._data[:5]):
             raise _NotHTTP
         status = 100
@@ -147,6 +157,8 @@ class Connections:
             self._host, self._port = proxy.host, proxy.port
         self._lookup = None if _lookups.is_address(self._host) else _lookups.Name(self._host, self._port)
         self._idle: list[socket.socket] = []
+        #: Most requests repeat the head before them. This has what it was made of, and its bytes without the length.
+        self._last_head: tuple[object, bytes] = None, b""
         self._is_closed = False
         weakref.finalize(self, _close_all, self._idle)
 
@@ -220,15 +232,18 @@ class Connections:
                 transfer.drop()
 
     def _message(self, step: Attempt) -> bytes:
-        target = _UNSAFE.sub(lambda match: quote(match[0], errors="surrogatepass"), step.target)
-        head = f"{step.method} {self._prefix}{target} {self._common}"
+        known, head = self._last_head
+        if (parts := (step.method, step.target, step.security.headers(step.headers))) != known:
+            self._last_head = parts, (head := self._head(*parts))
+        if (body := step.body or b"") or step.method in ("POST", "PUT"):
+            return b"%sContent-Length: %d\r\n\r\n%s" % (head, len(body), body)
+        return head + b"\r\n"
+
+    def _head(self, method: str, target: str, headers: dict[str, str]) -> bytes:
+        target = _UNSAFE.sub(lambda match: quote(match[0], errors="surrogatepass"), target)
         # The values have been checked where they come from.
-        for name, value in step.security.headers(step.headers).items():
-            head += f"{name}: {value}\r\n"
-        body = step.body or b""
-        if body or step.method in ("POST", "PUT"):
-            head += f"Content-Length: {len(body)}\r\n"
-        return f"{head}\r\n".encode() + body
+        fields = "".join([f"{name}: {value}\r\n" for name, value in headers.items()])
+        return f"{method} {self._prefix}{target} {self._common}{fields}".encode()
 
     def _reuse(self) -> socket.socket | None:
         while connection := _pop(self._idle):
