@@ -214,3 +214,9 @@ def test_unanswered_heartbeats_end_the_claims_and_a_new_session_is_opened(client
 def test_a_new_uuid_is_a_random_one_in_its_usual_spelling():
     texts = {values.new_uuid() for _ in range(100)}
     assert len(texts) == 100 and all(str(uuid := UUID(text)) == text and uuid.version == 4 for text in texts)
+
+
+def test_options_that_python_takes_for_equal_keep_their_own_json():
+    for limit, text in (1, b"1"), (True, b"true"), (1.0, b"1.0"), (1, b"1"):
+        job = NewJob("x", [limit], max_failures=limit)
+        assert job.encode("id") == b'{"uuid":"id","name":"x","max_failures":%s,"details":[%s]}' % (text, text)

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, Literal, Protocol, TypedDict
 from uuid import UUID, uuid5
 
 from jobboard import _integrations
-from jobboard._core import default_limit, exchange, formats, plain_posts, values
+from jobboard._core import default_limit, exchange, formats, plain_posts, post_answers, values
 from jobboard._core.calls import Call, Request, T, log, new_key, send
 from jobboard._core.cluster import Cluster
 from jobboard._core.jobs import JobRef, uuid_of
@@ -125,6 +125,16 @@ def option_fields(options: Mapping[str, Any]) -> dict[str, Any]:
     return fields
 
 
+#: Values of these types are equal only if their JSON is.
+_SCALARS = frozenset((str, int))
+
+
+@functools.lru_cache(maxsize=256)
+def _members(*fields: tuple[str, str | int]) -> bytes:
+    """As JSON without the braces. A program posts the same names and options again and again."""
+    return values.encode(dict(fields))[1:-1]
+
+
 class NewJob:
     """A job to post. `details` is any value that `json` can encode; later changes to it have no effect.
 
@@ -156,11 +166,14 @@ class NewJob:
             self._has_hook_with_default = hook._has_default_limit
 
     def encode(self, uuid: str | None = None) -> bytes:
-        fields, encoded = {"uuid": uuid, **self.fields}, {"details": self._details}
-        if self._has_hook_with_default and fields.get("on_trash"):
-            encoded["on_trash"] = default_limit.marked(values.encode(fields.pop("on_trash")))
-        text = values.encode_object(fields, encoded)
-        is_default = self._has_default_limit and fields.get("max_failures") == default_limit.MAX_FAILURES
+        if uuid and self._details and "uuid" not in self.fields and _SCALARS.issuperset(map(type, self.fields.values())):
+            text = b'{"uuid":"%s",%s,"details":%s}' % (uuid.encode(), _members(*self.fields.items()), self._details)
+        else:
+            fields, encoded = {"uuid": uuid, **self.fields}, {"details": self._details}
+            if self._has_hook_with_default and fields.get("on_trash"):
+                encoded["on_trash"] = default_limit.marked(values.encode(fields.pop("on_trash")))
+            text = values.encode_object(fields, encoded)
+        is_default = self._has_default_limit and self.fields.get("max_failures") == default_limit.MAX_FAILURES
         return default_limit.marked(text) if is_default else text
 
     def _new_uuid(self) -> str:
@@ -238,9 +251,13 @@ def post_many(cluster: Cluster, jobs: Iterable[NewJob], *, idempotency_key: str 
 
 
 def _post_by_board(cluster: Cluster, jobs: list[NewJob], idempotency_key: str | None) -> Call[list[Job]]:
-    is_plain = len(jobs) == 1 and jobs[0]._time_limit_ms is None and "on_trash" not in jobs[0].fields
-    if is_plain and jobs[0]._board in (None, cluster.board):
-        return (yield from _post(cluster, jobs, idempotency_key))
+    if len(jobs) == 1 and (job := jobs[0])._time_limit_ms is None and "on_trash" not in job.fields:
+        if job._board in (None, cluster.board):
+            return _post(cluster, jobs, idempotency_key)
+    return _post_to_each_board(cluster, jobs, idempotency_key)
+
+
+def _post_to_each_board(cluster: Cluster, jobs: list[NewJob], idempotency_key: str | None) -> Call[list[Job]]:
     boards = [job._board or cluster.board for job in jobs]
     posted: dict[str, Iterator[Job]] = {}
     for board in dict.fromkeys(boards):
@@ -268,6 +285,21 @@ def with_traces(jobs: list[NewJob]) -> list[NewJob]:
 
 
 def _post(cluster: Cluster, jobs: list[NewJob], idempotency_key: str | None) -> Call[list[Job]]:
+    if len(jobs) == 1 and idempotency_key is None and _RELATIONS.isdisjoint(jobs[0].fields):
+        return _post_unrelated(cluster, jobs[0])
+    return _post_related(cluster, jobs, idempotency_key)
+
+
+def _post_unrelated(cluster: Cluster, job: NewJob) -> Call[list[Job]]:
+    """The usual post. Its new uuid meets no other job, and identifies a retry."""
+    item = job.encode(uuid := job._new_uuid())
+    request = Request("POST", f"{cluster.path}/jobs", body=item)
+    operation = _OPERATION % (cluster.board.encode(), b"job", item)
+    answer = yield from exchange.send(cluster, request, operation, otherwise=lambda: InArray(request, item).send(cluster))
+    return [post_answers.job(cluster.board, post_answers.each(answer)[0], job._details, item, uuid)]
+
+
+def _post_related(cluster: Cluster, jobs: list[NewJob], idempotency_key: str | None) -> Call[list[Job]]:
     key = idempotency_key
     # A post that succeeds by meeting its key's holder leaves no trace of its uuid, so the uuid can't identify a retry. Without
     # changes to the holder, such a retry still has one effect, only later. So that kind does without a key where one costs much.
@@ -284,14 +316,12 @@ def _post(cluster: Cluster, jobs: list[NewJob], idempotency_key: str | None) -> 
     if idempotency_key is not None:
         answer = yield from send(cluster, request)
     else:
-        operation = b'{"action":"post","board":"%s","%s":%s}' % (cluster.board.encode(), member, body)
-        is_plain = len(jobs) == 1 and _RELATIONS.isdisjoint(jobs[0].fields)
-        in_array = (lambda: InArray(request, body).send(cluster)) if is_plain else None
-        answer = yield from exchange.send(cluster, request, operation, prefers_key=bool(conflicts), otherwise=in_array)
-    answers = answer.get("posted") or answer.get("jobs", [answer])
+        operation = _OPERATION % (cluster.board.encode(), member, body)
+        answer = yield from exchange.send(cluster, request, operation, prefers_key=bool(conflicts))
+    answers, details = post_answers.each(answer), [job._details for job in jobs]
     for group in {job["parent_group"] for job in answers if job.get("after_unknown_group") and not job.get("duplicate")}:
         log.warning("no job is known in group %r, so the jobs posted after it do not wait", group)
-    posted = [_posted(cluster.board, *each) for each in zip(answers, jobs, items, uuids, strict=True)]
+    posted = [post_answers.job(cluster.board, *each) for each in zip(answers, details, items, uuids, strict=True)]
     for job, new in zip(posted, jobs, strict=True):
         # A caller that asks for "same", such as an outbox, repeats its posts on purpose.
         if job.duplicate and job.state == "TRASHED" and new.fields.get("on_conflict") != "same":
@@ -299,22 +329,6 @@ def _post(cluster: Cluster, jobs: list[NewJob], idempotency_key: str | None) -> 
     return posted
 
 
-#: True of every job with a brief answer. It has no key and no dependencies, so the cluster ignores the options for those.
-_NEW = {"state": "UNCLAIMED", "claims": 0, "failures": 0, "lost_claims": 0, "key_until": None, "after_failed": None}
-
-
-def _posted(board: str, answer: dict[str, Any], new: NewJob, item: bytes, uuid: str | None) -> Job:
-    """An answer omits what the caller has sent. It is read back from the JSON, as the cluster would return it."""
-    if "name" not in answer:
-        given = {"priority": "NORMAL", **values.decode(item), "board": board}
-        return Job.from_json({**given, **_NEW, **answer, "last_modified": answer["created_on"]})
-    if answer["uuid"] == uuid:
-        # A job that our own earlier attempt posted is not a duplicate to the caller.
-        answer["duplicate"] = False
-    if answer.get("details") is None and new._details is not None and not answer.get("duplicate"):
-        answer["details"] = values.decode(new._details)
-    return Job.from_json(answer)
-
-
+_OPERATION = b'{"action":"post","board":"%s","%s":%s}'
 #: A job with one of these can meet another of the same array, and what a repeat does to it depends on more than its uuid.
 _RELATIONS = frozenset(("uuid", "key", "after", "after_group"))
