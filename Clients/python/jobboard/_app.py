@@ -108,9 +108,9 @@ class App:
         return self._client
 
     def _async_connection(self) -> AsyncClient:
-        from jobboard._async_client import AsyncClient
-
         if self._async_client is None:
+            from jobboard._async_client import AsyncClient
+
             self._async_client = AsyncClient(self._connection().urls, tls_ca="", token_file="")
         self._async_client._cluster = self._connection()._cluster
         return self._async_client
@@ -330,7 +330,8 @@ class Task(Generic[_P, _R]):
 
     async def apost(self, /, *args: Any, **kwargs: Any) -> JobHandle[Any]:
         """`post` for coroutines."""
-        client = self.app._async_connection().using(board=self.client.board)
+        if (client := self.app._async_connection()).board != (board := self.client.board):
+            client = client.using(board=board)
         return JobHandle(self.app, (await client.post_many([self.job(*args, **kwargs)]))[0])
 
     def schedule(self, name: str | None = None, **options: Unpack[ScheduleOptions]) -> TaskSchedule[_P]:

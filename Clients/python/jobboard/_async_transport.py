@@ -8,7 +8,7 @@ from collections.abc import AsyncGenerator, AsyncIterator, Coroutine
 from contextlib import suppress
 from typing import Any
 
-from jobboard._core.attempts import Attempt, NoReply, Reply, Wait, Where
+from jobboard._core.attempts import Attempt, NoReply, Reply, Signal, Wait, Where
 from jobboard._core.calls import Background, Call, Step, Stream, T
 from jobboard._core.flights import TICK, Flight
 from jobboard._core.proxies import refusal
@@ -107,17 +107,24 @@ class AsyncTransport:
             await self.run(call)
 
     async def _attempt(self, step: Attempt) -> Reply | NoReply | Flight:
-        http, flight = await self._connections(), AsyncFlight(step, time.monotonic())
+        async def exchange() -> Reply | NoReply:
+            try:
+                return await self._exchange(http, flight)
+            finally:
+                # `asyncio.wait` would notice it one turn of the event loop later.
+                ended.set()
+
+        http, flight, ended = await self._connections(), AsyncFlight(step, time.monotonic()), Signal()
         # In a task of its own: a timeout in the caller's task would swallow a cancel that comes at the same moment.
-        task = asyncio.create_task(self._exchange(http, flight))
+        task = asyncio.create_task(exchange())
         flight.stop = task.cancel
         try:
             if step.prompt is None or step.prompt >= step.connect_timeout:
                 return await self._complete(http, flight, task)
             if step.prompt:
-                await asyncio.wait([task], timeout=step.prompt)
+                await _wait(Wait(ended, step.prompt))
                 if step.wait and flight.was_sent and not task.done():
-                    await asyncio.wait([task], timeout=step.wait)
+                    await _wait(Wait(ended, step.wait))
                 if task.done():
                     return task.result()
         except BaseException:
