@@ -187,6 +187,7 @@ class _Exchange(Request):
         # Claims come last: they may get what the others post, and their jobs may fill the answer.
         self.parts = parts if len(parts) == 1 else sorted(parts, key=lambda part: part.claims)
         self.began, self._numbering, self.is_of_worker = time.monotonic(), cluster.numbering.get(), self.parts[-1].is_of_worker
+        self._has_claim = self.parts[-1].claims
         #: Lists of at most one item, which only one caller can take: the turn to send, and the session.
         self.vacancy: list[None] = []
         self._sequence: list[Sequence] = []
@@ -196,6 +197,10 @@ class _Exchange(Request):
             part._first, who = len(items), who or part.who
             items += part.items if part.who in (None, who) else [b'{"who":%s,%s' % (part.who, item[1:]) for item in part.items]
         self._members = b'%s"operations":[%s]}' % (b'"who":%s,' % who if who else b"", b",".join(items))
+
+    @property
+    def may_claim(self) -> bool:
+        return self._has_claim
 
     def attempt(self, node: str, security: Security, wait: float, limit: float) -> Attempt:
         if self._sequence:
@@ -269,7 +274,7 @@ class _Exchange(Request):
                 return self._refused(cluster)
             timeout = time_left(cluster, end)
         nodes.has_exchanges = True
-        if self.parts[-1].claims:
+        if self._has_claim:
             nodes.has_large_jobs = self.answer_bytes > _LARGE_ANSWER
             # A sender of a later round has left the first one, but is alone.
             left = [part for part in self.parts if part._has_left and len(self.parts) > 1]
