@@ -251,9 +251,9 @@ def post_many(cluster: Cluster, jobs: Iterable[NewJob], *, idempotency_key: str 
 
 
 def _post_by_board(cluster: Cluster, jobs: list[NewJob], idempotency_key: str | None) -> Call[list[Job]]:
-    if len(jobs) == 1 and (job := jobs[0])._time_limit_ms is None and "on_trash" not in job.fields:
-        if job._board in (None, cluster.board):
-            return _post(cluster, jobs, idempotency_key)
+    is_plain = len(jobs) == 1 and jobs[0]._time_limit_ms is None and "on_trash" not in jobs[0].fields
+    if is_plain and jobs[0]._board in (None, cluster.board):
+        return _post(cluster, jobs, idempotency_key)
     return _post_to_each_board(cluster, jobs, idempotency_key)
 
 
