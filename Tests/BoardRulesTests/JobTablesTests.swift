@@ -72,5 +72,7 @@ import Testing
         var table = SharedTexts()
         let numbers = texts.map { table.add($0) }
         #expect(numbers.map { Array(table[$0].utf8) } == texts.map { Array($0.utf8) })
+        let (letter, kelvin) = (table.add("K"), table.add("\u{212a}"))
+        #expect(table[letter] == table[kelvin] && table[kelvin].utf8.count == 3)
     }
 }

@@ -16,7 +16,7 @@ struct SharedTexts: Sendable {
     /// By hash, the entry that was added last.
     private var cache = ContiguousArray<Int32>(repeating: -1, count: cacheSize)
     private var firstFree: Int32 = -1
-    /// The result of the last `add`.
+    /// The entry of the last text that was added; negative unless that is ASCII.
     private var last: Int32 = -1
 
     /// The number of entries, in use or free.
@@ -28,15 +28,15 @@ struct SharedTexts: Sendable {
 
     /// Each call needs a `release` of its result.
     mutating func add(_ text: String) -> Int32 {
-        // Short texts with the same bytes are identical, and jobs come in runs of one name.
-        if last >= 0, entries[Int(last)].uses > 0, self[last]._isIdentical(to: text) {
+        // Jobs come in runs of one name. Every other spelling of an ASCII text is longer.
+        if last >= 0, entries[Int(last)].uses > 0, self[last].utf8.count == text.utf8.count, self[last] == text {
             entries[Int(last)].uses += 1
             return last
         }
         var text = text
-        let (place, known) = text.withUTF8 { bytes in
+        let (place, known, isASCII) = text.withUTF8 { bytes in
             let place = bytes.reduce(0) { $0 &* 31 &+ Int($1) } & (Self.cacheSize - 1)
-            return (place, isSpelled(cache[place], as: bytes))
+            return (place, isSpelled(cache[place], as: bytes), bytes.reduce(0, |) < 0x80)
         }
         if known {
             entries[Int(cache[place])].uses += 1
@@ -48,8 +48,8 @@ struct SharedTexts: Sendable {
             cache[place] = Int32(entries.count)
             entries.append(Entry(text: text, uses: 1))
         }
-        last = cache[place]
-        return last
+        last = isASCII ? cache[place] : -1
+        return cache[place]
     }
 
     /// Compares bytes, since `==` would take another spelling of the same text for it.
