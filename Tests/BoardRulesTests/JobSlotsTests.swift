@@ -44,7 +44,7 @@ import Testing
             if isIn[slot] {
                 index.remove(board, ids[slot], slot: Slot(slot))
             } else {
-                index.insert(board, ids[slot], slot: Slot(slot))
+                index.insert(board, ids[slot], slot: Slot(slot), isPrefetched: step % 3 == 0)
             }
             isIn[slot].toggle()
             guard step % 10_000 == 0 else { continue }

@@ -5,7 +5,7 @@
 /// page. Within a page, linear probing without tombstones.
 ///
 /// In a large index, the way to an entry takes several cache misses. New jobs therefore stay in a flat table until another one
-/// needs their place, and jobs that pass a backlog rarely reach the pages.
+/// needs their place, and jobs that pass a backlog rarely reach the pages. Jobs that come in bulk are prefetched instead.
 struct JobIndex: Sendable {
     private struct Entry: Sendable {
         var hash: UInt32
@@ -98,17 +98,17 @@ struct JobIndex: Sendable {
         var lowest = Slot.nowhere.raw
         for job in jobs() {
             let hash = hash(job.board, job.id)
-            lowest = min(lowest, home(of: hash).slot.raw)
-            if !newest.isEmpty { lowest = min(lowest, home(of: newest[place(of: hash)].hash).slot.raw) }
+            lowest = min(lowest, pages[page(of: hash)].entries[Int(hash) & Self.mask].slot.raw)
+            if !newest.isEmpty { lowest = min(lowest, newest[place(of: hash)].slot.raw) }
         }
         // Without a use, the compiler would drop the loads.
         guard lowest == Slot.nowhere.raw else { fatalError("the index has the slot \(lowest)") }
     }
 
-    /// Precondition: the job is not in the index.
-    mutating func insert(_ board: BoardIndex, _ id: JobID, slot: Slot) {
+    /// Precondition: the job is not in the index. `isPrefetched`: its page is in the cache, so it goes straight there.
+    mutating func insert(_ board: BoardIndex, _ id: JobID, slot: Slot, isPrefetched: Bool = false) {
         var entry = Entry(hash: hash(board, id), slot: slot)
-        if pages.count >= manyPages {
+        if !isPrefetched, pages.count >= manyPages {
             // 2 MiB by default: several times the complete jobs that stay in memory.
             if newest.isEmpty { newest = ContiguousArray(repeating: .vacant, count: 512 * manyPages) }
             swap(&entry, &newest[place(of: entry.hash)])
@@ -144,9 +144,6 @@ struct JobIndex: Sendable {
 
     @inline(__always)
     private func page(of hash: UInt32) -> Int { Int(directory[Int(hash) >> Self.shift & (directory.count - 1)]) }
-
-    @inline(__always)
-    private func home(of hash: UInt32) -> Entry { pages[page(of: hash)].entries[Int(hash) & Self.mask] }
 
     @inline(__always)
     private func place(of hash: UInt32) -> Int { Int(hash) & (newest.count - 1) }

@@ -24,10 +24,12 @@ struct JobSlots: Sendable {
         index.slot(board, id) { self[$0].id == id && self[$0].board == board }
     }
 
-    /// Precondition: its board has no job with this id.
-    mutating func insert(_ record: consuming JobRecord, name: String, owner: String? = nil, details: [UInt8]) -> Slot {
+    /// Precondition: its board has no job with this id. `isPrefetched`: see `JobIndex.insert`.
+    mutating func insert(
+        _ record: consuming JobRecord, name: String, owner: String? = nil, details: [UInt8], isPrefetched: Bool = false
+    ) -> Slot {
         let slot = free.popLast() ?? Slot(records.count)
-        index.insert(record.board, record.id, slot: slot)
+        index.insert(record.board, record.id, slot: slot, isPrefetched: isPrefetched)
         record.nameNumber = texts.add(name)
         if let owner { record.ownerNumber = texts.add(owner) }
         self.details.put(details, in: slot)

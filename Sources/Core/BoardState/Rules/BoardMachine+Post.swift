@@ -51,9 +51,10 @@ extension BoardMachine {
 
     mutating func post(new jobs: [NewJob], on name: String, events: inout [JobEvent]) -> Applied {
         let board = boardForPost(name)
-        let contents = jobs.count > 2 ? NewJob.contents(of: jobs, on: name) : nil
-        let first = insert(jobs[0], on: board, content: contents?[0], events: &events)
-        return .posted(first, (1..<jobs.count).map { insert(jobs[$0], on: board, content: contents?[$0], events: &events) })
+        guard jobs.count > 1 else { return .posted(insert(jobs[0], on: board, events: &events), []) }
+        let contents = NewJob.contents(of: jobs, on: boards[board].name)
+        let slots = jobs.indices.map { insert(jobs[$0], on: board, prepared: contents[$0], events: &events) }
+        return .posted(slots[0], Array(slots.dropFirst()))
     }
 
     mutating func post(_ jobs: [NewJob], _ steps: [PostStep], on name: String, events: inout [JobEvent]) -> Applied {
@@ -123,12 +124,20 @@ extension BoardMachine {
         // Its slots are indexes in `jobs`. It hashes ids several times faster than a dictionary.
         var seenIDs = jobs.count > 1 ? JobIndex() : nil
         var seenKeys: [HashedText: Int] = [:]
-        for (index, job) in jobs.enumerated() {
-            if let earlier = seenIDs?.slot(.nowhere, job.id, where: { jobs[$0.offset].id == job.id })?.offset {
-                guard jobs[earlier] == job else { throw Self.otherContent(job, index, of: jobs.count) }
+        for index in jobs.indices {
+            let id = jobs[index].id
+            if let earlier = seenIDs?.slot(.nowhere, id, where: { jobs[$0.offset].id == id })?.offset {
+                guard jobs[earlier] == jobs[index] else { throw Self.otherContent(jobs[index], index, of: jobs.count) }
                 steps.append(steps[earlier].hasEffect ? .same(earlier) : steps[earlier])
                 continue
             }
+            seenIDs?.insert(.nowhere, id, slot: Slot(index))
+            // A plain new job is planned without a copy of it.
+            if jobs[index].options == nil, board.flatMap({ slots.find(id, on: $0) }) == nil {
+                steps.append(.new)
+                continue
+            }
+            let job = jobs[index]
             var step = try plan(job, on: name, board: board, leaving: leaving, index, of: jobs.count)
             let key = step.isNew ? job.key.map { HashedText($0) } : nil
             if let key, let earlier = seenKeys[key] {
@@ -139,7 +148,6 @@ extension BoardMachine {
                 step = job.onConflict == .same ? .same(earlier) : .amend(earlier, jobs[earlier].id)
             }
             if step.isNew, let key { seenKeys[key] = index }
-            seenIDs?.insert(.nowhere, job.id, slot: Slot(index))
             steps.append(step)
         }
         try checkCapacity(news: steps.count(where: \.isNew), on: name)
@@ -225,12 +233,13 @@ extension BoardMachine {
 
     /// Adds a new job to a board. The job's position is that of its POSTED event.
     ///
-    /// `poster`: the job whose follow-up or `on_trash` it is. `holders`: see `keyHolders`. `content`: its hash, if that is known.
+    /// `poster`: the job whose follow-up or `on_trash` it is. `holders`: see `keyHolders`. `prepared`: the hash of its content,
+    /// if it is one of a batch. Its plan has then prefetched its id.
     mutating func insert(
         _ new: NewJob, on board: BoardIndex, poster: Slot? = nil, caller: JobCaller? = nil, rank: UInt8 = 0,
-        holders: KeyHolders = [:], content: UInt64? = nil, events: inout [JobEvent]
+        holders: KeyHolders = [:], prepared: UInt64? = nil, events: inout [JobEvent]
     ) -> Slot {
-        let content = content ?? new.content(on: boards[board].name)
+        let content = prepared ?? new.content(on: boards[board].name)
         let position = lastPosition + 1
         var rare = new.options == nil && poster == nil ? nil : rareFields(of: new, on: board, poster, holders)
         if let caller {
@@ -241,7 +250,7 @@ extension BoardMachine {
             }
         }
         let record = JobRecord(new, rare: rare, content: content, board: board, position: position, at: now)
-        let slot = slots.insert(record, name: new.name, details: new.details)
+        let slot = slots.insert(record, name: new.name, details: new.details, isPrefetched: prepared != nil)
         slots.bytes += slots.cost(of: slot)
         countBytes(of: slot, 1)
         if let key = new.key { takeKey(key, for: slot) }

@@ -239,7 +239,7 @@ package struct BoardRestorer: Sendable {
         try require((job.claimEnd != nil) == (job.state == .claimed), "\(job.id): lease and state differ")
         if job.rare != nil { try checkExtras(of: saved) }
         let record = JobRecord(job, content: saved.content, board: board, lastEvent: saved.lastEvent)
-        let slot = machine.slots.insert(record, name: job.name, owner: job.owner, details: job.details)
+        let slot = machine.slots.insert(record, name: job.name, owner: job.owner, details: job.details, isPrefetched: true)
         machine.slots.bytes += machine.slots.cost(of: slot)
         if record.isOnBoard { machine.countBytes(of: slot, 1) }
         try requireWithinCount()
