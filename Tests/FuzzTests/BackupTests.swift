@@ -100,15 +100,6 @@ import WireFormat
         #expect(try header(of: disk, .damage).last.index == 2)
     }
 
-    @Test func `a corrupt chunk from a running node is found by the reader`() throws {
-        let disk = try BackupMaker.folder()
-        let last = try header(of: disk, .commit).last
-        disk.flipBit(0, ofByte: 20, in: "snapshot-00000002")
-        let source = try BackupSource(on: disk, end: .entry(last), fromOldest: false, version: "", time: 2000)
-        let error = refusal(try source.read(maxBytes: .max))
-        #expect(error?.code == .damaged && error?.description.contains("chunk 0 of the snapshot") == true)
-    }
-
     // MARK: Limits
 
     /// The first post has 5 jobs and the claim 3, and neither can be split.

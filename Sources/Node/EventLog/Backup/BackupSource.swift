@@ -70,8 +70,7 @@ package final class BackupSource {
     package func read(maxBytes: Int) throws(EventLogError) -> [UInt8] {
         while pending.count < maxBytes, let hash {
             if let snapshot, nextChunk < snapshot.contents.chunks.count {
-                // A running node's client checks each chunk against the same digest, and tries another node if it differs.
-                add(item: try header.isFromFolder ? snapshot.storedChunk(nextChunk) : snapshot.stored(nextChunk))
+                add(item: try snapshot.storedChunk(nextChunk))
                 nextChunk += 1
             } else if tip.index < header.last.index {
                 try addBlocks()

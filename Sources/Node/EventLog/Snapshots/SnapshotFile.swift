@@ -67,8 +67,7 @@ package final class SnapshotFile {
         return (stored, try intact(stored.withUnsafeBytes { SnapshotChunk.raw($0, contents.chunks[number]) }, number))
     }
 
-    /// A chunk as stored, which is left to the caller to verify.
-    func stored(_ number: Int) throws(EventLogError) -> [UInt8] {
+    private func stored(_ number: Int) throws(EventLogError) -> [UInt8] {
         do {
             return try disk.read(file, at: offsets[number], count: Int(offsets[number + 1] - offsets[number]))
         } catch {
