@@ -16,6 +16,8 @@ package protocol Disk: AnyObject {
     func close(_ file: FileID)
     /// Makes later reads return what is on stable storage, like closing and reopening the file, but without a new descriptor.
     func refresh(_ file: FileID) throws(DiskError)
+    /// A hint that the file won't be read again soon.
+    func dropCache(of file: FileID)
     func size(_ file: FileID) throws(DiskError) -> UInt64
     /// Returns up to `count` bytes; fewer only at the end of the file.
     func read(_ file: FileID, at offset: UInt64, count: Int) throws(DiskError) -> [UInt8]
@@ -40,6 +42,8 @@ extension Disk {
     package func writePages(_ file: FileID, at offset: UInt64, _ bytes: UnsafeRawBufferPointer) throws(DiskError) {
         try write(file, at: offset, bytes)
     }
+
+    package func dropCache(of file: FileID) {}
 
     /// A disk in memory takes no time.
     package func probe() throws(DiskError) {}

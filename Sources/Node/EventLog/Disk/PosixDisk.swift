@@ -116,8 +116,10 @@ package final class PosixDisk: Disk {
     package func refresh(_ file: FileID) throws(DiskError) {
         try sync(file)
         // A page that could not be written stays in memory, marked as clean. Drop it, so that reads return what is on the disk.
-        _ = posix_fadvise(file.rawValue, 0, 0, Int32(POSIX_FADV_DONTNEED))
+        dropCache(of: file)
     }
+
+    package func dropCache(of file: FileID) { _ = posix_fadvise(file.rawValue, 0, 0, Int32(POSIX_FADV_DONTNEED)) }
 
     package func close(_ file: FileID) {
         direct.end(for: file.rawValue)

@@ -44,7 +44,7 @@ struct LogScanner {
         scanner.kept = kept
         scanner.limits = segments.compactMap { scanner.start(SegmentReader($0, on: disk))?.0 }
         for (segmentIndex, segment) in segments.enumerated() {
-            let reader = SegmentReader(segment, on: disk)
+            let (reader, keptBefore) = (SegmentReader(segment, on: disk), kept?.byteCount ?? 0)
             if let (prefix, _) = scanner.start(reader) { scanner.limits.removeAll { $0 == prefix } }
             scanner.catalog.ends.append(0)
             if scanner.noteNewer(reader, at: [0], segmentIndex: segmentIndex) { break }
@@ -54,6 +54,8 @@ struct LogScanner {
                 scanner.passOver(reader)
             }
             if let failure = reader.failure { scanner.catalog.failure = (failure, segmentIndex) }
+            // Its pages in the cache would only be a second copy.
+            if (kept?.byteCount ?? 0) - keptBefore > segment.size / 2 { disk.dropCache(of: segment.file) }
         }
         let catalog = scanner.catalog
         // Frames after a corrupt end are cut off, so the next opening won't see them. Scan again without them: then this opening

@@ -9,19 +9,20 @@ package final class VerifiedBlocks {
     /// In ascending order. Those before `next` are gone.
     private var entries: [Entry?] = []
     private var next = 0
-    private var room: Int
+    private let limit: Int
+    private(set) var byteCount = 0
 
     /// `limit`: the most bytes that it keeps.
-    package init(limit: Int) { room = limit }
+    package init(limit: Int) { self.limit = limit }
 
     /// Takes note of a whole block, in the order of writing. `entry` is called if the block is kept.
     func add(_ summary: EntrySummary, _ entry: () -> Entry?) {
         while let last = entries.last ?? nil, last.index >= summary.index || summary.kind == .snapshotMark {
-            room += last.block.count
+            byteCount -= last.block.count
             entries.removeLast()
         }
-        guard summary.byteCount >= Self.smallest, summary.byteCount <= room, let entry = entry() else { return }
-        room -= entry.block.count
+        guard summary.byteCount >= Self.smallest, summary.byteCount <= limit - byteCount, let entry = entry() else { return }
+        byteCount += entry.block.count
         entries.append(entry)
     }
 
