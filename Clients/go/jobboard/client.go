@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
-	"slices"
 	"strings"
 	"time"
 
@@ -93,7 +92,6 @@ func (c *Client) post(ctx context.Context, key string, jobs []NewJob) ([]Posted,
 		trace = c.cluster.trace(ctx)
 	}
 	var op operation
-	jobs = slices.Clone(jobs)
 	posted := make([]Posted, len(jobs))
 	for i, job := range jobs {
 		if other := cmp.Or(job.board, c.board); other != board {
@@ -101,7 +99,6 @@ func (c *Client) post(ctx context.Context, key string, jobs []NewJob) ([]Posted,
 		}
 		if job.fields.UUID == "" && key == "" {
 			posted[i].UUID = newUUID()
-			jobs[i].fields.UUID = posted[i].UUID
 		}
 		// A post that meets its key's holder leaves no trace of its UUID, so that can't identify a retry.
 		if rule := cmp.Or(job.fields.OnConflict, ConflictSame); job.fields.Key != nil && rule != ConflictRefuse {
@@ -110,7 +107,7 @@ func (c *Client) post(ctx context.Context, key string, jobs []NewJob) ([]Posted,
 		}
 	}
 	if err := c.cluster.withMarks(key != "" || !op.needsKey, func(isMarked bool) (err error) {
-		if op.body, err = postBody(jobs, board, trace, isMarked); err != nil {
+		if op.body, err = postBody(jobs, posted, board, trace, isMarked); err != nil {
 			return err
 		}
 		op.outcome = c.cluster.sendPost(ctx, operation{body: op.body, prefersKey: op.prefersKey, needsKey: op.needsKey}, key)
@@ -134,16 +131,24 @@ func (c *Client) post(ctx context.Context, key string, jobs []NewJob) ([]Posted,
 	return posted, nil
 }
 
-func postBody(jobs []NewJob, board, trace string, isMarked bool) (body []byte, err error) {
+// postBody gives each job without a UUID the one that it has in posted, if any.
+func postBody(jobs []NewJob, posted []Posted, board, trace string, isMarked bool) (body []byte, err error) {
+	prepared := func(i int) NewJob {
+		job := jobs[i].inTrace(trace)
+		job.fields.UUID = cmp.Or(job.fields.UUID, posted[i].UUID)
+		return job
+	}
+	first := prepared(0)
+	object := make(jsontext.Object, 0, first.room()+len(board)+40).String("action", "post").String("board", board)
+	if len(jobs) == 1 {
+		object, err = first.addTo(object.Open("job"), board, isMarked)
+		return object.Close().End(), cmp.Or(err, checkBoard(board))
+	}
 	items := make([][]byte, len(jobs))
-	for i, job := range jobs {
-		if items[i], err = job.encode(board, trace, isMarked); err != nil {
+	for i := range jobs {
+		if items[i], err = prepared(i).encode(board, trace, isMarked); err != nil {
 			return nil, err
 		}
-	}
-	object := make(jsontext.Object, 0, len(items[0])+len(board)+40).String("action", "post").String("board", board)
-	if len(items) == 1 {
-		return object.Raw("job", items[0]).End(), checkBoard(board)
 	}
 	return object.Array("jobs", items).End(), checkBoard(board)
 }

@@ -28,8 +28,8 @@ type operation struct {
 	mayBeUnsupported bool
 	// wasRepeated is set if it may have taken effect in a way that the cluster wouldn't recognise.
 	wasRepeated bool
-	// onSettled, if set, is called as soon as the outcome is final.
-	onSettled func()
+	// settled, if set, is closed as soon as the outcome is final.
+	settled chan struct{}
 	outcome
 }
 
@@ -38,8 +38,8 @@ func (op *operation) settle(result outcome) {
 	if result.Err != nil {
 		op.Err = result.Err.after(op.wasRepeated)
 	}
-	if op.onSettled != nil {
-		op.onSettled()
+	if op.settled != nil {
+		close(op.settled)
 	}
 }
 

@@ -26,6 +26,9 @@ func (c *cluster) withMarks(isRepeatable bool, send func(isMarked bool) error) e
 		return send(false)
 	}
 	err := send(true)
+	if err == nil {
+		return nil
+	}
 	var refusal *Error
 	if !errors.As(err, &refusal) || !refusal.has(ErrInvalidArgument) || !strings.HasSuffix(refusal.Key, markKey) {
 		return err

@@ -54,6 +54,29 @@ type jobFields struct {
 	OnTrash       *NewJob      `json:"on_trash,omitempty"`
 }
 
+// addTo writes the same bytes as encoding/json, without OnTrash. PostOnce needs them to stay the same in every version.
+func (f *jobFields) addTo(o jsontext.Object) jsontext.Object {
+	o = o.AnyString("name", f.Name).String("uuid", f.UUID).String("priority", string(f.Priority))
+	if f.Book != nil {
+		o = o.Raw("book", jsontext.Must(f.Book))
+	}
+	o = o.Strings("tags", f.Tags).String("group", f.Group).String("traceparent", f.Traceparent)
+	o = o.OptionalInt("delay_ms", f.Delay).String("not_before", f.NotBefore).OptionalInt("expires_after_ms", f.ExpiresAfter)
+	o = o.OptionalInt("lease_ms", f.Lease).OptionalInt("max_run_ms", f.MaxRun)
+	if f.MaxFailures != 0 {
+		o = o.Int("max_failures", int64(f.MaxFailures))
+	}
+	if f.MaxLostClaims != nil {
+		o = o.Int("max_lost_claims", int64(*f.MaxLostClaims))
+	}
+	if f.Key != nil {
+		o = o.AnyString("key", *f.Key)
+	}
+	o = o.String("key_until", f.KeyUntil).OptionalInt("key_for_ms", f.KeyFor)
+	o = o.String("on_conflict", string(f.OnConflict)).OptionalInt("max_delay_ms", f.MaxDelay)
+	return o.Strings("after", f.After).String("after_group", f.AfterGroup).String("after_failed", string(f.AfterFailed))
+}
+
 // Name returns the job's name.
 func (j NewJob) Name() string { return j.fields.Name }
 
@@ -62,23 +85,24 @@ func (j NewJob) Details() json.RawMessage { return slices.Clone(j.details) }
 
 // With returns a copy with further options, which override earlier ones.
 func (j NewJob) With(options ...Option) NewJob {
-	j.apply(options)
-	return j
-}
-
-func (j *NewJob) apply(options []Option) {
+	if len(options) == 0 {
+		return j
+	}
+	// Only this copy moves to the heap.
+	changed := j
 	for _, option := range options {
 		if option.apply != nil {
-			option.apply(j)
+			option.apply(&changed)
 		}
 	}
+	return changed
 }
 
 // MarshalJSON implements [json.Marshaler].
 func (j NewJob) MarshalJSON() ([]byte, error) { return j.marshal(false) }
 
 func (j NewJob) marshal(isMarked bool) ([]byte, error) {
-	object, err := j.object(j.board, isMarked)
+	object, err := j.addTo(make(jsontext.Object, 0, j.room()), j.board, isMarked)
 	return object.String("board", j.board).End(), err
 }
 
@@ -100,23 +124,23 @@ func (j *NewJob) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-// object takes the board that the job goes to, if that is known.
-func (j NewJob) object(board string, isMarked bool) (jsontext.Object, error) {
+// addTo adds the job's members to an object. It takes the board that the job goes to, if that is known.
+func (j NewJob) addTo(object jsontext.Object, board string, isMarked bool) (jsontext.Object, error) {
 	f, hook := &j.fields, j.fields.OnTrash
-	f.OnTrash = nil
 	if j.err != nil {
 		return nil, j.err
 	}
 	if board != "" && j.onTrashBoard != "" && j.onTrashBoard != board {
 		return nil, invalid("the OnTrash job of %q must be on the board %s, not on %s", f.Name, board, j.onTrashBoard)
 	}
-	data, err := jsontext.EncodeWithRoom(f, len(j.details)+len(`,"":true,"details":`+markKey))
-	if err != nil || !jsontext.KeepsText(f, data) {
+	start := len(object)
+	if object = f.addTo(object); !jsontext.KeepsText(j.fields, object[start:]) {
 		return nil, invalid("the name and options of the job %q must be UTF-8", f.Name)
 	}
-	object := jsontext.Object(data[:len(data)-1]).Flag(markKey, isMarked && j.hasDefaultLimit)
+	object = object.Flag(markKey, isMarked && j.hasDefaultLimit)
 	if hook != nil {
-		if data, err = hook.marshal(isMarked); err != nil {
+		data, err := hook.marshal(isMarked)
+		if err != nil {
 			return nil, invalid("the OnTrash job of %q is invalid: %w", f.Name, err)
 		}
 		object = object.Raw("on_trash", data)
@@ -124,12 +148,23 @@ func (j NewJob) object(board string, isMarked bool) (jsontext.Object, error) {
 	return object.Raw("details", j.details), nil
 }
 
-// encode returns the job as it is posted, in the trace unless it has its own.
-func (j NewJob) encode(board, trace string, isMarked bool) ([]byte, error) {
+// inTrace returns the job in the trace, unless it has its own.
+func (j NewJob) inTrace(trace string) NewJob {
 	if !j.hasTrace {
 		j.fields.Traceparent = trace
 	}
-	object, err := j.object(board, isMarked)
+	return j
+}
+
+// room is enough for the JSON of most jobs.
+func (j NewJob) room() int {
+	return len(j.fields.Name) + len(j.fields.Traceparent) + len(j.details) + 128
+}
+
+// encode returns the job as it is posted.
+func (j NewJob) encode(board, trace string, isMarked bool) ([]byte, error) {
+	j = j.inTrace(trace)
+	object, err := j.addTo(make(jsontext.Object, 0, j.room()), board, isMarked)
 	return object.End(), err
 }
 

@@ -37,7 +37,6 @@ func (c *cluster) deadline(of *call) time.Time {
 type call struct {
 	operation
 	began time.Time
-	done  chan struct{}
 	// batch is set when it is taken from the queue.
 	batch *batch
 	// isWithdrawn is set if its caller has given up before that.
@@ -63,14 +62,14 @@ func (c *cluster) share(ctx context.Context, op operation) outcome {
 	}
 	defer c.work.Done()
 	q := &c.queue
-	own := &call{operation: op, began: time.Now(), done: make(chan struct{})}
-	own.onSettled = func() { close(own.done) }
+	op.settled = make(chan struct{})
+	own := &call{operation: op, began: time.Now()}
 	q.mu.Lock()
 	q.waiting = append(q.waiting, own)
 	c.dispatch(false)
 	q.mu.Unlock()
 	select {
-	case <-own.done:
+	case <-own.settled:
 		return own.outcome
 	case <-ctx.Done():
 	}
@@ -89,7 +88,7 @@ func (c *cluster) share(ctx context.Context, op operation) outcome {
 	}
 	// No caller wants more retries, and the caller's next try should know if the node was silent.
 	b.cancel()
-	<-own.done
+	<-own.settled
 	if own.Err.has(ErrInterrupted) {
 		return outcome{Err: interrupted(ctx).after(own.Err.mayHaveActed())}
 	}

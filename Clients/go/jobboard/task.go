@@ -28,9 +28,7 @@ func (t Task[D, R]) Name() string { return t.name }
 func (t Task[D, R]) Job(details D, options ...Option) NewJob {
 	job := NewJob{fields: jobFields{Name: t.name, MaxFailures: defaultMaxFailures}, hasDefaultLimit: true}
 	job.details, job.err = encodeValue(details, "the details")
-	job.apply(t.options)
-	job.apply(options)
-	return job
+	return job.With(t.options...).With(options...)
 }
 
 // Post posts a job of the task. Concurrent posts share requests.

@@ -24,16 +24,13 @@ var encoders = sync.Pool{New: func() any {
 }}
 
 // Encode returns the JSON of a value.
-func Encode(value any) ([]byte, error) { return EncodeWithRoom(value, 0) }
-
-// EncodeWithRoom is Encode for a caller that will append this many bytes.
-func EncodeWithRoom(value any, room int) ([]byte, error) {
+func Encode(value any) ([]byte, error) {
 	e := encoders.Get().(*encoder)
 	if err := e.json.Encode(value); err != nil {
 		return nil, err
 	}
 	size := e.buffer.Len() - 1
-	data := append(make([]byte, 0, size+room), e.buffer.Bytes()[:size]...)
+	data := bytes.Clone(e.buffer.Bytes()[:size])
 	e.buffer.Reset()
 	if size < 64<<10 {
 		encoders.Put(e)
@@ -114,12 +111,25 @@ func (o Object) String(key, value string) Object {
 	if value == "" {
 		return o
 	}
+	return o.AnyString(key, value)
+}
+
+// AnyString adds a member, even if its value is empty.
+func (o Object) AnyString(key, value string) Object {
 	for i := range len(value) {
 		if c := value[i]; c < ' ' || c > '~' || c == '"' || c == '\\' {
 			return o.Raw(key, Must(value))
 		}
 	}
 	return append(append(append(o.key(key), '"'), value...), '"')
+}
+
+// Strings adds a member, unless it has no items.
+func (o Object) Strings(key string, items []string) Object {
+	if len(items) == 0 {
+		return o
+	}
+	return o.Raw(key, Must(items))
 }
 
 // Flag adds a member, unless its value is false.
@@ -134,6 +144,20 @@ func (o Object) Flag(key string, value bool) Object {
 func (o Object) Int(key string, value int64) Object {
 	return strconv.AppendInt(o.key(key), value, 10)
 }
+
+// OptionalInt adds a member, unless its value is nil.
+func (o Object) OptionalInt(key string, value *int64) Object {
+	if value == nil {
+		return o
+	}
+	return o.Int(key, *value)
+}
+
+// Open adds an object. It gets the members that follow, until Close.
+func (o Object) Open(key string) Object { return append(o.key(key), '{') }
+
+// Close ends the object that Open has added.
+func (o Object) Close() Object { return append(o, '}') }
 
 // Array adds a member, unless it has no items.
 func (o Object) Array(key string, items [][]byte) Object {
@@ -159,7 +183,7 @@ func (o Object) End() []byte {
 func (o Object) key(key string) Object {
 	if len(o) == 0 {
 		o = append(slices.Grow(o, 160), '{')
-	} else {
+	} else if o[len(o)-1] != '{' {
 		o = append(o, ',')
 	}
 	return append(append(append(o, '"'), key...), '"', ':')
