@@ -74,7 +74,11 @@ func (o *outcome) read(r *jsontext.Reader) {
 			})
 		case "jobs":
 			o.Jobs = []*JobInfo{}
-			r.Items(func() { o.Jobs = append(o.Jobs, readJob(r)) })
+			last := &noJob
+			r.Items(func() {
+				last = readJob(r, last)
+				o.Jobs = append(o.Jobs, last)
+			})
 		default:
 			r.Raw()
 		}
@@ -96,7 +100,10 @@ func (p *postedJob) read(r *jsontext.Reader) {
 	})
 }
 
-func readJob(r *jsontext.Reader) *JobInfo {
+var noJob JobInfo
+
+// readJob shares the texts that are the same as in the last job.
+func readJob(r *jsontext.Reader, last *JobInfo) *JobInfo {
 	job := &JobInfo{}
 	r.Members(func(key []byte) {
 		if r.Take("null") {
@@ -106,18 +113,18 @@ func readJob(r *jsontext.Reader) *JobInfo {
 		case "uuid":
 			job.UUID = r.String()
 		case "board":
-			job.Board = r.String()
+			job.Board = r.StringLike(last.Board)
 		case "name":
-			job.Name = r.String()
+			job.Name = r.StringLike(last.Name)
 		case "state":
-			job.State = State(r.String())
+			job.State = State(r.StringLike(string(Claimed)))
 		case "priority":
-			job.Priority = Priority(r.String())
+			job.Priority = Priority(r.StringLike(string(last.Priority)))
 		case "details":
 			// A long run must not keep the whole answer in memory.
 			job.RawDetails = bytes.Clone(r.Raw())
 		case "owner":
-			job.Owner = r.String()
+			job.Owner = r.StringLike(last.Owner)
 		case "key":
 			job.Key = r.String()
 		case "group":

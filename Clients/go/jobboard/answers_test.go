@@ -13,7 +13,8 @@ const sampleAnswer = `{"outcomes":[{"lost_signals":2},{"error":{"code":"paused",
 	`"book":null,"created_on":"2030-01-02T03:04:05.678Z","last_modified":"2031-01-02T03:04:05Z","position":1,"owner":"o",` +
 	`"fence":2,"session":3,"key":"k","group":"g","traceparent":"t","claims":4,"failures":5,"max_failures":6,"lost_claims":7,` +
 	`"max_failures_is_default":true,"steps_version":2,` +
-	`"tags":["x","y"],"follow_ups":["f"],"max_lost_claims":0,"steps":[{"name":"s","value":[1]}],"later":{"x":1}}]}]}`
+	`"tags":["x","y"],"follow_ups":["f"],"max_lost_claims":0,"steps":[{"name":"s","value":[1]}],"later":{"x":1}},` +
+	`{"board":"b","name":"n","state":"COMPLETE","priority":"LOW","owner":"o2"},{"name":"n","priority":"HIGH"}]}]}`
 
 func TestAnswersAreReadAsEncodingJSONWould(t *testing.T) {
 	var want, got exchangeAnswer
@@ -26,6 +27,17 @@ func TestAnswersAreReadAsEncodingJSONWould(t *testing.T) {
 	got = exchangeAnswer{}
 	expect(t, decodeAnswer([]byte(" "+sampleAnswer), &got), nil)
 	expect(t, got, want)
+}
+
+func TestAnAnswerSharesNoMemoryWithItsBody(t *testing.T) {
+	for _, space := range []string{"", " "} {
+		var want, got exchangeAnswer
+		expect(t, json.Unmarshal([]byte(sampleAnswer), &want), nil)
+		body := []byte(space + sampleAnswer)
+		expect(t, decodeAnswer(body, &got), nil)
+		clear(body)
+		expect(t, got, want)
+	}
 }
 
 func TestATruncatedAnswerIsRefused(t *testing.T) {

@@ -14,7 +14,10 @@ import (
 	"time"
 )
 
-const maxAnswerBytes = 256 << 20
+const maxAnswerBytes, maxKeptBuffer = 256 << 20, 4 << 20
+
+// answerBuffers has the memory of answers that have been read.
+var answerBuffers = sync.Pool{New: func() any { return &bytes.Buffer{} }}
 
 // attempt is one HTTP request to one address.
 type attempt struct {
@@ -193,7 +196,8 @@ func (a *attempt) roundTrip(outgoing *http.Request) (*reply, error) {
 		a.request.onAnswer()
 	}
 	a.note(func(p *progress) { p.receive(0, time.Now()) })
-	body := bytes.NewBuffer(make([]byte, 0, min(max(response.ContentLength, 0), 4<<20)+bytes.MinRead))
+	body := answerBuffers.Get().(*bytes.Buffer)
+	body.Grow(int(min(max(response.ContentLength, 0), maxKeptBuffer)) + bytes.MinRead)
 	if _, err := body.ReadFrom(io.LimitReader(meter{response.Body, a}, maxAnswerBytes)); err != nil {
 		return nil, err
 	}

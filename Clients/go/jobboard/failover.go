@@ -168,6 +168,7 @@ func (c *cluster) accept(ctx context.Context, a *attempt) *Error {
 	if err != nil {
 		return err
 	}
+	defer answer.release()
 	if isOurs, mayFollow := c.nodes.meet(to, answer); !isOurs {
 		if mayFollow {
 			c.survey(ctx, func() bool { isOurs, mayFollow := c.nodes.meet(to, answer); return !isOurs && mayFollow })

@@ -1,6 +1,7 @@
 package jobboard
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
 	"encoding/json"
@@ -135,6 +136,14 @@ type reply struct {
 	history, node, leader string
 	location              string
 	isSick                bool
+}
+
+// release lets another answer use the body's memory. What was decoded from it has its own.
+func (r *reply) release() {
+	if len(r.body) <= maxKeptBuffer {
+		answerBuffers.Put(bytes.NewBuffer(r.body[:0]))
+	}
+	r.body = nil
 }
 
 // sessionToken is in the path of a heartbeat. A redirect may repeat it there, or in the query of a login page.

@@ -120,9 +120,15 @@ func endOfString(data []byte, i int) int {
 }
 
 // String reads a string.
-func (r *Reader) String() string {
+func (r *Reader) String() string { return r.StringLike("") }
+
+// StringLike reads a string, which needs no memory of its own if it is the likely one.
+func (r *Reader) StringLike(likely string) string {
 	raw := r.Raw()
 	if n := len(raw); n >= 2 && raw[0] == '"' && raw[n-1] == '"' && bytes.IndexByte(raw, '\\') < 0 {
+		if string(raw[1:n-1]) == likely {
+			return likely
+		}
 		return string(raw[1 : n-1])
 	}
 	var text string
