@@ -26,7 +26,9 @@ type workerLoop struct {
 	finished chan finishedRun
 	answers  chan event
 	requests sync.WaitGroup
-	starts   chan *run
+	// starts has room for every slot too. freeRunners counts the goroutines that will take a run from it at once.
+	starts      chan *run
+	freeRunners atomic.Int32
 	// windUps counts the reports of lost runs that are in flight.
 	windUps      sync.WaitGroup
 	warnedOfFull atomic.Pointer[time.Time]
@@ -50,7 +52,7 @@ func newWorkerLoop(ctx context.Context, w *Worker, config *WorkerConfig) *worker
 		worker: w, config: config, cluster: c, log: c.log, session: &session{cluster: c, config: config},
 		isTest: settings.untilIdle, base: context.WithoutCancel(ctx), core: newWorkerCore(settings, c.log),
 		finished: make(chan finishedRun, config.Concurrency), answers: make(chan event, maxReports+2*(maxOverdue+1)),
-		starts: make(chan *run),
+		starts: make(chan *run, config.Concurrency),
 	}
 }
 
@@ -59,6 +61,7 @@ func (l *workerLoop) work(ctx context.Context) error {
 	l.io, endIO = context.WithCancel(l.cluster.life)
 	l.claims, l.endClaims = context.WithCancel(l.io)
 	l.startRequest(func() event { l.session.keep(l.io); return nil })
+	l.addRunner()
 	l.serve(ctx)
 	late := time.AfterFunc(lastReports, endIO)
 	l.windUps.Wait()
@@ -141,7 +144,8 @@ func (l *workerLoop) perform(a action) {
 	case doGather:
 		l.gathered.Reset(a.delay)
 	case doStart:
-		l.start(a.work.run)
+		a.work.run.isRunning = true
+		l.starts <- a.work.run
 	case doEnd:
 		a.work.run.cancel(a.cause)
 	case doForget:
@@ -185,16 +189,17 @@ func (l *workerLoop) admit(claims *ledger, jobs []*JobInfo, now time.Time) []*wo
 	return works
 }
 
-// start prefers a goroutine that has run a job before, since a new one would have to grow its stack.
-func (l *workerLoop) start(r *run) {
-	r.isRunning = true
-	select {
-	case l.starts <- r:
-	default:
-		go func(r *run) {
-			for ; r != nil; r = <-l.starts {
-				r.execute()
+// addRunner starts a goroutine that executes runs. There is always a free one, so no run waits for another to end. Short
+// runs then share a few goroutines, whose stacks have grown already.
+func (l *workerLoop) addRunner() {
+	l.freeRunners.Add(1)
+	go func() {
+		for r := range l.starts {
+			if l.freeRunners.Add(-1) == 0 {
+				l.addRunner()
 			}
-		}(r)
-	}
+			r.execute()
+			l.freeRunners.Add(1)
+		}
+	}()
 }
