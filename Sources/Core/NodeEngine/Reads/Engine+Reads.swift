@@ -66,9 +66,7 @@ extension Engine {
 
     /// Makes the answers that wait, one connection after another, as far as the turn's budget goes.
     mutating func answerReads() {
-        while !reads.answers.isEmpty, turn.mayAnswer,
-            let read = reads.nextAnswer(isBlocked: { [connections] in connections.isBlocked($0) })
-        {
+        while turn.mayAnswer, let read = reads.nextAnswer(isBlocked: { [connections] in connections.isBlocked($0) }) {
             give(read)
         }
     }

@@ -1,4 +1,4 @@
-package import Consensus
+import Consensus
 import BoardState
 import WireFormat
 
@@ -153,15 +153,6 @@ extension Engine {
 
     /// This node leads, and has nothing to do about its own sync of a new entry until a follower answers.
     package var awaitsFollowers: Bool { leads && !replica.members.isOnlyVoter && leader.writes.isEmpty }
-
-    /// Whether a message only acknowledges the whole log, which is committed already. It needs no turn of its own.
-    package func isLateAcknowledgement(_ message: Message) -> Bool {
-        guard case .appendEntriesReply(let reply) = message, case .durable(let index) = reply.result,
-            leads
-        else { return false }
-        return reply.term == leader.term && index == replica.commit && index == replica.log.lastIndex
-            && !replica.isTransferringLeadership
-    }
 
     /// Logs the time alone if a deadline has passed and there is nothing else to log.
     mutating func proposeTickWhenDue() {

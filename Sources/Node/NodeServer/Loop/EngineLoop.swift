@@ -249,8 +249,6 @@ final class EngineLoop: PeerListener, ClientListener, NIOScheduledCallbackHandle
         loop.preconditionInEventLoop()
         guard !phase.contains(.isStopped) else { return }
         switch input {
-        // The next request or tick starts the turn.
-        case .peer(let frame, _) where turns.engine.isLateAcknowledgement(frame.message): return turns.add(input)
         case .request, .confinedRequest, .peer: phase.insert(.hasReadSockets)
         default: break
         }
