@@ -145,6 +145,8 @@ import Testing
         #expect(!log.wantsSpare() && log.needsSpare && log.headroom == .reserve)
         disk.capacity += 1
         #expect(log.wantsSpare() && log.headroom == .ample)
+        disk.capacity += 9000
+        #expect(log.wantsSpare(deferred: 4000) && !log.wantsSpare(deferred: 4001), "and for two of a backlog that has none yet")
     }
 
     @Test func `a node opens its log on a full disk`() throws {

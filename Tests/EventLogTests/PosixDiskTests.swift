@@ -19,6 +19,26 @@ import Testing
         try body(path)
     }
 
+    @Test func `pages that bypass the cache can be mixed with other reads and writes, and need not be aligned`() throws {
+        try Self.withFolder { path in
+            let (disk, reader) = (try PosixDisk(path: path, access: .owner), try PosixDisk(path: path, access: .reader))
+            let files = [try disk.open("a", create: true), try disk.open("b", create: true)]
+            let other = try reader.open("a", create: false)
+            let pages = UnsafeMutableRawBufferPointer.allocate(byteCount: 8192, alignment: 4096)
+            defer { pages.deallocate() }
+            for value in UInt8(1)...6 {
+                pages.initializeMemory(as: UInt8.self, repeating: value)
+                // The kernel refuses the fourth as a direct write.
+                let bytes = UnsafeRawBufferPointer(rebasing: value == 4 ? pages[1...5000] : pages[...])
+                for file in files { try disk.writePages(file, at: 0, bytes) }
+                #expect(try reader.read(other, at: 4095, count: 2) == [value, value])
+                #expect(try disk.read(files[1], at: 4095, count: 2) == [value, value])
+                try disk.writePages(files[0], at: 0, bytes)
+                try [0].withUnsafeBytes { try disk.write(files[0], at: 9001, $0) }
+            }
+        }
+    }
+
     @Test func `a folder or superblock that was replaced is noticed`() throws {
         try Self.withFolder { path in
             let disk = try PosixDisk(path: path, access: .owner)
