@@ -11,6 +11,7 @@ from pathlib import Path
 from nodes import Failure, wait_for
 
 TICK = 1 / os.sysconf("SC_CLK_TCK")
+STOP_SECONDS = 8
 
 
 def listens(port):
@@ -59,6 +60,21 @@ def peak_memory(pid):
         if line.startswith("VmHWM:"):
             return int(line.split()[1]) * 1024
     return 0
+
+
+def memory(pid: int) -> int:
+    """The resident bytes of a server. Pages that its processes share count once."""
+
+    def field(one: int, name: str) -> int:
+        lines = text(f"/proc/{one}/smaps_rollup").splitlines()
+        return sum(int(line.split()[1]) * 1024 for line in lines if line.startswith(name))
+
+    return max(field(pid, "Rss:"), sum(field(one, "Pss:") for one in tree(pid)))
+
+
+def written_bytes(pid: int) -> int:
+    """The bytes of files that a process, and the children it has waited for, have made dirty; see proc(5)."""
+    return sum(int(line.split()[1]) for line in text(f"/proc/{pid}/io").splitlines() if line.startswith("write_bytes:"))
 
 
 class Stage:
@@ -114,20 +130,34 @@ class Stage:
         wait_for(lambda: process.poll() is not None and not any(map(is_alive, pids)), f"{name} does not end", 60)
         self.servers.remove((name, process))
 
-    def stop(self):
+    def kill(self) -> None:
+        """Kills all servers at once."""
+        pids = self.all_pids()
+        for pid in pids:
+            with suppress(ProcessLookupError):
+                os.kill(pid, signal.SIGKILL)
+        wait_for(lambda: all(one.poll() is not None for _, one in self.servers) and not any(map(is_alive, pids)), "a kill", 60)
+        self.servers = []
+
+    def stop(self) -> list[str]:
+        """Ends all servers. Returns the names of those that had to be killed."""
         pids = self.all_pids()
         for _, process in reversed(self.servers):
             if process.poll() is None:
                 process.terminate()
-        self.wait_for_end(pids, 8)
-        for pid in pids:
+        self.wait_for_end(pids, STOP_SECONDS)
+        hanging = [name for name, process in self.servers if process.poll() is None]
+        for pid in {*pids, *self.all_pids()}:
             if is_alive(pid):
                 with suppress(ProcessLookupError):
                     os.kill(pid, signal.SIGKILL)
         self.wait_for_end(pids, 8)
         for _, process in self.servers:
-            process.wait()
+            # A process that waits for a disk outlasts even SIGKILL.
+            with suppress(subprocess.TimeoutExpired):
+                process.wait(8)
         self.servers = []
+        return hanging
 
     def wait_for_end(self, pids, seconds):
         end = time.monotonic() + seconds

@@ -5,9 +5,9 @@ import statistics
 from collections.abc import Sequence
 
 
-def spread(rounds: Sequence[float]) -> str:
+def spread(rounds: Sequence[float], digits: int = 0) -> str:
     """The median, with the range in parentheses."""
-    return f"{statistics.median(rounds):,.0f} ({min(rounds):,.0f} to {max(rounds):,.0f})"
+    return f"{statistics.median(rounds):,.{digits}f} ({min(rounds):,.{digits}f} to {max(rounds):,.{digits}f})"
 
 
 def ratio(ones: Sequence[float], others: Sequence[float]) -> str:

@@ -5,7 +5,7 @@
 typedef struct { conn *c; int st; uint64_t t0; unsigned long long id; } worker;
 static worker *W;
 static void post(worker *w) {
-    char u[37], job[600]; b_uuid(u); int n = b_job(job, sizeof job, u);
+    char u[37], job[B_JOB_BYTES]; b_uuid(u); int n = b_job(job, sizeof job, u);
     w->st = OP_POST; w->t0 = now_ns();
     net_putf(w->c, "put 1024 0 60 %d\r\n", n); net_put(w->c, job, (size_t)n); net_put(w->c, "\r\n", 2);
 }

@@ -77,47 +77,69 @@ static inline void b_print(void) {
     fflush(stdout);
 }
 
-/* UUID v4-shaped text from xorshift; fine for a load generator */
-static uint64_t B_rng;
+/* SplitMix64 (Steele, Lea and Flood 2014): neighbouring seeds give unrelated numbers */
+static inline uint64_t b_next(uint64_t *seed) {
+    uint64_t z = *seed += 0x9E3779B97F4A7C15ull;
+    z = (z ^ z >> 30) * 0xBF58476D1CE4E5B9ull;
+    z = (z ^ z >> 27) * 0x94D049BB133111EBull;
+    return z ^ z >> 31;
+}
 static inline uint64_t b_rand(void) {
-    if (!B_rng) B_rng = now_ns() ^ ((uint64_t)getpid() << 32) ^ 0x9E3779B97F4A7C15ull;
-    B_rng ^= B_rng << 13; B_rng ^= B_rng >> 7; B_rng ^= B_rng << 17;
-    return B_rng;
+    static uint64_t seed;
+    if (!seed) seed = now_ns() ^ (uint64_t)getpid() << 32;
+    return b_next(&seed);
 }
-static inline void b_uuid(char out[37]) {
-    uint64_t a = b_rand(), b = b_rand();
-    static const char *x = "0123456789abcdef";
-    int o = 0;
+static inline void b_hex(char out[16], uint64_t bits) {
+    for (int i = 0; i < 16; i++, bits >>= 4) out[i] = "0123456789abcdef"[bits & 15];
+}
+/* text in the shape of a UUID of version 4 */
+static inline void b_write_uuid(char out[37], uint64_t seed) {
+    char x[32];
+    b_hex(x, b_next(&seed));
+    b_hex(x + 16, b_next(&seed));
+    x[12] = '4';
     for (int i = 0; i < 32; i++) {
-        if (i == 8 || i == 12 || i == 16 || i == 20) out[o++] = '-';
-        uint64_t *w = i < 16 ? &a : &b;
-        out[o++] = i == 12 ? '4' : x[*w & 15];
-        *w >>= 4;
+        if (i == 8 || i == 12 || i == 16 || i == 20) *out++ = '-';
+        *out++ = x[i];
     }
-    out[36] = 0;
+    *out = 0;
 }
-/* one of 4,096 JSON texts of 184 bytes: the same as `jobboard bench` makes */
-#define B_TEXTS 4096
+static inline void b_uuid(char out[37]) { b_write_uuid(out, b_rand()); }
+/* Details are JSON texts of B_TEXT_BYTES, which the compiler's command line can set. A small one is one of the 4,096 that
+ * `jobboard bench` makes. In a large one the second half is random hex, so that it compresses about as badly as real data. */
+#ifndef B_TEXT_BYTES
 #define B_TEXT_BYTES 184
-static inline const char *b_details(void) {
+#endif
+#define B_HEX_BYTES (B_TEXT_BYTES < 1024 ? 0 : B_TEXT_BYTES / 32 * 16)
+#define B_TEXTS (B_TEXT_BYTES <= 4096 ? 4096 : (16 << 20) / B_TEXT_BYTES)
+#define B_JOB_BYTES (B_TEXT_BYTES + 128)
+static char B_texts[B_TEXTS][B_TEXT_BYTES + 16];
+
+__attribute__((constructor)) static void b_make_texts(void) {
     static const char *words[16] = {"width ", "height ", "resize ", "customer ", "invoice ", "4711 ", "1920 ", "bucket/",
         "upload-", "retry ", "eu-west ", "png ", "thumbnail ", "urgent ", "0815 ", "batch "};
-    static char texts[B_TEXTS][B_TEXT_BYTES + 16];
-    if (!texts[0][0]) {
-        uint32_t x = 2463534242u;
-        for (int i = 0; i < B_TEXTS; i++) {
-            char *end = stpcpy(texts[i], "{\"text\":\"");
-            while (end - texts[i] < B_TEXT_BYTES - 2) {
-                x ^= x << 13; x ^= x >> 17; x ^= x << 5;
-                end = stpcpy(end, words[x % 16]);
-            }
-            strcpy(texts[i] + B_TEXT_BYTES - 2, "\"}");
+    uint32_t x = 2463534242u;
+    for (int i = 0; i < B_TEXTS; i++) {
+        char *end = stpcpy(B_texts[i], "{\"text\":\"");
+        while (end - B_texts[i] < B_TEXT_BYTES - B_HEX_BYTES - 2) {
+            x ^= x << 13; x ^= x >> 17; x ^= x << 5;
+            end = stpcpy(end, words[x % 16]);
         }
+        strcpy(B_texts[i] + B_TEXT_BYTES - 2, "\"}");
     }
-    return texts[b_rand() % B_TEXTS];
+}
+/* Writes the details that `seed` stands for, and a zero after them. */
+static inline void b_write_details(char *out, uint64_t seed) {
+    memcpy(out, B_texts[b_next(&seed) % B_TEXTS], B_TEXT_BYTES + 1);
+    for (char *end = out + B_TEXT_BYTES - 2, *p = end - B_HEX_BYTES; p < end; p += 16) b_hex(p, b_next(&seed));
+}
+/* valid until the next call */
+static inline const char *b_details(void) {
+    static char details[B_TEXT_BYTES + 1];
+    b_write_details(details, b_rand());
+    return details;
 }
 /* the job: id, name and details */
-static inline int b_job(char *out, size_t cap, const char *uuid) {
-    return snprintf(out, cap, "{\"uuid\":\"%s\",\"name\":\"job-resize\",\"details\":%s}", uuid, b_details());
-}
+#define B_JOB "{\"uuid\":\"%s\",\"name\":\"job-resize\",\"details\":%s}"
+static inline int b_job(char *out, size_t cap, const char *uuid) { return snprintf(out, cap, B_JOB, uuid, b_details()); }
 #endif

@@ -32,9 +32,11 @@ static text next_object(text *list) {
 static void end_list(text list) { if (list.at >= list.end || *list.at != ']') fail("an answer has too many items: ", list); }
 
 /* The body of the next request. It has room for 1,024 jobs. */
-static char H_body[1 << 20], *H_end = H_body;
+static char H_body[1024 * (B_JOB_BYTES + 256)], *H_end = H_body;
 #define add(...) (H_end += sprintf(H_end, __VA_ARGS__))
 static int H_port;
+/* Whether the node closes the connection after the latest answer. */
+static int H_closing;
 
 /* Sends what was added. `headers` are whole lines. */
 static void request(conn *c, const char *method, const char *path, const char *headers) {
@@ -59,6 +61,7 @@ static size_t http_data(conn *c, char *b, size_t n) {
     char *field = strcasestr(b, "\r\nContent-Length:"), *body = end + 4;
     size_t length = field ? strtoul(field + 17, 0, 10) : 0, all = (size_t)(body - b) + length;
     int status = atoi(b + 9);
+    H_closing = strcasestr(b, "\r\nConnection: close") != 0;
     *end = '\r';
     if (n < all) return 0;
     if ((!field && status != 204) || n > all) fail("an answer has the wrong length: ", (text){ b, b + n });

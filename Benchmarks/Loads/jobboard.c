@@ -14,7 +14,7 @@ static int conc, running;
 
 static void add_job(char uuid[37]) {
     b_uuid(uuid);
-    H_end += b_job(H_end, 600, uuid);
+    H_end += b_job(H_end, B_JOB_BYTES, uuid);
 }
 static unsigned long long fence_of(text job) { return strtoull(after("\"fence\":", job), 0, 10); }
 /* Counts the worker's step for so many jobs, and begins its next one. Returns 0 if the worker has finished. */
@@ -116,7 +116,7 @@ static void send_exchange(exchange *x) {
     add("{\"board\":\"bench\",\"sequence\":{\"session\":\"%s\",\"number\":%llu,\"acknowledged\":%llu},\"operations\":[",
         session, x->number, lowest - 1);
     /* Each takes only its share, or all workers would travel in one exchange, and the nodes would wait for the client. */
-    while (first_ready != end_ready && x->count < MOST && x->count * under_way < conc) {
+    while (first_ready != end_ready && x->count < MOST && x->count * under_way < conc && H_end - H_body < 1 << 20) {
         if (x->count) add(",");
         add_operation(x->callers[x->count++] = ready[first_ready++ % 4096]);
     }
@@ -196,7 +196,6 @@ int main(int ac, char **av) {
         request(X->c, "POST", "/v1/exchange/sessions", "");
         run(session_opened, 1);
     }
-    b_details();
     clock_t before = clock();
     b_init(atof(av[3]), atof(av[4]));
     for (int i = 0; i < conc; i++) { W[i].t0 = now_ns(); begin(&W[i]); }

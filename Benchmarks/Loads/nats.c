@@ -14,7 +14,7 @@ static void hello(conn *c, int from, int step) {
     for (int w = from; w < conc; w += step) net_putf(c, "SUB _INBOX.b%d.%d %d\r\n", (int)getpid(), w, w + 1);
 }
 static void post(worker *w) {
-    char u[37], job[600]; b_uuid(u); int n = b_job(job, sizeof job, u);
+    char u[37], job[B_JOB_BYTES]; b_uuid(u); int n = b_job(job, sizeof job, u);
     w->st = OP_POST; w->t0 = now_ns();
     net_putf(w->c, "PUB jobs.new _INBOX.b%d.%d %d\r\n", (int)getpid(), w->id, n);
     net_put(w->c, job, (size_t)n); net_put(w->c, "\r\n", 2);

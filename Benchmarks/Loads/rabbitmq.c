@@ -37,9 +37,8 @@ bad:
     return 0;
 }
 static int publish(amqp_connection_state_t c) {
-    char u[37], job[600];
-    pthread_mutex_lock(&mu); b_uuid(u); pthread_mutex_unlock(&mu);
-    int n = b_job(job, sizeof job, u);
+    char u[37], job[B_JOB_BYTES];
+    pthread_mutex_lock(&mu); b_uuid(u); int n = b_job(job, sizeof job, u); pthread_mutex_unlock(&mu);
     amqp_basic_properties_t p = { ._flags = AMQP_BASIC_DELIVERY_MODE_FLAG, .delivery_mode = 2 };
     if (amqp_basic_publish(c, 1, amqp_empty_bytes, amqp_cstring_bytes("jobs"), 0, 0, &p, (amqp_bytes_t){ (size_t)n, job })) return -1;
     amqp_frame_t f;

@@ -22,7 +22,7 @@ static void cmd(conn *c, int n, const char **a) {
     for (int i = 0; i < n; i++) { net_putf(c, "$%zu\r\n", strlen(a[i])); net_put(c, a[i], strlen(a[i])); net_put(c, "\r\n", 2); }
 }
 static void send_op(worker *w, int op) {
-    char own[64], lm[72], job[600];
+    char own[64], lm[72], job[B_JOB_BYTES];
     w->st = op; w->part = 0; w->t0 = now_ns();
     snprintf(own, sizeof own, "tf.%s.owner", w->uuid); snprintf(lm, sizeof lm, "tf.%s.last_modified", w->uuid);
     if (op == OP_POST) {

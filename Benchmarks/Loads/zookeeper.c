@@ -9,7 +9,7 @@
 #include <zookeeper/zookeeper.h>
 
 typedef struct {
-    int id; zhandle_t **zh; uint64_t t0; char job[64], lock[72], who[24], val[512]; int vlen;
+    int id; zhandle_t **zh; uint64_t t0; char job[64], lock[72], who[24], val[B_JOB_BYTES]; int vlen;
     zoo_op_t ops[2]; zoo_op_result_t res[2]; char pb[80];
 } worker;
 

@@ -1,8 +1,12 @@
 """The interface of a system under test."""
 
 from ..measuring import figures
+from ..tools import compile_c
 
 OPERATIONS = ("post", "claim", "consume")
+# The usual size of a job's details, and the size from which half of it is random hex; see Loads/bench.h.
+DETAILS = 184
+LARGE = 1024
 
 
 class System:
@@ -20,12 +24,31 @@ class System:
     synced = ""
     # What else matters in a comparison with this system.
     note = ""
+    details = DETAILS
+    # How it posts and drains a backlog; empty if it has no load program for that.
+    backlog = ""
+
+    def compile(self, source, folder, *flags):
+        """Compiles a load program for this size of details."""
+        return compile_c(source, folder, f"-DB_TEXT_BYTES={self.details}", *flags)
 
     def build(self, folder):
         """Builds the load program in a folder that is kept for all rounds."""
 
     def start(self, stage):
         """Starts the servers and returns when they accept requests."""
+
+    def build_backlog(self, folder):
+        """Builds the load program for a backlog (see Loads/backlog.h), and returns its path."""
+        raise NotImplementedError
+
+    def address(self, stage):
+        """Where that program connects. Returns when a server accepts requests there."""
+        raise NotImplementedError
+
+    def restart(self, stage):
+        """Starts all servers again with their data, after they were killed."""
+        raise NotImplementedError
 
     def load(self, stage, level, warm_up, seconds):
         """The command that runs a load with `level` jobs in flight."""

@@ -1,27 +1,28 @@
 """jobboard: three nodes with default settings, loaded by `jobboard bench` or over HTTP."""
 
+import http.client
 import json
 import time
+from contextlib import closing, suppress
 from pathlib import Path
 
 from nodes import Nodes
 
 from ..datafiles import allocated
 from ..processes import wait_for
-from ..tools import Failure, compile_c, run
+from ..tools import Failure, run
+from .base import DETAILS as DETAILS
 from .base import OPERATIONS, System
 
 ROOT = Path(__file__).resolve().parents[3]
-# The size of a job's details, the same as in the load programs of the other systems.
-DETAILS = 184
 # The arguments of Loads/jobboard.c for shared requests, with the number of exchanges under way.
 SHARED = ("shared", "3")
 
 
-def batches(level: int) -> tuple[int, int]:
+def batches(level: int, details: int = DETAILS) -> tuple[int, int]:
     """The number and size of the batches for at most `level` jobs in flight. Several at once keep all nodes busy."""
     count = min(level, 4)
-    return count, min(level // count, 1000)
+    return count, min(level // count, 1000, (1 << 20) // details)
 
 
 class Jobboard(System):
@@ -29,6 +30,7 @@ class Jobboard(System):
     title = "jobboard"
     synced = "yes: fdatasync on a majority"
     note = "one client with one connection, whose concurrent calls share requests; default settings, HTTP on"
+    backlog = "over HTTP: a post with an idempotency key, a claim and a finish for each batch; it keeps the finished jobs"
 
     def __init__(self, program=None):
         self.program = program
@@ -57,6 +59,28 @@ class Jobboard(System):
     def spawn_nodes(self, stage):
         stage.servers += [(f"n{node}", self.cluster.launch(node)) for node in self.cluster.nodes]
 
+    def build_backlog(self, folder):
+        Jobboard.build(self, folder)
+        return self.compile("backlog-jobboard.c", folder)
+
+    def restart(self, stage):
+        self.spawn_nodes(stage)
+
+    def address(self, stage):
+        def leads(node):
+            # Over HTTP, since `jobboard status` in a loop would take the processor from the starting nodes.
+            with suppress(OSError), closing(http.client.HTTPConnection("127.0.0.1", node["http_port"], timeout=1)) as connection:
+                connection.request("GET", "/v1/cluster")
+                answer = connection.getresponse()
+                return answer.status == 200 and json.load(answer).get("role") == "leader"
+            return False
+
+        def leader():
+            stage.check()
+            return next(filter(leads, self.cluster.nodes.values()), None)
+
+        return wait_for(leader, "no leader", 3600)["http_port"]
+
     @staticmethod
     def wait_until_prepared(stage):
         """Waits until the nodes have filled the log files that they prepare at their start, so that no run includes this."""
@@ -84,7 +108,7 @@ class Jobboard(System):
     def load(self, stage, level, warm_up, seconds):
         return [
             self.program, "bench", "--config", "cluster.json", "--json", "--concurrency", str(level), "--seconds", str(seconds),
-            "--warm-up", str(warm_up), "--details-bytes", str(DETAILS),
+            "--warm-up", str(warm_up), "--details-bytes", str(self.details),
         ]
 
     def read(self, printed):
@@ -108,7 +132,7 @@ class JobboardBatches(Jobboard):
     note = "the jobs in flight form four batches; one call posts a batch, one claims it, and its consumes are concurrent"
 
     def load(self, stage, level, warm_up, seconds):
-        count, size = batches(level)
+        count, size = batches(level, self.details)
         return [*super().load(stage, count, warm_up, seconds), "--mode", "batch", "--batch", str(size)]
 
 
@@ -120,7 +144,7 @@ class JobboardHTTP(Jobboard):
 
     def build(self, folder):
         super().build(folder)
-        self.generator = compile_c("jobboard.c", folder)
+        self.generator = self.compile("jobboard.c", folder)
 
     def load(self, stage, level, warm_up, seconds):
         leader = wait_for(lambda: self.leader_status(stage), "no leader")["node"]
@@ -149,5 +173,5 @@ class JobboardHTTPBatches(JobboardHTTP):
     note = "the jobs in flight form four batches; each step of a batch is one request"
 
     def work(self, level: int) -> tuple[object, ...]:
-        count, size = batches(level)
+        count, size = batches(level, self.details)
         return count, "batch", size
