@@ -35,7 +35,7 @@ def within(lowest: int, highest: int) -> Callable[[str], int]:
 
 def add_options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--details-bytes", type=within(32, 100_000), default=DETAILS, help="a job's details (%(default)s)")
-    parser.add_argument("--timeout", type=within(1, 3600), default=120, help="seconds until a start hangs (%(default)s)")
+    parser.add_argument("--timeout", type=within(1, 3600), default=120, help="seconds until a step is a hang (%(default)s)")
     group = parser.add_argument_group("the backlog")
     group.add_argument("--jobs", type=within(1, 10**9), default=200_000, help="its size (%(default)s)")
     group.add_argument("--rest", type=within(0, 3600), default=60, help="seconds from the drain to the end (%(default)s)")
@@ -109,7 +109,7 @@ class Runner:
             return figures(printed) | {"cpu": seconds}
 
         with deadline(self._options.timeout, "the start"):
-            system.start(stage)
+            system.start_backlog(stage)
             address = system.address(stage)
         os.sync()
         empty, device_before, began = usage(stage), machine.device_bytes(stage.folder), time.monotonic()

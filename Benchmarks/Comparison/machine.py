@@ -78,7 +78,7 @@ def processor_time():
     return sum(ticks) * TICK, (sum(ticks) - idle - stolen) * TICK, stolen * TICK
 
 
-def device_bytes(folder):
+def device_bytes(folder) -> int | None:
     """Bytes that all processes have written to the folder's device; None if the folder is not on a single device.
 
     The kernel's count of bytes written by a process is of no use: it counts a whole large folio for one page of it.

@@ -5,6 +5,7 @@ import re
 import subprocess
 import time
 from contextlib import suppress
+from pathlib import Path
 from typing import Any
 
 from . import machine
@@ -16,7 +17,7 @@ from .tools import Failure
 GRACE = 60
 
 
-def run_load(command, folder, seconds):
+def run_load(command: list[str], folder: Path, seconds: float) -> tuple[str, float]:
     """Runs a load program. Returns its output and the processor time it took, in seconds."""
     with open(folder / "load.out", "w+b") as out, open(folder / "load.err", "w+b") as err:
         process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=out, stderr=err, cwd=folder)
@@ -49,7 +50,7 @@ def figures(line: str) -> dict[str, Any]:
     return {name: float(value) if re.fullmatch(r"-?[\d.]+", value) else value for name, value in found.items()}
 
 
-def measure(system, stage, level, warm_up, seconds):
+def measure(system, stage, level: int, warm_up: float, seconds: float) -> dict[str, Any]:
     """Runs one load. Returns a dictionary for the raw results; bytes per job are those of all nodes together."""
     os.sync()
     sync = machine.sync_microseconds(stage.folder)

@@ -40,8 +40,9 @@ def tree(pid):
 
 
 def is_alive(pid):
-    stat = text(f"/proc/{pid}/stat")
-    return bool(stat) and stat.rpartition(")")[2].split()[0] != "Z"
+    """A process whose main thread has ended looks like a zombie, but keeps its ports until the other threads have."""
+    fields = text(f"/proc/{pid}/stat").rpartition(")")[2].split()
+    return bool(fields) and (fields[0] != "Z" or int(fields[17]) > 1)
 
 
 def processor_seconds(pid):
@@ -80,7 +81,7 @@ def written_bytes(pid: int) -> int:
 class Stage:
     """A folder on the disk to be measured, and the servers that run in it. Ends the servers it started, by process id."""
 
-    def __init__(self, folder):
+    def __init__(self, folder: str | Path) -> None:
         self.folder = Path(folder)
         self.folder.mkdir(parents=True)
         # Servers that run as another user need access.
@@ -108,7 +109,7 @@ class Stage:
 
         wait_for(look, f"no server listens on port {port}", seconds)
 
-    def check(self):
+    def check(self) -> None:
         """Raises a Failure if a server has ended."""
         for name, process in self.servers:
             if process.poll() is not None:
@@ -117,7 +118,7 @@ class Stage:
     def last_words(self, name):
         return text(self.folder / f"{name}.log").strip()[-300:]
 
-    def all_pids(self):
+    def all_pids(self) -> list[int]:
         return [pid for _, process in self.servers if process.poll() is None for pid in tree(process.pid)]
 
     def end(self, name, signal_number):

@@ -10,7 +10,10 @@ class Summary:
     """The runs of a session, and statistics of their figures."""
 
     def __init__(self, runs):
-        self.good = [run for run in runs if "error" not in run]
+        self.good = [run for run in runs if "error" not in run and "level" in run]
+        self.backlogs = [run for run in runs if "error" not in run and run.get("workload") == "backlog"]
+        self.warm_ups = [run for run in runs if "got_level" in run]
+        self.killed = [run for run in runs if run.get("killed")]
         self.failed = [run for run in runs if "error" in run]
 
     def spread(self, system, level, figure="lives_per_s"):

@@ -3,8 +3,9 @@
 import os
 import shutil
 import subprocess
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
+from typing import Any
 
 from nodes import Failure
 
@@ -52,7 +53,7 @@ def version(package):
     return answer.stdout.split(":")[-1].split("-")[0].split("+")[0]
 
 
-def run(command, what, **options):
+def run(command: Sequence[str | Path], what: str, **options: Any) -> str:
     """Runs a command and returns its output. Raises a Failure if it does not succeed."""
     try:
         done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=1200, **options)

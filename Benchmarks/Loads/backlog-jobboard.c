@@ -50,7 +50,7 @@ static void claimed(worker *w, int status, text body) {
             w->count ? "," : "", after("\"uuid\":\"", job), strtoull(after("\"fence\":", job), 0, 10));
     }
     strcpy(end, "]}");
-    if (w->count) { w->op = OP_CONSUME; send_step(w); }
+    if (w->count) { claim_acknowledged(); w->op = OP_CONSUME; send_step(w); }
     else if (claim_in_doubt) next_batch(w);
     else running--;
 }

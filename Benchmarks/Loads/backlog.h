@@ -6,6 +6,7 @@
 #ifndef BACKLOG_H
 #define BACKLOG_H
 #include "bench.h"
+#include <pthread.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdatomic.h>
@@ -51,9 +52,10 @@ static void backlog_details(char out[B_TEXT_BYTES + 1], long number) {
     b_write_details(out, (uint64_t)number);
     for (int i = DIGITS; i--; number /= 10) out[TEXT_OFFSET + i] = (char)('0' + number % 10);
 }
+static void backlog_uuid(char out[37], long number) { b_write_uuid(out, ~(uint64_t)number); }
 static inline int backlog_job(char out[B_JOB_BYTES], long number) {
     char uuid[37], details[B_TEXT_BYTES + 1];
-    b_write_uuid(uuid, ~(uint64_t)number);
+    backlog_uuid(uuid, number);
     backlog_details(details, number);
     return snprintf(out, B_JOB_BYTES, B_JOB, uuid, details);
 }
@@ -69,12 +71,19 @@ static void received(const char *json, size_t size) {
     backlog_details(details, number);
     if (memcmp(at, details + TEXT_OFFSET, length)) give_up("job %ld came back with other details", number);
     if (atomic_exchange(&came_back[number], 1)) give_up("job %ld came back twice", number);
+}
+static void claim_acknowledged(void) {
     if (!first_job) atomic_compare_exchange_strong(&first_job, &(uint64_t){ 0 }, now_ns());
 }
 /* This many posts or consumes are acknowledged. */
 static void acknowledged(long count) {
     finished += count;
     alarm(STALL_SECONDS);
+}
+static inline void in_threads(void *(*work)(void *)) {
+    pthread_t threads[BATCHES];
+    for (int i = 0; i < BATCHES; i++) if (pthread_create(&threads[i], 0, work, 0)) give_up("can't start a thread");
+    for (int i = 0; i < BATCHES; i++) pthread_join(threads[i], 0);
 }
 static int backlog_end(void) {
     if (finished != jobs) give_up("jobs are missing");

@@ -66,23 +66,35 @@ func (h *hist) us(p float64) float64 {
 	return 0
 }
 
-// 4,096 JSON texts of 184 bytes: the same as `jobboard bench` makes.
-var details = func() (texts [4096]string) {
+// makeDetails returns a source of the same JSON texts as bench.h makes: words, and in a large text random hex.
+func makeDetails(size int) func() string {
 	words := [16]string{"width ", "height ", "resize ", "customer ", "invoice ", "4711 ", "1920 ", "bucket/",
 		"upload-", "retry ", "eu-west ", "png ", "thumbnail ", "urgent ", "0815 ", "batch "}
+	count, hexBytes := 4096, 0
+	if size >= 1024 {
+		hexBytes = size / 32 * 16
+	}
+	if size > 4096 {
+		count = 16 << 20 / size
+	}
+	texts := make([]string, count)
 	x := uint32(2463534242)
 	for i := range texts {
-		text := `{"text":"`
-		for len(text) < 182 {
+		text := []byte(`{"text":"`)
+		for len(text) < size-hexBytes-2 {
 			x ^= x << 13
 			x ^= x >> 17
 			x ^= x << 5
-			text += words[x%16]
+			text = append(text, words[x%16]...)
 		}
-		texts[i] = text[:182] + `"}`
+		texts[i] = string(text[:size-hexBytes-2])
 	}
-	return
-}()
+	return func() string {
+		random := make([]byte, hexBytes/2)
+		mathrand.Read(random)
+		return fmt.Sprintf(`%s%x"}`, texts[mathrand.Intn(count)], random)
+	}
+}
 
 func uuid() string {
 	var b [16]byte
@@ -101,7 +113,9 @@ func main() {
 	conc := flag.Int("c", 1, "")
 	warm := flag.Float64("w", 2, "")
 	secs := flag.Float64("s", 10, "")
+	size := flag.Int("d", 184, "")
 	flag.Parse()
+	details := makeDetails(*size)
 	grpclog.SetLoggerV2(grpclog.NewLoggerV2(nopw{}, nopw{}, nopw{}))
 	lc := zap.NewProductionConfig()
 	lc.Level = zap.NewAtomicLevelAt(zap.FatalLevel)
@@ -160,7 +174,7 @@ func main() {
 			for time.Now().Before(end) {
 				id := uuid()
 				job, lock := "/taskflow/jobs/"+id+".data", "/taskflow/jobs/"+id+".lock"
-				val := `{"uuid":"` + id + `","name":"job-resize","details":` + details[mathrand.Intn(len(details))] + `}`
+				val := `{"uuid":"` + id + `","name":"job-resize","details":` + details() + `}`
 				t := time.Now()
 				if !txn([]clientv3.Cmp{clientv3.Compare(clientv3.CreateRevision(job), "=", 0)}, clientv3.OpPut(job, val)) {
 					continue

@@ -3,10 +3,8 @@
  *   claim   = basic.get without auto-ack (whichever job is next); asked again while the queue says empty
  *   consume = basic.ack -- AMQP gives no answer to it: its "latency" is only the time to write it to the socket
  * usage: rabbitmq PORT CONC WARM SECS */
-#include "bench.h"
+#include "quorum-queue.h"
 #include <pthread.h>
-#include <amqp.h>
-#include <amqp_tcp_socket.h>
 #include <signal.h>
 static pthread_mutex_t mu = PTHREAD_MUTEX_INITIALIZER;
 static int port, conc;
@@ -14,33 +12,10 @@ static volatile int ready; static volatile int go;
 static void note(int op, uint64_t t0) { uint64_t t = now_ns(); pthread_mutex_lock(&mu); b_ack(op, t0, t); pthread_mutex_unlock(&mu); }
 static void err(const char *what) { pthread_mutex_lock(&mu); B_errors++; if (B_errors < 5) fprintf(stderr, "rabbitmq: %s\n", what); pthread_mutex_unlock(&mu); }
 
-static amqp_connection_state_t dial(int declare) {
-    amqp_connection_state_t c = amqp_new_connection();
-    amqp_socket_t *s = amqp_tcp_socket_new(c);
-    struct timeval tv = { 20, 0 };
-    if (amqp_socket_open_noblock(s, "127.0.0.1", port, &tv)) goto bad;
-    amqp_set_rpc_timeout(c, &tv);
-    if (amqp_login(c, "/", 0, 131072, 0, AMQP_SASL_METHOD_PLAIN, "guest", "guest").reply_type != AMQP_RESPONSE_NORMAL) goto bad;
-    amqp_channel_open(c, 1);
-    if (amqp_get_rpc_reply(c).reply_type != AMQP_RESPONSE_NORMAL) goto bad;
-    if (declare) {
-        amqp_table_entry_t e = { .key = amqp_cstring_bytes("x-queue-type"), .value = { .kind = AMQP_FIELD_KIND_UTF8, .value.bytes = amqp_cstring_bytes("quorum") } };
-        amqp_table_t t = { 1, &e };
-        amqp_queue_declare(c, 1, amqp_cstring_bytes("jobs"), 0, 1, 0, 0, t);
-        if (amqp_get_rpc_reply(c).reply_type != AMQP_RESPONSE_NORMAL) { err("declare"); goto bad; }
-    }
-    amqp_confirm_select(c, 1);
-    if (amqp_get_rpc_reply(c).reply_type != AMQP_RESPONSE_NORMAL) goto bad;
-    return c;
-bad:
-    amqp_destroy_connection(c);
-    return 0;
-}
 static int publish(amqp_connection_state_t c) {
     char u[37], job[B_JOB_BYTES];
     pthread_mutex_lock(&mu); b_uuid(u); int n = b_job(job, sizeof job, u); pthread_mutex_unlock(&mu);
-    amqp_basic_properties_t p = { ._flags = AMQP_BASIC_DELIVERY_MODE_FLAG, .delivery_mode = 2 };
-    if (amqp_basic_publish(c, 1, amqp_empty_bytes, amqp_cstring_bytes("jobs"), 0, 0, &p, (amqp_bytes_t){ (size_t)n, job })) return -1;
+    if (publish_persistent(c, job, n)) return -1;
     amqp_frame_t f;
     struct timeval tv = { 20, 0 };
     for (;;) {
@@ -54,7 +29,7 @@ static int publish(amqp_connection_state_t c) {
 static int get(amqp_connection_state_t c, uint64_t *tag) {
     for (int k = 0; k < 100000; k++) {
         amqp_maybe_release_buffers(c);
-        amqp_rpc_reply_t r = amqp_basic_get(c, 1, amqp_cstring_bytes("jobs"), 0);
+        amqp_rpc_reply_t r = amqp_basic_get(c, 1, QUEUE, 0);
         if (r.reply_type != AMQP_RESPONSE_NORMAL) return -1;
         if (r.reply.id == AMQP_BASIC_GET_EMPTY_METHOD) { pthread_mutex_lock(&mu); B_errors++; pthread_mutex_unlock(&mu); if (now_ns() > B_end) return -1; usleep(500); continue; }
         *tag = ((amqp_basic_get_ok_t *)r.reply.decoded)->delivery_tag;
@@ -67,14 +42,14 @@ static int get(amqp_connection_state_t c, uint64_t *tag) {
 }
 static void *run(void *x) {
     (void)x;
-    amqp_connection_state_t c = dial(0);
+    amqp_connection_state_t c = dial(port);
     if (!c) err("connect");
     __sync_fetch_and_add(&ready, 1);
     while (!go) usleep(1000);
     while (now_ns() < B_end) {
         if (!c) {
             usleep(100000);
-            c = dial(0);
+            c = dial(port);
             if (!c) continue;
         }
         uint64_t t, tag;
@@ -97,9 +72,7 @@ int main(int ac, char **av) {
     signal(SIGPIPE, SIG_IGN);
     port = atoi(av[1]);
     conc = atoi(av[2]);
-    amqp_connection_state_t d = 0;
-    for (int i = 0; i < 20 && !(d = dial(1)); i++) usleep(500000);
-    if (!d) return 1;
+    for (int i = 0; declare(port) < 0; i++, usleep(500000)) if (i == 20) { err("declare"); return 1; }
     B_end = ~0ull;
     pthread_attr_t a; pthread_attr_init(&a); pthread_attr_setstacksize(&a, 256 << 10);
     pthread_t *t = calloc((size_t)conc, sizeof *t);

@@ -7,11 +7,11 @@ from .limit import Limit
 from .nats import Nats
 from .postgresql import PostgreSQL, PostgreSQLSingle
 from .rabbitmq import RabbitMQ
-from .redis import Redis, RedisSingle
+from .redis import Redis, RedisSingle, Valkey
 from .zookeeper import ZooKeeper
 
 US = Jobboard
 PEERS = (
-    JobboardShared, JobboardHTTP, JobboardBatches, JobboardHTTPBatches, Limit, Etcd, ZooKeeper, Nats, RabbitMQ, Redis,
-    RedisSingle, PostgreSQL, PostgreSQLSingle, Beanstalkd,
+    JobboardShared, JobboardHTTP, JobboardBatches, JobboardHTTPBatches, Limit, Etcd, ZooKeeper, Nats, RabbitMQ, Valkey,
+    Redis, RedisSingle, PostgreSQL, PostgreSQLSingle, Beanstalkd,
 )

@@ -25,8 +25,15 @@ class System:
     # What else matters in a comparison with this system.
     note = ""
     details = DETAILS
+    # The package of conda-forge that can replace the Debian packages `servers`, and its folder if it does.
+    conda = None
+    servers = ()
+    prefix = None
     # How it posts and drains a backlog; empty if it has no load program for that.
     backlog = ""
+
+    def obstacle(self):
+        """Why its job cycle can't be measured with these details and packages; None if it can."""
 
     def compile(self, source, folder, *flags):
         """Compiles a load program for this size of details."""
@@ -35,22 +42,26 @@ class System:
     def build(self, folder):
         """Builds the load program in a folder that is kept for all rounds."""
 
-    def start(self, stage):
+    def start(self, stage) -> None:
         """Starts the servers and returns when they accept requests."""
 
     def build_backlog(self, folder):
         """Builds the load program for a backlog (see Loads/backlog.h), and returns its path."""
         raise NotImplementedError
 
-    def address(self, stage):
+    def start_backlog(self, stage) -> None:
+        """Starts the servers, so that a kill at any time loses nothing that was acknowledged."""
+        self.start(stage)
+
+    def address(self, stage) -> object:
         """Where that program connects. Returns when a server accepts requests there."""
         raise NotImplementedError
 
-    def restart(self, stage):
+    def restart(self, stage) -> None:
         """Starts all servers again with their data, after they were killed."""
         raise NotImplementedError
 
-    def load(self, stage, level, warm_up, seconds):
+    def load(self, stage, level, warm_up, seconds) -> list[str]:
         """The command that runs a load with `level` jobs in flight."""
         raise NotImplementedError
 
@@ -58,7 +69,7 @@ class System:
         """The number of jobs that the servers have counted; None if the load program reports it instead."""
         return None
 
-    def read(self, printed):
+    def read(self, printed) -> dict[str, float]:
         """Reads the load program's output: jobs per second, latencies in µs, and `total`, the number of jobs in the run."""
         found = figures(printed.strip().splitlines()[-1])
         result = {

@@ -1,6 +1,5 @@
 """beanstalkd: one server with its log."""
 
-from ..tools import compile_c
 from .base import System
 
 PORT = 23300
@@ -19,7 +18,7 @@ class Beanstalkd(System):
         self.program = None
 
     def build(self, folder):
-        self.program = compile_c("beanstalkd.c", folder)
+        self.program = self.compile("beanstalkd.c", folder)
 
     def start(self, stage):
         stage.spawn("b", ["beanstalkd", "-l", "127.0.0.1", "-p", str(PORT), "-b", str(stage.data_folder("d")), "-f", "0"])

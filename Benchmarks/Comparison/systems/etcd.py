@@ -55,4 +55,5 @@ class Etcd(System):
         return None
 
     def load(self, stage, level, warm_up, seconds):
-        return [self.program, "-e", self.leader, "-c", str(level), "-w", str(warm_up), "-s", str(seconds)]
+        return [
+            self.program, "-e", self.leader, "-c", str(level), "-w", str(warm_up), "-s", str(seconds), "-d", str(self.details)]

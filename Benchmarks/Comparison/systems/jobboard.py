@@ -12,7 +12,7 @@ from ..datafiles import allocated
 from ..processes import wait_for
 from ..tools import Failure, run
 from .base import DETAILS as DETAILS
-from .base import OPERATIONS, System
+from .base import LARGE, OPERATIONS, System
 
 ROOT = Path(__file__).resolve().parents[3]
 # The arguments of Loads/jobboard.c for shared requests, with the number of exchanges under way.
@@ -32,10 +32,14 @@ class Jobboard(System):
     note = "one client with one connection, whose concurrent calls share requests; default settings, HTTP on"
     backlog = "over HTTP: a post with an idempotency key, a claim and a finish for each batch; it keeps the finished jobs"
 
-    def __init__(self, program=None):
+    def __init__(self, program: str | None = None):
         self.program = program
         # Settings in the cluster file besides the nodes.
         self.settings = {}
+
+    def obstacle(self):
+        if self.details >= LARGE:
+            return "the large texts of `jobboard bench` have no random half, so they would compress better than the others'"
 
     def build(self, folder):
         if self.program:
@@ -130,6 +134,7 @@ class JobboardBatches(Jobboard):
     name = "jobboard-batches"
     title = "jobboard, batches"
     note = "the jobs in flight form four batches; one call posts a batch, one claims it, and its consumes are concurrent"
+    backlog = ""
 
     def load(self, stage, level, warm_up, seconds):
         count, size = batches(level, self.details)
@@ -141,6 +146,10 @@ class JobboardHTTP(Jobboard):
     title = "jobboard over HTTP"
     packages = ("gcc", "libc6-dev")
     note = "a connection to the leader for each job in flight; default settings"
+    backlog = ""
+
+    def obstacle(self):
+        return None
 
     def build(self, folder):
         super().build(folder)

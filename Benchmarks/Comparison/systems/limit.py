@@ -2,7 +2,7 @@
 
 from ..measuring import figures
 from ..tools import compile_c
-from .base import System
+from .base import DETAILS, System
 
 
 class Limit(System):
@@ -16,6 +16,9 @@ class Limit(System):
 
     def __init__(self):
         self.program = None
+
+    def obstacle(self):
+        return None if self.details == DETAILS else "its appends have a fixed size"
 
     def build(self, folder):
         self.program = compile_c("limit.c", folder, "-pthread")

@@ -2,7 +2,7 @@
 
 import re
 
-from ..tools import compile_c, run
+from ..tools import run
 from .base import System
 
 PORT = 23400
@@ -24,7 +24,7 @@ class Nats(System):
         self.leader = None
 
     def build(self, folder):
-        self.program = compile_c("nats.c", folder)
+        self.program = self.compile("nats.c", folder)
 
     def start(self, stage):
         nodes = range(1, self.nodes + 1)

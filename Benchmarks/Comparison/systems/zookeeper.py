@@ -5,7 +5,6 @@ from pathlib import Path
 
 from ..measuring import run_load
 from ..processes import wait_for
-from ..tools import compile_c
 from .base import System
 
 PORT = 23100
@@ -33,7 +32,7 @@ class ZooKeeper(System):
         self.leader = None
 
     def build(self, folder):
-        self.program = compile_c("zookeeper.c", folder, "-lzookeeper_mt", "-lpthread")
+        self.program = self.compile("zookeeper.c", folder, "-lzookeeper_mt", "-lpthread")
 
     def start(self, stage):
         (stage.folder / "log4j.properties").write_text(LOGGING)
