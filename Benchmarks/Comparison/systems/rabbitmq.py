@@ -61,18 +61,21 @@ class RabbitMQ(System):
         (stage.folder / "plugins").write_text("[].\n")
         nodes = range(1, self.nodes + 1)
         members = "".join(f"cluster_formation.classic_config.nodes.{node} = r{node}@localhost\n" for node in nodes)
+        discovery = (
+            f"cluster_formation.peer_discovery_backend = classic_config\n{members}cluster_formation.discovery_retry_limit = 1\n")
         for node in nodes:
             stage.data_folder(f"d{node}")
             (stage.folder / f"log{node}").mkdir()
             (stage.folder / f"r{node}.conf").write_text(
                 f"listeners.tcp.1 = 127.0.0.1:{PORT + node}\nlog.console = false\nlog.file.level = error\n"
                 "vm_memory_high_watermark.absolute = 2GB\n"
-                f"cluster_formation.peer_discovery_backend = classic_config\n{members}"
-                + ("" if self.prefix else "cluster_formation.discovery_retry_limit = 1\n"))
-        # In Debian's version the first node forms the cluster, and the others join it. Current ones look for each other.
+                + ("" if self.prefix else discovery))
+        # The first forms the cluster, and the others join it. Current versions are told to, since their discovery can hang.
         self.spawn_nodes(stage, first_alone=not self.prefix)
         for node in nodes:
             stage.wait_for_port(PORT + node, 120)
+        for node in nodes[1:] if self.prefix else ():
+            self.control(stage, node, "join_cluster", "r1@localhost")
         self.control(stage, 1, "await_online_nodes", str(self.nodes))
 
     def spawn_nodes(self, stage, first_alone):
