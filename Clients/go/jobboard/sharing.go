@@ -10,8 +10,6 @@ import (
 const (
 	// promptExchanges may be in flight before calls start to gather.
 	promptExchanges = 1
-	// enoughCalls are worth an exchange of their own, unless ampleExchanges are in flight.
-	enoughCalls, ampleExchanges = 64, 4
 	// Calls gather for at most this long, which doubles with each further exchange in flight.
 	shortestGathering, longestGathering = 10 * time.Millisecond, 250 * time.Millisecond
 	maxExchanges                        = 64
@@ -26,11 +24,6 @@ type queue struct {
 	timer *time.Timer
 	// answered is when an exchange last got an answer. Waiting behind such exchanges doesn't use up a call's timeout.
 	answered time.Time
-}
-
-func (q *queue) isDue(isOverdue bool) bool {
-	hasEnough := len(q.waiting) >= enoughCalls
-	return q.inFlight < promptExchanges || (hasEnough && q.inFlight < ampleExchanges) || (isOverdue && q.inFlight < maxExchanges)
 }
 
 // deadline is when a call stops trying.
@@ -105,7 +98,7 @@ func (c *cluster) share(ctx context.Context, op operation) outcome {
 // dispatch starts the exchanges that are due. The caller holds the queue's lock.
 func (c *cluster) dispatch(isOverdue bool) {
 	q := &c.queue
-	for len(q.waiting) > 0 && q.isDue(isOverdue) {
+	for len(q.waiting) > 0 && (q.inFlight < promptExchanges || (isOverdue && q.inFlight < maxExchanges)) {
 		isOverdue = false
 		if !c.prune() {
 			break
