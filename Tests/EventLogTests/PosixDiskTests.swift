@@ -26,11 +26,14 @@ import Testing
             let other = try reader.open("a", create: false)
             let pages = UnsafeMutableRawBufferPointer.allocate(byteCount: 8192, alignment: 4096)
             defer { pages.deallocate() }
+            func isDirect(_ file: FileID) -> Bool { fcntl(file.rawValue, F_GETFL) & __O_DIRECT != 0 }
+            let isSupported = fcntl(files[0].rawValue, F_SETFL, __O_DIRECT) == 0 && fcntl(files[0].rawValue, F_SETFL, 0) == 0
             for value in UInt8(1)...6 {
                 pages.initializeMemory(as: UInt8.self, repeating: value)
                 // The kernel refuses the fourth as a direct write.
                 let bytes = UnsafeRawBufferPointer(rebasing: value == 4 ? pages[1...5000] : pages[...])
                 for file in files { try disk.writePages(file, at: 0, bytes) }
+                if value < 4 { #expect(isDirect(files[1]) == isSupported && !isDirect(files[0])) }
                 #expect(try reader.read(other, at: 4095, count: 2) == [value, value])
                 #expect(try disk.read(files[1], at: 4095, count: 2) == [value, value])
                 try disk.writePages(files[0], at: 0, bytes)

@@ -43,6 +43,20 @@ import Testing
         #expect(schedule.isDue(minimum: 100_000, largeBacklog: 2_000_001, isShortOfDisk: false), "a small one is")
     }
 
+    @Test func `room is kept for a backlog until a snapshot has it`() {
+        var schedule = Self.backlog()
+        func room() -> UInt64 { schedule.deferredBytes(minimum: 100_000, largeBacklog: 1_000_000) }
+        _ = schedule.applied(Self.entry(.snapshotMark), jobBytes: 2_000_000)
+        schedule.ended()
+        #expect(room() == 1_000_000, "the snapshot has failed")
+        _ = schedule.applied(Self.entry(.snapshotMark), jobBytes: 2_000_000)
+        _ = schedule.applied(Self.entry(.commands, bytes: 10_000), events: Self.events(.posted), jobBytes: 2_020_000)
+        _ = schedule.applied(Self.entry(.snapshotMark), jobBytes: 2_020_000)
+        schedule.ended()
+        schedule.kept(storedBytes: 900_000)
+        #expect(room() == 10_000, "the last mark was skipped")
+    }
+
     @Test func `blocks that are small, or mostly about other things than posts, are no backlog`() {
         #expect(Self.backlog(block: 1000).isDue(after: 100_000))
         #expect(Self.backlog(events: Self.events(.posted, .claimed, .consumed)).isDue(after: 100_000))
@@ -66,7 +80,7 @@ import Testing
         #expect(schedule.isDue(after: 100_000) && !schedule.isDue(after: 1 << 40))
         _ = schedule.applied(Self.entry(.snapshotMark), jobBytes: 125_000)
         _ = schedule.applied(Self.entry(.commands), jobBytes: 0)
-        #expect(!schedule.isDue(after: 100_000) && schedule.deferredBytes(minimum: 1, largeBacklog: 1) == 0)
+        #expect(!schedule.isDue(after: 100_000) && schedule.deferredBytes(minimum: 1, largeBacklog: 1_000_000) == 0)
     }
 
     @Test func `one snapshot is taken at a time, and no mark is proposed meanwhile`() {

@@ -53,7 +53,7 @@ extension BoardMachine {
         let board = boardForPost(name)
         guard jobs.count > 1 else { return .posted(insert(jobs[0], on: board, events: &events), []) }
         let contents = NewJob.contents(of: jobs, on: boards[board].name)
-        let slots = jobs.indices.map { insert(jobs[$0], on: board, prepared: contents[$0], events: &events) }
+        let slots = jobs.indices.map { insert(jobs[$0], on: board, batchContent: contents[$0], events: &events) }
         return .posted(slots[0], Array(slots.dropFirst()))
     }
 
@@ -233,13 +233,13 @@ extension BoardMachine {
 
     /// Adds a new job to a board. The job's position is that of its POSTED event.
     ///
-    /// `poster`: the job whose follow-up or `on_trash` it is. `holders`: see `keyHolders`. `prepared`: the hash of its content,
-    /// if it is one of a batch. Its plan has then prefetched its id.
+    /// `poster`: the job whose follow-up or `on_trash` it is. `holders`: see `keyHolders`. `batchContent`: the hash of its
+    /// content, if it is one of a batch, whose plan has prefetched the ids.
     mutating func insert(
         _ new: NewJob, on board: BoardIndex, poster: Slot? = nil, caller: JobCaller? = nil, rank: UInt8 = 0,
-        holders: KeyHolders = [:], prepared: UInt64? = nil, events: inout [JobEvent]
+        holders: KeyHolders = [:], batchContent: UInt64? = nil, events: inout [JobEvent]
     ) -> Slot {
-        let content = prepared ?? new.content(on: boards[board].name)
+        let content = batchContent ?? new.content(on: boards[board].name)
         let position = lastPosition + 1
         var rare = new.options == nil && poster == nil ? nil : rareFields(of: new, on: board, poster, holders)
         if let caller {
@@ -250,7 +250,7 @@ extension BoardMachine {
             }
         }
         let record = JobRecord(new, rare: rare, content: content, board: board, position: position, at: now)
-        let slot = slots.insert(record, name: new.name, details: new.details, isPrefetched: prepared != nil)
+        let slot = slots.insert(record, name: new.name, details: new.details, isPrefetched: batchContent != nil)
         slots.bytes += slots.cost(of: slot)
         countBytes(of: slot, 1)
         if let key = new.key { takeKey(key, for: slot) }

@@ -9,6 +9,8 @@ struct LogGrowth: Sendable {
     private(set) var bytes: UInt64 = 0
     /// The part of `bytes` that has piled up jobs.
     private(set) var backlogBytes: UInt64 = 0
+    /// The same before the mark, until a snapshot has it: one may be skipped, or fail.
+    var unsavedBytes: UInt64 = 0
     /// The accounted size of all jobs: now, and the largest since the mark.
     private(set) var jobBytes: (now: Int, peak: Int)
 
@@ -16,7 +18,9 @@ struct LogGrowth: Sendable {
 
     /// Counts an applied entry. `jobBytes`: the size of all jobs after it.
     mutating func add(_ entry: Entry, events: [JobEvent], jobBytes: Int) {
-        guard entry.kind != .snapshotMark else { return self = LogGrowth(jobBytes: jobBytes) }
+        guard entry.kind != .snapshotMark else {
+            return (bytes, backlogBytes, unsavedBytes, self.jobBytes) = (0, 0, unsavedBytes + backlogBytes, (jobBytes, jobBytes))
+        }
         let (block, rise) = (entry.block.count, jobBytes - self.jobBytes.peak)
         bytes += UInt64(block)
         self.jobBytes = (jobBytes, max(jobBytes, self.jobBytes.peak))

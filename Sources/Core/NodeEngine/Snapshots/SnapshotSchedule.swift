@@ -11,6 +11,8 @@ struct SnapshotSchedule: Sendable {
     private var proposedMark: LogIndex = 0
     /// A snapshot is being written.
     private(set) var isTaking = false
+    /// The part of `growth.unsavedBytes` that it has.
+    private var savingBytes: UInt64 = 0
     /// The newest snapshot's size on disk.
     private var newestBytes: UInt64
     /// A node needs a snapshot although the log has not grown.
@@ -35,13 +37,19 @@ struct SnapshotSchedule: Sendable {
     /// Snapshots are taken sooner if the cluster is short of disk space.
     func isDue(minimum: UInt64, largeBacklog: Int, isShortOfDisk: Bool) -> Bool {
         guard !isShortOfDisk else { return growth.bytes >= max(1, minimum / 64) }
-        let (jobs, backlog) = (growth.jobBytes, deferredBytes(minimum: minimum, largeBacklog: largeBacklog))
+        let (jobs, backlog) = (growth.jobBytes, newBacklogBytes(minimum: minimum, largeBacklog: largeBacklog))
         if jobs.peak >= max(largeBacklog, Int(clamping: minimum)), jobs.now <= jobs.peak / 16 { return true }
         return growth.bytes - backlog >= max(minimum, newestBytes + backlog)
     }
 
     /// The bytes of a backlog that are only in the log, although it has grown enough for a snapshot.
     func deferredBytes(minimum: UInt64, largeBacklog: Int) -> UInt64 {
+        newBacklogBytes(minimum: minimum, largeBacklog: largeBacklog)
+            + (growth.jobBytes.peak >= largeBacklog ? growth.unsavedBytes : 0)
+    }
+
+    /// Those since the last mark.
+    private func newBacklogBytes(minimum: UInt64, largeBacklog: Int) -> UInt64 {
         growth.jobBytes.peak >= largeBacklog && growth.bytes >= max(minimum, newestBytes) ? growth.backlogBytes : 0
     }
 
@@ -67,7 +75,7 @@ struct SnapshotSchedule: Sendable {
         guard entry.kind == .snapshotMark else { return false }
         isMarkWanted = false
         guard !isTaking else { return false }
-        isTaking = true
+        (isTaking, savingBytes) = (true, growth.unsavedBytes)
         return true
     }
 
@@ -75,7 +83,10 @@ struct SnapshotSchedule: Sendable {
     mutating func ended() { isTaking = false }
 
     /// There is a new newest snapshot, taken here or fetched.
-    mutating func kept(storedBytes: UInt64) { newestBytes = storedBytes }
+    mutating func kept(storedBytes: UInt64) {
+        growth.unsavedBytes -= min(growth.unsavedBytes, savingBytes)
+        (newestBytes, savingBytes) = (storedBytes, 0)
+    }
 
     /// The state now comes from a fetched snapshot.
     mutating func installed(jobBytes: Int) { growth = LogGrowth(jobBytes: jobBytes) }

@@ -1,7 +1,7 @@
 /// Decides when freed memory is given back to the system. The allocator does that only at the end of its heaps, so a drained
 /// backlog would stay resident.
 struct MemoryReturn {
-    /// The allocator is locked while it returns memory, so large amounts go in steps.
+    /// The allocator is locked while it returns memory, so a drain doesn't leave all of it to the end.
     private static let step = 128 << 20
     private static let least = 16 << 20
     /// For the queues that still hold what the state has dropped.
