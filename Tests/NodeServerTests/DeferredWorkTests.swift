@@ -81,25 +81,30 @@ import WireFormat
         defer { try? FileManager.default.removeItem(at: folder) }
         let loop = EmbeddedEventLoop()
         let connections = ConnectionRegistry(loop: loop, descriptorLimit: 1024, logger: Self.logger)
-        let syncs = NIOLockedValueBox<[(input: EngineInput, isOnLoop: Bool)]>([])
-        let own = pthread_self()
+        // Only the disk's thread reports its syncs.
+        let syncs = NIOLockedValueBox<[EngineInput]>([])
+        var synced: LogIndex = 0
         let (node, disk) = try Self.node(on: loop, connections, folder: folder.path) { input in
-            if case .persisted = input { syncs.withLockedValue { $0.append((input, pthread_self() == own)) } }
+            if case .persisted = input { syncs.withLockedValue { $0.append(input) } }
         }
         disk.start()
         defer { disk.stop() }
         /// Runs turns until the next sync, and tells whether the loop made it.
         func nextSyncIsOnLoop() throws -> Bool {
             let end = ContinuousClock.now + .seconds(30)
-            while syncs.withLockedValue({ $0.isEmpty }) {
+            while node.turns.engine.replica.durableIndex <= synced {
+                if let sync = syncs.withLockedValue({ $0.isEmpty ? nil : $0.removeFirst() }) {
+                    synced = node.turns.engine.replica.log.lastIndex
+                    node.receive(sync)
+                    loop.run()
+                    return false
+                }
                 try #require(.now < end)
                 node.receive(.tick)
                 loop.run()
             }
-            let sync = syncs.withLockedValue { $0.removeFirst() }
-            node.receive(sync.input)
-            loop.run()
-            return sync.isOnLoop
+            synced = node.turns.engine.replica.durableIndex
+            return true
         }
         func ask(_ request: Request) throws {
             node.receive(.request(ClientReference(connection: 1, request: 1), request))
