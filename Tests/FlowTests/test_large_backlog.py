@@ -3,6 +3,7 @@
 import os
 import re
 import subprocess
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
 import pytest
@@ -10,6 +11,7 @@ from flow import Flowing
 from jobboard._nodes import wait_for
 
 MIB = 1 << 20
+needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="mounting needs root")
 
 
 def resident_bytes(cluster, node):
@@ -47,27 +49,43 @@ def test_a_backlog_stays_in_the_log_until_it_is_drained_and_then_its_memory_is_r
         wait_for(lambda: all(resident_bytes(cluster, node) < full[node] - 100 * MIB for node in full), "less memory")
 
 
-@pytest.mark.long
-@pytest.mark.skipif(os.geteuid() != 0, reason="mounting needs root")
-def test_a_backlog_that_fills_the_disk_leaves_room_for_its_snapshots():
-    with Flowing(1, segment_bytes=16 * MIB) as cluster:
-        folder = cluster.folder / "n1"
-        folder.mkdir()
-        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=500m", "none", folder], check=True)
-        try:
-            cluster.start()
-            details = {}
-            for jobs in map(batch, range(1000)):
-                status, answer = cluster.request(1, "/v1/boards/default/jobs", jobs)
-                if status != 201:
-                    break
-                details |= {job["name"]: job["details"] for job in jobs}
-            assert answer["error"]["code"] == "read_only" and len(details) > 1000
-            wait_for(lambda: "snapshot taken" in cluster.log() or "can't write a snapshot" in cluster.log(), "a snapshot")
-            assert "can't write a snapshot" not in cluster.log()
+@contextmanager
+def led_by_node_1(size, small_disks):
+    with Flowing(size, segment_bytes=16 * MIB) as cluster, ExitStack() as mounts:
+        for node in small_disks:
+            folder = cluster.folder / f"n{node}"
+            folder.mkdir()
+            subprocess.run(["mount", "-t", "tmpfs", "-o", "size=500m", "none", folder], check=True)
+            mounts.callback(subprocess.run, ["umount", folder], check=True)
+        mounts.callback(cluster.kill)
+        cluster.start()
+        if cluster.leader() != 1:
+            cluster.ask("transfer-leader", 1)
+        yield cluster
 
-            drain(cluster, details)
-            cluster.call("jobs", batch(0))
-        finally:
-            cluster.kill()
-            subprocess.run(["umount", folder], check=True)
+
+@pytest.mark.long
+@pytest.mark.parametrize("size, small_disks", [(1, []), pytest.param(3, [1, 2, 3], marks=needs_root)])
+def test_a_single_node_and_a_leader_with_little_room_put_off_no_snapshot(size, small_disks):
+    with led_by_node_1(size, small_disks) as cluster:
+        for jobs in map(batch, range(100)):
+            cluster.call("jobs", jobs)
+        wait_for(lambda: "snapshot taken" in cluster.log(), "a snapshot")
+        assert cluster.statuses()[1]["cluster_headroom"] == "ample"
+
+
+@pytest.mark.long
+@needs_root
+def test_followers_with_smaller_disks_keep_room_for_the_snapshots_that_were_put_off():
+    with led_by_node_1(3, [2, 3]) as cluster:
+        details = {}
+        for jobs in map(batch, range(1000)):
+            status, answer = cluster.request(1, "/v1/boards/default/jobs", jobs)
+            if status != 201:
+                break
+            details |= {job["name"]: job["details"] for job in jobs}
+        assert answer["error"]["code"] == "read_only" and len(details) > 1000
+        wait_for(lambda: re.search("snapshot taken|can't write a snapshot", cluster.log(2)), "a snapshot")
+        assert re.search("snapshot taken|can't write a snapshot", cluster.log(2))[0] == "snapshot taken"
+
+        drain(cluster, details)

@@ -38,23 +38,24 @@ import Testing
     @Test func `a large backlog that only grows is not copied into a snapshot, unless the disk is short`() {
         let schedule = Self.backlog()
         #expect(!schedule.isDue(after: 100_000) && schedule.isDue(after: 100_000, isShortOfDisk: true))
-        #expect(schedule.deferredBytes(minimum: 100_000, largeBacklog: 1_000_000) == 1_000_000)
+        #expect(schedule.deferredBytes(minimum: 100_000, largeBacklog: 1_000_000) == 900_000)
         #expect(schedule.deferredBytes(minimum: 1 << 40, largeBacklog: 1_000_000) == 0, "no snapshot would be due")
-        #expect(schedule.isDue(minimum: 100_000, largeBacklog: 2_000_001, isShortOfDisk: false), "a small one is")
+        #expect(schedule.isDue(minimum: 100_000, largeBacklog: 2_000_001, mayDefer: true, isShortOfDisk: false), "a small one is")
+        #expect(schedule.isDue(minimum: 100_000, largeBacklog: 1_000_000, mayDefer: false, isShortOfDisk: false))
     }
 
     @Test func `room is kept for a backlog until a snapshot has it`() {
         var schedule = Self.backlog()
-        func room() -> UInt64 { schedule.deferredBytes(minimum: 100_000, largeBacklog: 1_000_000) }
+        func room() -> UInt64 { schedule.deferredBytes(minimum: 1000, largeBacklog: 1_000_000) }
         _ = schedule.applied(Self.entry(.snapshotMark), jobBytes: 2_000_000)
         schedule.ended()
-        #expect(room() == 1_000_000, "the snapshot has failed")
+        #expect(room() == 999_000, "the snapshot has failed")
         _ = schedule.applied(Self.entry(.snapshotMark), jobBytes: 2_000_000)
         _ = schedule.applied(Self.entry(.commands, bytes: 10_000), events: Self.events(.posted), jobBytes: 2_020_000)
         _ = schedule.applied(Self.entry(.snapshotMark), jobBytes: 2_020_000)
         schedule.ended()
-        schedule.kept(storedBytes: 900_000)
-        #expect(room() == 10_000, "the last mark was skipped")
+        schedule.kept(storedBytes: 2000)
+        #expect(room() == 8000, "the last mark was skipped")
     }
 
     @Test func `blocks that are small, or mostly about other things than posts, are no backlog`() {
@@ -119,6 +120,6 @@ import Testing
 
 extension SnapshotSchedule {
     fileprivate func isDue(after minimum: UInt64, isShortOfDisk: Bool = false) -> Bool {
-        isDue(minimum: minimum, largeBacklog: 1_000_000, isShortOfDisk: isShortOfDisk)
+        isDue(minimum: minimum, largeBacklog: 1_000_000, mayDefer: true, isShortOfDisk: isShortOfDisk)
     }
 }

@@ -4,6 +4,8 @@ package import Consensus
 struct LogSpace {
     /// When last checked, free space was too low for another spare.
     var isTight = false
+    /// As of that check.
+    var freeBytes: UInt64?
     /// The last attempt to make a spare ran out of space, whatever the disk reports as free.
     var spareFailed = false
     /// A write waits because no segment could be made for it.
@@ -38,6 +40,9 @@ extension EventLog {
         return space.isBlocked || left < options.segmentBytes / 4 ? .exhausted : .reserve
     }
 
+    /// As `wantsSpare` has found it last.
+    package var freeBytes: UInt64? { space.freeBytes }
+
     /// Checks the free space. If the result is true, the caller should make a spare now and then call `spareEnded`.
     ///
     /// A spare is made only if the next snapshot still fits afterwards, since snapshots allow the log to be compacted. If the
@@ -46,6 +51,7 @@ extension EventLog {
     /// `deferred`: the size of a backlog that no snapshot has yet. It takes two snapshots to release its log.
     package func wantsSpare(deferred: UInt64 = 0) -> Bool {
         guard let free = try? disk.freeSpace() else { return needsSpare }
+        space.freeBytes = free
         space.isTight = free < options.segmentBytes + space.nextSnapshotBytes(on: disk) + 2 * deferred + deferred / 4
         return needsSpare && !space.isTight
     }

@@ -15,7 +15,8 @@ extension Engine {
         let isDue =
             newestIsLost || snapshots.schedule.isMarkWanted
             || snapshots.schedule.isDue(
-                minimum: settings.snapshotBytes, largeBacklog: largeBacklog, isShortOfDisk: headroom.disk.isShort)
+                minimum: settings.snapshotBytes, largeBacklog: largeBacklog, mayDefer: mayDeferSnapshot,
+                isShortOfDisk: headroom.disk.isShort)
         guard isDue, replica.isTermStartCommitted, turn.acceptsWrites, !replica.isTransferringLeadership,
             snapshots.schedule.allowsMark(applied: state.index)
         else { return }
@@ -27,6 +28,12 @@ extension Engine {
     /// The size of the backlog that no snapshot has yet. The disk must keep room for it.
     package var deferredSnapshotBytes: UInt64 {
         snapshots.schedule.deferredBytes(minimum: settings.snapshotBytes, largeBacklog: largeBacklog)
+    }
+
+    /// A single voter has no peer to repair its log from, so it needs the second copy. And snapshots resume while the disk has
+    /// plenty of room for them, so that keeping that room refuses no post.
+    private var mayDeferSnapshot: Bool {
+        !replica.members.isOnlyVoter && report.disk.freeBytes ?? .max >= (1 << 30) + 4 * UInt64(state.machine.jobBytes)
     }
 
     /// Nodes of 0.4.0 would not keep that room.

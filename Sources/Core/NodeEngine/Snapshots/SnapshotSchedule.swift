@@ -32,25 +32,21 @@ struct SnapshotSchedule: Sendable {
 
     /// Whether a snapshot would free enough of the log, or shorten a restart enough.
     ///
-    /// That is so when the log has grown by `minimum` bytes, or by the size of the newest snapshot if that is larger. The posts
-    /// of a backlog of at least `largeBacklog` bytes count as a part of that snapshot instead, until most of it is drained.
-    /// Snapshots are taken sooner if the cluster is short of disk space.
-    func isDue(minimum: UInt64, largeBacklog: Int, isShortOfDisk: Bool) -> Bool {
+    /// That is so when the log has grown by `minimum` bytes, or by the size of the newest snapshot if that is larger. If it
+    /// `mayDefer`, the posts of a backlog of at least `largeBacklog` bytes count as a part of that snapshot instead. One is also
+    /// due when most of such a backlog is drained, and sooner if the cluster is short of disk space.
+    func isDue(minimum: UInt64, largeBacklog: Int, mayDefer: Bool, isShortOfDisk: Bool) -> Bool {
         guard !isShortOfDisk else { return growth.bytes >= max(1, minimum / 64) }
-        let (jobs, backlog) = (growth.jobBytes, newBacklogBytes(minimum: minimum, largeBacklog: largeBacklog))
+        let jobs = growth.jobBytes
         if jobs.peak >= max(largeBacklog, Int(clamping: minimum)), jobs.now <= jobs.peak / 16 { return true }
+        let backlog = mayDefer && jobs.peak >= largeBacklog ? growth.backlogBytes : 0
         return growth.bytes - backlog >= max(minimum, newestBytes + backlog)
     }
 
-    /// The bytes of a backlog that are only in the log, although it has grown enough for a snapshot.
+    /// The bytes of a backlog that are only in the log, beyond what it may grow by between two snapshots anyway.
     func deferredBytes(minimum: UInt64, largeBacklog: Int) -> UInt64 {
-        newBacklogBytes(minimum: minimum, largeBacklog: largeBacklog)
-            + (growth.jobBytes.peak >= largeBacklog ? growth.unsavedBytes : 0)
-    }
-
-    /// Those since the last mark.
-    private func newBacklogBytes(minimum: UInt64, largeBacklog: Int) -> UInt64 {
-        growth.jobBytes.peak >= largeBacklog && growth.bytes >= max(minimum, newestBytes) ? growth.backlogBytes : 0
+        let bytes = growth.jobBytes.peak >= largeBacklog ? growth.backlogBytes + growth.unsavedBytes : 0
+        return bytes - min(bytes, max(minimum, newestBytes))
     }
 
     /// No snapshot is being written, and no mark is in flight.

@@ -61,6 +61,7 @@ extension DiskWorker {
         report.rawBytes = log.counters.rawBytes
         report.storedBytes = log.counters.storedBytes
         report.diskBytes = log.counters.diskBytes
+        report.freeBytes = log.freeBytes
         report.syncs = log.counters.syncs
         report.repair = repairs
         report.repair.missingBlocks = UInt64(log.missing?.indexes.count ?? 0)
