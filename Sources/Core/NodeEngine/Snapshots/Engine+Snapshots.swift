@@ -27,7 +27,8 @@ extension Engine {
 
     /// The size of the backlog that no snapshot has yet. The disk must keep room for it.
     package var deferredSnapshotBytes: UInt64 {
-        snapshots.schedule.deferredBytes(minimum: settings.snapshotBytes, largeBacklog: largeBacklog)
+        guard leader.term == 0 || mayDeferSnapshot else { return 0 }
+        return snapshots.schedule.deferredBytes(minimum: settings.snapshotBytes, largeBacklog: largeBacklog)
     }
 
     /// A single voter has no peer to repair its log from, so it needs the second copy. And snapshots resume while the disk has

@@ -45,8 +45,10 @@ struct SnapshotSchedule: Sendable {
 
     /// The bytes of a backlog that are only in the log, beyond what it may grow by between two snapshots anyway.
     func deferredBytes(minimum: UInt64, largeBacklog: Int) -> UInt64 {
-        let bytes = growth.jobBytes.peak >= largeBacklog ? growth.backlogBytes + growth.unsavedBytes : 0
-        return bytes - min(bytes, max(minimum, newestBytes))
+        let usual = max(minimum, newestBytes)
+        // Posts may outrun a snapshot that was not put off.
+        guard growth.jobBytes.peak >= largeBacklog, !isTaking || growth.unsavedBytes / 2 >= usual else { return 0 }
+        return growth.backlogBytes - min(growth.backlogBytes, usual) + growth.unsavedBytes - min(growth.unsavedBytes, usual)
     }
 
     /// No snapshot is being written, and no mark is in flight.
