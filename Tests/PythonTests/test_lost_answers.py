@@ -17,7 +17,13 @@ from support import HOUR
 
 
 def events(client):
-    return [event.event for event in client.events(0).events]
+    """Reads every page, since one looks only at a part of what earlier tests have left on the node."""
+    found, start = [], None
+    page = client.events(0)
+    while page.cursor != start:
+        found += [event.event for event in page.events]
+        page = client.events(start := page.cursor)
+    return found
 
 
 @pytest.fixture(params=[False, True], ids=["exchanges", "own routes"])
@@ -67,7 +73,7 @@ def test_every_route_has_a_method_and_acts_once(is_older, client, proxy, direct,
         heartbeats.set()
         wait_for(lambda: any(method == "PUT" and "/sessions/" in path for method, path, *_ in proxy.requests))
     assert next(client.watch(0, any_board=True, job=job.uuid)).event == "POSTED"
-    assert events(direct) == [event.event for event in client.events(0).events]
+    assert events(direct) == events(client)
     assert Counter(events(direct)) == {
         **dict.fromkeys(["FAILED", "ABANDONED", "CONSUMED", "PURGED", "BULK_STARTED", "BULK_DONE", "PAUSED", "RESUMED"], 1),
         **dict.fromkeys(["POSTED", "CHANGED", "TRASHED", "RESTORED"], 2),

@@ -105,7 +105,8 @@ enum Descriptions {
         """,
         "watchAllEvents": """
         `Accept: text/event-stream` streams Server-Sent Events, and `Accept: application/x-ndjson` streams JSON lines. Without \
-        either, you get one page of up to about 256 KiB.
+        either, you get one page of up to about 256 KiB. A page looks at about 20,000 events of all boards, so it can be \
+        short or empty before the end. The end is reached when `cursor` stays the same.
 
         A stream sends a `bookmark` when it starts and after every 15 idle seconds. If it falls behind the events that the node \
         keeps, it ends with `compacted`. A node that can't serve sends an `EventSource` an empty stream, so that it reconnects.
