@@ -109,7 +109,7 @@ struct CommandMaker {
             priorities: random.chance(30) ? [random.pick(JobPriority.allCases), random.pick(JobPriority.allCases)] : [],
             name: random.chance(30) ? random.pick(["a", "b", "c"]) : nil, session: owningSession())
         want.stepSupport = stepSupport(60)
-        if usesRaces(15) { want.leastRank = random.pick([1, 1, 2]) }
+        if usesRaces(15) { want.minRank = random.pick([1, 1, 2]) }
         return withNames(want)
     }
 

@@ -7,7 +7,7 @@ import Testing
     func `details of mixed sizes come back unchanged, also from a copy, and leave no memory behind`(loosePages: Int32) {
         var random = SeededRandom(seed: 3)
         var table = DetailsTable(loosePages: loosePages)
-        var (model, mostPacked) = ([[UInt8]](), 0)
+        var (model, maxPacked) = ([[UInt8]](), 0)
         func details() -> [UInt8] {
             let count = [0, 1, 200, 511, 511, 512, random.below(600)][random.below(7)]
             return (0..<count).map { [start = random.next()] in UInt8(truncatingIfNeeded: start &+ UInt64($0)) }
@@ -27,9 +27,9 @@ import Testing
             table.put(model[slot], in: Slot(slot))
             guard step % 100 == 0 else { continue }
             #expect(table.packedBytes <= 2 * model.reduce(0) { $0 + $1.count })
-            if step > 3000 { mostPacked = max(mostPacked, table.packedBytes) }
+            if step > 3000 { maxPacked = max(maxPacked, table.packedBytes) }
         }
-        #expect(copy.packedBytes > 0 && mostPacked > 0)
+        #expect(copy.packedBytes > 0 && maxPacked > 0)
         #expect(copied.indices.allSatisfy { copy[Slot($0)] == copied[$0] })
         for slot in model.indices { #expect(table.take(from: Slot(slot)) == model[slot]) }
         #expect(table.packedBytes == 0)

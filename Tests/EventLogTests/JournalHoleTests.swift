@@ -21,7 +21,7 @@ import Testing
         _ disk: SimulatedDisk, fileBytes: UInt64 = 4 << 10, writing numbers: some Sequence<UInt64> = []
     ) throws -> EventJournal {
         var options = JournalOptions()
-        options.mostSegmentBytes = fileBytes
+        options.maxSegmentBytes = fileBytes
         let journal = EventJournal(on: disk, cluster: tag, options: options) { Self.entries(of: $0) }
         try journal.open()
         for block in numbers.map(Self.block) { try journal.append(block, entries: Self.entries(of: block)) }

@@ -75,7 +75,7 @@ import WireFormat
     }
 
     @Test func `work waits for a permit, unless too much waits or it is cancelled`() async throws {
-        let semaphore = Semaphore(limit: 1, mostWaiting: 2)
+        let semaphore = Semaphore(limit: 1, maxWaiting: 2)
         #expect(await semaphore.acquire())
         let cancelled = Task { await semaphore.acquire() }
         let patient = Task { await semaphore.acquire() }

@@ -30,7 +30,7 @@ import Testing
     }
 
     @Test func `a request can name all kinds of events`() {
-        #expect(JobEvent.Kind.allCases.count <= Parameter.mostValues)
+        #expect(JobEvent.Kind.allCases.count <= Parameter.maxValues)
     }
 
     @Test func `every code that a route names is explained`() {

@@ -3,8 +3,8 @@ import Testing
 
 /// Files that can be read at one sitting, and types whose state one can keep in mind.
 struct SizeTests {
-    private static let mostLines = 350
-    private static let mostProperties = 15
+    private static let maxLines = 350
+    private static let maxProperties = 15
 
     /// Plain records: they hold what other types set or read, and no rule relates their properties. The options of a command
     /// (`ParsableCommand`) are such a record too.
@@ -26,7 +26,7 @@ struct SizeTests {
     @Test func `no file of code has more than 350 lines`() {
         for file in SourceTree.swift + SourceTree.otherCode {
             let count = file.lines.count - (file.text.hasSuffix("\n") ? 1 : 0)
-            #expect(count <= Self.mostLines, "\(file.path): split it, each part named after what it is about")
+            #expect(count <= Self.maxLines, "\(file.path): split it, each part named after what it is about")
         }
     }
 
@@ -59,7 +59,7 @@ struct SizeTests {
     @Test func `no type has more than 15 stored properties, apart from plain records and the core's roots`() {
         let types = SourceTree.swift.filter { $0.path.hasPrefix("Sources/") }.flatMap(TypeDeclaration.all)
         #expect(types.count > 500)
-        let large = types.filter { $0.properties > Self.mostProperties && !$0.isCommand }
+        let large = types.filter { $0.properties > Self.maxProperties && !$0.isCommand }
         let excepted = Set(Self.records.keys).union(Self.roots)
         for type in large where !excepted.contains(type.name) {
             let advice = "group those that change together into values"

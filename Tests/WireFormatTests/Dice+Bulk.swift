@@ -4,7 +4,7 @@ extension Dice {
     mutating func bulkRequest() -> BulkRequest {
         let actions: [BulkAction] = [.restore, .retry, .trash, .purge, .set(changes())]
         var want = BulkRequest(board: text(), filter: filter(), action: actions[below(5)])
-        (want.mostJobs, want.perSecond) = (maybe { $0.number() }, maybe { $0.small() })
+        (want.maxJobs, want.perSecond) = (maybe { $0.number() }, maybe { $0.small() })
         (want.worker, want.reason) = (maybe { $0.text() }, maybe { $0.text() })
         return want
     }

@@ -78,7 +78,7 @@ extension Dice {
         for index in want.steps.indices { want.steps[index].digest = coin() ? number() : 0 }
         (want.isRace, want.unhandled) = (coin(), list { $0.text() })
         var (claim, job) = (ClaimNext(board: text(), who: text()), newJob())
-        (claim.stepSupport, claim.leastRank, job.isMaxFailuresDefault) = (.races, UInt8(below(3)), true)
+        (claim.stepSupport, claim.minRank, job.isMaxFailuresDefault) = (.races, UInt8(below(3)), true)
         let next = Command.workflow(.continueWith(credential(), details: bytes(), unread: list { $0.text() }))
         let all: [Command] = [
             .workflow(.record(want)), next, .exchange([next]), .claimNext(claim), .post(board: text(), jobs: [job]),

@@ -75,7 +75,11 @@ public final class JobboardClient: Sendable {
         connection = ConnectionFlag()
         outbox = transport.startCalls(configuration, connection)
         watches = NIOLockedValueBox(WatchRegister())
-        (origin, idempotencyKey, onReplay, caller, stepSupport) = (nil, nil, nil, nil, .steps)
+        origin = nil
+        idempotencyKey = nil
+        onReplay = nil
+        caller = nil
+        stepSupport = .steps
     }
 
     /// `onReplay`: called when a write gets the answer of an earlier one with the same key.

@@ -10,11 +10,11 @@ extension JobboardClient.Configuration.TLS {
     /// - Throws: `invalid_argument` if the file can't be read or has no certificate.
     public init(caFile path: String) throws(JobboardError) {
         let first: [UInt8]
-        do { first = try FileBytes.text(path, limit: PEMFile.mostBytes) } catch {
+        do { first = try FileBytes.text(path, limit: PEMFile.maxBytes) } catch {
             throw JobboardError(.invalidArgument, error.message)
         }
         let isRegular = FileBytes.isRegular(path)
-        try self.init(path) { try isRegular ? FileBytes.text(path, limit: PEMFile.mostBytes) : first }
+        try self.init(path) { try isRegular ? FileBytes.text(path, limit: PEMFile.maxBytes) : first }
     }
 
     /// TLS 1.3 with the authorities in PEM text. The system's authorities are not trusted.

@@ -169,14 +169,14 @@ extension InMemoryJobBoard {
         lease.map { UInt32(clamping: $0.clampedMilliseconds) }
     }
 
-    func wait(for wish: InMemoryState.Waiting.Wish, upTo limit: Duration) async throws(JobboardError) -> [Job] {
+    func wait(for query: InMemoryState.Waiting.Query, upTo limit: Duration) async throws(JobboardError) -> [Job] {
         guard !Task.isCancelled else { throw JobboardError(.cancelled, "the calling task was cancelled") }
         let deadline = clock.now.elapsed + limit
         let ticket = UInt64.random(in: 1 ... .max)
         let answer = await withTaskCancellationHandler {
             await withCheckedContinuation { (continuation: CheckedContinuation<Result<[Job], JobboardError>, Never>) in
                 change { state in
-                    state.wait(.init(ticket: ticket, wish: wish, deadline: deadline) { continuation.resume(returning: $0) })
+                    state.wait(.init(ticket: ticket, query: query, deadline: deadline) { continuation.resume(returning: $0) })
                 }
                 // If the task was cancelled before this point, the handler found no call to cancel.
                 if Task.isCancelled { change { $0.cancel(ticket: ticket) } }

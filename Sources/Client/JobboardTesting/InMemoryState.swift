@@ -11,14 +11,14 @@ struct InMemoryState: Sendable {
 
     /// A call that waits for a job until `deadline`.
     struct Waiting: Sendable {
-        enum Wish: Sendable {
+        enum Query: Sendable {
             case claim(ClaimNext)
             /// Waits until this board has a claimable job.
             case claimable(String)
         }
 
         var ticket: UInt64
-        var wish: Wish
+        var query: Query
         var deadline: Duration
         var answer: @Sendable (Result<[Job], JobboardError>) -> Void
     }
@@ -258,7 +258,7 @@ struct InMemoryState: Sendable {
         for waiting in waiting {
             let jobs: [Job]
             let isOver: Bool
-            switch waiting.wish {
+            switch waiting.query {
             case .claim(let want):
                 switch apply(.claimNext(want)) {
                 case .claimed(let claimed): (jobs, isOver) = (claimed, !claimed.isEmpty)

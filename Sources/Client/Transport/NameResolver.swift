@@ -25,7 +25,7 @@ package enum NameResolver {
     }
 
     private static let names = NIOLockedValueBox<[String: Name]>([:])
-    private static let mostNames = 1024
+    private static let maxNames = 1024
     /// How long a lookup may take before the last good addresses are used.
     private static let staleAfter = TimeAmount.milliseconds(250)
 
@@ -66,7 +66,7 @@ package enum NameResolver {
 
     private static func refresh(_ host: String, then waiter: @escaping @Sendable () -> Void) {
         let isFirst = names.withLockedValue { names in
-            if names.count >= mostNames { names = names.filter { $0.value.waiters != nil } }
+            if names.count >= maxNames { names = names.filter { $0.value.waiters != nil } }
             let waiters = names[host]?.waiters
             names[host, default: Name()].waiters = (waiters ?? []) + [waiter]
             return waiters == nil

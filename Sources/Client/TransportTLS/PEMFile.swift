@@ -3,7 +3,7 @@ package import Transport
 
 /// The text of a file with certificates or a key.
 package struct PEMFile: Sendable {
-    package static let mostBytes = 1 << 20
+    package static let maxBytes = 1 << 20
 
     let path: String
     private let text: [UInt8]

@@ -31,7 +31,10 @@ package final class TLSDetector: ChannelInboundHandler {
         for use: TLSIdentity.Use, identity: @escaping () -> TLSIdentity, pacer: HandshakePacer,
         holds: @escaping (Int) -> Void = { _ in }
     ) {
-        (self.use, self.identity, self.pacer, self.holds) = (use, identity, pacer, holds)
+        self.use = use
+        self.identity = identity
+        self.pacer = pacer
+        self.holds = holds
     }
 
     package func channelRead(context: ChannelHandlerContext, data: NIOAny) {

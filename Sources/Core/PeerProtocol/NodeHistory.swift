@@ -55,7 +55,7 @@ package struct NodeHistory: Sendable, Equatable {
         let flags = try reader.varint()
         self.init(history: history, latest: try reader.varint(), voters: [])
         (hasCommitted, hasLeader) = (flags & 1 != 0, flags & 2 != 0)
-        for _ in 0..<(try reader.count(minimumSize: 1, maximum: PeerFacts.mostMembers)) {
+        for _ in 0..<(try reader.count(minimumSize: 1, maximum: PeerFacts.maxMembers)) {
             voters.append(NodeID(try reader.varint()))
         }
     }

@@ -133,9 +133,9 @@ package enum PeerCodec {
         case .snapshotOffer(let offer):
             head(.snapshotOffer, offer.term)
             SnapshotReferenceCodec.append(offer.snapshot, to: &writer)
-        case .timeoutNow(let wish):
-            head(.timeoutNow, wish.term)
-            writer.varint(wish.lastIndex)
+        case .timeoutNow(let order):
+            head(.timeoutNow, order.term)
+            writer.varint(order.lastIndex)
         case .health(let report):
             head(.health, report.term)
             HealthCodec.append(report, to: &writer)

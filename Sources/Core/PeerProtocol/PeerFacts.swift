@@ -45,14 +45,14 @@ package struct PeerFacts: Sendable, Equatable {
     package static let datagramKeyBytes = 32
 
     /// The maximum number of members in a hello.
-    package static let mostMembers = 64
-    package static let mostRetired = 16
+    package static let maxMembers = 64
+    package static let maxRetired = 16
 
     package init(
         membership: Digest, members: [UInt64], epoch: UInt64, openings: OpeningHistory? = nil, met: OpeningMark? = nil,
         isCheck: Bool = false
     ) {
-        precondition(members.count <= Self.mostMembers, "\(members.count) members")
+        precondition(members.count <= Self.maxMembers, "\(members.count) members")
         self.membership = membership
         self.members = members
         self.epoch = epoch
@@ -164,7 +164,7 @@ package struct PeerFacts: Sendable, Equatable {
         }
         members = try Self.read(.members, of: extensions) { reader throws(WireError) in
             var members: [UInt64] = []
-            for _ in 0..<(try reader.count(minimumSize: 1, maximum: Self.mostMembers)) { members.append(try reader.varint()) }
+            for _ in 0..<(try reader.count(minimumSize: 1, maximum: Self.maxMembers)) { members.append(try reader.varint()) }
             return members
         }
         epoch = try Self.read(.epoch, of: extensions) { reader throws(WireError) in try reader.u64() }
@@ -176,7 +176,7 @@ package struct PeerFacts: Sendable, Equatable {
         receiverEntry.hasMoved = extensions.contains { $0.type == Kind.moved.rawValue }
         let generations: [UInt64]? = try Self.readIfThere(.retired, of: extensions) { reader throws(WireError) in
             var all: [UInt64] = []
-            for _ in 0..<(try reader.count(minimumSize: 8, maximum: Self.mostRetired)) { all.append(try reader.u64()) }
+            for _ in 0..<(try reader.count(minimumSize: 8, maximum: Self.maxRetired)) { all.append(try reader.u64()) }
             return all
         }
         retired = generations ?? []

@@ -116,7 +116,10 @@ package struct Rivals: Sendable {
     /// For a peer of an earlier version, or one whose log is damaged. It never counts as serving.
     private static func unknown(_ facts: PeerFacts, beside own: NodeHistory) -> NodeHistory {
         var history = own.history
-        (history.began, history.mark, history.generation, history.configuration) = (0, 0, facts.generation, 0)
+        history.began = 0
+        history.mark = 0
+        history.generation = facts.generation
+        history.configuration = 0
         return NodeHistory(history: history, latest: 0, voters: [])
     }
 }

@@ -9,7 +9,7 @@ enum LogBounds {
     /// Offsets in a segment are stored in 32 bits.
     static let segmentBytes = UInt64(UInt32.max)
     /// The size of a frame whose block has no body.
-    private static let leastEntryBytes = UInt64(FramePrefix.byteCount + BlockHeader.byteCount)
+    private static let minEntryBytes = UInt64(FramePrefix.byteCount + BlockHeader.byteCount)
     /// How many more entries than its files can hold a log may have: those in lost files. Each takes memory.
     private static let unseenEntries: UInt64 = 1 << 16
 
@@ -41,7 +41,7 @@ enum LogBounds {
     }
 
     private static func held(in segments: [SegmentFile]) -> UInt64 {
-        segments.reduce(0) { $0 + $1.size / leastEntryBytes }
+        segments.reduce(0) { $0 + $1.size / minEntryBytes }
     }
 
     private static func require(_ condition: Bool, _ what: String) throws(EventLogError) {

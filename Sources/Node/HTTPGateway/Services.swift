@@ -9,8 +9,8 @@ final class Services: Sendable {
         let tail: EventTail
         let activity: Activity
         /// Those that wait are waits or streams, which are limited in number.
-        let catchUps = Semaphore(limit: GatewayLimits.catchUps, mostWaiting: .max)
-        let histories = Semaphore(limit: GatewayLimits.histories, mostWaiting: GatewayLimits.waitingHistories)
+        let catchUps = Semaphore(limit: GatewayLimits.catchUps, maxWaiting: .max)
+        let histories = Semaphore(limit: GatewayLimits.histories, maxWaiting: GatewayLimits.waitingHistories)
         let costly = CostlyRequests()
         let facts = NodeFacts()
         let cluster = ClusterView()

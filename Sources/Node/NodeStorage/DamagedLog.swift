@@ -27,7 +27,10 @@ package struct DamagedLog: Sendable, Equatable {
 
     init(_ log: EventLog, members: MembersInLog) {
         self.init(base: log.base, last: log.last, hardState: log.hardState, missing: log.missing)
-        (isEndLost, isHardStateLost, format, self.members) = (log.isEndLost, log.isHardStateLost, log.format, members)
+        isEndLost = log.isEndLost
+        isHardStateLost = log.isHardStateLost
+        format = log.format
+        self.members = members
     }
 
     var isEmpty: Bool { last.index == 0 && hardState == HardState(term: 0, vote: nil) }

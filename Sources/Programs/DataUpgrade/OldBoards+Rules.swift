@@ -5,9 +5,9 @@ import HeapModule
 /// What the commands of 8e58e42 did. A command that it refused changes nothing.
 extension OldBoards {
     private static let defaultLease: UInt32 = 30_000
-    private static let mostBoards = 65_536
+    private static let maxBoards = 65_536
     private static let (claimAnswerBytes, postAnswerBytes) = (4 << 20, 5 << 20)
-    private static let mostCompleted = (jobs: 16_384, bytes: 64 << 20)
+    private static let maxCompleted = (jobs: 16_384, bytes: 64 << 20)
 
     // MARK: Posts
 
@@ -38,7 +38,7 @@ extension OldBoards {
             ids[job.id] = (job, bytes)
             total += bytes
         }
-        let hasBoard = new.isEmpty || consumed[board] != nil || consumed.count < Self.mostBoards
+        let hasBoard = new.isEmpty || consumed[board] != nil || consumed.count < Self.maxBoards
         return hasBoard && (posted.count == 1 || total <= Self.postAnswerBytes) ? new : nil
     }
 
@@ -71,14 +71,14 @@ extension OldBoards {
     }
 
     /// Returns false if there was nothing to claim.
-    mutating func claimNext(_ wish: OldCommand.Wish) -> Bool {
+    mutating func claimNext(_ query: OldCommand.ClaimQuery) -> Bool {
         var (count, bytes) = (0, 0)
-        for priority in JobPriority.allCases where wish.priorities.isEmpty || wish.priorities.contains(priority) {
-            let place = Place(board: wish.board, priority: priority, name: wish.name)
-            while count < wish.count, bytes < Self.claimAnswerBytes, let next = queues[place]?.popMin() {
+        for priority in JobPriority.allCases where query.priorities.isEmpty || query.priorities.contains(priority) {
+            let place = Place(board: query.board, priority: priority, name: query.name)
+            while count < query.count, bytes < Self.claimAnswerBytes, let next = queues[place]?.popMin() {
                 guard let record = jobs[next.job], record.isReady, record.job.position == next.position else { continue }
                 (count, bytes) = (count + 1, bytes + Self.answerBytes(record.job))
-                take(next.job, who: wish.who, lease: wish.lease)
+                take(next.job, who: query.who, lease: query.lease)
             }
         }
         return count > 0
@@ -139,7 +139,7 @@ extension OldBoards {
     mutating func remember(_ id: JobID) {
         completed.jobs.append(id)
         completed.bytes += Self.memoryBytes(self[id].job)
-        while completed.jobs.count > Self.mostCompleted.jobs || completed.bytes > Self.mostCompleted.bytes,
+        while completed.jobs.count > Self.maxCompleted.jobs || completed.bytes > Self.maxCompleted.bytes,
             let oldest = completed.jobs.popFirst().flatMap({ jobs.removeValue(forKey: $0) })
         {
             completed.bytes -= Self.memoryBytes(oldest.job)

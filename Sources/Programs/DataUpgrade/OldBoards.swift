@@ -93,7 +93,7 @@ struct OldBoards {
         case .claim(let id, let who, let lease):
             if jobs[id]?.isReady == true { take(id, who: who, lease: lease) }
         // A claim that finds nothing may find something when it is repeated.
-        case .claimNext(let wish): guard claimNext(wish) else { return }
+        case .claimNext(let query): guard claimNext(query) else { return }
         case .extend(let claim, let lease):
             if isHeld(claim) { extend(claim.job, lease: lease) }
         case .abandon(let claim, let delay, let failure):

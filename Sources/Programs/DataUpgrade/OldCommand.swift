@@ -9,7 +9,7 @@ enum OldCommand {
         var fence: UInt64?
     }
 
-    struct Wish {
+    struct ClaimQuery {
         var board: String
         var who: String
         var count: UInt32
@@ -23,7 +23,7 @@ enum OldCommand {
     case closeSession
     case post(board: String, [NewJob])
     case claim(JobID, who: String, lease: UInt32?)
-    case claimNext(Wish)
+    case claimNext(ClaimQuery)
     case extend(Claim, lease: UInt32?)
     case abandon(Claim, delay: UInt64?, failure: String?)
     case consume(Claim, result: [UInt8]?, followUps: [NewJob])
@@ -52,7 +52,7 @@ extension ByteReader {
         case 4:
             let flags = try OldFlags(&self, known: 1)
             return .claim(try oldID(), who: try string(), lease: try flags[0] ? varint32() : nil)
-        case 5: return .claimNext(try oldWish())
+        case 5: return .claimNext(try oldClaimQuery())
         case 6:
             let flags = try OldFlags(&self, known: 2)
             return .extend(try oldClaim(flags), lease: try flags[1] ? varint32() : nil)
@@ -71,13 +71,13 @@ extension ByteReader {
         OldCommand.Claim(job: try oldID(), who: try string(), fence: try flags[0] ? varint() : nil)
     }
 
-    private mutating func oldWish() throws(WireError) -> OldCommand.Wish {
+    private mutating func oldClaimQuery() throws(WireError) -> OldCommand.ClaimQuery {
         let flags = try OldFlags(&self, known: 3)
-        var wish = OldCommand.Wish(board: try string(), who: try string(), count: try varint32())
-        if flags[0] { wish.lease = try varint32() }
-        for _ in 0..<(flags[1] ? try count(minimumSize: 1, maximum: .max) : 0) { wish.priorities.append(try tag("priority")) }
-        if flags[2] { wish.name = try string() }
-        return wish
+        var query = OldCommand.ClaimQuery(board: try string(), who: try string(), count: try varint32())
+        if flags[0] { query.lease = try varint32() }
+        for _ in 0..<(flags[1] ? try count(minimumSize: 1, maximum: .max) : 0) { query.priorities.append(try tag("priority")) }
+        if flags[2] { query.name = try string() }
+        return query
     }
 
     private mutating func oldNewJobs() throws(WireError) -> [NewJob] {

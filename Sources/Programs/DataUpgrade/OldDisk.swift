@@ -6,7 +6,7 @@ import EventLog
 /// Its superblock remembered 128 earlier openings where there is now room for 96, so the oldest are hidden. Frames from before
 /// the remembered openings are still accepted.
 final class OldDisk: Disk {
-    private static let (copyBytes, countOffset, openingBytes, mostOpenings) = (4096, 488, 16, 96)
+    private static let (copyBytes, countOffset, openingBytes, maxOpenings) = (4096, 488, 16, 96)
 
     private let disk: any Disk
     private var superblock: FileID?
@@ -34,11 +34,11 @@ final class OldDisk: Disk {
 
     private static func shortened(_ copy: [UInt8]) -> [UInt8] {
         func digest(_ bytes: some Collection<UInt8>) -> [UInt8] { Array(SHA256.hash(data: Array(bytes)).prefix(16)) }
-        guard copy.count == copyBytes, case let extra = Int(copy[countOffset]) - mostOpenings, (1...32).contains(extra),
+        guard copy.count == copyBytes, case let extra = Int(copy[countOffset]) - maxOpenings, (1...32).contains(extra),
             digest(copy.dropLast(16)) == Array(copy.suffix(16))
         else { return copy }
         var body = Array(copy.dropLast(16))
-        body[countOffset] = UInt8(mostOpenings)
+        body[countOffset] = UInt8(maxOpenings)
         body.removeSubrange(countOffset + 8..<countOffset + 8 + extra * openingBytes)
         body += repeatElement(0, count: extra * openingBytes)
         return body + digest(body)

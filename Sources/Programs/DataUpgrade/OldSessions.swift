@@ -18,7 +18,7 @@ struct OldSessions {
         }
     }
 
-    private static let (mostSessions, mostKept) = (65_536, 4096)
+    private static let (maxSessions, maxKept) = (65_536, 4096)
 
     var lastID: UInt64 = 0
     private(set) var all: [UInt64: Session] = [:]
@@ -26,7 +26,7 @@ struct OldSessions {
 
     /// Adds a session that was used later than all others. If there are too many, the one that was silent longest ends.
     mutating func add(_ session: Session, as id: UInt64) {
-        if all.count >= Self.mostSessions, let oldest = all.min(by: { $0.value.use < $1.value.use })?.key { close(oldest) }
+        if all.count >= Self.maxSessions, let oldest = all.min(by: { $0.value.use < $1.value.use })?.key { close(oldest) }
         uses += 1
         all[id] = session
         all[id]?.use = uses
@@ -50,7 +50,7 @@ struct OldSessions {
     mutating func keep(_ call: OldCall) {
         guard var session = all.removeValue(forKey: call.session) else { return }
         session.kept.insert(call.sequence, at: session.kept.lastIndex { $0 < call.sequence }.map { $0 + 1 } ?? 0)
-        if session.kept.count > Self.mostKept { session.forget(below: session.kept[0] + 1) }
+        if session.kept.count > Self.maxKept { session.forget(below: session.kept[0] + 1) }
         all[call.session] = session
     }
 }

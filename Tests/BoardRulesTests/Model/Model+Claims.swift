@@ -33,9 +33,9 @@ extension Model {
                 $0 >= priority && (want.priorities.isEmpty || want.priorities.contains($0))
             }
             .compactMap { lane in self.nextRanked(for: want, at: lane).map { ($0, lane) } }
-            let found = want.leastRank > 0 ? ranked.first : next(for: want, from: priority).map { ($0, $0.priority) }
+            let found = want.minRank > 0 ? ranked.first : next(for: want, from: priority).map { ($0, $0.priority) }
             guard let (item, lane) = found else { break }
-            note(.onlyRanked, if: want.leastRank > 0)
+            note(.onlyRanked, if: want.minRank > 0)
             priority = lane
             if item.run.isMisread(with: want.stepSupport) { setAside(item, true) } else { taken.append(take(item, want)) }
         }

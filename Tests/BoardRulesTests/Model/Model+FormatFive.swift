@@ -104,7 +104,7 @@ extension Model {
     /// What a claim with a least rank gets: a job without a group, or else one for the sake of a job in a group.
     func nextRanked(for want: ClaimNext, at priority: JobPriority) -> Item? {
         let board = board(want.board)
-        let ranked = board.items.filter { $0.isReady && $0.priority == priority && $0.run.fifth.rank >= want.leastRank }
+        let ranked = board.items.filter { $0.isReady && $0.priority == priority && $0.run.fifth.rank >= want.minRank }
         let inOrder = ranked.sorted { lineOrder(of: $0) < lineOrder(of: $1) }
         let candidates =
             inOrder.filter { $0.group == nil } + inOrder.compactMap { item in group(of: item).map { head(of: $0) ?? item } }

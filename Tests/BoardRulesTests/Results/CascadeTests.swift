@@ -84,7 +84,7 @@ import Testing
         }
         #expect(done.sorted() == jobs.map(\.id.low))
         for _ in 0..<40 { try node.run(.claimNext(ClaimNext(board: "default", who: "w"))) }
-        #expect(node.machine.mostPinnedJobs == 0 && node.machine.deferred.isEmpty)
+        #expect(node.machine.maxPinnedJobs == 0 && node.machine.deferred.isEmpty)
     }
 
     @Test func `trashing and restoring a workflow takes blocks in proportion to its size`() {

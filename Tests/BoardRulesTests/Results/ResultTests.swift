@@ -22,7 +22,7 @@ import Testing
         #expect(board.parents(21) == Array(1...20 as ClosedRange<UInt64>), "a later job begins another batch")
         #expect(board.machine.dependants(of: jobID(1), on: "default")?.map(\.id) == [jobID(21)])
         board.finish(21)
-        #expect(board.machine.mostPinnedJobs == 0 && board.job(1) == nil)
+        #expect(board.machine.maxPinnedJobs == 0 && board.job(1) == nil)
     }
 
     @Test func `parts that were forgotten before their sum was posted are asked of the disk`() throws {

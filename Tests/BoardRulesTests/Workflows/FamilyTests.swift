@@ -106,7 +106,7 @@ import Testing
         board.machine.raise(to: .five)
         try board.restart()
         var want = ClaimNext(board: "default", who: "w1", count: 9)
-        (want.stepSupport, want.leastRank) = (.steps, 1)
+        (want.stepSupport, want.minRank) = (.steps, 1)
         #expect(board.runAndCheck(.claimNext(want)).jobs.map(\.id.low) == [4, 3] && board.resume() == [1])
     }
 

@@ -99,14 +99,14 @@ import Testing
     }
 
     @Test mutating func `one claim sets a bounded number of jobs aside`() {
-        let numbers = 1...UInt64(BoardMachine.mostSetAside + 1)
+        let numbers = 1...UInt64(BoardMachine.maxSetAside + 1)
         board.post(numbers, group: nil)
         let suspensions = board.resume(1000).map { number in
             Command.workflow(.record(StepRequest(board.owner(number), steps: [.value("a")], wait: StepWait(["a"]))))
         }
         #expect(board.run(.exchange(suspensions)).outcomes.compactMap(\.error) == [])
         board.post(newJob(1000))
-        #expect(board.take() == [] && board.machine.setAside.count == BoardMachine.mostSetAside)
+        #expect(board.take() == [] && board.machine.setAside.count == BoardMachine.maxSetAside)
         #expect(board.take() == [1000])
     }
 }

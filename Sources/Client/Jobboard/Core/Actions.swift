@@ -45,6 +45,9 @@ package struct Actions<Waiter> {
     mutating func reset() {
         sends.removeAll(keepingCapacity: true)
         completions.removeAll(keepingCapacity: true)
-        (closes, connect, inquiry, finished) = ([], nil, nil, false)
+        closes = []
+        connect = nil
+        inquiry = nil
+        finished = false
     }
 }

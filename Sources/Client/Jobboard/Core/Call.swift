@@ -55,9 +55,20 @@ package final class Call<Waiter> {
         _ work: Work, keyed: (key: IdempotencyKey, keptUntil: Moment)?, waiter: Waiter?, ticket: UInt64, deadline: Moment,
         waitUntil: Moment, order: UInt64
     ) {
-        (self.work, self.keyed, self.waiter, self.ticket) = (work, keyed, waiter, ticket)
-        (self.deadline, self.waitUntil, self.order, lane) = (deadline, waitUntil, order, work.wait > 0 ? .waiting : .prompt)
-        (caller, phase, identity, uncertain, isElsewhere, addressed) = (nil, .queued, nil, false, false, AddressedTerm())
+        self.work = work
+        self.keyed = keyed
+        self.waiter = waiter
+        self.ticket = ticket
+        self.deadline = deadline
+        self.waitUntil = waitUntil
+        self.order = order
+        lane = work.wait > 0 ? .waiting : .prompt
+        caller = nil
+        phase = .queued
+        identity = nil
+        uncertain = false
+        isElsewhere = false
+        addressed = AddressedTerm()
         (sharing.bytes, sharing.width) = (keyed == nil ? work.sharedBytes : nil, 1)
         if case .write(.exchange(let operations)) = work {
             sharing.width = min(max(1, operations.count), Int(SessionLane.window))
@@ -199,7 +210,10 @@ package struct CallerNumber: Sendable, Equatable {
     package var isRepeated: Bool
 
     package init(session: SessionToken, number: UInt64, acknowledgedBelow: UInt64, isRepeated: Bool) {
-        (self.session, self.number, self.acknowledgedBelow, self.isRepeated) = (session, number, acknowledgedBelow, isRepeated)
+        self.session = session
+        self.number = number
+        self.acknowledgedBelow = acknowledgedBelow
+        self.isRepeated = isRepeated
     }
 }
 

@@ -5,27 +5,27 @@ import WireFormat
 // Concurrent calls share exchanges. Each stays a call of its own, with its deadline and cancellation; the exchange is one more
 // call, without a caller, and has the session's number and the retries. See `Docs/Design/Exchanges.md`.
 extension ClientStateMachine {
-    private static var mostOperations: Int { 128 }
-    private static var mostBytes: Int { 64 << 10 }
+    private static var maxOperations: Int { 128 }
+    private static var maxBytes: Int { 64 << 10 }
     /// How long single commands are sent after a cluster has refused an exchange for its format.
     private static var pauseForOldFormat: Int64 { .milliseconds(10_000) }
 
     /// An exchange is made only if it can be sent at once, so that a call that is cancelled in the queue has no effect.
     func mayShare(_ health: Health, now: Moment) -> Bool {
-        health.exchangesFrom <= now && health.term > 0 && lanes[SessionLane.Name.prompt.rawValue].room >= Self.mostOperations
+        health.exchangesFrom <= now && health.term > 0 && lanes[SessionLane.Name.prompt.rawValue].room >= Self.maxOperations
     }
 
     /// Sends the gathered calls once they are worth an exchange beside those that are in flight. So a lone call goes at once,
     /// and none waits longer than those take.
     mutating func sendGathered(to term: UInt64, now: Moment, actions: inout Actions<Waiter>) {
         while !gathered.isEmpty, 4 * gathered.count >= onWire.shared, onWire.prompt < configuration.maximumOnWire {
-            let most = min(Self.mostOperations, configuration.maximumOnWire - onWire.prompt)
+            let most = min(Self.maxOperations, configuration.maximumOnWire - onWire.prompt)
             guard lanes[SessionLane.Name.prompt.rawValue].room >= most else { return }
             var (members, operations, bytes) = ([UInt64](), [Command](), 0)
             members.reserveCapacity(min(most, gathered.count))
             operations.reserveCapacity(min(most, gathered.count))
             var caller: Caller?
-            while members.count < most, bytes < Self.mostBytes, let number = gathered.first {
+            while members.count < most, bytes < Self.maxBytes, let number = gathered.first {
                 if let call = calls.find(number), let operation = call.work.operation {
                     guard members.isEmpty || call.caller == caller else { break }
                     caller = call.caller
@@ -45,9 +45,10 @@ extension ClientStateMachine {
     {
         let number = open(.write(.exchange(operations)), timeout: .max, waiter: nil, now: now)
         let call = calls[number]
-        (call.sharing.members, call.sharing.openMembers, call.caller, call.order) = (
-            members, members.count, caller, calls[members[0]].order
-        )
+        call.sharing.members = members
+        call.sharing.openMembers = members.count
+        call.caller = caller
+        call.order = calls[members[0]].order
         for member in members { calls[member].sharing.carrier = (call, number) }
         return number
     }

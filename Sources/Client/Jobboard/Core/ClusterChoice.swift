@@ -11,7 +11,10 @@ package struct ClusterChoice: Sendable {
         package var members: [String]
 
         package init(address: String, history: ClusterHistory, hasLeader: Bool, members: [String] = []) {
-            (self.address, self.history, self.hasLeader, self.members) = (address, history, hasLeader, members)
+            self.address = address
+            self.history = history
+            self.hasLeader = hasLeader
+            self.members = members
         }
     }
 

@@ -25,7 +25,10 @@ final class HelloSurvey: NodeConversation {
         _ addresses: [String], on eventLoop: any EventLoop, progress: @escaping (Hellos) -> Progress,
         done: @escaping (Hellos) -> Void
     ) {
-        (self.addresses, self.eventLoop, self.progress, self.done) = (addresses, eventLoop, progress, done)
+        self.addresses = addresses
+        self.eventLoop = eventLoop
+        self.progress = progress
+        self.done = done
         waiting = Set(0..<UInt64(addresses.count))
     }
 

@@ -6,15 +6,15 @@ import WireFormat
 /// One of a client's state machines, which has one connection at a time. Each call returns the actions that it requests.
 protocol Conversation: AnyObject {
     var nextWakeup: Moment { get }
-    func connected(_ connection: UInt64, now: Moment) -> [Wish]
-    func greeted(_ hello: ClientHello, on connection: UInt64, now: Moment) -> [Wish]
-    func received(_ response: Response, number: UInt64, on connection: UInt64, now: Moment) -> [Wish]
-    func disconnected(_ connection: UInt64, because cause: JobboardError.Cause, now: Moment) -> [Wish]
-    func wakeUp(now: Moment) -> [Wish]
+    func connected(_ connection: UInt64, now: Moment) -> [ClientEffect]
+    func greeted(_ hello: ClientHello, on connection: UInt64, now: Moment) -> [ClientEffect]
+    func received(_ response: Response, number: UInt64, on connection: UInt64, now: Moment) -> [ClientEffect]
+    func disconnected(_ connection: UInt64, because cause: JobboardError.Cause, now: Moment) -> [ClientEffect]
+    func wakeUp(now: Moment) -> [ClientEffect]
 }
 
 /// An action that a client's state machine requests.
-enum Wish {
+enum ClientEffect {
     case connect(node: String, connection: UInt64)
     case close(connection: UInt64)
     case send(number: UInt64, Request)
@@ -41,7 +41,7 @@ final class CallConversation: Conversation {
 
     var nextWakeup: Moment { machine.nextWakeup }
 
-    func drain(_ outbox: Outbox, now: Moment) -> [Wish] {
+    func drain(_ outbox: Outbox, now: Moment) -> [ClientEffect] {
         step(now) { machine, actions in
             var cancelled: Set<UInt64> = []
             for item in outbox.takeAll(for: []) {
@@ -60,48 +60,48 @@ final class CallConversation: Conversation {
         }
     }
 
-    func connected(_ connection: UInt64, now: Moment) -> [Wish] {
+    func connected(_ connection: UInt64, now: Moment) -> [ClientEffect] {
         machine.connected(connection, now: now) ? [] : [.close(connection: connection)]
     }
 
-    func greeted(_ hello: ClientHello, on connection: UInt64, now: Moment) -> [Wish] {
-        let wishes = step(now) { $0.greeted(hello, on: connection, now: now, actions: &$1) }
+    func greeted(_ hello: ClientHello, on connection: UInt64, now: Moment) -> [ClientEffect] {
+        let effects = step(now) { $0.greeted(hello, on: connection, now: now, actions: &$1) }
         flag.note(hello, from: machine.currentNode)
-        return wishes
+        return effects
     }
 
-    func received(_ response: Response, number: UInt64, on connection: UInt64, now: Moment) -> [Wish] {
+    func received(_ response: Response, number: UInt64, on connection: UInt64, now: Moment) -> [ClientEffect] {
         step(now) { $0.received(response, number: number, on: connection, now: now, actions: &$1) }
     }
 
-    func disconnected(_ connection: UInt64, because cause: JobboardError.Cause, now: Moment) -> [Wish] {
+    func disconnected(_ connection: UInt64, because cause: JobboardError.Cause, now: Moment) -> [ClientEffect] {
         step(now) { $0.disconnected(connection, because: cause, now: now, actions: &$1) }
     }
 
-    func wakeUp(now: Moment) -> [Wish] {
+    func wakeUp(now: Moment) -> [ClientEffect] {
         step(now) { $0.wakeUp(now: now, actions: &$1) }
     }
 
     private func step(
         _ now: Moment, _ body: (inout ClientStateMachine<Outbox.Waiter>, inout Actions<Outbox.Waiter>) -> Void
-    ) -> [Wish] {
+    ) -> [ClientEffect] {
         var actions = Actions<Outbox.Waiter>()
         body(&machine, &actions)
         machine.pump(now: now, actions: &actions)
         flag.set(machine.currentNode != nil)
-        var wishes = actions.sends.map { Wish.send(number: $0.number, $0.request) }
-        wishes += actions.closes.map { .close(connection: $0) }
-        if let connect = actions.connect { wishes.append(.connect(node: connect.node, connection: connect.connection)) }
+        var effects = actions.sends.map { ClientEffect.send(number: $0.number, $0.request) }
+        effects += actions.closes.map { .close(connection: $0) }
+        if let connect = actions.connect { effects.append(.connect(node: connect.node, connection: connect.connection)) }
         for completion in actions.completions {
             let (waiter, reply) = (completion.waiter, completion.reply)
-            wishes.append(.resume { waiter.resume(returning: reply) })
+            effects.append(.resume { waiter.resume(returning: reply) })
         }
         if actions.finished { isClosed = true }
         if isClosed {
-            for waiter in closing { wishes.append(.resume { waiter.resume() }) }
+            for waiter in closing { effects.append(.resume { waiter.resume() }) }
             closing = []
         }
-        return wishes
+        return effects
     }
 }
 
@@ -122,28 +122,28 @@ final class WatchConversation: Conversation {
 
     var nextWakeup: Moment { machine.nextWakeup }
 
-    func start() -> [Wish] { wishes(machine.start()) }
-    func end() -> [Wish] { wishes(machine.end(JobboardError(.closed, "the client was shut down"))) }
+    func start() -> [ClientEffect] { effects(machine.start()) }
+    func end() -> [ClientEffect] { effects(machine.end(JobboardError(.closed, "the client was shut down"))) }
 
-    func connected(_ connection: UInt64, now: Moment) -> [Wish] {
-        machine.connected(connection, now: now).map(wishes) ?? [.close(connection: connection)]
+    func connected(_ connection: UInt64, now: Moment) -> [ClientEffect] {
+        machine.connected(connection, now: now).map(effects) ?? [.close(connection: connection)]
     }
 
-    func greeted(_ hello: ClientHello, on connection: UInt64, now: Moment) -> [Wish] {
-        wishes(machine.greeted(hello, on: connection, now: now))
+    func greeted(_ hello: ClientHello, on connection: UInt64, now: Moment) -> [ClientEffect] {
+        effects(machine.greeted(hello, on: connection, now: now))
     }
 
-    func received(_ response: Response, number: UInt64, on connection: UInt64, now: Moment) -> [Wish] {
-        wishes(machine.received(response, on: connection, now: now))
+    func received(_ response: Response, number: UInt64, on connection: UInt64, now: Moment) -> [ClientEffect] {
+        effects(machine.received(response, on: connection, now: now))
     }
 
-    func disconnected(_ connection: UInt64, because cause: JobboardError.Cause, now: Moment) -> [Wish] {
-        wishes(machine.disconnected(connection, now: now))
+    func disconnected(_ connection: UInt64, because cause: JobboardError.Cause, now: Moment) -> [ClientEffect] {
+        effects(machine.disconnected(connection, now: now))
     }
 
-    func wakeUp(now: Moment) -> [Wish] { wishes(machine.wakeUp(now: now)) }
+    func wakeUp(now: Moment) -> [ClientEffect] { effects(machine.wakeUp(now: now)) }
 
-    private func wishes(_ actions: [WatchStateMachine.Action]) -> [Wish] {
+    private func effects(_ actions: [WatchStateMachine.Action]) -> [ClientEffect] {
         actions.map { action in
             switch action {
             case .connect(let node, let connection): .connect(node: node, connection: connection)

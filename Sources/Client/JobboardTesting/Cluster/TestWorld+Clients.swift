@@ -42,7 +42,7 @@ extension TestWorld {
     }
 
     /// Passes something to the client, unless the line is closed or cut.
-    mutating func talk(_ line: Line, _ body: (any Conversation, Jobboard.Moment) -> [Wish]) {
+    mutating func talk(_ line: Line, _ body: (any Conversation, Jobboard.Moment) -> [ClientEffect]) {
         guard isOpen(line) else { return }
         perform(body(conversations[line.conversation].machine, moment), of: line.conversation)
     }
@@ -79,9 +79,9 @@ extension TestWorld {
         plan(.reply(line, number: client.request, response), after: Self.delay)
     }
 
-    private mutating func perform(_ wishes: [Wish], of number: Int) {
-        for wish in wishes {
-            switch wish {
+    private mutating func perform(_ effects: [ClientEffect], of number: Int) {
+        for effect in effects {
+            switch effect {
             case .connect(let address, let connection):
                 guard let node = endpoints.firstIndex(where: { $0.description == address }) else { continue }
                 let line = Line(conversation: number, connection: connection, node: node)

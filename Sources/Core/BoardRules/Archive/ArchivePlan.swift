@@ -10,9 +10,9 @@ package struct ArchivePlan: Sendable, Equatable {
         package init(node: UInt64, bytes: UInt64, age: UInt64) { (self.node, self.bytes, self.age) = (node, bytes, age) }
     }
 
-    package static let mostLimits = 64
-    package static let mostLosses = 256
-    package static let mostSkips = 64
+    package static let maxLimits = 64
+    package static let maxLosses = 256
+    package static let maxSkips = 64
 
     /// Retention has removed the positions before this one.
     package var first: UInt64 = 1
@@ -55,15 +55,15 @@ package struct ArchivePlan: Sendable, Equatable {
     /// A restore continues after these positions.
     package mutating func skip(_ positions: Range<UInt64>) {
         skipped.insert(contentsOf: positions)
-        if skipped.ranges.count > Self.mostSkips, let oldest = skipped.ranges.first { begin(at: oldest.upperBound) }
+        if skipped.ranges.count > Self.maxSkips, let oldest = skipped.ranges.first { begin(at: oldest.upperBound) }
     }
 
     /// Whether it fits a state whose next event has this position.
     package func isPossible(before end: UInt64) -> Bool {
-        first >= 1 && first <= end && limits.count <= Self.mostLimits && lost.ranges.count <= Self.mostLosses
+        first >= 1 && first <= end && limits.count <= Self.maxLimits && lost.ranges.count <= Self.maxLosses
             && lost.ranges.allSatisfy { $0.lowerBound >= first && $0.upperBound <= end }
-            && skipped.ranges.count <= Self.mostSkips && skipped.ranges.allSatisfy { $0.lowerBound >= 1 && $0.upperBound <= end }
-            && acknowledged.ranges.count <= Self.mostLosses && acknowledged.isSubset(of: lost) && erased <= end
+            && skipped.ranges.count <= Self.maxSkips && skipped.ranges.allSatisfy { $0.lowerBound >= 1 && $0.upperBound <= end }
+            && acknowledged.ranges.count <= Self.maxLosses && acknowledged.isSubset(of: lost) && erased <= end
     }
 }
 

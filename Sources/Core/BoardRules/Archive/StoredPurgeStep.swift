@@ -1,6 +1,6 @@
 /// The next part of a bulk purge's way through the archive. No rule reads the archive, so the leader names the jobs.
 package struct StoredPurgeStep: Sendable, Equatable {
-    package static let mostJobs = 200
+    package static let maxJobs = 200
 
     package var operation: UInt64
     /// What the leader has searched. The step has no effect unless the operation stands at their start.

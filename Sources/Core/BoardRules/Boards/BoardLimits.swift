@@ -130,7 +130,7 @@ package struct BoardLimits: Sendable, Equatable {
     /// A claim of several jobs ends when its answer reaches this many bytes.
     package var claimBytes = 4 << 20
     /// It also ends before a job that would take it beyond this size. No job of format 3 does.
-    package var mostClaimBytes: Int { claimBytes + 512 << 10 }
+    package var maxClaimBytes: Int { claimBytes + 512 << 10 }
     /// The maximum number of operations in an exchange.
     package var exchangeOperations = 2048
     /// An exchange refuses its remaining operations once its answer, or the part that a session keeps, has this many bytes.
@@ -157,7 +157,7 @@ package struct BoardLimits: Sendable, Equatable {
     package static let frameBytes = 6 << 20
 
     /// The highest `max_bytes` of a board.
-    package static let mostBoardBytes = 1 << 50
+    package static let maxBoardBytes = 1 << 50
 
     package init() {}
 

@@ -30,7 +30,7 @@ public struct BulkPreview: Sendable, Equatable {
     }
 
     /// The maximum number of jobs in `sample`.
-    package static let mostSamples = 10
+    package static let maxSamples = 10
 
     /// Where a search goes on: after the job that was posted at `after`, up to the one at `last`.
     public struct Cursor: Sendable, Equatable {
@@ -63,7 +63,7 @@ public struct BulkPreview: Sendable, Equatable {
         expected = max(expected, next.expected)
         matched += next.matched
         skipped += next.skipped
-        sample += next.sample.prefix(Self.mostSamples - min(sample.count, Self.mostSamples))
+        sample += next.sample.prefix(Self.maxSamples - min(sample.count, Self.maxSamples))
         cursor = next.cursor
         lostRanges.merge(next.lostRanges)
     }

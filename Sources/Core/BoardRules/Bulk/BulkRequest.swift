@@ -12,7 +12,7 @@ public struct BulkRequest: Sendable, Equatable {
     public var reason: String?
     /// For `restore` and `retry`: also restores the jobs that were trashed because of those that it restores.
     public var includesDependants = false
-    package var mostJobs: UInt64?
+    package var maxJobs: UInt64?
     package var perSecond: UInt32?
 
     /// Creates a request for all jobs that match, as fast as the cluster can beside its other work.
@@ -24,8 +24,8 @@ public struct BulkRequest: Sendable, Equatable {
 
     /// The maximum number of jobs that are changed, the oldest first; nil for all.
     public var limit: Int? {
-        get { mostJobs.map { Int(clamping: $0) } }
-        set { mostJobs = newValue.map { UInt64(clamping: $0) } }
+        get { maxJobs.map { Int(clamping: $0) } }
+        set { maxJobs = newValue.map { UInt64(clamping: $0) } }
     }
 
     /// The maximum number of jobs that are changed in a second, from 1 to 1,000,000; nil for no limit.
@@ -62,7 +62,7 @@ extension BulkRequest {
 
     /// Whether it also deletes the board's finished jobs from the nodes' disks in format 3, which can't apply a filter there.
     package var purgesDisks: Bool {
-        purgesComplete && mostJobs == nil && filter.terms.allSatisfy { $0.field == .state || $0.field == .board }
+        purgesComplete && maxJobs == nil && filter.terms.allSatisfy { $0.field == .state || $0.field == .board }
     }
 
     /// Why the filter does not fit the board or the action; nil if it does.

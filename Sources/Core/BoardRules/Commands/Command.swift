@@ -133,7 +133,7 @@ package struct ClaimNext: Sendable, Equatable {
     package var fillsUp = false
     package var stepSupport = StepSupport.checkpoint
     /// Only jobs of at least this rank, from 0 to 2. The leader sets it while memory is short. Needs format 5.
-    package var leastRank: UInt8 = 0
+    package var minRank: UInt8 = 0
 
     package init(
         board: String, who: String, count: UInt32 = 1, leaseMilliseconds: UInt32? = nil, priorities: JobPriorities = [],

@@ -227,10 +227,16 @@ package struct RepeatedRequest: Sendable, Equatable {
         (session, sequence, acknowledgedBelow) = (call.session, call.sequence, call.acknowledgedBelow)
         if case .exchange(let commands) = call.command {
             operations = commands.map { RepeatedRequest(SessionCommand(operation: $0)) }
-            (answer, board, who, key) = (.exchanged, operations.first?.board, nil, call.key)
+            answer = .exchanged
+            board = operations.first?.board
+            who = nil
+            key = call.key
         } else {
             let facts = call.command.facts
-            (answer, board, who, operations) = (facts.answer, facts.board, facts.who, [])
+            answer = facts.answer
+            board = facts.board
+            who = facts.who
+            operations = []
             key = facts.answer == .session ? nil : call.key
         }
     }

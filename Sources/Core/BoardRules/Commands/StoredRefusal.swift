@@ -37,7 +37,7 @@ package final class StoredRefusal: Sendable {
         case needsRaces = 21
     }
 
-    package static let mostValues = 4
+    package static let maxValues = 4
 
     package let kind: Kind
     package let values: [String]

@@ -34,7 +34,7 @@ package enum FlowCommand: Sendable, Equatable {
 /// unless the schedule is still at `revision` and `due`. So no run is posted twice.
 package struct ScheduleStep: Sendable, Equatable {
     /// The maximum number of runs in one step.
-    package static let mostRuns = 100
+    package static let maxRuns = 100
 
     package var board: String
     package var name: String
@@ -47,7 +47,11 @@ package struct ScheduleStep: Sendable, Equatable {
     package var next: JobTimestamp
 
     package init(board: String, name: String, revision: UInt64, due: JobTimestamp, next: JobTimestamp) {
-        (self.board, self.name, self.revision, self.due, self.next) = (board, name, revision, due, next)
+        self.board = board
+        self.name = name
+        self.revision = revision
+        self.due = due
+        self.next = next
     }
 }
 

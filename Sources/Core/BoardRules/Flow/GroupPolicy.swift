@@ -44,7 +44,11 @@ public struct GroupPolicy: Sendable, Equatable {
 
     /// Creates a policy.
     public init(running: Int? = nil, rates: [Rate] = [], weight: Int? = nil, order: Order? = nil, maxJobs: Int? = nil) {
-        (self.running, self.rates, self.weight, self.order, self.maxJobs) = (running, rates, weight, order, maxJobs)
+        self.running = running
+        self.rates = rates
+        self.weight = weight
+        self.order = order
+        self.maxJobs = maxJobs
     }
 
     /// This policy, with the values of `other` where it has none.

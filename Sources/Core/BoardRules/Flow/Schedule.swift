@@ -51,7 +51,11 @@ public struct Schedule: Sendable, Equatable {
         _ name: String, _ timing: Timing, job: NewJob, overlap: Overlap = .allow, catchUp: CatchUp = .once,
         jitter: Duration = .zero
     ) {
-        (self.name, self.timing, self.job, self.overlap, self.catchUp) = (name, timing, job, overlap, catchUp)
+        self.name = name
+        self.timing = timing
+        self.job = job
+        self.overlap = overlap
+        self.catchUp = catchUp
         jitterMilliseconds = jitter.clampedMilliseconds
     }
 

@@ -8,7 +8,7 @@ public struct JobChanges: Sendable, Equatable {
     public var tags: [String]?
     package var failureLimit: UInt32?
 
-    /// Creates changes of nothing yet.
+    /// Creates an empty set of changes.
     public init() {}
 
     /// The job is trashed after this many failures; 0 for no limit.

@@ -3,11 +3,17 @@ extension NewJob {
     package init(repeating job: Job) {
         self.init(id: job.id, name: job.name, details: job.details, priority: job.priority)
         guard let values = job.rare?.values else { return }
-        (book, key, keyUntil, notBefore) = (values.book, values.key, job.keyUntil ?? .ended, values.notBefore)
+        book = values.book
+        key = values.key
+        keyUntil = job.keyUntil ?? .ended
+        notBefore = values.notBefore
         (leaseMilliseconds, failureLimit, lostClaimLimit) = (values.leaseMilliseconds, values.maxFailures, values.maxLostClaims)
         isMaxFailuresDefault = values.isMaxFailuresDefault
         (tags, traceparent) = (values.tags, values.traceparent)
-        (group, after, afterGroup, afterFailed) = (job.group, job.after, job.afterGroup, job.afterFailed)
+        group = job.group
+        after = job.after
+        afterGroup = job.afterGroup
+        afterFailed = job.afterFailed
         maxRunMilliseconds = job.maxRunMilliseconds
         if let hook = job.onTrash { onTrash = hook }
     }

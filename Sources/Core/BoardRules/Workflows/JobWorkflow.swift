@@ -90,7 +90,10 @@ public struct JobSuspension: Sendable, Equatable {
     package var awaited: [Int] = []
 
     package init(since: JobTimestamp, step: JobStep, count: Int, needsAll: Bool) {
-        (self.since, self.step, self.count, self.needsAll) = (since, step, count, needsAll)
+        self.since = since
+        self.step = step
+        self.count = count
+        self.needsAll = needsAll
     }
 
     /// Nil if there is nothing to wait for.

@@ -15,7 +15,10 @@ package enum WorkflowCommand: Sendable, Equatable {
         facts.fixedGrowth = StateCost.rareFields + StateCost.extras + StateCost.workflow
         switch self {
         case .record(let want):
-            (facts.board, facts.job, facts.who, facts.newJobs) = (want.claim.board, want.claim.job, want.claim.who, want.children)
+            facts.board = want.claim.board
+            facts.job = want.claim.job
+            facts.who = want.claim.who
+            facts.newJobs = want.children
             let names = want.steps.flatMap { [$0.name, $0.signal ?? ""] } + (want.wait?.names ?? []) + [want.childBoard ?? ""]
             facts.name = (names + want.unhandled).max { $0.utf8.count < $1.utf8.count }
             facts.jsonBytes = want.steps.reduce(0) { $0 + $1.value.count }
@@ -33,7 +36,10 @@ package enum WorkflowCommand: Sendable, Equatable {
             (facts.board, facts.job, facts.fixedGrowth) = (board, job, 0)
             if case .fromStep(let name) = reset { facts.name = name }
         case .continueWith(let claim, let details, let unread):
-            (facts.board, facts.job, facts.who, facts.jsonBytes) = (claim.board, claim.job, claim.who, details.count)
+            facts.board = claim.board
+            facts.job = claim.job
+            facts.who = claim.who
+            facts.jsonBytes = details.count
             facts.name = unread.max { $0.utf8.count < $1.utf8.count }
         case .windUp(let claim, let steps, _):
             facts = WorkflowCommand.record(StepRequest(claim, steps: steps)).facts

@@ -28,7 +28,7 @@ extension BoardMachine {
     }
 
     /// For each priority. Only jobs that were given back, changed or delayed make the search go beyond the first.
-    private static let mostExaminedForAge = 256
+    private static let maxExaminedForAge = 256
 
     private func summary(of index: BoardIndex) -> BoardsPage.Board {
         var summary = BoardsPage.Board(name: boards[index].name)
@@ -46,7 +46,7 @@ extension BoardMachine {
         summary.flow.suspended = UInt64(flow.suspended)
         guard ready > 0 else { return summary }
         for priority in JobPriority.allCases {
-            var left = Self.mostExaminedForAge
+            var left = Self.maxExaminedForAge
             _ = groups.firstTurn(on: index, priority) { turn in
                 if let slot = next(in: turn.group, priority, named: nil) {
                     summary.readySince = min(summary.readySince ?? slots[slot].readySince, slots[slot].readySince)
@@ -55,7 +55,7 @@ extension BoardMachine {
                 return left == 0
             }
             var walk = JobWalk(lanes[lane(index, priority)].ready, after: 0, wanted: true)
-            for _ in 0..<Self.mostExaminedForAge {
+            for _ in 0..<Self.maxExaminedForAge {
                 guard let next = walk.take() else { break }
                 let job = slots[next.slot]
                 // The rest were posted even later, so none of them has waited longer.

@@ -16,7 +16,7 @@ extension BoardMachine {
             throw JobboardError(.tooLarge, "the reason of a bulk operation has at most \(limits.reasonBytes) bytes")
         }
         if case .set(let changes) = want.action { try check(changes) }
-        if want.mostJobs == 0 { throw JobboardError(.invalidArgument, "the limit of a bulk operation must be at least 1") }
+        if want.maxJobs == 0 { throw JobboardError(.invalidArgument, "the limit of a bulk operation must be at least 1") }
         if let rate = want.perSecond, !limits.bulkRate.contains(rate) {
             throw JobboardError(
                 .invalidArgument,
@@ -124,7 +124,7 @@ extension BoardMachine {
     /// The bulk operations that run, and those that ended last; the newest first.
     package var bulkOperations: [BulkOperation] {
         // Earlier clients refuse a longer list.
-        var surplus = bulk.all.count - limits.mostBulkOperations
+        var surplus = bulk.all.count - limits.maxBulkOperations
         return bulk.all.filter { operation in
             if !operation.isRunning { surplus -= 1 }
             return operation.isRunning || surplus < 0
@@ -174,7 +174,7 @@ extension BoardMachine {
         return BulkPreview(
             examined: search.examined, expected: recordCount(of: want, on: board), matched: search.slots.count + search.skipped,
             skipped: search.skipped,
-            sample: search.slots.prefix(BulkPreview.mostSamples).map { job(in: $0).withoutBody },
+            sample: search.slots.prefix(BulkPreview.maxSamples).map { job(in: $0).withoutBody },
             cursor: search.isComplete ? nil : .init(after: search.cursor, last: purgesArchive(want) ? position : last),
             position: position)
     }

@@ -30,13 +30,13 @@ extension BoardMachine {
     /// The purge whose turn it is in the archive: the first one after `last` that need not wait for its rate.
     package func nextStoredPurge(
         after last: UInt64, at time: JobTimestamp
-    ) -> (operation: BulkOperation, position: UInt64, mostJobs: Int)? {
+    ) -> (operation: BulkOperation, position: UInt64, maxJobs: Int)? {
         guard !bulk.inArchive.isEmpty else { return nil }
         let due = bulk.all.filter { bulk.inArchive[$0.id] != nil && $0.resumesOn <= max(now, time) }
         guard let operation = due.first(where: { $0.id > last }) ?? due.first, let position = bulk.inArchive[operation.id] else {
             return nil
         }
-        return (operation, position, operation.stepLimit(UInt32(StoredPurgeStep.mostJobs), limits))
+        return (operation, position, operation.stepLimit(UInt32(StoredPurgeStep.maxJobs), limits))
     }
 
     /// Nil if the step is to have no effect.

@@ -9,7 +9,7 @@ extension BulkOperation {
         var most = min(max(1, Int(wanted)), limits.bulkChanges)
         // About ten steps a second, so that the changes are spread over the time.
         if let rate = request.perSecond { most = min(most, max(1, Int(rate) / 10)) }
-        if let all = request.mostJobs { most = min(most, Int(clamping: all) - changed) }
+        if let all = request.maxJobs { most = min(most, Int(clamping: all) - changed) }
         return most
     }
 
@@ -22,7 +22,7 @@ extension BulkOperation {
         if let rate = request.perSecond {
             resumesOn = time.adding(milliseconds: (Int64(count) * 1000 + Int64(rate) - 1) / Int64(rate))
         }
-        if search.isComplete || request.mostJobs.map({ changed >= Int(clamping: $0) }) ?? false { end(.done, at: time) }
+        if search.isComplete || request.maxJobs.map({ changed >= Int(clamping: $0) }) ?? false { end(.done, at: time) }
     }
 
     mutating func end(_ state: State, at time: JobTimestamp) { (self.state, endedOn) = (state, time) }

@@ -41,13 +41,19 @@ struct JobRecord: Sendable {
     /// A job that is posted now.
     init(_ new: NewJob, rare: RareFields?, content: UInt64, board: BoardIndex, position: UInt64, at now: JobTimestamp) {
         (id, priority) = (new.id, new.priority)
-        (self.rare, self.content, self.board, self.position) = (rare, content, board, position)
+        self.rare = rare
+        self.content = content
+        self.board = board
+        self.position = position
         (createdOn, lastModified) = (now, now)
     }
 
     /// A job from a snapshot. Precondition: it has both an owner and a fence, or neither.
     init(_ job: Job, content: UInt64, board: BoardIndex, lastEvent: UInt64) {
-        (id, priority, rare, storedFence) = (job.id, job.priority, job.rare, job.fence ?? 0)
+        id = job.id
+        priority = job.priority
+        rare = job.rare
+        storedFence = job.fence ?? 0
         (position, createdOn, lastModified) = (job.position, job.createdOn, job.lastModified)
         (self.content, self.board, self.lastEvent) = (content, board, lastEvent)
         (state, claimCount, failureCount) = (job.state, job.claimCount, job.failureCount)
@@ -116,7 +122,10 @@ struct JobRecord: Sendable {
     var session: UInt64? { if case .session(let number) = claimEnd { number } else { nil } }
 
     mutating func claim(by owner: Int32, fence: UInt64, until end: ClaimEnd, at now: JobTimestamp) {
-        (state, lastModified, ownerNumber, storedFence) = (.claimed, now, owner, fence)
+        state = .claimed
+        lastModified = now
+        ownerNumber = owner
+        storedFence = fence
         setClaimEnd(end)
         if claimCount < .max { claimCount += 1 }
     }
@@ -134,7 +143,10 @@ struct JobRecord: Sendable {
 
     /// Ends the claim, if there is one.
     mutating func release(to state: JobState, at now: JobTimestamp) {
-        (self.state, lastModified, ownerNumber, ownerSeesRaces) = (state, now, -1, false)
+        self.state = state
+        lastModified = now
+        ownerNumber = -1
+        ownerSeesRaces = false
     }
 
     /// Ends the claim by which the job was consumed. Owner and fence stay, so that a repeated consume is recognised.

@@ -1,6 +1,6 @@
 /// The state of a group's rates, by the generic cell rate algorithm: one number for each rate.
 package struct GroupPace: Sendable, Equatable {
-    package static let mostRates = 3
+    package static let maxRates = 3
 
     /// For each rate, the log time in microseconds at which its claims so far are paid for; 0 if that has passed.
     package var paidAt = SIMD4<Int64>()
@@ -19,7 +19,7 @@ package struct GroupPace: Sendable, Equatable {
     mutating func update(at now: JobTimestamp, _ rates: [GroupPolicy.Rate]) {
         let time = Self.microseconds(now)
         var opens = time
-        for index in 0..<Self.mostRates {
+        for index in 0..<Self.maxRates {
             guard index < rates.count, paidAt[index] > time else {
                 paidAt[index] = 0
                 continue

@@ -19,7 +19,7 @@ extension BoardMachine {
                     && operation.examined <= operation.cursor + stored,
                 "bulk operation \(id) has counted too much")
             try require(
-                operation.request.mostJobs.map { UInt64(operation.changed) <= $0 } ?? true,
+                operation.request.maxJobs.map { UInt64(operation.changed) <= $0 } ?? true,
                 "bulk operation \(id) has changed more than it may")
             running += operation.isRunning ? 1 : 0
             bytes += operation.cost
@@ -34,7 +34,7 @@ extension BoardMachine {
 
 extension BoardLimits {
     /// Those that run, and those that have ended and are remembered.
-    var mostBulkOperations: Int { bulkOperations + endedBulkOperations }
+    var maxBulkOperations: Int { bulkOperations + endedBulkOperations }
 }
 
 extension Mixer {
@@ -51,7 +51,7 @@ extension Mixer {
             combine(changes.failureLimit)
         }
         if operation.request.includesDependants { combine(1 as UInt64) }
-        combine(operation.request.mostJobs)
+        combine(operation.request.maxJobs)
         combine(operation.request.perSecond)
         combine(operation.request.worker)
         combine(operation.request.reason)

@@ -19,7 +19,7 @@ extension Mixer {
             combine(name)
             combine(serial)
             combine(passes)
-            for index in 0..<GroupPace.mostRates { combine(UInt64(bitPattern: pace.paidAt[index])) }
+            for index in 0..<GroupPace.maxRates { combine(UInt64(bitPattern: pace.paidAt[index])) }
             combine(pace.due.map(JobTimestamp.init))
         case .clock(let board, let clock):
             combine(UInt64(board))

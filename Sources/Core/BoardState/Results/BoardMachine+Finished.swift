@@ -67,7 +67,7 @@ extension BoardMachine {
         var deletions = deletions
         for board in withSettings ? boards.indexes.unorderedIndexes : [] {
             if let time = lastForgottenTime(on: board) {
-                deletions.raiseFloor(of: boards[board].name, to: time, mostBoards: .max)
+                deletions.raiseFloor(of: boards[board].name, to: time, maxBoards: .max)
             }
         }
         let lost = withSettings ? archive[.finished]?.acknowledged : nil
@@ -123,7 +123,7 @@ extension BoardMachine {
         guard stone.completedOn ?? .max > deletions.floor(of: board) else { return }
         var stone = stone
         if !follows(.hasNoArchive), stone.completedOn != nil { stone.completedOn = 0 }
-        deletions.raiseFloor(of: board, to: 0, mostBoards: limits.boards)
+        deletions.raiseFloor(of: board, to: 0, maxBoards: limits.boards)
         deletions.insert(stone, on: board)
         guard deletions.count(on: board) > limits.tombstones || deletions.count > 4 * limits.tombstones else { return }
         // Another board may have only tombstones of format 3, which would leave a floor.
@@ -133,7 +133,7 @@ extension BoardMachine {
     /// Deletes from the disks all jobs of a board that were consumed up to a time.
     mutating func deleteFinished(on board: String, through time: Int64) {
         guard storesFinished, time > deletions.floor(of: board) else { return }
-        deletions.raiseFloor(of: board, to: time, mostBoards: limits.boards)
+        deletions.raiseFloor(of: board, to: time, maxBoards: limits.boards)
     }
 
     /// To be called before a board's settings change, so that what the old ones have deleted does not come back.

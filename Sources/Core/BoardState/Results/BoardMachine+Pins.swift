@@ -77,7 +77,7 @@ extension BoardMachine {
     }
 
     /// The number of pinned jobs on the board that has the most.
-    package var mostPinnedJobs: Int { boards.indices.reduce(0) { max($0, boards[$1].pinned.count) } }
+    package var maxPinnedJobs: Int { boards.indices.reduce(0) { max($0, boards[$1].pinned.count) } }
 
     // MARK: Memory
 

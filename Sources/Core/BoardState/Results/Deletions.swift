@@ -36,8 +36,8 @@ struct Deletions: Sendable {
 
     func floor(of board: String) -> Int64 { max(floor, boards[board]?.floor ?? 0) }
 
-    mutating func raiseFloor(of board: String, to time: Int64, mostBoards: Int) {
-        if boards[board] == nil, boards.count >= mostBoards { dropOldestRecord() }
+    mutating func raiseFloor(of board: String, to time: Int64, maxBoards: Int) {
+        if boards[board] == nil, boards.count >= maxBoards { dropOldestRecord() }
         boards[board, default: Record()].floor = max(time, boards[board]?.floor ?? 0)
     }
 
@@ -57,7 +57,7 @@ struct Deletions: Sendable {
     mutating func dropTombstone(on board: String) {
         guard let first = boards[board]?.tombstones.popFirst() else { return }
         recount(board, by: -1)
-        raiseFloor(of: board, to: first.completedOn ?? 0, mostBoards: .max)
+        raiseFloor(of: board, to: first.completedOn ?? 0, maxBoards: .max)
     }
 
     private mutating func dropOldestRecord() {
@@ -86,6 +86,9 @@ package struct Tombstone: Sendable, Equatable {
     package var completedOn: Int64?
 
     package init(job: JobID, position: UInt64, part: BatchPart?, completedOn: Int64?) {
-        (self.job, self.position, self.part, self.completedOn) = (job, position, part, completedOn)
+        self.job = job
+        self.position = position
+        self.part = part
+        self.completedOn = completedOn
     }
 }

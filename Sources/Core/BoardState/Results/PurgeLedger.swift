@@ -12,7 +12,10 @@ package struct PurgeLedger: Sendable {
         package var position: UInt64
 
         package init(board: String, job: JobID, before: UInt64, position: UInt64) {
-            (self.board, self.job, self.before, self.position) = (board, job, before, position)
+            self.board = board
+            self.job = job
+            self.before = before
+            self.position = position
         }
     }
 

@@ -89,10 +89,10 @@ extension BoardMachine {
                 if slots[slot].extras != nil, misreads(slot, with: want.stepSupport) {
                     putAside(slot)
                     skipped += 1
-                    if skipped < Self.mostSetAside { continue } else { break claiming }
+                    if skipped < Self.maxSetAside { continue } else { break claiming }
                 }
                 bytes += answerBytes(of: slot)
-                guard claimed.isEmpty || bytes <= limits.mostClaimBytes else { break claiming }
+                guard claimed.isEmpty || bytes <= limits.maxClaimBytes else { break claiming }
                 let lease = want.leaseMilliseconds
                 take(
                     slot, who: want.who, leaseMilliseconds: lease, session: session, stepSupport: want.stepSupport,
@@ -105,7 +105,7 @@ extension BoardMachine {
 
     @inline(__always)
     private mutating func firstReady(for want: ClaimNext, _ board: BoardIndex, _ priority: JobPriority) -> Slot? {
-        guard want.leastRank == 0 else { return firstRanked(for: want, board, priority) }
+        guard want.minRank == 0 else { return firstRanked(for: want, board, priority) }
         guard want.names.isEmpty else { return firstReady(among: want.names, board, priority) }
         let slot = firstUngrouped(want.name, board, priority)
         return boards[board].flow.groups == 0 ? slot : nextInTurn(on: board, priority, named: want.name, ungrouped: slot)
@@ -126,8 +126,8 @@ extension BoardMachine {
         if firstAside(for: want, on: board) != nil { return true }
         for priority in JobPriority.allCases where want.includes(priority) {
             if boards[board].flow.groups > 0 {
-                if want.leastRank > 0, firstRankedInGroups(for: want, board, priority) != nil { return true }
-                if want.leastRank == 0, openGroup(on: board, priority, named: want.name) != nil { return true }
+                if want.minRank > 0, firstRankedInGroups(for: want, board, priority) != nil { return true }
+                if want.minRank == 0, openGroup(on: board, priority, named: want.name) != nil { return true }
             }
             let first: Slot? =
                 if let name = want.name {
@@ -137,7 +137,7 @@ extension BoardMachine {
                 } else {
                     lanes[lane(board, priority)].ready.first?.slot
                 }
-            if let first, want.leastRank == 0 || slots[first].rank >= want.leastRank { return true }
+            if let first, want.minRank == 0 || slots[first].rank >= want.minRank { return true }
         }
         return false
     }

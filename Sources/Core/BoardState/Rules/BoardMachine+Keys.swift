@@ -102,7 +102,10 @@ extension BoardMachine {
             changeExtras(of: slot) { ($0.turn, $0.checkpoint) = (nil, nil) }
             if slots[slot].workflow != nil || new.workflow != nil {
                 changeWorkflow(of: slot) { values in
-                    (values.steps, values.hook, values.overcome, values.needsRaces) = (StepList(), new.onTrash, Setbacks(), false)
+                    values.steps = StepList()
+                    values.hook = new.onTrash
+                    values.overcome = Setbacks()
+                    values.needsRaces = false
                     values.cancelledRun?.isReset = true
                 }
                 if slots[slot].rank == 1 { setRank(0, of: slot) }

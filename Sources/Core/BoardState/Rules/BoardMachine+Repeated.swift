@@ -59,7 +59,7 @@ extension BoardMachine {
 
     /// Whether the key can be kept until other requests may need it.
     package func hasCapacityForKey(of request: RepeatedRequest) -> Bool {
-        let jobs = mostKeptJobs(of: request)
+        let jobs = maxKeptJobs(of: request)
         let each = if case .claimed = request.answer { StateCost.retainedClaim } else { StateCost.retainedJob }
         let table = idempotencyKeys[isAutomatic: isKeptApart(request.key)]
         if table.hasCapacity(jobs: jobs, each: each, at: now, limits) { return true }
@@ -69,14 +69,14 @@ extension BoardMachine {
             && hasShare(of: limits.idempotencyKeys, all: all, own: own / StateCost.idempotencyKey, adding: 1)
     }
 
-    private func mostKeptJobs(of request: RepeatedRequest) -> Int {
+    private func maxKeptJobs(of request: RepeatedRequest) -> Int {
         switch request.answer {
         case .posted(let count), .claimed(let count): min(count, max(limits.postJobs, Int(limits.claimCount)))
         case .consumed(let followUps): 1 + min(followUps, limits.postJobs)
         case .changed, .done, .bulk, .session: 1
         // An operation takes about as much as two jobs.
         case .exchanged:
-            min(request.operations.reduce(1) { $0 + 2 + mostKeptJobs(of: $1) }, limits.sessionBytes / StateCost.retainedJob)
+            min(request.operations.reduce(1) { $0 + 2 + maxKeptJobs(of: $1) }, limits.sessionBytes / StateCost.retainedJob)
         }
     }
 

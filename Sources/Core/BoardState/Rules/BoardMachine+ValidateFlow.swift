@@ -61,7 +61,7 @@ extension BoardMachine {
         try Self.check(policy.running, "running", 0...limits.jobs)
         try Self.check(policy.weight, "weight", 1...1000)
         try check(maxJobs: policy.maxJobs)
-        try Self.demand(policy.rates.count <= GroupPace.mostRates, "rate: a policy can have at most \(GroupPace.mostRates) rates")
+        try Self.demand(policy.rates.count <= GroupPace.maxRates, "rate: a policy can have at most \(GroupPace.maxRates) rates")
         for rate in policy.rates {
             try Self.check(rate.count, "rate: the number of claims", 1...1_000_000)
             try Self.demand(
@@ -77,7 +77,7 @@ extension BoardMachine {
 
     func check(maxBytes: Int?) throws(JobboardError) {
         if maxBytes != nil, follows(.hasNoMaxBytes) { throw Self.maxBytesNeedsFormatFive }
-        try Self.check(maxBytes, "max_bytes", 0...BoardLimits.mostBoardBytes)
+        try Self.check(maxBytes, "max_bytes", 0...BoardLimits.maxBoardBytes)
     }
 
     func check(schedule name: String) throws(JobboardError) {

@@ -3,7 +3,7 @@ extension BoardMachine {
     /// The schedule that a step is for; nil if the step is void.
     func schedule(of step: ScheduleStep) -> BoardKey? {
         guard let (key, status) = try? knownSchedule(step.name, on: step.board), !status.isPaused,
-            status.revision == step.revision, status.due == step.due, step.runs.count <= ScheduleStep.mostRuns
+            status.revision == step.revision, status.due == step.due, step.runs.count <= ScheduleStep.maxRuns
         else { return nil }
         var earliest = step.due
         for time in step.runs {

@@ -10,8 +10,8 @@ extension BoardRestorer {
         try require(!machine.follows(.hasNoWorkflows), "\(job.id) is of a later format")
         try require(values.entryCount <= limits.steps && values.entryBytes <= limits.stepBytes, "\(job.id) has too many steps")
         // A job that continues gets its unread signals back.
-        let mostSignals = machine.format >= .five ? limits.steps : limits.inboxSignals
-        let isBounded = values.steps.open.count <= limits.stepsAtOnce && values.inbox.count <= mostSignals
+        let maxSignals = machine.format >= .five ? limits.steps : limits.inboxSignals
+        let isBounded = values.steps.open.count <= limits.stepsAtOnce && values.inbox.count <= maxSignals
         try require(isBounded, "\(job.id) has too many waits or signals")
         try require(values.omitted == 0, "\(job.id) lacks its steps")
         try require(job.state != .complete || values.entryCount == 0, "\(job.id) is complete and has steps")

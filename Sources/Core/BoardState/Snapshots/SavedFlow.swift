@@ -48,7 +48,7 @@ extension BoardRestorer {
             try require(machine.groups.find(name, on: board) == nil, "there are two groups \(name)")
             try require(serial >= 1 && serial <= machine.lastPosition, "group \(name) was never created")
             try require(Self.arePasses(passes), "group \(name) has an impossible turn")
-            let isPaced = pace.paidAt.min() >= 0 && pace.paidAt.max() <= 1 << 62 && pace.paidAt[GroupPace.mostRates] == 0
+            let isPaced = pace.paidAt.min() >= 0 && pace.paidAt.max() <= 1 << 62 && pace.paidAt[GroupPace.maxRates] == 0
             try require(isPaced && (pace.due.map { $0 > 0 && $0 < .max } ?? (pace == GroupPace())), "group \(name): bad rate")
             var group = Group(name: name, board: board, serial: serial)
             (group.passes, group.pace) = (passes, pace)

@@ -79,7 +79,7 @@ extension BoardRestorer {
             try require(machine.deletions.boards[name] == nil && times.contains(floor), "the deletions of \(name) are impossible")
             try require(machine.deletions.boards.count < machine.limits.boards, "too many boards have deletions")
             try require(name.utf8.count <= machine.limits.boardNameBytes, "deletions have a board's name that is too long")
-            machine.deletions.raiseFloor(of: name, to: floor, mostBoards: .max)
+            machine.deletions.raiseFloor(of: name, to: floor, maxBoards: .max)
         case .tombstone(let name, let stone):
             let count = machine.deletions.boards[name]?.tombstones.count ?? .max
             try require(

@@ -87,7 +87,7 @@ struct TimeRewind {
     private func moved(_ part: SavedFlow) -> SavedFlow {
         switch part {
         case .group(let board, let name, let serial, let passes, var pace):
-            for rate in 0..<GroupPace.mostRates {
+            for rate in 0..<GroupPace.maxRates {
                 pace.paidAt[rate] = moved(milliseconds: pace.paidAt[rate] / 1000) * 1000 + pace.paidAt[rate] % 1000
             }
             pace.due = pace.due.map { moved(milliseconds: $0) }
@@ -123,7 +123,10 @@ struct TimeRewind {
     private func moved(_ old: BulkOperation) -> BulkOperation {
         var new = BulkOperation(id: old.id, old.request, startedOn: moved(old.startedOn), expected: old.expected)
         (new.state, new.endedOn, new.resumesOn) = (old.state, old.endedOn.map { moved($0) }, moved(old.resumesOn))
-        (new.examined, new.changed, new.skipped, new.cursor) = (old.examined, old.changed, old.skipped, old.cursor)
+        new.examined = old.examined
+        new.changed = old.changed
+        new.skipped = old.skipped
+        new.cursor = old.cursor
         return new
     }
 

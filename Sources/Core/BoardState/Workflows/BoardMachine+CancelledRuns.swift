@@ -81,7 +81,10 @@ extension Job {
     /// For a sender that doesn't hold the claim, whose repeated request could not name the owner.
     var withoutOwnerOrBody: Job {
         var job = withoutBody
-        (job.owner, job.fence, job.claimEnd, job.ownerSeesRaces) = (nil, nil, nil, false)
+        job.owner = nil
+        job.fence = nil
+        job.claimEnd = nil
+        job.ownerSeesRaces = false
         return job
     }
 }

@@ -1,7 +1,7 @@
 /// Why a workflow is stuck, and what a restore or a purge would do to its relatives.
 extension BoardMachine {
     /// The most failing descendants that an explanation names.
-    private static var mostFailing: Int { 3 }
+    private static var maxFailing: Int { 3 }
 
     func obstacles(of slot: Slot) -> [WaitReason] { failingDescendants(of: slot) + (cycle(from: slot).map { [$0] } ?? []) }
 
@@ -15,7 +15,7 @@ extension BoardMachine {
                 queue.append(child)
             }
         }
-        return failing.prefix(Self.mostFailing).map { child in
+        return failing.prefix(Self.maxFailing).map { child in
             let job = slots[child]
             let text = job.recent.failures > 0 ? job.lastFailure : "its worker lost the claim"
             let next = job.state == .unclaimed && !job.isReady ? job.notBefore : nil

@@ -26,7 +26,7 @@ struct SetAsideJob: Sendable, Comparable {
 /// So neither kind of worker holds up the other, and the orders of ready jobs need not know about steps.
 extension BoardMachine {
     /// The most jobs that one claim sets aside.
-    static var mostSetAside: Int { 256 }
+    static var maxSetAside: Int { 256 }
 
     func misreads(_ slot: Slot, with stepSupport: StepSupport) -> Bool {
         guard stepSupport < .races, let extras = slots[slot].extras else { return false }

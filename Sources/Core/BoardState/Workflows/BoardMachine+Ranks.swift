@@ -67,7 +67,7 @@ extension BoardMachine {
             let own = firstUngrouped(name, board, priority)
             first = earlier(first, own)
         }
-        if let first, slots[first].rank >= want.leastRank { return first }
+        if let first, slots[first].rank >= want.minRank { return first }
         return firstRankedInGroups(for: want, board, priority)
     }
 
@@ -75,7 +75,7 @@ extension BoardMachine {
     func firstRankedInGroups(for want: ClaimNext, _ board: BoardIndex, _ priority: JobPriority) -> Slot? {
         let entries = ranked.inGroups.elements(from: ranked.inGroups.location(after: .init(board: board, priority: priority)))
         for entry in entries.prefix(limits.pageScan) {
-            guard entry.board == board, entry.priority == priority, slots[entry.slot].rank >= want.leastRank else { break }
+            guard entry.board == board, entry.priority == priority, slots[entry.slot].rank >= want.minRank else { break }
             let index = groups.index(ofJob: entry.slot)
             let slot = groups[index].isFIFO ? groups[index].unclaimed?.first(.normal)?.slot ?? entry.slot : entry.slot
             guard groups[index].isOpen, slots[slot].isReady, want.includes(slots[slot].priority) else { continue }

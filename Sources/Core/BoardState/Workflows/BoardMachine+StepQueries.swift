@@ -1,7 +1,7 @@
 /// The questions about a job's steps.
 extension BoardMachine {
     /// The most reasons that an explanation gives for sleeps and signals.
-    private static var mostStepReasons: Int { 16 }
+    private static var maxStepReasons: Int { 16 }
 
     /// The answer is the job's outline with a page of its steps, in which references have their results.
     func steps(of job: Job, from start: Int, limit: Int, stored: [Job], at time: JobTimestamp) throws(JobboardError)
@@ -66,7 +66,7 @@ extension BoardMachine {
         if slots[slot].has(.isSetAside) { return [WaitReason(.needsNewerWorker)] }
         guard let values = slots[slot].workflow?.values, let suspension = values.suspension else { return [] }
         let awaited = suspension.awaited.map { values.steps[$0] }
-        var reasons = awaited.filter(\.isOpen).prefix(Self.mostStepReasons).map {
+        var reasons = awaited.filter(\.isOpen).prefix(Self.maxStepReasons).map {
             WaitReason($0.kind == .sleep ? .sleep : .signal, until: $0.until, text: $0.signal ?? $0.name)
         }
         let children = awaited.compactMap(\.child)

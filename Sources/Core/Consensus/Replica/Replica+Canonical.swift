@@ -162,7 +162,7 @@ extension Message {
         case .readIndex(let question): hash.add([10, question.term, names.name(nonce: question.nonce)])
         case .readIndexReply(let reply): hash.add([11, reply.term, names.name(nonce: reply.nonce), reply.index])
         case .snapshotOffer(let offer): hash.add([13, offer.term, offer.snapshot.index, offer.snapshot.digest.low])
-        case .timeoutNow(let wish): hash.add([14, wish.term, wish.lastIndex])
+        case .timeoutNow(let order): hash.add([14, order.term, order.lastIndex])
         case .health(let report): hash.add([15, report.term, report.number])
         }
     }

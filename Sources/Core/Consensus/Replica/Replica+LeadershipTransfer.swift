@@ -27,7 +27,7 @@ package enum TransferRefusal: Error, Equatable {
 /// Otherwise the same rules apply as in any election. A transfer that does not succeed within an election timeout is given up.
 extension Replica {
     /// Writes wait while the transferee catches up, so an operator can't choose one that lacks more committed entries than this.
-    private static let mostTransferLag: LogIndex = 256
+    private static let maxTransferLag: LogIndex = 256
 
     /// While this is true, the leader must not propose anything.
     package var isTransferringLeadership: Bool {
@@ -90,7 +90,7 @@ extension Replica {
         // Stricter than for other transfers: writes would wait a whole election timeout for a node that has just died.
         guard now.monotonic - follower.lastContact <= 3 * settings.heartbeat else { throw .silent }
         guard isEligibleTransferee(follower) else { throw follower.headroom == nil ? .silent : .shortOfDisk }
-        guard follower.match >= leadership.termStart, follower.match + Self.mostTransferLag >= commit else { throw .behind }
+        guard follower.match >= leadership.termStart, follower.match + Self.maxTransferLag >= commit else { throw .behind }
         return node
     }
 
@@ -137,8 +137,8 @@ extension Replica {
     }
 
     /// Starts an election because the leader asked for it. A request that comes late, or not from the leader, is ignored.
-    mutating func receive(_ wish: TimeoutNow, from: NodeID, _ outputs: inout [ReplicaOutput]) {
-        guard wish.term == term, leader == from, role == .follower, log.lastIndex >= wish.lastIndex, members.mayStand else {
+    mutating func receive(_ order: TimeoutNow, from: NodeID, _ outputs: inout [ReplicaOutput]) {
+        guard order.term == term, leader == from, role == .follower, log.lastIndex >= order.lastIndex, members.mayStand else {
             return
         }
         election.retry(now: now.monotonic, settings)

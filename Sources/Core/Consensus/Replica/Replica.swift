@@ -152,7 +152,7 @@ package struct Replica: Sendable {
         case .readIndex(let question): receive(question, from: from, &outputs)
         case .readIndexReply(let reply): receive(reply, from: from, &outputs)
         case .snapshotOffer(let offer): receive(offer, from: from, &outputs)
-        case .timeoutNow(let wish): receive(wish, from: from, &outputs)
+        case .timeoutNow(let order): receive(order, from: from, &outputs)
         case .health(let report): receive(report, from: from)
         }
     }

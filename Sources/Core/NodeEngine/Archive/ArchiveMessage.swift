@@ -26,7 +26,7 @@ package enum ArchiveMessage: Sendable, Equatable {
     }
 
     /// Far more than a node has files, or than a question has keys.
-    private static let mostItems = 1 << 16
+    private static let maxItems = 1 << 16
 
     package var bytes: [UInt8] {
         var writer = ByteWriter()
@@ -174,16 +174,16 @@ package enum ArchiveMessage: Sendable, Equatable {
             message = .question(number, .scan(scan, positions))
         case .scanned:
             var (next, jobs) = (try reader.varint(), [FinishedJob]())
-            for _ in 0..<(try reader.count(minimumSize: 1, maximum: mostItems)) { jobs.append(try reader.finished()) }
+            for _ in 0..<(try reader.count(minimumSize: 1, maximum: maxItems)) { jobs.append(try reader.finished()) }
             message = .answer(number, .scanned(jobs, next: next))
         case .copy: message = .question(number, .copy(try reader.archivePart(), try reader.positions()))
         case .events:
             var (next, events) = (try reader.varint(), [JobEvent]())
-            for _ in 0..<(try reader.count(minimumSize: 1, maximum: mostItems)) { events.append(try reader.event()) }
+            for _ in 0..<(try reader.count(minimumSize: 1, maximum: maxItems)) { events.append(try reader.event()) }
             message = .answer(number, .events(events, next: next))
         case .records:
             var (before, found) = (try reader.varint(), [FinishedJob?]())
-            for _ in 0..<(try reader.count(minimumSize: 1, maximum: mostItems)) {
+            for _ in 0..<(try reader.count(minimumSize: 1, maximum: maxItems)) {
                 found.append(try reader.bool() ? try reader.archived() : nil)
             }
             message = .answer(number, .finished(found, before: before, FinishedReach()))
@@ -202,7 +202,7 @@ package enum ArchiveMessage: Sendable, Equatable {
         let isBacklogged = try reader.bool()
         for part in ArchivePart.allCases {
             var holding = ArchiveReport.Holding()
-            (holding.held, holding.end) = (try reader.positions(mostRanges: mostItems), try reader.varint())
+            (holding.held, holding.end) = (try reader.positions(maxRanges: maxItems), try reader.varint())
             (holding.retired, holding.maxBytes) = (try reader.varint(), try reader.varint())
             (holding.maxAge, holding.expiry, holding.isShort) = (try reader.varint(), try reader.varint(), try reader.bool())
             holding.isBacklogged = isBacklogged
@@ -216,7 +216,7 @@ package enum ArchiveMessage: Sendable, Equatable {
         (details.number, details.heard) = (try reader.varint(), try reader.varint())
         (details.clock, details.erased, details.wantsSync) = (try reader.varint(), try reader.varint(), try reader.bool())
         for part in ArchivePart.allCases {
-            (report[part].synced, report[part].isBacklogged) = (try reader.positions(mostRanges: mostItems), try reader.bool())
+            (report[part].synced, report[part].isBacklogged) = (try reader.positions(maxRanges: maxItems), try reader.bool())
         }
         report.details = details
         return report
@@ -224,7 +224,7 @@ package enum ArchiveMessage: Sendable, Equatable {
 
     private static func search(_ reader: inout ByteReader) throws(WireError) -> FinishedSearch {
         var search = FinishedSearch(board: try reader.optionalString(), keys: [], isOutline: try reader.bool())
-        for _ in 0..<(try reader.count(minimumSize: 3, maximum: mostItems)) {
+        for _ in 0..<(try reader.count(minimumSize: 3, maximum: maxItems)) {
             let isPart = try reader.bool()
             search.keys.append(
                 isPart ? .part(try reader.part()) : .job(.init(id: try reader.jobID(), position: try reader.varint())))

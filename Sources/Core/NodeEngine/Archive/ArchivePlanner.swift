@@ -44,7 +44,7 @@ struct ArchivePlanner: Sendable {
         let missing = plan.wanted(before: end).subtracting(held)
         plan.lost = plan.lost.subtracting(held).union(
             confirm(areAllHeard || now < ignoresSilentUntil ? missing : RangeSet(), now: now, after: freshness))
-        while plan.lost.ranges.count > ArchivePlan.mostLosses {
+        while plan.lost.ranges.count > ArchivePlan.maxLosses {
             let oldest = Array(plan.lost.ranges.prefix(2))
             plan.lost.insert(contentsOf: oldest[0].upperBound..<oldest[1].lowerBound)
         }
@@ -66,7 +66,7 @@ struct ArchivePlanner: Sendable {
         let seen = plan.acknowledged.union(now < acknowledgement.until ? acknowledgement.positions : RangeSet())
         let lost = seen.intersection(plan.lost)
         if format >= .five {
-            plan.acknowledged = RangeSet(lost.ranges.suffix(ArchivePlan.mostLosses))
+            plan.acknowledged = RangeSet(lost.ranges.suffix(ArchivePlan.maxLosses))
         } else if areAllHeard, let oldest = lost.ranges.first, oldest.lowerBound == plan.first {
             // Format 4 can only let the archive begin after it.
             plan.begin(at: oldest.upperBound)

@@ -38,7 +38,7 @@ extension Engine {
                 .rememberedJobs, used: state.machine.ownMemoryJobs, limit: state.machine.limits.ownCompletedJobs),
             report.reading(
                 .bulkOperations, used: state.machine.runningBulkOperations, limit: state.machine.limits.bulkOperations),
-            report.reading(.pinnedJobs, used: state.machine.mostPinnedJobs, limit: state.machine.limits.pinnedJobs),
+            report.reading(.pinnedJobs, used: state.machine.maxPinnedJobs, limit: state.machine.limits.pinnedJobs),
             report.reading(.groups, used: state.machine.groupCount, limit: state.machine.limits.groups),
             report.reading(.schedules, used: state.machine.scheduleCount, limit: state.machine.limits.schedules),
             report.reading(.timedKeys, used: state.machine.timedKeyCount, limit: state.machine.limits.timedKeys),

@@ -9,17 +9,17 @@ extension Engine {
         set { leader.claims.parked.holds = newValue }
     }
 
-    private func leastRank(on board: String) -> UInt8 {
+    private func minRank(on board: String) -> UInt8 {
         guard headroom.memory.isTight, state.machine.format >= .five else { return 0 }
         let bytes = holds.bytes(ofWorkflowsOn: board, in: state.machine)
         let growth = bytes - (holds.earlierBytes[board] ?? bytes)
-        return headroom.memory.leastRank(besideWorkflowsOf: bytes, growth: growth, awaited: state.machine.awaitedJobs)
+        return headroom.memory.minRank(besideWorkflowsOf: bytes, growth: growth, awaited: state.machine.awaitedJobs)
     }
 
     /// Gives the claims of a command the least rank of their boards.
     @inline(__always)
     mutating func holdBackNewWork(for command: inout Command) {
-        if case .claimNext(let want) = command, want.leastRank > 0 { return applyHolds(to: &command) }
+        if case .claimNext(let want) = command, want.minRank > 0 { return applyHolds(to: &command) }
         if headroom.memory.isTight { applyHolds(to: &command) }
     }
 
@@ -37,7 +37,7 @@ extension Engine {
                 if headroom.memory.areHeavy(workflows: bytes) { holds.earlierBytes[want.board] = bytes }
             }
             reviewHold(on: want.board)
-            if want.leastRank != holds.leastRanks[want.board] ?? 0 { operation = .claimNext(holds.applied(to: want)) }
+            if want.minRank != holds.minRanks[want.board] ?? 0 { operation = .claimNext(holds.applied(to: want)) }
         }
     }
 
@@ -45,20 +45,20 @@ extension Engine {
     mutating func reviewHolds() {
         if !headroom.memory.isTight, !holds.childBoards.isEmpty { holds.childBoards = [:] }
         if !holds.earlierBytes.isEmpty, !headroom.memory.isNearlyFull { holds.earlierBytes = [:] }
-        guard !holds.leastRanks.isEmpty else { return }
-        for board in holds.leastRanks.keys.sorted() { reviewHold(on: board) }
+        guard !holds.minRanks.isEmpty else { return }
+        for board in holds.minRanks.keys.sorted() { reviewHold(on: board) }
     }
 
     private mutating func reviewHold(on board: String) {
-        let (old, new) = (holds.leastRanks[board] ?? 0, leastRank(on: board))
+        let (old, new) = (holds.minRanks[board] ?? 0, minRank(on: board))
         guard new != old else { return }
-        holds.leastRanks[board] = new == 0 ? nil : new
+        holds.minRanks[board] = new == 0 ? nil : new
         if new < old { leader.claims.parked.boardReopened(board) }
     }
 
     func holdReason(for job: Job) -> WaitReason? {
         let isIdle = job.state == .unclaimed && job.suspension == nil
-        guard isIdle, job.workflow?.values.rank ?? 0 < leastRank(on: job.board) else { return nil }
+        guard isIdle, job.workflow?.values.rank ?? 0 < minRank(on: job.board) else { return nil }
         return WaitReason(.memory, text: "memory is short, so the board's workflows that have begun end before more jobs start")
     }
 

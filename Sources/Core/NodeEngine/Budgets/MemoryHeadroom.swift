@@ -107,20 +107,20 @@ struct MemoryHeadroom: Sendable {
         limit.flatMap { total(overdrawing: !hasHeavyPins) + growth > Self.part($0, thousandths) ? $0 : nil }
     }
 
-    /// False as long as `leastRank` is certainly 0.
+    /// False as long as `minRank` is certainly 0.
     var isTight: Bool { limit.map { used >= $0 / 100 * 45 } ?? false }
 
     /// Whether workflows of this size are enough to be blamed for a shortage.
     func areHeavy(workflows bytes: Int) -> Bool { limit.map { UInt64(bytes) >= max(1, $0 / 100) } ?? false }
 
-    /// Whether `leastRank` watches how much workflows grow.
+    /// Whether `minRank` watches how much workflows grow.
     var isNearlyFull: Bool { limit.map { used - min(used, overdraft) >= Self.part($0, 920) } ?? false }
 
     /// The least rank of the jobs that claims get on a board whose begun workflows have this size.
     /// - Parameters:
     ///   - growth: how much they have grown since the memory is nearly full.
     ///   - awaited: how many children are ready, and how many are claimed.
-    func leastRank(besideWorkflowsOf bytes: Int, growth: Int, awaited: (ready: Int, claimed: Int)) -> UInt8 {
+    func minRank(besideWorkflowsOf bytes: Int, growth: Int, awaited: (ready: Int, claimed: Int)) -> UInt8 {
         guard let limit, areHeavy(workflows: bytes) else { return 0 }
         let used = used - min(used, overdraft)
         // Workflows that only sleep must not hold back the plain jobs that would make room.

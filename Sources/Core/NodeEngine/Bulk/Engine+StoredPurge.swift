@@ -63,7 +63,7 @@ extension Engine {
     mutating func startPreview(_ want: BulkRequest, inArchiveFrom position: UInt64, last: UInt64, _ client: ClientReference) {
         if let refusal = state.machine.validate(.startBulk(want)) { return reply(.failed(refusal), to: client) }
         let (end, time) = (min(last, state.machine.lastPosition) + 1, time)
-        let scan = FinishedScan(board: want.board, filter: want.filter, time: time, limit: StoredPurgeStep.mostJobs)
+        let scan = FinishedScan(board: want.board, filter: want.filter, time: time, limit: StoredPurgeStep.maxJobs)
         let step = ArchiveScan(purpose: .preview(client), scan: scan, positions: min(position, end)..<end, lost: lostFinished)
         wait(.scan(step), client)
     }
@@ -74,7 +74,7 @@ extension Engine {
         let purged = zip(jobs, matches).filter { $1 != .superseded && $1 != .deleted }.map(\.0)
         var preview = BulkPreview(
             examined: matched, expected: 0, matched: matched, skipped: matched - purged.count,
-            sample: Array(purged.prefix(BulkPreview.mostSamples)),
+            sample: Array(purged.prefix(BulkPreview.maxSamples)),
             cursor: next > last ? .init(after: 0, last: last) : .init(archive: next, last: last), position: last)
         preview.lostRanges = lost
         reply(.bulkPreview(preview), to: client)

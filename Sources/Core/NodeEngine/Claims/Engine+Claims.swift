@@ -44,7 +44,7 @@ extension Engine {
             for copy in copies { takeWrite(copy) }
         case .parkAgain(let copies):
             // The hold may have ended meanwhile.
-            if want.leastRank > 0 { takeWrite(write) } else { park(write, overtaken: false) }
+            if want.minRank > 0 { takeWrite(write) } else { park(write, overtaken: false) }
             for copy in copies { takeWrite(copy) }
         case .answer(let copies):
             if gotNothing { remember(.claimed([]), of: write.call) }

@@ -6,7 +6,7 @@ import WireFormat
 // Complete jobs that the boards have forgotten are in the archive. See `Docs/Design/Results.md`.
 extension Engine {
     /// The most jobs that are looked up for one write.
-    private static let mostLookups = 256
+    private static let maxLookups = 256
 
     mutating func storeFinished(atLeast count: Int) {
         if let page = state.takeFinished(atLeast: count) { archive.submit(.store(page), into: &effects) }
@@ -207,12 +207,12 @@ extension Engine {
             guard offset >= write.lookedUp else { continue }
             var ids = OrderedSet<JobID>()
             if case .purge(_, let id) = operation { ids = [id] }
-            for id in facts.newJobs.lazy.flatMap(\.after) where ids.count < Self.mostLookups {
+            for id in facts.newJobs.lazy.flatMap(\.after) where ids.count < Self.maxLookups {
                 if posted[board]?.contains(id) != true, state.machine.lastEvent(of: id, on: board) == nil { ids.append(id) }
             }
             guard !ids.isEmpty else { continue }
             if search == nil { search = (board, []) }
-            guard search?.board == board, ids.count + (search?.ids.count ?? 0) <= Self.mostLookups else { break }
+            guard search?.board == board, ids.count + (search?.ids.count ?? 0) <= Self.maxLookups else { break }
             search?.ids.append(contentsOf: ids)
             write.lookedUp = Int16(offset + 1)
         }

@@ -89,7 +89,10 @@ struct FinishedRead: Sendable {
     var isCutShort = false
 
     init(_ wanted: FinishedSearch, before: UInt64, for purpose: Purpose, _ client: ClientReference) {
-        (self.wanted, self.before, self.purpose, self.client) = (wanted, before, purpose, client)
+        self.wanted = wanted
+        self.before = before
+        self.purpose = purpose
+        self.client = client
         found = wanted.keys.map { _ in nil }
     }
 

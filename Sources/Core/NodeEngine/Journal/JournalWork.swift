@@ -32,7 +32,10 @@ package struct FinishedPage: Sendable {
         var sizes: [Int] = []
         sizes.reserveCapacity(jobs.count)
         jobs.lendEach { sizes.append($0.job.answerBytes) }
-        (self.positions, self.jobs, self.sizes, self.time) = (positions, jobs, sizes, time)
+        self.positions = positions
+        self.jobs = jobs
+        self.sizes = sizes
+        self.time = time
     }
 
     package var byteCount: Int { sizes.reduce(64, +) }
@@ -75,7 +78,10 @@ package struct FinishedScan: Sendable, Equatable {
     package var shortID: UInt32?
 
     package init(board: String, filter: JobFilter, time: JobTimestamp, limit: Int) {
-        (self.board, self.filter, self.time, self.limit) = (board, filter, time, limit)
+        self.board = board
+        self.filter = filter
+        self.time = time
+        self.limit = limit
     }
 
     package func start(in positions: Range<UInt64>) -> UInt64 { isNewestFirst ? positions.upperBound &- 1 : positions.lowerBound }

@@ -2,8 +2,8 @@ import BoardState
 
 /// The boards on which the leader lets only the workflows go on that have begun.
 struct BoardHolds: Sendable {
-    /// `ClaimNext.leastRank` for each such board. The parked claims go by this, and are tried again when it falls.
-    var leastRanks: [String: UInt8] = [:]
+    /// `ClaimNext.minRank` for each such board. The parked claims go by this, and are tried again when it falls.
+    var minRanks: [String: UInt8] = [:]
     /// For a board whose jobs have called children on a board with heavy workflows: that board.
     var childBoards: [String: String] = [:]
     /// For a board with heavy workflows: their size when the memory became nearly full.
@@ -11,7 +11,7 @@ struct BoardHolds: Sendable {
 
     func applied(to want: ClaimNext) -> ClaimNext {
         var want = want
-        want.leastRank = leastRanks[want.board] ?? 0
+        want.minRank = minRanks[want.board] ?? 0
         return want
     }
 

@@ -167,7 +167,7 @@ struct ParkedClaims: Sendable {
         while left > 0, let slot = boards[board]?.openings.first {
             left -= 1
             if let job = machine.readyJob(slot), job.board == board, let ticket = firstClaim(fitting: job),
-                holds.leastRanks[board] == nil || request(ticket).map(machine.mayClaim) == true
+                holds.minRanks[board] == nil || request(ticket).map(machine.mayClaim) == true
             {
                 boards[board]!.isServingOpening = true
                 return remove(ticket)

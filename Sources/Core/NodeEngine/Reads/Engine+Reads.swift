@@ -215,12 +215,17 @@ extension Engine {
         status.claimed = UInt64(state.machine.totals(state: .claimed))
         status.complete = UInt64(state.machine.totals(state: .complete))
         status.trashed = UInt64(state.machine.totals(state: .trashed))
-        (status.members, status.membership, status.clocks) = (voterStatus, membershipStatus, clockStatus)
-        (status.formats.cluster, status.formats.newest) = (state.machine.format.rawValue, settings.newestFormat.rawValue)
-        (status.headroom, status.clusterHeadroom) = (replica.headroom, replica.clusterHeadroom)
+        status.members = voterStatus
+        status.membership = membershipStatus
+        status.clocks = clockStatus
+        status.formats.cluster = state.machine.format.rawValue
+        status.formats.newest = settings.newestFormat.rawValue
+        status.headroom = replica.headroom
+        status.clusterHeadroom = replica.clusterHeadroom
         status.health = healthStatus
         status.isShortOfMemory = headroom.memory.isShort
-        (status.budgets, status.finishedSince) = (budgetReadings, parked.journal.finished.time)
+        status.budgets = budgetReadings
+        status.finishedSince = parked.journal.finished.time
         if state.history.hasJournal { status.budgets.append(archive.queueReading) }
         if state.machine.hasArchive { addArchive(to: &status) }
         if let snapshot = replica.snapshot { (status.snapshotIndex, status.snapshotDigest) = (snapshot.index, snapshot.digest) }

@@ -56,7 +56,12 @@ extension CronExpression {
             }
             sets.append(bits)
         }
-        (seconds, minutes, hours, days, months, weekdays) = (sets[0], sets[1], sets[2], sets[3], sets[4], sets[5] | sets[5] >> 7)
+        seconds = sets[0]
+        minutes = sets[1]
+        hours = sets[2]
+        days = sets[3]
+        months = sets[4]
+        weekdays = sets[5] | sets[5] >> 7
         let isStar = parts.suffix(5).map { $0.first == "*" || $0 == "?" }
         (isFixedTime, takesEitherDay) = (!isStar[0] && !isStar[1], !isStar[2] && !isStar[4])
         guard firstLocal(from: 0) != nil else {

@@ -22,7 +22,10 @@ struct DaylightRule: Sendable {
         guard let west = Self.seconds(Self.offset(in: &rest)) else { return nil }
         let summer = Self.offset(in: &rest)
         guard let summerWest = summer.isEmpty ? west - 3600 : Self.seconds(summer) else { return nil }
-        (standard, daylight, self.start, self.end) = (-west, -summerWest, start, end)
+        standard = -west
+        daylight = -summerWest
+        self.start = start
+        self.end = end
     }
 
     /// The changes of a year, each with the offset after it.

@@ -116,9 +116,9 @@ package struct SchedulePlanner: Sendable {
         var step = ScheduleStep(board: board, name: status.schedule.name, revision: status.revision, due: status.due, next: next)
         if next <= now, times.count == Self.timesPerStep {
             // The latest are left to the next step, so that the older runs of other schedules come first.
-            let passed = times.count - ScheduleStep.mostRuns
+            let passed = times.count - ScheduleStep.maxRuns
             let end = min(now.adding(milliseconds: 1), next.adding(milliseconds: Self.longestSkip), Self.never)
-            step.next = calendar.first(ofLast: ScheduleStep.mostRuns, from: times[passed], to: end)
+            step.next = calendar.first(ofLast: ScheduleStep.maxRuns, from: times[passed], to: end)
             step.missed = UInt32(passed + calendar.count(from: times[passed], to: step.next))
             return step
         }
@@ -129,7 +129,7 @@ package struct SchedulePlanner: Sendable {
             case .once: max(onTime, 1)
             case .all: times.count
             }
-        step.runs = times.suffix(min(wanted, ScheduleStep.mostRuns))
+        step.runs = times.suffix(min(wanted, ScheduleStep.maxRuns))
         step.missed = UInt32(times.count - step.runs.count)
         return step
     }

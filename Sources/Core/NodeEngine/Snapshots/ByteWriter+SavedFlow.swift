@@ -18,7 +18,7 @@ extension ByteWriter {
             string(name)
             varint(serial)
             passes(turns)
-            for index in 0..<GroupPace.mostRates { signedVarint(pace.paidAt[index]) }
+            for index in 0..<GroupPace.maxRates { signedVarint(pace.paidAt[index]) }
             varint(flag(pace.isBlocked, 0) | flag(pace.due != nil, 1))
             if let due = pace.due { signedVarint(due) }
         case .clock(let board, let clock):
@@ -59,7 +59,7 @@ extension ByteReader {
         case .group:
             let (board, name, serial, turns) = (try varint32(), try string(), try varint(), try passes())
             var pace = GroupPace()
-            for index in 0..<GroupPace.mostRates { pace.paidAt[index] = try signedVarint() }
+            for index in 0..<GroupPace.maxRates { pace.paidAt[index] = try signedVarint() }
             let flags = try flags(known: 0b11)
             (pace.isBlocked, pace.due) = (flags.has(0), try flags.has(1) ? signedVarint() : nil)
             return .group(board: board, name: name, serial: serial, passes: turns, pace)

@@ -294,7 +294,7 @@ extension ByteReader {
         case .storedRefusal:
             let kind: StoredRefusal.Kind = try self.tag("refusal")
             var values: [String] = []
-            for _ in 0..<(try count(minimumSize: 1, maximum: StoredRefusal.mostValues)) { values.append(try string()) }
+            for _ in 0..<(try count(minimumSize: 1, maximum: StoredRefusal.maxValues)) { values.append(try string()) }
             return .refused(StoredRefusal(kind, values).error)
         }
     }

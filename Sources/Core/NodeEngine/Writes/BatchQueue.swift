@@ -64,7 +64,7 @@ struct Batch: Sendable {
 
     fileprivate mutating func add(_ write: Write, _ command: borrowing ByteWriter, growth: UInt64) {
         command.append(to: &payload)
-        claimedJobs += write.call.command.mostJobs
+        claimedJobs += write.call.command.maxJobs
         operations += write.call.command.operationCount
         writes.append(write)
         self.growth += growth
@@ -81,7 +81,7 @@ extension Batch {
 
 extension Command {
     /// The most jobs that it can take or look at, if they are many.
-    fileprivate var mostJobs: Int {
+    fileprivate var maxJobs: Int {
         switch self {
         case .claimNext(let want): Int(want.count) + want.namesEffort
         // These build an index of the board's names.
@@ -89,7 +89,7 @@ extension Command {
         case .resume(_, .some, _): BoardLimits().namesAtOnce
         case .closeOwningSession: BoardLimits().sessionClaims
         case .configure: BoardLimits().forgottenAtOnce
-        case .exchange(let operations): operations.indices.reduce(0) { $0 + operations[$1].mostJobs }
+        case .exchange(let operations): operations.indices.reduce(0) { $0 + operations[$1].maxJobs }
         default: 0
         }
     }

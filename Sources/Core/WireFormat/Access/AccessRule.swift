@@ -23,7 +23,10 @@ package struct AccessRule: Sendable {
     var childBoard: String?
 
     package init(_ action: StaticString, _ roles: AccessRoles, _ scope: Scope, who: String? = nil) {
-        (self.action, self.roles, self.scope, self.who) = (action, roles, scope, who)
+        self.action = action
+        self.roles = roles
+        self.scope = scope
+        self.who = who
     }
 
     /// Whether the request is logged with its principal.

@@ -11,11 +11,14 @@ package struct Grant: Sendable, Equatable {
     package var whoPrefix: String?
 
     package static let anonymous = "anonymous"
-    package static let mostBoards = 1024
+    package static let maxBoards = 1024
     package static let unrestricted = Grant(principal: nil, roles: [.read, .post, .work, .admin])
 
     package init(principal: String?, roles: AccessRoles, boards: [String]? = nil, whoPrefix: String? = nil) {
-        (self.principal, self.roles, self.boards, self.whoPrefix) = (principal, roles, boards, whoPrefix)
+        self.principal = principal
+        self.roles = roles
+        self.boards = boards
+        self.whoPrefix = whoPrefix
     }
 
     package var mayRead: Bool { !roles.isDisjoint(with: [.read, .admin]) }
@@ -128,7 +131,11 @@ package struct Grant: Sendable, Equatable {
     /// A poster gets back only the texts that it has just sent. `sent`: nil if the job may be another's.
     private static func forPoster(_ original: Job, sent: NewJob?) -> Job {
         var job = changing(original) { rare in
-            (rare.result, rare.progress, rare.lastProgress, rare.lastFailure, rare.followUps) = (nil, nil, nil, nil, nil)
+            rare.result = nil
+            rare.progress = nil
+            rare.lastProgress = nil
+            rare.lastFailure = nil
+            rare.followUps = nil
             if rare.tags != sent?.tags { rare.tags = [] }
             if rare.traceparent != sent?.traceparent { rare.traceparent = nil }
             if rare.extras != nil {

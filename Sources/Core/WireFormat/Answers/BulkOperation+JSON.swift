@@ -13,7 +13,7 @@ extension BulkOperation: JSONObject {
         .key("matched") { $0.matched },
         .key("changed") { $0.changed },
         .key("skipped", "Jobs that matched but could not be changed.") { $0.skipped },
-        .key("limit") { $0.request.mostJobs },
+        .key("limit") { $0.request.maxJobs },
         .key("rate") { $0.request.perSecond },
         .key("who", as: Schemas.name) { $0.request.worker },
         .key("reason") { $0.request.reason },
@@ -42,7 +42,7 @@ extension BulkPreview: JSONObject {
         .key("complete", "If false, repeat with the cursor and add up the counts.") { $0.cursor == nil },
         .key("cursor") { $0.cursor?.text },
         .key("position", "Jobs posted after this position were not examined.") { $0.position },
-        .key("sample", as: .array(Schemas.job, count: 0...mostSamples), "The first jobs that would be changed.") { $0.sample },
+        .key("sample", as: .array(Schemas.job, count: 0...maxSamples), "The first jobs that would be changed.") { $0.sample },
         .lostRanges { $0.lostRanges },
     ])
 }

@@ -35,7 +35,7 @@ extension ByteReader {
         var grant = Grant(principal: try flags.has(0) ? string() : nil, roles: roles)
         if flags.has(1) {
             var boards: [String] = []
-            for _ in 0..<(try count(minimumSize: 1, maximum: Grant.mostBoards)) { boards.append(try string()) }
+            for _ in 0..<(try count(minimumSize: 1, maximum: Grant.maxBoards)) { boards.append(try string()) }
             grant.boards = boards
         }
         if flags.has(2) { grant.whoPrefix = try string() }

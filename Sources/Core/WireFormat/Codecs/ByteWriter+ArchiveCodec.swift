@@ -85,9 +85,9 @@ extension ByteReader {
     /// Reads what follows the part.
     package mutating func archivePlan() throws(WireError) -> ArchivePlan {
         var plan = ArchivePlan()
-        (plan.first, plan.lost) = (try varint(), try positions(mostRanges: ArchivePlan.mostLosses))
-        plan.skipped = try positions(mostRanges: ArchivePlan.mostSkips)
-        for _ in 0..<(try count(minimumSize: 3, maximum: ArchivePlan.mostLimits)) {
+        (plan.first, plan.lost) = (try varint(), try positions(maxRanges: ArchivePlan.maxLosses))
+        plan.skipped = try positions(maxRanges: ArchivePlan.maxSkips)
+        for _ in 0..<(try count(minimumSize: 3, maximum: ArchivePlan.maxLimits)) {
             plan.limits.append(ArchivePlan.Limits(node: try varint(), bytes: try varint(), age: try varint()))
         }
         return plan
@@ -96,7 +96,7 @@ extension ByteReader {
     /// The same with the fields of format 5.
     package mutating func fullArchivePlan() throws(WireError) -> ArchivePlan {
         var plan = try archivePlan()
-        (plan.acknowledged, plan.erased) = (try positions(mostRanges: ArchivePlan.mostLosses), try varint())
+        (plan.acknowledged, plan.erased) = (try positions(maxRanges: ArchivePlan.maxLosses), try varint())
         guard plan.needsFormatFive else { throw WireError("a plan has empty fields of format 5") }
         return plan
     }
@@ -107,9 +107,9 @@ extension ByteReader {
         return first..<first + count
     }
 
-    package mutating func positions(mostRanges: Int) throws(WireError) -> RangeSet<UInt64> {
+    package mutating func positions(maxRanges: Int) throws(WireError) -> RangeSet<UInt64> {
         var set = RangeSet<UInt64>()
-        for _ in 0..<(try count(minimumSize: 2, maximum: mostRanges)) {
+        for _ in 0..<(try count(minimumSize: 2, maximum: maxRanges)) {
             let range = try positions()
             guard !range.isEmpty, set.ranges.last.map({ $0.upperBound < range.lowerBound }) ?? true else {
                 throw WireError("ranges of positions are out of order")
@@ -121,13 +121,13 @@ extension ByteReader {
 
     mutating func storedPurgeStep() throws(WireError) -> StoredPurgeStep {
         var step = StoredPurgeStep(operation: try varint(), positions: try positions(), jobs: [])
-        for _ in 0..<(try count(minimumSize: 17, maximum: StoredPurgeStep.mostJobs)) { step.jobs.append(try finished()) }
+        for _ in 0..<(try count(minimumSize: 17, maximum: StoredPurgeStep.maxJobs)) { step.jobs.append(try finished()) }
         return step
     }
 
     mutating func storedPurgeStepWithEarlierRuns() throws(WireError) -> StoredPurgeStep {
         var step = try storedPurgeStep()
-        for _ in 0..<(try count(minimumSize: 17, maximum: StoredPurgeStep.mostJobs)) { step.earlierRuns.append(try finished()) }
+        for _ in 0..<(try count(minimumSize: 17, maximum: StoredPurgeStep.maxJobs)) { step.earlierRuns.append(try finished()) }
         guard !step.earlierRuns.isEmpty else { throw WireError("a step of a purge has no earlier runs") }
         return step
     }
@@ -148,7 +148,7 @@ extension ByteReader {
         for part in ArchivePart.allCases where try bool() {
             var (details, flags) = (ArchiveStatus.Details(), try flags(known: 0b11))
             (details.isBacklogged, details.holdsBackWrites) = (flags.has(0), flags.has(1))
-            details.lostPositions = try positions(mostRanges: ArchivePlan.mostLosses)
+            details.lostPositions = try positions(maxRanges: ArchivePlan.maxLosses)
             (details.acknowledged, details.underReplicated, details.oldestHeld) = (try varint(), try varint(), try varint())
             (details.maxBytes, details.maxAge) = (try varint(), try varint())
             status[part].details = details
@@ -161,7 +161,7 @@ extension ByteReader {
         case .eraseArchive: .eraseArchive(through: try varint())
         case .snapshot: .snapshot
         case .declareLost: .declareLost
-        case .acknowledgeLoss: .acknowledgeLoss(try archivePart(), try positions(mostRanges: ArchivePlan.mostLosses))
+        case .acknowledgeLoss: .acknowledgeLoss(try archivePart(), try positions(maxRanges: ArchivePlan.maxLosses))
         }
     }
 

@@ -24,12 +24,12 @@ extension ByteWriter {
 
     mutating func bulkRequest(_ want: BulkRequest) {
         varint(
-            flag(want.mostJobs != nil, 0) | flag(want.perSecond != nil, 1) | flag(want.worker != nil, 2)
+            flag(want.maxJobs != nil, 0) | flag(want.perSecond != nil, 1) | flag(want.worker != nil, 2)
                 | flag(want.reason != nil, 3) | flag(want.action == .cancel, 4) | flag(want.includesDependants, 5))
         string(want.board)
         filter(want.filter)
         action(want.action)
-        if let most = want.mostJobs { varint(most) }
+        if let most = want.maxJobs { varint(most) }
         if let rate = want.perSecond { varint(UInt64(rate)) }
         if let worker = want.worker { string(worker) }
         if let reason = want.reason { string(reason) }
@@ -119,7 +119,7 @@ extension ByteReader {
         guard !flags.has(4) || want.action == .trash else { throw WireError("a bulk operation with two actions") }
         if flags.has(4) { want.action = .cancel }
         want.includesDependants = flags.has(5)
-        if flags.has(0) { want.mostJobs = try varint() }
+        if flags.has(0) { want.maxJobs = try varint() }
         if flags.has(1) { want.perSecond = try varint32() }
         if flags.has(2) { want.worker = try name() }
         if flags.has(3) { want.reason = try string(maximum: RequestBounds.failureBytes) }

@@ -216,7 +216,7 @@ extension ByteReader {
         var step = ScheduleStep(
             board: try name(), name: try name(), revision: try varint(), due: try timestamp(), next: try timestamp())
         step.missed = try varint32()
-        for _ in 0..<(try count(minimumSize: 1, maximum: ScheduleStep.mostRuns)) { step.runs.append(try timestamp()) }
+        for _ in 0..<(try count(minimumSize: 1, maximum: ScheduleStep.maxRuns)) { step.runs.append(try timestamp()) }
         return step
     }
 }

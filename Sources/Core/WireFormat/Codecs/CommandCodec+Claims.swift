@@ -30,7 +30,7 @@ extension CommandCodec {
         writer.varint(
             flag(claim.leaseMilliseconds != nil, 0) | flag(!claim.priorities.isEmpty, 1) | flag(claim.name != nil, 2)
                 | flag(claim.session != nil, 3) | supportFlags(claim.stepSupport, 4, 6) | flag(!claim.names.isEmpty, 5)
-                | UInt64(claim.leastRank & 3) << 7)
+                | UInt64(claim.minRank & 3) << 7)
         writer.string(claim.board)
         writer.string(claim.who)
         writer.varint(UInt64(claim.count))
@@ -53,7 +53,7 @@ extension CommandCodec {
         }
         if flags.has(2) { claim.name = try reader.name() }
         if flags.has(3) { claim.session = try reader.sessionKey() }
-        (claim.stepSupport, claim.leastRank) = (try stepSupport(in: flags, 4, 6), UInt8(flags >> 7 & 3))
+        (claim.stepSupport, claim.minRank) = (try stepSupport(in: flags, 4, 6), UInt8(flags >> 7 & 3))
         guard flags.has(5) else { return claim }
         for _ in 0..<(try reader.count(minimumSize: 1, maximum: RequestBounds.claimNames)) {
             claim.names.append(try reader.name())

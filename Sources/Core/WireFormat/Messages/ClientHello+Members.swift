@@ -4,8 +4,8 @@ extension ClientHello {
     /// The type of the extension: a count, then the client address of each node.
     private static let membersType: UInt64 = 1
     /// The maximum number of addresses, and their length in all. A hello is small; a client can do without some of them.
-    private static let mostMembers = 16
-    private static let mostBytes = 2048
+    private static let maxMembers = 16
+    private static let maxBytes = 2048
 
     /// The hello of a node. `members`: the client addresses of all nodes, "host:port".
     package init(cluster: String, node: UInt64, leader: String?, term: UInt64 = 0, members: [String]) {
@@ -14,7 +14,7 @@ extension ClientHello {
 
     private static func extensions(naming members: [String]) -> [GreetingExtension] {
         var (named, bytes) = ([String](), 0)
-        for member in members where named.count < mostMembers && bytes + member.utf8.count <= mostBytes {
+        for member in members where named.count < maxMembers && bytes + member.utf8.count <= maxBytes {
             named.append(member)
             bytes += member.utf8.count
         }
@@ -32,7 +32,7 @@ extension ClientHello {
             do throws(WireError) {
                 var reader = ByteReader(bytes)
                 var members: [String] = []
-                for _ in 0..<(try reader.count(minimumSize: 1, maximum: Self.mostMembers)) { members.append(try reader.string()) }
+                for _ in 0..<(try reader.count(minimumSize: 1, maximum: Self.maxMembers)) { members.append(try reader.string()) }
                 return members
             } catch {
                 return []

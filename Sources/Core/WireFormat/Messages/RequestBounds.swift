@@ -41,7 +41,7 @@ package enum AnswerBounds {
     /// The maximum number of reasons in an explanation.
     static let reasons = 64
     /// An answer may join the losses of two plans.
-    static let lostRanges = 2 * ArchivePlan.mostLosses
+    static let lostRanges = 2 * ArchivePlan.maxLosses
     /// The maximum number of events in one frame. Nodes begin a new frame before it gets large enough for more.
     static let events = 1 << 14
     /// The maximum number of nodes in a cluster.

@@ -9,7 +9,7 @@ struct ChaosDisk: Sendable {
     /// The initial size, and by how much it grows: enough for several segments and the archive.
     private static let step: UInt64 = 256 << 20
     /// With less free space than this, a healthy node could fill its disk, or would not copy the archive.
-    private static let leastRoom: UInt64 = 192 << 20
+    private static let minRoom: UInt64 = 192 << 20
 
     let folder: String
 
@@ -43,7 +43,7 @@ struct ChaosDisk: Sendable {
     /// Enlarges the disk if little space is left.
     func growIfNeeded() throws(CommandFailure) {
         let (total, free) = size
-        if free < Self.leastRoom { try mount("remount,size=\(total + Self.step)") }
+        if free < Self.minRoom { try mount("remount,size=\(total + Self.step)") }
     }
 
     /// Uses up all free space; returns how many bytes that was.

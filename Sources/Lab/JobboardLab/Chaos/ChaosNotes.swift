@@ -3,7 +3,7 @@ import Synchronization
 
 /// Progress messages, counters and violations of a run. Shared by all its tasks.
 final class ChaosNotes: Sendable {
-    private static let mostFindings = 100
+    private static let maxFindings = 100
 
     enum Count: String, CaseIterable, Sendable {
         case kills
@@ -65,7 +65,7 @@ final class ChaosNotes: Sendable {
     /// Records a violation.
     func find(_ text: String) {
         let isNew = state.withLock { state in
-            guard state.findings.count < Self.mostFindings, !state.findings.contains(text) else { return false }
+            guard state.findings.count < Self.maxFindings, !state.findings.contains(text) else { return false }
             state.findings.append(text)
             return true
         }

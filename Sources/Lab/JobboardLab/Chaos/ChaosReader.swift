@@ -20,7 +20,10 @@ final class ChaosReader: Sendable {
     private let misses = Mutex<[JobEvent]>([])
 
     init(_ harness: ChaosHarness, _ ledger: EventLedger, _ notes: ChaosNotes, _ bodies: ChaosBodies) {
-        (self.harness, self.ledger, self.notes, self.bodies) = (harness, ledger, notes, bodies)
+        self.harness = harness
+        self.ledger = ledger
+        self.notes = notes
+        self.bodies = bodies
     }
 
     func run(until meter: ProgressMeter, seed: UInt64) async throws {

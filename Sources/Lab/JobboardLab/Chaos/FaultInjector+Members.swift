@@ -5,7 +5,7 @@ import Synchronization
 
 // Changes of members, made with the commands and in the steps of Docs/Members.md.
 extension FaultInjector {
-    private static let mostVoters = 7
+    private static let maxVoters = 7
     /// What may happen while a change is in progress.
     private static let disturbances: [Fault?] =
         [nil, .kill(.one), .kill(.one), .kill(.all), .stop(.one), .restartLoop] + CutShape.allCases.map { .cut($0) }
@@ -16,7 +16,7 @@ extension FaultInjector {
             notes.tell("transfer-leader")
             // It may be refused, since a node may still be catching up after the last fault.
             if try await succeeds(harness.startCommand(["transfer-leader"])) { notes.count(.transfers) }
-        case .growAndShrink where order.count < Self.mostVoters:
+        case .growAndShrink where order.count < Self.maxVoters:
             let new = try await startSpares(ChaosMembers.spares)
             try await apply("add", leaving: [], joining: new, episode, luck: episode.luck)
             try await apply("remove", leaving: Array(order.prefix(new.count)), joining: [], episode, luck: episode.luck >> 32)

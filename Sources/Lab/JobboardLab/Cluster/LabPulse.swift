@@ -8,7 +8,7 @@ import WireFormat
 
 /// Polls the status of all nodes: records leaders, and can check that nodes with equal logs have equal boards.
 final class LabPulse: Sendable {
-    private static let mostDigests = 20_000
+    private static let maxDigests = 20_000
 
     private struct State {
         /// Each node's last answer, and when it arrived.
@@ -91,7 +91,7 @@ final class LabPulse: Sendable {
         guard let answer = try? await client.digest(of: address, timeout: timeout) else { return nil }
         let differs = state.withLock { state in
             guard let known = state.digests[answer.index] else {
-                if state.digests.count >= Self.mostDigests { state.digests = [:] }
+                if state.digests.count >= Self.maxDigests { state.digests = [:] }
                 state.digests[answer.index] = answer.digest
                 return false
             }

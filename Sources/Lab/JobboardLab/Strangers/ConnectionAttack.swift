@@ -14,7 +14,7 @@ final class ConnectionAttack: Attack {
     private var slowPace: AttackPace
     private var bytePace: AttackPace
     private var lookPace: AttackPace
-    private let mostHeld: Int
+    private let maxHeld: Int
 
     init(_ scene: AttackScene, _ dice: SplitMix64) {
         self.scene = scene
@@ -25,12 +25,12 @@ final class ConnectionAttack: Attack {
         slowPace = AttackPace(20, scene)
         bytePace = AttackPace(1, scene)
         lookPace = AttackPace(5, scene)
-        mostHeld = scene.descriptors * 3 / 5
+        maxHeld = scene.descriptors * 3 / 5
     }
 
     func step() {
-        for _ in 0..<min(silentPace.due(), mostHeld - held.count) { hold([]) }
-        for _ in 0..<min(halfPace.due(), mostHeld - held.count) {
+        for _ in 0..<min(silentPace.due(), maxHeld - held.count) { hold([]) }
+        for _ in 0..<min(halfPace.due(), maxHeld - held.count) {
             let hello = StrangerSpeech.hello(cluster: scene.cluster)
             hold(Array(hello.prefix(Int.random(in: 1..<hello.count, using: &dice))))
         }

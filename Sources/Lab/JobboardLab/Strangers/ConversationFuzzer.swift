@@ -212,7 +212,7 @@ struct ConversationFuzzer {
         let actions: [BulkAction] = [.restore, .retry, .trash, .purge, .set(JobChanges())]
         let filter = JobFilter(filter().terms + [.tag("stranger")])
         var want = BulkRequest(board: text(), filter: filter, action: actions.randomElement(using: &dice) ?? .retry)
-        (want.mostJobs, want.perSecond) = (chance(0.5) ? nil : number(), chance(0.5) ? nil : short())
+        (want.maxJobs, want.perSecond) = (chance(0.5) ? nil : number(), chance(0.5) ? nil : short())
         (want.worker, want.reason) = (chance(0.5) ? nil : text(), chance(0.5) ? nil : text())
         return want
     }

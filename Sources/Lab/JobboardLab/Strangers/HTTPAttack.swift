@@ -7,8 +7,8 @@ import Transport
 /// streams of all events that are never read.
 final class HTTPAttack: Attack {
     private static let longestAnswer: Duration = .seconds(5)
-    private static let mostOpen = 200
-    private static let mostSlow = 200
+    private static let maxOpen = 200
+    private static let maxSlow = 200
 
     private(set) var tally = AttackTally()
     private let ports: [Int]
@@ -75,7 +75,7 @@ final class HTTPAttack: Attack {
         for crowd in crowds { crowd.step(&tally) }
         for _ in 0..<smallPace.due() { send(small.randomElement(using: &dice) ?? []) }
         for _ in 0..<largePace.due() { send(large.randomElement(using: &dice) ?? []) }
-        for _ in 0..<min(slowPace.due(), Self.mostSlow - slow.count) {
+        for _ in 0..<min(slowPace.due(), Self.maxSlow - slow.count) {
             if let connection = connect() { slow.append(connection) }
         }
         if bytePace.due() > 0 { drip() }
@@ -89,7 +89,7 @@ final class HTTPAttack: Attack {
     }
 
     private func send(_ request: [UInt8]) {
-        guard open.count < Self.mostOpen, let connection = connect() else { return }
+        guard open.count < Self.maxOpen, let connection = connect() else { return }
         connection.send(request)
         tally.sent += 1
         tally.sentBytes += request.count

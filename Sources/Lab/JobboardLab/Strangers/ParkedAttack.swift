@@ -5,7 +5,7 @@ import WireFormat
 /// Parks tens of thousands of claims and waits on a few connections, for boards that don't exist, and cancels some of them.
 final class ParkedAttack: Attack {
     private static let connections = 16
-    private static let mostOpen = 80_000
+    private static let maxOpen = 80_000
 
     private final class Line {
         let conversation: AttackConversation
@@ -44,7 +44,7 @@ final class ParkedAttack: Attack {
             }
         }
         let due = parkPace.due()
-        if lines.reduce(0, { $0 + $1.open.count }) < Self.mostOpen { for _ in 0..<due { park() } }
+        if lines.reduce(0, { $0 + $1.open.count }) < Self.maxOpen { for _ in 0..<due { park() } }
         for _ in 0..<cancelPace.due() { cancel() }
     }
 

@@ -16,7 +16,7 @@ struct SimulatedKeys {
     private(set) var hasEarlierCopies = false
 
     /// How often a client may change its session in a run: a connection may present 64.
-    private static let mostChanges = 20
+    private static let maxChanges = 20
 
     mutating func chooseKey(for client: String) {
         guard random?.below(3) == 0 else { return }
@@ -28,7 +28,7 @@ struct SimulatedKeys {
 
     /// Returns a source for the new session's token; nil if the client keeps its session.
     mutating func changeSession(during goal: SimulatedClient.Goal, always: Bool) -> SplitMix64? {
-        guard text != nil, postponed == nil, changes < Self.mostChanges, always || random?.below(3) == 0 else { return nil }
+        guard text != nil, postponed == nil, changes < Self.maxChanges, always || random?.below(3) == 0 else { return nil }
         changes += 1
         (postponed, hasEarlierCopies) = (goal, true)
         return random.map { SplitMix64(seed: $0.state ^ UInt64(changes)) }

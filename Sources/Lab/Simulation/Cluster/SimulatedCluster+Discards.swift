@@ -9,7 +9,7 @@ import WireFormat
 /// Checks that nothing leaves the archive without an order.
 extension SimulatedCluster {
     /// The fewest nodes that a node may take for a majority. It may be behind with a change of members.
-    private var leastMajority: Int {
+    private var minMajority: Int {
         plan.memberChangeEvery > 0 ? 1 : setup.voters.count / 2 + 1
     }
 
@@ -49,7 +49,7 @@ extension SimulatedCluster {
             guard rest.isEmpty || isLossAllowed(before: end) else { throw Violation("\(what), but no node's limits say so") }
         case .replicated:
             report.coverage.add(.pagesDropped)
-            let rest = checker.discards.lacking(positions, of: part, onAtLeast: leastMajority, besides: nil)
+            let rest = checker.discards.lacking(positions, of: part, onAtLeast: minMajority, besides: nil)
             guard rest.subtracting(checker.discards.taken[part]).isEmpty else {
                 throw Violation("\(what), but no majority has \(rest)")
             }
@@ -107,7 +107,7 @@ extension SimulatedCluster {
             $0.subtracting($1.finished)
         }
         if hasOldReports { return checker.discards.excuse(open, of: .finished) }
-        let rest = checker.discards.lacking(open, of: .finished, onAtLeast: leastMajority, besides: node)
+        let rest = checker.discards.lacking(open, of: .finished, onAtLeast: minMajority, besides: node)
         guard rest.isEmpty else {
             throw Violation(
                 "node \(nodes[node].id) takes a snapshot, but neither it nor a majority has synced the jobs of \(rest)")

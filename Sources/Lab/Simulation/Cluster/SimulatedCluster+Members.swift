@@ -9,7 +9,7 @@ import WireFormat
 /// An operator adds, replaces and removes nodes during all other faults. Cluster files reach the nodes late, and the operator
 /// skips the command's check that new nodes are connected.
 extension SimulatedCluster {
-    static let mostNodes = 11
+    static let maxNodes = 11
 
     /// The nodes that run or will run again.
     var inService: [Int] { nodes.indices.filter { nodes[$0].installed.isInService } }
@@ -77,7 +77,7 @@ extension SimulatedCluster {
     }
 
     mutating func addNode() {
-        guard nodes.count < Self.mostNodes else { return }
+        guard nodes.count < Self.maxNodes else { return }
         let (id, node) = (NodeID(UInt64(nodes.count + 1)), nodes.count)
         nodes.append(Self.node(id, file: currentFile(for: id), seed: report.seed, plan, setup.workload, &random))
         trace.note(time, "node \(id) is installed")

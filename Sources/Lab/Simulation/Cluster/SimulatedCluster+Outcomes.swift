@@ -145,7 +145,10 @@ extension SimulatedCluster {
         // For each job alone, this is the same as a post during the same time.
         guard case .consume(_, _, let followUp?) = goal else { return }
         if case .refused = answer { return }
-        (operation.action, operation.jobs, operation.board, operation.fence) = (.post, [followUp.id], SimulatedClient.board, nil)
+        operation.action = .post
+        operation.jobs = [followUp.id]
+        operation.board = SimulatedClient.board
+        operation.fence = nil
         operation.answer = answer == .unknown ? .unknown : .posted(duplicates: [false])
         checker.record.ended(operation)
     }

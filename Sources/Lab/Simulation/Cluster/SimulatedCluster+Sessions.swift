@@ -13,7 +13,7 @@ extension SimulatedCluster {
         for client in clients.indices {
             clients[client].owning = SimulatedSession(random: SplitMix64(seed: random.next()), ttl: ttl)
         }
-        checker.sessions = SessionCheck(nodes: max(nodes.count, Self.mostNodes), ttl: UInt64(ttl), drift: plan.clockDrift)
+        checker.sessions = SessionCheck(nodes: max(nodes.count, Self.maxNodes), ttl: UInt64(ttl), drift: plan.clockDrift)
     }
 
     mutating func beat(_ client: Int) {

@@ -49,7 +49,7 @@ struct SimulatedJournal {
         let isSmall = workload.hasUnequalRetention && random.below(3) > 0
         var options = JournalOptions(maxBytes: isSmall ? (14 + random.below(16)) << 10 : Self.ampleBytes)
         // Files of two pages, so that a run has several.
-        options.mostSegmentBytes = 8 << 10
+        options.maxSegmentBytes = 8 << 10
         options.freeBytes = random.below(2) << 12
         (self.options, self.random) = (options, random)
     }

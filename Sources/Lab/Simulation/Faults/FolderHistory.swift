@@ -53,6 +53,9 @@ struct FolderHistory {
     /// The node has started from the folder.
     mutating func start() {
         if oldCopy == .found { oldCopy = nil }
-        (isHealed, hasBegun, isEmptied, isInRepair) = (oldCopy == nil, true, false, false)
+        isHealed = oldCopy == nil
+        hasBegun = true
+        isEmptied = false
+        isInRepair = false
     }
 }

@@ -2,7 +2,11 @@ extension SearchBounds {
     /// Three empty nodes with messages, writes and one timeout, but no other events. The named bounds start from this.
     package static let nothing = {
         var bounds = SearchBounds()
-        (bounds.terms, bounds.proposals, bounds.crashes, bounds.timeouts, bounds.messages) = (2, 0, 0, 1, 3)
+        bounds.terms = 2
+        bounds.proposals = 0
+        bounds.crashes = 0
+        bounds.timeouts = 1
+        bounds.messages = 3
         return bounds
     }()
 

@@ -14,7 +14,7 @@ package struct SearchBounds: Sendable, Equatable {
         case staleLog
         /// The first node is the only voter, and two learners are ready.
         case grow
-        /// The leader has committed the wish that the second node be the only voter.
+        /// The leader has committed the request to make the second node the only voter.
         case shrink
         /// A fourth node is to replace the leader, which alone has the joint configuration.
         case replace

@@ -34,7 +34,7 @@ struct SearchClient: Sendable {
     private var isDone = false
     private(set) var sent = 0
     private var addressed = AddressedTerm()
-    private var memories = Array(repeating: NoOpAnswers(), count: SearchWorld.mostNodes)
+    private var memories = Array(repeating: NoOpAnswers(), count: SearchWorld.maxNodes)
 
     /// All copies carry the same session and sequence number.
     private static let call = SessionCommand(session: 1, sequence: 1, acknowledgedBelow: 1, command: .closeSession)

@@ -22,7 +22,7 @@ struct SearchRecord: Sendable {
     /// The leader of each term, as its offset plus one; 0 for none.
     private var leaders: [UInt8] = Array(repeating: 0, count: Int(highestTerm) + 1)
     /// Votes by voter and term, in the same form.
-    private var votes: [UInt8] = Array(repeating: 0, count: SearchWorld.mostNodes * (Int(highestTerm) + 1))
+    private var votes: [UInt8] = Array(repeating: 0, count: SearchWorld.maxNodes * (Int(highestTerm) + 1))
     /// The last committed one.
     private(set) var configuration: Configuration?
     private(set) var reads: [OpenRead] = []

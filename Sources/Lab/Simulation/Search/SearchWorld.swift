@@ -31,7 +31,7 @@ struct SearchWorld: Sendable {
         var returns = 0
     }
 
-    static let mostNodes = 4
+    static let maxNodes = 4
     var bounds: SearchBounds
     var replicas: [Replica] = []
     var disks: [SearchDisk]

@@ -1,7 +1,7 @@
 // A time axis on which milliseconds stay visible beside months, since it shortens long stretches in which nothing happens.
 import { span } from './format.js';
 
-const mostCuts = 4;
+const maxCuts = 4;
 /** A stretch is shortened if it has a second, and this many times the length of all shorter ones together. */
 const ratio = 4;
 const units = [86400000, 3600000, 60000, 1000, 1];
@@ -16,7 +16,7 @@ export const length = (milliseconds) => (milliseconds < 1000 ? `${Math.round(mil
 export function axisOf(times, start, end) {
   const sorted = Float64Array.from([start, end, ...times.filter((time) => time > start && time < end)]).sort();
   const gaps = Array.from(sorted.slice(1), (to, index) => [sorted[index], to])
-    .sort((one, other) => other[1] - other[0] - (one[1] - one[0])).slice(0, mostCuts);
+    .sort((one, other) => other[1] - other[0] - (one[1] - one[0])).slice(0, maxCuts);
   let cuts = [], kept = end - start, rest = kept;
   gaps.forEach(([from, to], index) => {
     rest -= to - from;

@@ -18,9 +18,9 @@ import { holdsOf, readGroup, readyIn, withStates } from './states.js';
  */
 
 /** More jobs than this side by side are one box. */
-const mostSingles = 6;
+const maxSingles = 6;
 /** These two bound the requests and the bytes for one picture, whatever the workflow's size. */
-const mostNodes = 40, pageLength = 200;
+const maxNodes = 40, pageLength = 200;
 /** A cursor behind all parents: the page has only their number, so it can't fail for one that is forgotten. */
 const pastTheEnd = String(Number.MAX_SAFE_INTEGER);
 
@@ -56,7 +56,7 @@ class Search {
   /** @type {(node: Single | Box) => ?(Single | Box)} The node with this id; null if there is no room for it. */
   add(node) {
     if (this.nodes.has(node.id)) return this.nodes.get(node.id);
-    if (this.nodes.size >= mostNodes) {
+    if (this.nodes.size >= maxNodes) {
       this.isCut = true;
       return null;
     }
@@ -82,9 +82,9 @@ class Search {
 
   /** @type {(jobs: Job[], isWhole: boolean) => (Single | Box)[]} The nodes for jobs side by side. */
   gather(jobs, isWhole) {
-    const groups = [...Map.groupBy(jobs, (job) => job.group)].filter(([group, members]) => group && members.length > mostSingles);
+    const groups = [...Map.groupBy(jobs, (job) => job.group)].filter(([group, members]) => group && members.length > maxSingles);
     const rest = jobs.filter((job) => !groups.some(([group]) => group === job.group));
-    const isMany = rest.length > mostSingles;
+    const isMany = rest.length > maxSingles;
     return [
       ...groups.map(([group, members]) => this.box(members, isWhole, group)),
       ...(isMany ? [this.box(rest, isWhole, null)] : rest.map((job) => this.single(job))),
@@ -106,7 +106,7 @@ class Search {
     const limit = Math.min(total, pageLength);
     const parts = (await this.read(job.uuid, '/parents', { cursor: String(listed), limit }))?.jobs ?? [];
     const isWhole = parts.length === total;
-    const found = isWhole && total <= mostSingles ? parts.map((part) => this.single(part)) : [this.box(parts, isWhole, job.parent_group)];
+    const found = isWhole && total <= maxSingles ? parts.map((part) => this.single(part)) : [this.box(parts, isWhole, job.parent_group)];
     if (found[0]?.members) Object.assign(found[0], { total, fanIn: job });
     for (const part of found) this.link(part, node);
   }
@@ -120,7 +120,7 @@ class Search {
   async visitSingle(node) {
     const { job } = node;
     const listed = listedParents(job);
-    const page = listed.length > mostSingles && await this.read(job.uuid, '/parents', { limit: listed.length });
+    const page = listed.length > maxSingles && await this.read(job.uuid, '/parents', { limit: listed.length });
     const parents = page ? page.jobs : await this.jobs(listed);
     for (const parent of this.gather(parents, !page || parents.length === listed.length)) this.link(parent, node);
     if (job.posted_by) for (const poster of await this.jobs([job.posted_by])) this.link(this.single(poster), node);

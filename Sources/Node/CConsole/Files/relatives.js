@@ -18,9 +18,9 @@ import { withState } from './states.js';
  */
 
 /** These bound one picture, whatever the family's size. Rows open unasked only up to `usualRows`. */
-const usualRows = 60, mostRows = 400, mostLevels = 64, mostBytes = 16e6;
+const usualRows = 60, maxRows = 400, maxLevels = 64, maxBytes = 16e6;
 /** More steps than this are folded. */
-const mostSingles = 12;
+const maxSingles = 12;
 /** A complete job can only be purged, so it is read again after this many seconds. */
 const completeSeconds = 60;
 
@@ -68,7 +68,7 @@ export async function readFamily(own, { choices, jobs, seconds, failing }, signa
     if (link.uuid === own.uuid && link.board === own.board) return own;
     const key = `${link.board}/${link.uuid}`, old = jobs.get(key);
     if (old && Date.now() - old.at < 1000 * (old.job.state === 'COMPLETE' ? completeSeconds : seconds - 2)) return old.job;
-    if (bytes > mostBytes) return old?.job ?? { ...link, lack: 'not read: the family is too large' };
+    if (bytes > maxBytes) return old?.job ?? { ...link, lack: 'not read: the family is too large' };
     const job = await readJob(link, signal);
     bytes += job.bytes ?? 0;
     jobs.set(key, { job, at: Date.now() });
@@ -79,7 +79,7 @@ export async function readFamily(own, { choices, jobs, seconds, failing }, signa
     const above = await read(job.called_by ?? { board: job.board, uuid: job.posted_by });
     // Only a complete job has follow-ups; any other has posted its on_trash job.
     if (!job.called_by && (above.state ?? 'COMPLETE') === 'COMPLETE') break;
-    if ((isCut = line.length === mostLevels)) break;
+    if ((isCut = line.length === maxLevels)) break;
     line.unshift(job = above);
   }
   const opened = new Set();
@@ -92,7 +92,7 @@ export async function readFamily(own, { choices, jobs, seconds, failing }, signa
       (leadsOn(step) ? 4 : failing.includes(step.child?.uuid) ? 3 : { pending: 2, failed: 1 }[step.state] ?? 0);
     const isDistant = job && next && line.length - place > 3;
     const shared = { level: level + (job ? 1 : 0), indent: indent + 1, owner: parent };
-    const rows = fold(job ? job.steps ?? [] : steps, salience, isDistant ? 1 : mostSingles).map((part) => ({
+    const rows = fold(job ? job.steps ?? [] : steps, salience, isDistant ? 1 : maxSingles).map((part) => ({
       ...shared, id: `${parent.uuid} ${indent} ${part[0].name}`, steps: part, job: part.length === 1 && part[0].child,
     }));
     const hook = job?.on_trash_job && { board: job.board, uuid: job.on_trash_job };
@@ -110,7 +110,7 @@ export async function readFamily(own, { choices, jobs, seconds, failing }, signa
     row.canOpen = rows.length > 0;
     const isUsual = job && (isOnLine || (row.isKin && size + rows.length <= usualRows));
     if (!row.canOpen || !(choices.get(row.id) ?? isUsual)) continue;
-    if (size + rows.length > mostRows && !isOnLine) {
+    if (size + rows.length > maxRows && !isOnLine) {
       isCut = true;
       continue;
     }

@@ -4,7 +4,7 @@ import { boardPath, get } from './data.js';
 import { html } from './format.js';
 
 /** Each takes a request. */
-const mostChecked = 20;
+const maxChecked = 20;
 
 /** @type {(action: object, job: object) => Promise<string[]>} */
 export async function warningsOf({ verb, drops }, job) {
@@ -31,7 +31,7 @@ export function useWarnings(action, jobs, total = jobs.length) {
   const [found, setFound] = useState(null);
   useEffect(() => {
     if (!isNeeded || !jobs) return;
-    Promise.all(jobs.slice(0, mostChecked).map(async (job) => (await warningsOf(action, job)
+    Promise.all(jobs.slice(0, maxChecked).map(async (job) => (await warningsOf(action, job)
       .catch((error) => [`its workflow could not be checked: ${error.message}`])).map((text) => ({ job, text }))))
       .then((lists) => setFound(lists.flat()));
   }, [!jobs]);
@@ -41,6 +41,6 @@ export function useWarnings(action, jobs, total = jobs.length) {
       <div class="warnings" role="status">${found ? found.map(({ job, text }) => html`
         <p class="problem">Job <code>${job.uuid.slice(0, 8)}</code>: ${text}.</p>`)
         : html`<p class="muted">Checking workflows…</p>`}
-        ${total > mostChecked && html`<p class="muted">Only the first ${mostChecked} jobs are checked for warnings.</p>`}</div>`,
+        ${total > maxChecked && html`<p class="muted">Only the first ${maxChecked} jobs are checked for warnings.</p>`}</div>`,
   };
 }

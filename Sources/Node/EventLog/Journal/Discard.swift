@@ -30,7 +30,10 @@ package struct DiscardOrder: Sendable {
     package init(
         replicated: RangeSet<UInt64>, shortage: RangeSet<UInt64>, lastResort: RangeSet<UInt64>, unwanted: RangeSet<UInt64>
     ) {
-        (self.replicated, self.shortage, self.lastResort, self.unwanted) = (replicated, shortage, lastResort, unwanted)
+        self.replicated = replicated
+        self.shortage = shortage
+        self.lastResort = lastResort
+        self.unwanted = unwanted
     }
 
     /// Why a journal that is short of space may discard these positions; nil if it may not.

@@ -4,7 +4,7 @@ extension EventJournal {
     private static let searchedBlocks = 256
     private static let searchedRebuilds = 2
     /// Indexes in memory, not counting the last file's.
-    private static let mostUnsaved = 4
+    private static let maxUnsaved = 4
 
     /// Shows `isDone` the blocks that have an entry with one of these hashes, the newest first. They may reach beyond `range`.
     /// Throws only `transient`.
@@ -125,7 +125,7 @@ extension EventJournal {
 
     /// Makes one index that is missing, so that no search has to. Returns false if none is. Throws only `transient`.
     package func makeMissingIndex() throws(EventLogError) -> Bool {
-        guard unsaved.count < Self.mostUnsaved, let slot = segments.lastIndex(where: { $0.index == nil && $0.indexBytes == 0 })
+        guard unsaved.count < Self.maxUnsaved, let slot = segments.lastIndex(where: { $0.index == nil && $0.indexBytes == 0 })
         else { return false }
         try makeIndex(slot)
         return true
@@ -157,7 +157,7 @@ extension EventJournal {
     /// Moves the index of a complete file from memory to the disk, if it can.
     func saveIndex(_ slot: Int) {
         guard let index = segments[slot].index else { return }
-        for other in unsaved.filter({ $0 != slot }).dropFirst(Self.mostUnsaved - 1) { segments[other].index = nil }
+        for other in unsaved.filter({ $0 != slot }).dropFirst(Self.maxUnsaved - 1) { segments[other].index = nil }
         // Without the entries of a damaged block, it would tell the next process that the block has no such jobs.
         guard segments[slot].damaged.isEmpty else { return }
         let name = FileNames.journalIndex(index.first, options.kind)

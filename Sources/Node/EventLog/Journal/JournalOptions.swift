@@ -19,7 +19,7 @@ package struct JournalOptions: Sendable, Equatable {
     /// Free space that the journal leaves to the log, in bytes. Twice the size of the newest snapshot is left in addition.
     package var freeBytes: UInt64
     package var kind = Kind.events
-    package var mostSegmentBytes: UInt64 = 64 << 20
+    package var maxSegmentBytes: UInt64 = 64 << 20
     /// Before format 4, this much may wait in memory while descriptors are short.
     package var maxUnwrittenBytes = 0
 
@@ -30,7 +30,7 @@ package struct JournalOptions: Sendable, Equatable {
     }
 
     /// A file ends at this size. The oldest file is removed as a whole, which is at most a sixteenth of the journal.
-    var segmentBytes: UInt64 { min(max(maxBytes / 64, 4 << 10), mostSegmentBytes) }
+    var segmentBytes: UInt64 { min(max(maxBytes / 64, 4 << 10), maxSegmentBytes) }
     /// What the last file and its index may still take.
     var reservedBytes: UInt64 { segmentBytes + segmentBytes / 4 + UInt64(JournalIndexPage.byteCount) }
     /// A file ends when its first event is this old.

@@ -28,7 +28,7 @@ extension EventJournal {
     package var firstTime: UInt64? { segments.first?.time }
     package var newestTime: UInt64? { segments.last?.time }
     /// The size at which a block should end.
-    package var mostBlockBytes: Int { Int(min(256 << 10, options.segmentBytes)) }
+    package var maxBlockBytes: Int { Int(min(256 << 10, options.segmentBytes)) }
 
     /// Whether it has removed files for their size or age, or soon will. `time`: the newest block's time.
     package func isFull(at time: UInt64) -> Bool {

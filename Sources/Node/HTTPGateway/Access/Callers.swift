@@ -20,7 +20,7 @@ final class Callers: Sendable {
     /// A revoked token can read from the gateway's memory for at most twice this long.
     private static let fresh = Duration.seconds(1)
     /// Without an access file, nodes accept any token.
-    private static let mostKnown = 4096
+    private static let maxKnown = 4096
     private static let linesPerWindow = 5
 
     private let client: BoardClient
@@ -109,7 +109,7 @@ final class Callers: Sendable {
             } else {
                 state.isCutOff = false
             }
-            if state.known.count >= Self.mostKnown { state.known = [:] }
+            if state.known.count >= Self.maxKnown { state.known = [:] }
             state.known[caller] = (try? answer.get()).map { ($0, asked) }
             state.questions[caller] = nil
         }

@@ -8,7 +8,7 @@ import BoardRules
 /// before any of them is written, so a client that does not read holds neither a permit nor a connection to the node.
 struct EventReader: Sendable {
     /// Events that one round looks at.
-    private static let mostInRound = 8192
+    private static let maxInRound = 8192
 
     /// The last position that was looked at.
     private(set) var position: UInt64
@@ -101,7 +101,7 @@ struct EventReader: Sendable {
         var collected = Collected()
         var bytes = 0
         do {
-            while collected.events.count < limit, collected.examined < Self.mostInRound, bytes < EventTail.sliceBytes {
+            while collected.events.count < limit, collected.examined < Self.maxInRound, bytes < EventTail.sliceBytes {
                 guard let event = try await watch.next() else { break }
                 collected.position = event.position
                 collected.examined += 1

@@ -121,8 +121,14 @@ struct OutcomeWriter {
     /// Whether it has no other fields than those that `write` knows.
     private static func isUsual(_ rare: RareFields) -> Bool {
         var rest = rare.values
-        (rest.maxFailures, rest.result, rest.lostClaims, rest.maxLostClaims) = (nil, nil, 0, nil)
-        (rest.tags, rest.traceparent, rest.leaseMilliseconds, rest.isMaxFailuresDefault) = ([], nil, nil, false)
+        rest.maxFailures = nil
+        rest.result = nil
+        rest.lostClaims = 0
+        rest.maxLostClaims = nil
+        rest.tags = []
+        rest.traceparent = nil
+        rest.leaseMilliseconds = nil
+        rest.isMaxFailuresDefault = false
         return rest == RareFields.Values()
     }
 

@@ -10,7 +10,7 @@ final class RecentHour: Sendable {
     static let pause = Duration.seconds(5)
     private static let kept = 720
     /// Boards that are counted one by one; more would make a sample expensive.
-    private static let mostBoards = 5000
+    private static let maxBoards = 5000
     /// Schedules take a request for each board, so they are read less often.
     private static let schedulePause = Duration.seconds(30)
 
@@ -87,7 +87,7 @@ final class RecentHour: Sendable {
     private static func boards(_ client: BoardClient) async -> [BoardsPage.Board]? {
         var boards: [BoardsPage.Board] = []
         var next: String? = ""
-        while let name = next, boards.count < mostBoards {
+        while let name = next, boards.count < maxBoards {
             guard let page = try? await client.near.boards(from: name, consistency: .stale) else { return nil }
             boards += page.boards
             next = page.next
@@ -119,7 +119,7 @@ final class RecentHour: Sendable {
         state.withLockedValue { state in
             state.boards = rows
             // Only a complete list shows that a board is gone.
-            if let boards, boards.count < Self.mostBoards { state.boards += state.vanished.sample(rows, of: boards) }
+            if let boards, boards.count < Self.maxBoards { state.boards += state.vanished.sample(rows, of: boards) }
             state.commitP99 = commitP99.map { Double($0) / 1000 }
             state.samples.append([Double(now.milliseconds)] + rates + gauges)
             if state.samples.count > Self.kept { state.samples.removeFirst() }

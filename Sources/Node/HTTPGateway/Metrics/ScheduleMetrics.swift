@@ -6,7 +6,7 @@ struct ScheduleMetrics: Sendable {
     /// A sample reads at most this many schedules, from as many boards as `BoardMetrics` has rows for.
     private static let most = 1000
     /// A schedule comes with its job's details.
-    private static let mostBytes = 8 << 20
+    private static let maxBytes = 8 << 20
 
     var rows: [(board: String, status: ScheduleStatus)] = []
     /// The number of schedules beyond those bounds.
@@ -18,7 +18,7 @@ struct ScheduleMetrics: Sendable {
         for board in boards.filter({ $0.flow.schedules > 0 }).prefix(BoardMetrics.most) {
             let flow = client.near.flowControl(board: board.name, consistency: .stale)
             var next: String? = ""
-            while let cursor = next, count < most, bytes < mostBytes {
+            while let cursor = next, count < most, bytes < maxBytes {
                 guard let page = try? await flow.schedules(limit: most - count, cursor: cursor) else { return nil }
                 for status in page.schedules {
                     (count, bytes) = (count + 1, bytes + status.schedule.cost)

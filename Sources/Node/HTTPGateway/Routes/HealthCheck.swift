@@ -4,7 +4,7 @@ import WireFormat
 /// One thing that must be so for a node to be live or ready.
 struct HealthCheck: Sendable, Equatable {
     /// A node that is further behind has only just begun or can't keep up.
-    private static let mostBehind: UInt64 = 1000
+    private static let maxBehind: UInt64 = 1000
 
     let name: String
     let isPassed: Bool
@@ -30,7 +30,7 @@ struct HealthCheck: Sendable, Equatable {
             HealthCheck("not shutting down", !isClosing),
             HealthCheck("node answers", status != nil),
             HealthCheck("not repairing", status.map { $0.role != .repairing } ?? false),
-            HealthCheck("log applied", status.map { $0.commit <= $0.applied + mostBehind } ?? false),
+            HealthCheck("log applied", status.map { $0.commit <= $0.applied + maxBehind } ?? false),
             HealthCheck("leader heard", leader != nil && hearsLeader, isLocal: false),
         ] + (status?.isVoter == false ? [HealthCheck("voter", false)] : [])
     }

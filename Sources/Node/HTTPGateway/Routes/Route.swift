@@ -52,7 +52,11 @@ final class Route: Sendable {
         query: [Parameter] = [], headers: [Parameter] = [], body: Schema? = nil, readsBody: Bool = false, answers: [Answer],
         refusals: [String] = [], waits: Bool = false, noKeyBecause: String? = nil, handler: @escaping Handler
     ) {
-        (self.method, self.path, self.operation, self.access, self.summary) = (method, path, operation, access, summary)
+        self.method = method
+        self.path = path
+        self.operation = operation
+        self.access = access
+        self.summary = summary
         (self.query, input, self.answers, self.refusals) = (query, (body, readsBody), answers, refusals)
         self.headers = method == .POST && noKeyBecause == nil ? headers + [RouteTable.idempotencyKey] : headers
         (self.waits, self.noKeyBecause, self.handler) = (waits, noKeyBecause, handler)
@@ -109,7 +113,7 @@ struct Parameter: Sendable {
     /// For a header field.
     let field: RequestHead.Field?
     /// Of a list. It must have room for all kinds of events.
-    static let mostValues = 32
+    static let maxValues = 32
 
     init(_ name: String, _ schema: Schema, _ note: String? = nil, isList: Bool = false) {
         self.name = name

@@ -84,7 +84,7 @@ extension RouteRequest {
         if let refusal = want.refusal { throw .invalid(refusal.message, key: "filter") }
         want.includesDependants = body.flag("with_dependants") ?? false
         if let refusal = want.refusal { throw .invalid(refusal.message, key: "with_dependants") }
-        want.mostJobs = body.number("limit")
+        want.maxJobs = body.number("limit")
         want.perSecond = body.number("rate").map { UInt32(clamping: $0) }
         (want.worker, want.reason) = (body.string("who"), body.string("reason"))
         return want

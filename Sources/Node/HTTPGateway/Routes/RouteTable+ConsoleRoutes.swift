@@ -29,8 +29,8 @@ extension RouteTable {
             hasTag: true, isCacheable: true)
     }
 
-    /// Nothing but the console's own files, whatever text of a job ends up in the page. It may ask whether the other nodes
-    /// answer, for the case that this one does not.
+    /// The content security policy. The page may load only the console's own files, so that a job's text can't inject code. It
+    /// may also connect to the other nodes, to find one that answers when this one is down.
     private static func policy(_ settings: GatewaySettings, isEncrypted: Bool) -> String {
         let others = settings.others().sorted { $0.key < $1.key }.map { " \(isEncrypted ? "https" : "http")://\($0.value)" }
             .joined()

@@ -80,7 +80,7 @@ extension RouteTable {
     }
 
     /// Events that one page looks at. It may be short or empty, and the next one goes on.
-    private static let mostExamined = 20_000
+    private static let maxExamined = 20_000
 
     private static func page(
         _ request: RouteRequest, _ filter: EventFilter, _ reader: EventReader
@@ -90,7 +90,7 @@ extension RouteTable {
         let end = ContinuousClock.now + request.wait(request.number("wait_ms"))
         var found: [JobEvent] = []
         var bytes = 0
-        while found.count < limit, reader.examined < mostExamined, bytes < EventTail.sliceBytes {
+        while found.count < limit, reader.examined < maxExamined, bytes < EventTail.sliceBytes {
             let rest = found.isEmpty ? max(.zero, end - .now) : .zero
             let (before, missing) = (reader.examined, limit - found.count)
             let events = try await reader.next(limit: missing, limitBehind: missing, wait: rest)

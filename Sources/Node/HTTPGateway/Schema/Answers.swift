@@ -52,9 +52,9 @@ enum Answers {
     // MARK: Boards
 
     static let boardsPage = JSONTable<BoardsPage>([.key("boards") { $0.boards }, .cursor { $0.next }, .position { $0.position }])
-    private static let mostOperations = Schemas.limits.bulkOperations + Schemas.limits.endedBulkOperations
+    private static let maxOperations = Schemas.limits.bulkOperations + Schemas.limits.endedBulkOperations
     static let bulkOperations = JSONTable<(operations: [BulkOperation], position: UInt64)>([
-        .key("operations", as: .array(BulkOperation.jsonSchema, count: 0...mostOperations)) { $0.operations },
+        .key("operations", as: .array(BulkOperation.jsonSchema, count: 0...maxOperations)) { $0.operations },
         .key("position") { $0.position },
     ])
     static let policies = JSONTable<[GroupRule]>([

@@ -83,7 +83,7 @@ struct OpenAPI {
         if let note = parameter.note { writer.field("description", note) }
         writer.key("schema")
         if parameter.isList {
-            write(.array(parameter.schema, count: 1...Parameter.mostValues))
+            write(.array(parameter.schema, count: 1...Parameter.maxValues))
         } else {
             write(parameter.schema)
         }

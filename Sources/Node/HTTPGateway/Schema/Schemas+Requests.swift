@@ -128,7 +128,7 @@ extension Schemas {
         .optional("retry_order", retryOrder, "With last, a job lines up behind the ready ones after its backoff."),
         .optional("reset", .bool, "Resets omitted settings to the cluster's defaults."),
         .optional(
-            "max_bytes", .number(0...UInt64(BoardLimits.mostBoardBytes)),
+            "max_bytes", .number(0...UInt64(BoardLimits.maxBoardBytes)),
             "Posts are refused if the unclaimed and claimed jobs would take more memory. Needs format 5."),
     ])
 

@@ -17,7 +17,7 @@ final class CostlyRequests: Sendable {
     /// How long a small request counts, a costly one waits, and its pause lasts at most.
     private static let longestWait = TimeAmount.seconds(1)
 
-    private let turns = Semaphore(limit: 1, mostWaiting: .max)
+    private let turns = Semaphore(limit: 1, maxWaiting: .max)
     /// The last small request, and the last one before it on another board.
     private let recent = NIOLockedValueBox<(last: Activity?, other: Activity?)>((nil, nil))
 

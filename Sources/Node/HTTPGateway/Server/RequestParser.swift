@@ -29,13 +29,13 @@ final class RequestParser: Sendable {
         if route.body == nil, Self.hasBody(head) {
             // Only reading tells whether a chunked one is empty.
             let isChunked = head[.transferEncoding] != nil
-            let text = try await read(handler, most: isChunked ? mostBytes(route) : try mostBytes(head, route))
+            let text = try await read(handler, most: isChunked ? maxBytes(route) : try maxBytes(head, route))
             if !text.isEmpty {
-                _ = try mostBytes(head, route)
+                _ = try maxBytes(head, route)
                 body = try RequestJSON(try Self.utf8(text, head), limits: limits).checked(by: .object([]))
             }
         } else if let schema = route.body {
-            let bytes = try await read(handler, most: try mostBytes(head, route))
+            let bytes = try await read(handler, most: try maxBytes(head, route))
             if costly.mustWait(route.operation, on: path["board"], bodyBytes: bytes.count, now: .now()) {
                 turn = try await awaitTurn(holding: bytes.count)
             }
@@ -70,8 +70,8 @@ final class RequestParser: Sendable {
             for item in value.split(separator: ",", omittingEmptySubsequences: false) {
                 found.pairs.append((name, try parameter.schema.check(String(item), at: name)))
             }
-            guard found.all(name).count <= Parameter.mostValues else {
-                throw .invalid("the parameter \(Schema.quoted(name)) has more than \(Parameter.mostValues) values", key: name)
+            guard found.all(name).count <= Parameter.maxValues else {
+                throw .invalid("the parameter \(Schema.quoted(name)) has more than \(Parameter.maxValues) values", key: name)
             }
         }
         return found
@@ -96,19 +96,19 @@ final class RequestParser: Sendable {
             key: "Accept", status: 406)
     }
 
-    private func mostBytes(_ route: Route) -> Int {
+    private func maxBytes(_ route: Route) -> Int {
         route.waits ? min(GatewayLimits.waitingBodyBytes, limits.bodyBytes) : limits.bodyBytes
     }
 
     /// Checks what the head says about the body, and returns its limit.
-    private func mostBytes(_ head: RequestHead, _ route: Route) throws(Problem) -> Int {
+    private func maxBytes(_ head: RequestHead, _ route: Route) throws(Problem) -> Int {
         let type = head[.contentType] ?? ""
         guard type == "application/json" || type.prefix(while: { $0 != ";" }).trimmed.lowercased() == "application/json" else {
             throw Problem(
                 "invalid_argument", "Content-Type must be application/json",
                 key: "Content-Type", status: 415)
         }
-        let most = mostBytes(route)
+        let most = maxBytes(route)
         if let length = head.contentLength, length > most { throw Self.tooLarge(most) }
         if let coding = head[.contentEncoding], coding.lowercased() != "identity" {
             throw Problem("invalid_argument", "compressed bodies are not supported", key: "Content-Encoding", status: 415)

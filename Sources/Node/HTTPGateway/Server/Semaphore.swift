@@ -13,11 +13,11 @@ final class Semaphore: Sendable {
 
     private let state = NIOLockedValueBox(State())
     private let limit: Int
-    private let mostWaiting: Int
+    private let maxWaiting: Int
 
-    init(limit: Int, mostWaiting: Int) {
+    init(limit: Int, maxWaiting: Int) {
         self.limit = limit
-        self.mostWaiting = mostWaiting
+        self.maxWaiting = maxWaiting
     }
 
     var waiting: Int { state.withLockedValue { $0.waiting.count } }
@@ -70,7 +70,7 @@ final class Semaphore: Sendable {
                 state.running += 1
                 return true
             }
-            guard state.waiting.count < mostWaiting else {
+            guard state.waiting.count < maxWaiting else {
                 state.refused += 1
                 return false
             }

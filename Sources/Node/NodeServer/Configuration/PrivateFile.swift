@@ -2,7 +2,7 @@ import Glibc
 
 /// Files that only their owner may read, or root and a group.
 enum PrivateFile {
-    private static let mostBytes = 1 << 20
+    private static let maxBytes = 1 << 20
 
     /// Reads the file. Throws when other users may read or write it, when another user owns it, or when the path is a symbolic
     /// link of another user, who could redirect it. `role`: what the file is, for the message.
@@ -28,7 +28,7 @@ enum PrivateFile {
             let remedy = status.st_uid == geteuid() ? "chmod 600 \(path)" : sharing(path)
             throw ConfigurationError("\(path): \(role) is accessible to other users (mode \(mode)); run: \(remedy)")
         }
-        return try TextFile.bytes(of: file, named: path, limit: mostBytes)
+        return try TextFile.bytes(of: file, named: path, limit: maxBytes)
     }
 
     /// Root may let a group read the file. That is how Kubernetes and systemd give a secret to a service: the permissions of an

@@ -6,7 +6,7 @@ import WireFormat
 /// Measures how long entries take from the leader's proposal until a majority has them on disk.
 struct CommitClock {
     /// Proposals that are not measured, while this many are pending.
-    private static let mostPending = 4096
+    private static let maxPending = 4096
 
     private(set) var times = TimeHistogram()
     /// For each turn that proposed entries: the last of them, and when that was, in nanoseconds.
@@ -21,7 +21,7 @@ struct CommitClock {
         let isCommitted = pending.first.map { $0.last <= commit } ?? false
         guard last > seen || isCommitted else { return }
         let now = DispatchTime.now().uptimeNanoseconds
-        if last > seen, pending.count < Self.mostPending { pending.append((last, now)) }
+        if last > seen, pending.count < Self.maxPending { pending.append((last, now)) }
         while let first = pending.first, first.last <= commit {
             pending.removeFirst()
             times.add(microseconds: (now - first.at) / 1000)

@@ -21,7 +21,7 @@ package struct HistoryNotes: Sendable, Equatable {
     }
 
     mutating func retire(_ generations: [UInt64]) {
-        retired = Array(Set(retired + generations).sorted().suffix(PeerFacts.mostRetired))
+        retired = Array(Set(retired + generations).sorted().suffix(PeerFacts.maxRetired))
     }
 
     /// Replaces the older addresses of the same peers, and leaves other notes alone. Does not sync.

@@ -7,7 +7,7 @@ import NodeStorage
 /// Opens a node's data folder, logs what was found there, and turns errors into one line with advice.
 enum NodeOpening {
     /// Bad files of the event journal that have a log line each.
-    private static let mostNotes = 20
+    private static let maxNotes = 20
 
     /// Opens the folder and locks it for this process, unless `disk` has done so. `disk` stays nil if descriptors or memory are
     /// short: the caller may try again. Throws if another process uses the folder.
@@ -85,11 +85,11 @@ enum NodeOpening {
     }
 
     private static func report(badFiles notes: [String], _ logger: Logger) {
-        for note in notes.prefix(mostNotes) {
+        for note in notes.prefix(maxNotes) {
             logger.warning("found an invalid event journal file", metadata: [LogKey.reason: "\(note)"])
         }
-        guard notes.count > mostNotes else { return }
-        logger.warning("found more invalid event journal files", metadata: [LogKey.count: "\(notes.count - mostNotes)"])
+        guard notes.count > maxNotes else { return }
+        logger.warning("found more invalid event journal files", metadata: [LogKey.count: "\(notes.count - maxNotes)"])
     }
 
     private static func report(_ found: NodeRecovery.Found, _ folder: String, _ logger: Logger) {

@@ -38,7 +38,7 @@ package struct AccessFile: Sendable, Equatable {
 
     /// Two, so that a token can be replaced without a gap.
     package static let tokensPerName = 2
-    package static let mostBytes = 1 << 20
+    package static let maxBytes = 1 << 20
 
     package var entries: [Entry] = []
 
@@ -82,8 +82,8 @@ package struct AccessFile: Sendable, Equatable {
             guard names.insert(entry.name).inserted else { throw wrong("the name is used twice") }
             guard !entry.grant.roles.isEmpty else { throw wrong("at least one role is required") }
             if let boards = entry.grant.boards {
-                guard (1...Grant.mostBoards).contains(boards.count) else {
-                    throw wrong("list 1 to \(Grant.mostBoards) boards, or omit the list to allow all")
+                guard (1...Grant.maxBoards).contains(boards.count) else {
+                    throw wrong("list 1 to \(Grant.maxBoards) boards, or omit the list to allow all")
                 }
                 if let bad = boards.first(where: { !Self.isName($0) }) { throw wrong("board \"\(bad)\" must be \(form)") }
             }

@@ -24,7 +24,10 @@ final class ClientDoor: @unchecked Sendable {
     init(_ security: NodeSecurity, on loop: any EventLoop, logger: Logger) {
         (self.security, self.loop, self.logger) = (security, loop, logger)
         strangers = StrangerLog(logger: logger)
-        (table, identity, now, nextExpiry) = (security.files.table, security.files.identity, Int64(EngineLoop.now().wall), 0)
+        table = security.files.table
+        identity = security.files.identity
+        now = Int64(EngineLoop.now().wall)
+        nextExpiry = 0
         loop.scheduleRepeatedTask(initialDelay: .zero, delay: .milliseconds(100)) { [weak self] task in
             guard let self else { return task.cancel() }
             review()

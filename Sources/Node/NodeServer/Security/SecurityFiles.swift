@@ -19,9 +19,9 @@ package final class SecurityFiles: Sendable {
         do {
             certificates = try WatchedFiles {
                 [
-                    try TextFile.read(certificate, limit: PEMFile.mostBytes),
+                    try TextFile.read(certificate, limit: PEMFile.maxBytes),
                     try PrivateFile.read(key, as: "the private key", ifMissing: "see 'jobboard certs'"),
-                    try node.map { try TextFile.read($0.authorities, limit: PEMFile.mostBytes) } ?? [],
+                    try node.map { try TextFile.read($0.authorities, limit: PEMFile.maxBytes) } ?? [],
                 ]
             } make: { texts in
                 try TLSIdentity(

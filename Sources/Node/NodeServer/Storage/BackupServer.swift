@@ -47,7 +47,10 @@ final class BackupServer: @unchecked Sendable {
         loop: any EventLoop, folder: String, version: String, reserveBytes: UInt64, logger: Logger,
         reply: @escaping @Sendable (ClientReference, Response) -> Void
     ) {
-        (self.loop, self.folder, self.version, self.reserveBytes) = (loop, folder, version, reserveBytes)
+        self.loop = loop
+        self.folder = folder
+        self.version = version
+        self.reserveBytes = reserveBytes
         (self.logger, self.reply) = (logger, reply)
         lastStored = (try? PosixDisk(path: folder, access: .reader)).map { LastBackup.read(on: $0) } ?? 0
     }

@@ -73,7 +73,7 @@ package final class FinishedStore {
             flush()
         }
         // In runs, since each access to a property of a class is checked.
-        let (jobs, next, mostBytes) = (page.jobs, positions.upperBound, files.mostBlockBytes)
+        let (jobs, next, maxBytes) = (page.jobs, positions.upperBound, files.maxBlockBytes)
         var start = jobs.firstIndex { $0.consumed >= next } ?? jobs.count
         while start < jobs.count {
             let limit = min(jobs.count, start + Self.blockJobs - pending.count)
@@ -81,11 +81,11 @@ package final class FinishedStore {
             repeat {
                 bytes += page.sizes[end]
                 end += 1
-            } while end < limit && bytes < mostBytes
+            } while end < limit && bytes < maxBytes
             pending.append(contentsOf: jobs[start..<end])
             positions = positions.lowerBound..<jobs[end - 1].consumed + 1
             (pendingBytes, start) = (bytes, end)
-            if pending.count >= Self.blockJobs || bytes >= mostBytes { flush() }
+            if pending.count >= Self.blockJobs || bytes >= maxBytes { flush() }
         }
         positions = positions.lowerBound..<page.positions.upperBound
     }

@@ -3,7 +3,7 @@ package struct LineTail {
     /// In bytes. Only the beginning of a longer line is kept.
     package static let longest = 200
     /// Enough for the message above a stack trace of the usual depth.
-    private static let mostLines = 20
+    private static let maxLines = 20
 
     private enum Escape {
         case begun
@@ -25,7 +25,7 @@ package struct LineTail {
         for byte in bytes {
             switch (escape, byte) {
             case (_, 0x0a):
-                if Self.saysSomething(current) { complete = complete.suffix(Self.mostLines - 1) + [current] }
+                if Self.saysSomething(current) { complete = complete.suffix(Self.maxLines - 1) + [current] }
                 (current, escape, hasReturned) = ([], nil, false)
             case (_, 0x1b): escape = .begun
             case (.begun, UInt8(ascii: "[")): escape = .control
@@ -42,7 +42,7 @@ package struct LineTail {
 
     /// The last lines that are not blank, each truncated to `longest`.
     package var lines: [String] {
-        (complete + (Self.saysSomething(current) ? [current] : [])).suffix(Self.mostLines).map { line in
+        (complete + (Self.saysSomething(current) ? [current] : [])).suffix(Self.maxLines).map { line in
             line.count > Self.longest ? Self.text(Self.cut(line)) + "…" : Self.text(line)
         }
     }

@@ -3,7 +3,7 @@ import Glibc
 /// Lets other processes of this user read what was given as a pipe, as by `<(command)`, without putting it on a disk.
 enum PipeCopy {
     /// More than any reader accepts, so that it reports the size.
-    private static let mostBytes = 16 << 20
+    private static let maxBytes = 16 << 20
 
     /// The path of a copy that lasts as long as this process. Anything but a pipe keeps its path, and so does a pipe if the
     /// system has no such paths.
@@ -18,7 +18,7 @@ enum PipeCopy {
         defer { close(pipe) }
         var piece = [UInt8](repeating: 0, count: 64 << 10)
         var total = 0
-        while total < mostBytes {
+        while total < maxBytes {
             let count = read(pipe, &piece, piece.count)
             if count == 0 { break }
             if count < 0, errno == EINTR { continue }

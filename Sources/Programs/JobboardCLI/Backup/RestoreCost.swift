@@ -9,7 +9,7 @@ import WireFormat
 
 /// Says which finished jobs and events a restore can't bring back, or the new node won't keep, and how to keep them.
 enum RestoreCost {
-    private static let mostNamed = 3
+    private static let maxNamed = 3
 
     static func warnings(for backup: BackupReplay.Contents, on configuration: ClusterConfiguration) -> [String] {
         guard backup.header.hasArchive else {
@@ -57,8 +57,8 @@ enum RestoreCost {
     static func warnings(for erased: ErasedJobs) -> [String] {
         guard !erased.jobs.isEmpty else { return [] }
         let count = erased.jobs.count
-        let names = erased.jobs.prefix(mostNamed).map { "\($0.id) on board \($0.board)" }.joined(separator: ", ")
-        let rest = count > mostNamed ? " and \(Figures.grouped(count - mostNamed)) more, which -o json lists" : ""
+        let names = erased.jobs.prefix(maxNamed).map { "\($0.id) on board \($0.board)" }.joined(separator: ", ")
+        let rest = count > maxNamed ? " and \(Figures.grouped(count - maxNamed)) more, which -o json lists" : ""
         return [
             "--until can't undo the purge of \(Figures.grouped(count)) finished job\(count == 1 ? "" : "s") that the nodes had "
                 + "already erased: \(names)\(rest); to get them back, restore a backup from before the purge"

@@ -4,7 +4,7 @@ import Jobboard
 /// Looks for mistakes in the `--after-group` of a job that was just posted.
 enum GroupWait {
     /// Bounds the search for a cycle, which can therefore miss one.
-    private static let (mostReads, jobsPerGroup) = (16, 200)
+    private static let (maxReads, jobsPerGroup) = (16, 200)
 
     private enum Awaited: Hashable {
         case group(String)
@@ -24,7 +24,7 @@ enum GroupWait {
     /// A job that waits for the group, and for which `job` waits, directly or not.
     private static func waiter(for group: String, before job: Job, _ client: JobboardClient) async throws -> JobID? {
         var (queue, seen) = (awaited(by: job)[...], Set<Awaited>())
-        while seen.count < mostReads, let next = queue.popFirst() {
+        while seen.count < maxReads, let next = queue.popFirst() {
             guard seen.insert(next).inserted else { continue }
             for other in try await jobs(of: next, on: job.board, client) where other.state == .unclaimed {
                 if other.afterGroup == group { return other.id }

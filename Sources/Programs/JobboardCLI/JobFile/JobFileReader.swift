@@ -126,11 +126,11 @@ struct JobFileReader: ~Copyable {
 
     /// Returns the text that has the jobs; nil if more of it is needed to tell.
     private mutating func chooseFormat(_ text: [UInt8]) throws(CommandFailure) -> [UInt8]? {
-        let lines = text.split(separator: 0x0a, maxSplits: JobTable.mostTitleLines + 1, omittingEmptySubsequences: false)
+        let lines = text.split(separator: 0x0a, maxSplits: JobTable.maxTitleLines + 1, omittingEmptySubsequences: false)
         var isTable = false
         // A title above JSON is no header.
-        let hasJSON = lines.prefix(JobTable.mostTitleLines + 1).contains { $0.starts(with: "{\"".utf8) }
-        for (index, line) in lines.prefix(JobTable.mostTitleLines + 1).enumerated() {
+        let hasJSON = lines.prefix(JobTable.maxTitleLines + 1).contains { $0.starts(with: "{\"".utf8) }
+        for (index, line) in lines.prefix(JobTable.maxTitleLines + 1).enumerated() {
             let start = Array(line.lazy.filter { $0 > 0x20 }.prefix(2))
             if start.first == UInt8(ascii: "{") || ["[", "[{", "[]"].contains(String(decoding: start, as: UTF8.self)) {
                 format = .json(JSONSplitter())

@@ -18,7 +18,7 @@ struct JobTable {
     }
 
     /// The header may have this many lines above it.
-    static let mostTitleLines = 20
+    static let maxTitleLines = 20
 
     let separator: UInt8
     let header: FileRecord

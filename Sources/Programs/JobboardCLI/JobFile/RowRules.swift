@@ -14,7 +14,7 @@ struct RowRules: Sendable {
     private static let jobWords = Set(knownKeys.union(optionKeys).map(letters))
     private static let jobOnlyWords = Set(
         optionKeys.filter { $0 == "details" || $0.contains("_") && $0 != "not_before" }.map(letters))
-    private static let mostNotedKeys = 30
+    private static let maxNotedKeys = 30
 
     /// The name of all jobs; nil if each has its own.
     let name: String?
@@ -93,7 +93,7 @@ struct RowRules: Sendable {
             let use: Use = key != "name" && Self.optionKeys.contains(key) ? .option : hasData ? .detail : .ignored
             if use == .detail { keys.insert(key) }
             let noted = uses[use, default: []]
-            if noted.count < Self.mostNotedKeys, !noted.contains(key) { uses[use] = noted + [key] }
+            if noted.count < Self.maxNotedKeys, !noted.contains(key) { uses[use] = noted + [key] }
         }
         return keys
     }

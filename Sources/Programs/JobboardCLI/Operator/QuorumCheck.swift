@@ -16,7 +16,7 @@ struct QuorumCheck: Check {
             In a secure cluster it uses the node's own certificate, so run it on that machine as the node's user or root.
             """)
 
-    private static let mostBehind: UInt64 = 10_000
+    private static let maxBehind: UInt64 = 10_000
 
     @OptionGroup var target: CheckedNode
     @OptionGroup var output: CheckOutput
@@ -65,7 +65,7 @@ struct QuorumCheck: Check {
 
     private static func keepsUp(_ voter: NodeStatus, with view: NodeStatus) -> Bool {
         let lag: UInt64 = view.commit - min(view.commit, voter.applied)
-        return voter.heardLeader == view.heardLeader && voter.headroom != .exhausted && lag <= mostBehind
+        return voter.heardLeader == view.heardLeader && voter.headroom != .exhausted && lag <= maxBehind
     }
 }
 

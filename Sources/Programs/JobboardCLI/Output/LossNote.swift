@@ -4,11 +4,11 @@ import WireFormat
 
 /// Says on standard error what a lost part of the archive means for an answer.
 enum LossNote {
-    private static let mostShown = 5
+    private static let maxShown = 5
 
     static func text(ofSkipped ranges: [LostRange]) -> String {
-        let shown = ranges.prefix(mostShown).map(\.description).joined(separator: ", ")
-        let others = ranges.count > mostShown ? " and \(PostingTally.count(ranges.count - mostShown, "more range"))" : ""
+        let shown = ranges.prefix(maxShown).map(\.description).joined(separator: ", ")
+        let others = ranges.count > maxShown ? " and \(PostingTally.count(ranges.count - maxShown, "more range"))" : ""
         return "some finished jobs are lost, and can't be searched: positions \(shown)\(others); see 'jobboard status'"
     }
 

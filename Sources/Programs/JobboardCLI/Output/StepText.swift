@@ -5,7 +5,7 @@ import WireFormat
 /// Steps, signals and suspensions in words. The texts contain users' words, so they must be made printable.
 enum StepText {
     /// The most steps or signals on a job's card.
-    private static let mostLines = 20
+    private static let maxLines = 20
 
     /// What a suspended job waits for, and for how long it has.
     static func wait(_ suspension: JobSuspension, now: JobTimestamp) -> String {
@@ -21,9 +21,9 @@ enum StepText {
 
     /// The last steps, each in a line.
     static func lines(of steps: [JobStep]) -> [String] {
-        let earlier = steps.count > mostLines ? ["\(steps.count - mostLines) earlier ones; see 'jobboard steps'"] : []
+        let earlier = steps.count > maxLines ? ["\(steps.count - maxLines) earlier ones; see 'jobboard steps'"] : []
         return earlier
-            + steps.suffix(mostLines).map { step in
+            + steps.suffix(maxLines).map { step in
                 let kind = step.kind == .value ? "" : "\(step.kind.name) "
                 let subject: String? = step.child.map(text(of:)) ?? (step.signal == step.name ? nil : step.signal)
                 let rest = step.state == .pending ? deadline(of: step) : step.value.isEmpty ? "" : ", " + excerpt(step.value)
@@ -33,8 +33,8 @@ enum StepText {
 
     /// The oldest signals, each in a line.
     static func lines(of signals: [JobSignal]) -> [String] {
-        let later = signals.count > mostLines ? ["\(signals.count - mostLines) later ones; see -o json"] : []
-        return signals.prefix(mostLines).map { signal in
+        let later = signals.count > maxLines ? ["\(signals.count - maxLines) later ones; see -o json"] : []
+        return signals.prefix(maxLines).map { signal in
             "\(signal.name): sent \(RFC3339.text(signal.sentOn))" + (signal.value.isEmpty ? "" : ", " + excerpt(signal.value))
         } + later
     }

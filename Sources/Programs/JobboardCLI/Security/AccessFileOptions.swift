@@ -10,7 +10,7 @@ struct AccessFileOptions: ParsableArguments {
     var accessFile: String
 
     func read() throws -> AccessFile {
-        try AccessFile(try TextFile.read(accessFile, limit: AccessFile.mostBytes), path: accessFile)
+        try AccessFile(try TextFile.read(accessFile, limit: AccessFile.maxBytes), path: accessFile)
     }
 
     /// Replaces the file at once, so that a node never reads half of it. Its owner and mode stay.
@@ -28,7 +28,7 @@ struct AccessFileOptions: ParsableArguments {
         let answer = try body(&file)
         try file.check()
         let (text, draft) = (file.text, "\(path).new-\(getpid())")
-        guard text.count <= AccessFile.mostBytes else { throw CommandFailure.usage("\(accessFile): would exceed 1 MiB") }
+        guard text.count <= AccessFile.maxBytes else { throw CommandFailure.usage("\(accessFile): would exceed 1 MiB") }
         try NewFile.write(text, to: draft, isPrivate: true)
         defer { unlink(draft) }
         guard !exists || NewFile.copyOwnerAndMode(from: path, to: draft), rename(draft, path) == 0, fsync(folder) == 0 else {

@@ -137,7 +137,7 @@ struct IssuingOptions: ParsableArguments {
 
     func authority() throws -> CertificateAuthority {
         func read(_ name: String) throws -> (path: String, text: String) {
-            ("\(dir)/\(name)", String(decoding: try TextFile.read("\(dir)/\(name)", limit: PEMFile.mostBytes), as: UTF8.self))
+            ("\(dir)/\(name)", String(decoding: try TextFile.read("\(dir)/\(name)", limit: PEMFile.maxBytes), as: UTF8.self))
         }
         return try CertificateAuthority(certificates: try read("ca.pem"), key: try read("ca.key"))
     }

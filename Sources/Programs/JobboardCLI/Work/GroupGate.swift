@@ -27,7 +27,7 @@ final class GroupGate: Sendable {
         defer { running.withLock { $0[fence] = nil } }
         let stopping = await lost(among: earlier)
         if !stopping.isEmpty {
-            let (limit, end) = (await mostRunning(in: group, on: job.board), ContinuousClock.now + Self.longestWait)
+            let (limit, end) = (await maxRunning(in: group, on: job.board), ContinuousClock.now + Self.longestWait)
             while !jobs(stopping).isEmpty, jobs(earlier).count >= limit, ContinuousClock.now < end {
                 // Waiting here would use up its time limit.
                 if job.maxRun != nil { return .abandon(delay: .seconds(1)) }
@@ -52,7 +52,7 @@ final class GroupGate: Sendable {
     }
 
     /// A worker that may not read the policy assumes the strictest.
-    private func mostRunning(in group: String, on board: String) async -> Int {
+    private func maxRunning(in group: String, on board: String) async -> Int {
         let flow = client.flowControl(board: board, timeout: .seconds(1))
         guard let page = try? await flow.groups(matching: group, limit: 1) else { return 1 }
         return GroupRule.first(of: page.rules, for: group)?.policy.running ?? .max
