@@ -31,54 +31,12 @@ package struct SavedOutcome: Sendable, Equatable {
         }
         writer.key("post")
         writer.beginArray()
-        for job in followUps { Self.write(job, to: &writer) }
+        for job in followUps { writer.write(job, fields: Self.fields) }
         writer.endArray()
         writer.endObject()
         return writer.bytes
     }
 
-    /// Writes the fields that are set, as `NewJobJSON` reads them.
-    private static func write(_ job: NewJob, isHook: Bool = false, to writer: inout JSONWriter) {
-        let texts: [(String, String?)] = [
-            ("uuid", isHook ? nil : job.id.description), ("name", job.name), ("priority", job.priority.name), ("key", job.key),
-            ("key_until", job.keyUntil == .ended ? nil : job.keyUntil.text),
-            ("on_conflict", job.onConflict == .same ? nil : job.onConflict.name),
-            ("not_before", job.notBefore.map { RFC3339.text($0) }), ("traceparent", job.traceparent), ("group", job.group),
-            ("after_group", job.afterGroup), ("after_failed", job.afterFailed == .trash ? nil : job.afterFailed.name),
-        ]
-        let numbers: [(String, UInt64?)] = [
-            ("key_for_ms", job.keyMilliseconds), ("delay_ms", job.delayMilliseconds), ("max_delay_ms", job.maxDelayMilliseconds),
-            ("expires_after_ms", job.expiresAfterMilliseconds), ("max_run_ms", job.maxRunMilliseconds),
-        ]
-        let small: [(String, UInt32?)] = [
-            ("lease_ms", job.leaseMilliseconds), ("max_failures", job.failureLimit), ("max_lost_claims", job.lostClaimLimit),
-        ]
-        let lists: [(String, [String])] = [("tags", job.tags), ("after", job.after.map(\.description))]
-        writer.beginObject()
-        for case (let key, let text?) in texts { writer.field(key, text) }
-        for case (let key, let number?) in numbers { writer.field(key, number) }
-        for case (let key, let number?) in small { writer.field(key, UInt64(number)) }
-        for (key, items) in lists where !items.isEmpty {
-            writer.key(key)
-            writer.beginArray()
-            for item in items { writer.string(item) }
-            writer.endArray()
-        }
-        if let book = job.book {
-            writer.key("book")
-            writer.beginObject()
-            writer.field("uuid", book.uuid.description)
-            writer.field("name", book.name)
-            writer.endObject()
-        }
-        if let hook = job.onTrash {
-            writer.key("on_trash")
-            write(hook, isHook: true, to: &writer)
-        }
-        if !job.details.isEmpty {
-            writer.key("details")
-            writer.raw(job.details)
-        }
-        writer.endObject()
-    }
+    /// A worker of 0.4.0 would refuse an outcome with the key that is left out.
+    private static let fields: [JobField] = JobField.inputs.filter { $0.key != "max_failures_is_default" }
 }

@@ -15,7 +15,7 @@ extension Schedule {
         .setting("overlap", as: overlaps, "If an earlier job has not ended. Default: allow.") { $0.overlap.name },
         .setting("catch_up", as: catchUps, "For runs over a minute late. Default: once.") { $0.catchUp.name },
         .setting("jitter_ms", as: jitters, "Delays each job by up to this long.") { $0.jitterMilliseconds },
-        .key("job", as: Schemas.newJob, "The job to post, without uuid, delay or dependencies.") { ScheduledJob($0.job) },
+        .key("job", "The job to post, without uuid, delay or dependencies.") { ScheduledJob($0.job) },
     ])
 
     private var parts: (cron: String?, zone: String?, every: UInt64?) {
@@ -52,29 +52,24 @@ extension ScheduleOutcome: JSONObject {
 }
 
 /// A schedule's job, or a hook, in the form in which it can be posted, with only the fields that are set.
-package struct ScheduledJob: JSONObject {
+package struct ScheduledJob: JSONWritable {
     private let job: NewJob
 
     package init(_ job: NewJob) { self.job = job }
 
-    package static let jsonTable = JSONTable<Self>([
-        .key("name") { $0.job.name },
-        .key("priority") { $0.job.priority.name },
-        .ifSet("group") { $0.job.group },
-        .ifSet("key") { $0.job.key },
-        .ifSet("key_until") { $0.job.keyUntil == .ended ? nil : $0.job.keyUntil.text },
-        .ifSet("key_for_ms") { $0.job.keyMilliseconds },
-        .ifSet("expires_after_ms") { $0.job.expiresAfterMilliseconds },
-        .ifSet("lease_ms") { $0.job.leaseMilliseconds },
-        .ifSet("max_failures") { $0.job.failureLimit },
-        .ifSet("max_failures_is_default") { $0.job.isMaxFailuresDefault ? true : nil },
-        .ifSet("max_lost_claims") { $0.job.lostClaimLimit },
-        .ifSet("max_run_ms") { $0.job.maxRunMilliseconds },
-        .ifSet("delay_ms") { $0.job.delayMilliseconds },
-        .ifSet("not_before") { $0.job.notBefore },
-        .ifSet("on_trash") { $0.job.onTrash.map { RawJSON(bytes: ScheduledJob($0).jsonText) } },
-        .ifSet("tags") { $0.job.tags.unlessEmpty },
-        .ifSet("book") { $0.job.book },
-        .ifSet("details") { $0.job.details.unlessEmpty.map(RawJSON.init) },
-    ])
+    package static var jsonSchema: Schema { Schemas.newJob }
+    package func writeJSON(to writer: inout JSONWriter) { writer.write(job, fields: Self.fields) }
+
+    /// The released keys keep their order, and later ones follow.
+    private static let fields: [JobField] = {
+        let released: [Substring] = """
+            name priority group key key_until key_for_ms expires_after_ms lease_ms max_failures max_failures_is_default \
+            max_lost_claims max_run_ms delay_ms not_before on_trash tags book details
+            """.split(separator: " ")
+        let ofOnePost: Set<String> = [
+            "uuid", "traceparent", "after", "after_group", "after_failed", "on_conflict", "max_delay_ms",
+        ]
+        let fields: [JobField] = JobField.inputs.filter { !ofOnePost.contains($0.key) }
+        return released.flatMap { key in fields.filter { $0.key == key } } + fields.filter { !released.contains($0.key[...]) }
+    }()
 }

@@ -12,6 +12,21 @@ extension JSONWriter {
         endObject()
     }
 
+    /// Writes those of `fields` that are set, in the form in which the job can be posted.
+    package mutating func write(_ job: NewJob, fields: [JobField]) {
+        beginObject()
+        for field in fields {
+            if case .hook = field.kind, let hook = job.onTrash {
+                key(label: field.label)
+                write(hook, fields: fields.filter { $0.key != "uuid" })
+            } else if let value = field.posted?(job), value.isSet {
+                key(label: field.label)
+                write(value)
+            }
+        }
+        endObject()
+    }
+
     private mutating func write(_ value: JobField.Value) {
         switch value {
         case .text(nil), .number(nil), .time(nil), .json(nil), .book(nil): null()

@@ -5,17 +5,19 @@ extension JobField {
     package static let all: [JobField] = [
         JobField(
             "uuid", .uuid, "Choose it yourself to make a post safe to repeat.",
-            get: .always { .text($0.id.description) }, set: .uuid { $0.id = $1 }),
+            get: .always { .text($0.id.description) }, set: .uuid { $0.id = $1 }, posted: { .text($0.id.description) }),
         JobField("board", .board, get: .always { .text($0.board) }),
         JobField(
             "name", .name, "The kind of work. In a response it is null only if the job is gone, like all unknown fields.",
-            get: .unlessGone { .text($0.name) }, set: .text { $0.name = $1 }, isRequired: true),
+            get: .unlessGone { .text($0.name) }, set: .text { $0.name = $1 }, posted: { .text($0.name) }, isRequired: true),
         JobField("state", .state, get: .always { .text($0.state.name) }),
-        JobField("priority", .priority, get: .unlessGone { .text($0.priority.name) }, set: .priority { $0.priority = $1 }),
+        JobField(
+            "priority", .priority, get: .unlessGone { .text($0.priority.name) }, set: .priority { $0.priority = $1 },
+            posted: { .text($0.priority.name) }),
         JobField(
             "details", .json, "Any JSON value; returned byte for byte.",
-            get: .nullable { .json($0.details) }, set: .json { $0.details = $1 }),
-        JobField("book", .book, get: .nullable { .book($0.book) }, set: .book { $0.book = $1 }),
+            get: .nullable { .json($0.details) }, set: .json { $0.details = $1 }, posted: { .json($0.details) }),
+        JobField("book", .book, get: .nullable { .book($0.book) }, set: .book { $0.book = $1 }, posted: { .book($0.book) }),
         JobField("created_on", .time, get: .unlessGone { .time($0.createdOn) }),
         JobField("last_modified", .time, get: .unlessGone { .time($0.lastModified) }),
         JobField("position", .number, get: .nullable { .number($0.position > 0 ? $0.position : nil) }),
@@ -25,23 +27,29 @@ extension JobField {
         JobField(
             "session", .number, "The session that owns the claim. Such a claim has no lease.",
             get: .nullable { .number($0.session) }),
-        JobField("not_before", .time, get: .nullable { .time($0.notBefore) }, set: .time { $0.notBefore = $1 }),
+        JobField(
+            "not_before", .time, get: .nullable { .time($0.notBefore) }, set: .time { $0.notBefore = $1 },
+            posted: { .time($0.notBefore) }),
         JobField("expires_on", .time, get: .nullable { .time($0.expiresOn) }),
         JobField(
             "key", .name, "Held by one job at a time. By default, another post with this key returns that job.",
-            get: .nullable { .text($0.key) }, set: .text { $0.key = $1 }),
+            get: .nullable { .text($0.key) }, set: .text { $0.key = $1 }, posted: { .text($0.key) }),
         JobField("claims", .number, get: .unlessGone { .number(UInt64($0.claims)) }),
         JobField("failures", .number, get: .unlessGone { .number(UInt64($0.failures)) }),
         JobField(
             "max_failures", .bounded(1...UInt64(UInt32.max)),
-            get: .nullable { .number($0.maxFailures.map(UInt64.init)) }, set: .uint32 { $0.failureLimit = $1 }),
+            get: .nullable { .number($0.maxFailures.map(UInt64.init)) }, set: .uint32 { $0.failureLimit = $1 },
+            posted: { .number($0.failureLimit.map(UInt64.init)) }),
         JobField("last_failure", .text, get: .nullable { .text($0.lastFailure) }),
         JobField("result", .json, get: .nullable { .json($0.result) }),
         JobField("lost_claims", .number, get: .unlessGone { .number(UInt64($0.lostClaims)) }),
         JobField(
             "max_lost_claims", .bounded(0...UInt64(UInt32.max)),
-            get: .nullable { .number($0.maxLostClaims.map(UInt64.init)) }, set: .uint32 { $0.lostClaimLimit = $1 }),
-        JobField("tags", .tags, "Labels to find the job by.", get: .always { .texts($0.tags) }, set: .texts { $0.tags = $1 }),
+            get: .nullable { .number($0.maxLostClaims.map(UInt64.init)) }, set: .uint32 { $0.lostClaimLimit = $1 },
+            posted: { .number($0.lostClaimLimit.map(UInt64.init)) }),
+        JobField(
+            "tags", .tags, "Labels to find the job by.", get: .always { .texts($0.tags) }, set: .texts { $0.tags = $1 },
+            posted: { .texts($0.tags) }),
         JobField(
             "progress", .json, "The progress that the owner reported when it last extended its claim.",
             get: .nullable { .json($0.progress) }),
@@ -50,39 +58,46 @@ extension JobField {
             get: .nullable { .json($0.lastProgress) }),
         JobField(
             "traceparent", .name, "The W3C trace context. Defaults to the traceparent header of the post.",
-            get: .nullable { .text($0.traceparent) }, set: .text { $0.traceparent = $1 }),
+            get: .nullable { .text($0.traceparent) }, set: .text { $0.traceparent = $1 }, posted: { .text($0.traceparent) }),
         JobField(
             "key_until", .keyEnd, "When another job can take the key: claimed, ended (the default) or a time.",
-            get: .nullable { .text($0.keyUntil?.text) }, set: .keyEnd { $0.keyUntil = $1 }),
+            get: .nullable { .text($0.keyUntil?.text) }, set: .keyEnd { $0.keyUntil = $1 },
+            posted: { .text($0.keyUntil == .ended ? nil : $0.keyUntil.text) }),
         JobField(
             "follow_ups", .uuids, "The jobs that were posted when this one was consumed.", get: .always { .uuids($0.followUps) }),
         JobField(
             "lease_ms", .bounded(leases), "The lease of claims that name none. Omitted unless the post set it.",
-            get: .ifSet { $0.leaseMilliseconds.map { .number(UInt64($0)) } }, set: .uint32 { $0.leaseMilliseconds = $1 }),
+            get: .ifSet { $0.leaseMilliseconds.map { .number(UInt64($0)) } }, set: .uint32 { $0.leaseMilliseconds = $1 },
+            posted: { .number($0.leaseMilliseconds.map(UInt64.init)) }),
         JobField(
             "max_failures_is_default", .flag, "True if max_failures is a library's default, which leaves out overcome_failures.",
-            get: .ifTrue { $0.isMaxFailuresDefault }, set: .flag { $0.isMaxFailuresDefault = $1 }),
+            get: .ifTrue { $0.isMaxFailuresDefault }, set: .flag { $0.isMaxFailuresDefault = $1 },
+            posted: { .flag($0.isMaxFailuresDefault) }),
         JobField(
             "steps_version", .number, "2 while a claim with that Jobboard-Steps-Version holds the job, in format 5.",
             get: .ifSet { $0.ownerSeesRaces ? .number(2) : nil }),
         JobField(
             "group", .group, "Groups take turns, and a policy can limit them. Omitted unless set, like the next fields.",
-            get: .inExtras { $0.group.map { .text($0) } }, set: .text { $0.group = $1 }),
+            get: .inExtras { $0.group.map { .text($0) } }, set: .text { $0.group = $1 }, posted: { .text($0.group) }),
         JobField(
             "after", .uuids, "Up to 64 jobs that must be consumed first. In a response, those that the job still waits for.",
-            get: .inExtras { $0.after.isEmpty ? nil : .uuids($0.after) }, set: .uuids { $0.after = $1 }),
+            get: .inExtras { $0.after.isEmpty ? nil : .uuids($0.after) }, set: .uuids { $0.after = $1 },
+            posted: { .uuids($0.after) }),
         JobField(
             "after_group", .group, "Another group, all of whose jobs must have left the board first.",
-            get: .inExtras { $0.afterGroup.map { .text($0) } }, set: .text { $0.afterGroup = $1 }),
+            get: .inExtras { $0.afterGroup.map { .text($0) } }, set: .text { $0.afterGroup = $1 },
+            posted: { .text($0.afterGroup) }),
         JobField(
             "after_failed", .failedDependency, "What happens to the job if one that it waits for is trashed. Default: trash.",
             get: .inExtras { $0.extras?.values.isWaiting == true ? .text($0.afterFailed.name) : nil },
-            set: .failedDependency { $0.afterFailed = $1 }),
+            set: .failedDependency { $0.afterFailed = $1 },
+            posted: { .text($0.afterFailed == .trash ? nil : $0.afterFailed.name) }),
         JobField("schedule", .name, "The schedule that posted the job.", get: .inExtras { $0.schedule.map { .text($0) } }),
         JobField("scheduled_for", .time, "The time of that run.", get: .inExtras { $0.scheduledFor.map { .time($0) } }),
         JobField(
             "max_run_ms", .bounded(1...limits.delayMilliseconds), "A claim that has lasted this long ends as a failure.",
-            get: .inExtras { $0.maxRunMilliseconds.map { .number($0) } }, set: .uint64 { $0.maxRunMilliseconds = $1 }),
+            get: .inExtras { $0.maxRunMilliseconds.map { .number($0) } }, set: .uint64 { $0.maxRunMilliseconds = $1 },
+            posted: { .number($0.maxRunMilliseconds) }),
         JobField(
             "run_until", .time, "When the current claim reaches max_run_ms.", get: .inExtras { $0.runUntil.map { .time($0) } }),
         JobField(
@@ -141,15 +156,20 @@ extension JobField {
         // Only in posts.
         JobField(
             "key_for_ms", .bounded(0...limits.delayMilliseconds), "How long the job holds its key; an alternative to key_until.",
-            set: .uint64 { $0.keyMilliseconds = $1 }),
+            set: .uint64 { $0.keyMilliseconds = $1 }, posted: { .number($0.keyMilliseconds) }),
         JobField(
-            "on_conflict", .keyConflict, "What to do if another job holds the key.", set: .keyConflict { $0.onConflict = $1 }),
-        JobField("delay_ms", .bounded(0...limits.delayMilliseconds), set: .uint64 { $0.delayMilliseconds = $1 }),
-        JobField("expires_after_ms", .bounded(1...limits.delayMilliseconds), set: .uint64 { $0.expiresAfterMilliseconds = $1 }),
+            "on_conflict", .keyConflict, "What to do if another job holds the key.", set: .keyConflict { $0.onConflict = $1 },
+            posted: { .text($0.onConflict == .same ? nil : $0.onConflict.name) }),
+        JobField(
+            "delay_ms", .bounded(0...limits.delayMilliseconds), set: .uint64 { $0.delayMilliseconds = $1 },
+            posted: { .number($0.delayMilliseconds) }),
+        JobField(
+            "expires_after_ms", .bounded(1...limits.delayMilliseconds), set: .uint64 { $0.expiresAfterMilliseconds = $1 },
+            posted: { .number($0.expiresAfterMilliseconds) }),
         JobField(
             "max_delay_ms", .bounded(0...limits.delayMilliseconds),
             "With replace or extend_delay: the longest that the job is delayed after its first post.",
-            set: .uint64 { $0.maxDelayMilliseconds = $1 }),
+            set: .uint64 { $0.maxDelayMilliseconds = $1 }, posted: { .number($0.maxDelayMilliseconds) }),
     ]
 
     /// The fields that a post can set.

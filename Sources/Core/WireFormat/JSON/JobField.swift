@@ -28,6 +28,15 @@ package final class JobField: Sendable {
         case texts([String])
         case uuids([JobID])
         case flag(Bool)
+
+        /// Whether a post needs it, or can leave it out.
+        var isSet: Bool {
+            switch self {
+            case .text(nil), .number(nil), .time(nil), .json(nil), .json([]), .book(nil), .texts([]), .uuids([]), .flag(false):
+                false
+            default: true
+            }
+        }
     }
 
     /// When a job has the field, and how to get its value.
@@ -75,18 +84,24 @@ package final class JobField: Sendable {
     package let output: Output?
     /// Nil if only the board sets the field.
     package let input: Input?
+    /// Gets the value back from a job to post. Nil for `on_trash`, which is a job itself.
+    let posted: (@Sendable (NewJob) -> Value)?
     /// Whether every post must have it.
     package let isRequired: Bool
     /// Its description in the OpenAPI document.
     package let note: String?
 
-    init(_ key: String, _ kind: Kind, _ note: String? = nil, get: Output? = nil, set: Input? = nil, isRequired: Bool = false) {
+    init(
+        _ key: String, _ kind: Kind, _ note: String? = nil, get: Output? = nil, set: Input? = nil,
+        posted: (@Sendable (NewJob) -> Value)? = nil, isRequired: Bool = false
+    ) {
         self.key = key
         label = Array("\"\(key)\":".utf8)
         self.kind = kind
         self.note = note
         output = get
         input = set
+        self.posted = posted
         self.isRequired = isRequired
     }
 
