@@ -4,6 +4,7 @@ import os
 import re
 import subprocess
 from contextlib import ExitStack, contextmanager
+from itertools import takewhile
 from pathlib import Path
 
 import pytest
@@ -50,8 +51,8 @@ def test_a_backlog_stays_in_the_log_until_it_is_drained_and_then_its_memory_is_r
 
 
 @contextmanager
-def led_by_node_1(size, small_disks):
-    with Flowing(size, segment_bytes=16 * MIB) as cluster, ExitStack() as mounts:
+def led_by_node_1(size, small_disks, **settings):
+    with Flowing(size, segment_bytes=16 * MIB, **settings) as cluster, ExitStack() as mounts:
         for node in small_disks:
             folder = cluster.folder / f"n{node}"
             folder.mkdir()
@@ -75,17 +76,34 @@ def test_a_single_node_and_a_leader_with_little_room_put_off_no_snapshot(size, s
 
 
 @pytest.mark.long
-@needs_root
-def test_followers_with_smaller_disks_keep_room_for_the_snapshots_that_were_put_off():
-    with led_by_node_1(3, [2, 3]) as cluster:
-        details = {}
-        for jobs in map(batch, range(1000)):
-            status, answer = cluster.request(1, "/v1/boards/default/jobs", jobs)
-            if status != 201:
-                break
-            details |= {job["name"]: job["details"] for job in jobs}
-        assert answer["error"]["code"] == "read_only" and len(details) > 1000
-        wait_for(lambda: re.search("snapshot taken|can't write a snapshot", cluster.log(2)), "a snapshot")
-        assert re.search("snapshot taken|can't write a snapshot", cluster.log(2))[0] == "snapshot taken"
+def test_a_lowered_snapshot_bytes_puts_off_no_snapshot():
+    with led_by_node_1(3, [], snapshot_bytes=60 * MIB) as cluster:
+        for jobs in map(batch, range(200)):
+            cluster.call("jobs", jobs)
+        wait_for(lambda: cluster.log(1).count("snapshot taken") >= 2, "a snapshot of the large backlog")
 
+
+@pytest.mark.long
+@needs_root
+def test_one_follower_with_a_smaller_disk_gets_a_snapshot_while_it_has_room_for_it():
+    with led_by_node_1(3, [3]) as cluster:
+        for jobs in map(batch, range(250)):
+            cluster.call("jobs", jobs)
+        outcome = wait_for(lambda: re.search("snapshot taken|can't write a snapshot", cluster.log(3)), "a snapshot")
+        assert outcome[0] == "snapshot taken"
+
+
+@pytest.mark.long
+@needs_root
+def test_a_full_disk_takes_posts_again_after_its_few_large_jobs_are_done():
+    with led_by_node_1(1, [1]) as cluster:
+
+        def post(jobs):
+            return cluster.request(1, "/v1/boards/default/jobs", jobs)[0] == 201
+
+        details = {}
+        for jobs in takewhile(post, map(batch, range(1000))):
+            details |= {job["name"]: job["details"] for job in jobs}
+        assert len(details) > 1000 and cluster.statuses()[1]["cluster_headroom"] == "reserve"
         drain(cluster, details)
+        wait_for(lambda: post(batch(0)), "a post")

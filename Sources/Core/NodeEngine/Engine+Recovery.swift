@@ -74,7 +74,7 @@ extension Engine {
         var state = found?.state ?? AppliedState(limits: settings.limits, rememberedEvents: settings.rememberedEvents)
         invariant(state.index >= log.base.index, "the log begins behind \(log.base.index), the state at \(state.index)")
         let commit = max(log.commit, state.index)
-        var growth = LogGrowth(jobBytes: state.machine.jobBytes)
+        var schedule = SnapshotSchedule(settings, jobBytes: state.machine.jobBytes, newestBytes: found?.storedBytes ?? 0)
         if let journal {
             journal.cutDamage(events: state.history.firstRecent, finished: state.history.nextPosition)
             state.record(in: journal)
@@ -82,7 +82,7 @@ extension Engine {
         while state.index < commit {
             for entry in try read(state.index + 1, commit) {
                 let events = try state.replay(entry, blockDecoder: blockDecoder)
-                growth.add(entry, events: events, jobBytes: state.machine.jobBytes)
+                schedule.replayed(entry, events: events, jobBytes: state.machine.jobBytes)
                 if let journal { state.record(in: journal) }
             }
         }
@@ -102,7 +102,7 @@ extension Engine {
         var random = SplitMix64(seed: seed ^ 0x4d41_524b)
         var engine = Engine(
             replica: replica, state: state, settings: settings, blockDecoder: blockDecoder, now: now, mark: random.next() | 1)
-        engine.snapshots.schedule = SnapshotSchedule(growth: growth, newestBytes: found?.storedBytes ?? 0)
+        engine.snapshots.schedule = schedule
         if let found { engine.snapshots.comparison = SnapshotComparison(own: [found.snapshot]) }
         return engine
     }

@@ -25,7 +25,7 @@ package struct Engine: Sendable {
 
     // Peers and disks.
     var routes: PeerRoutes
-    var snapshots = Snapshots()
+    var snapshots: Snapshots
     var archive: ArchiveReplicator
     /// Repairs corrupt blocks of this node's log with the help of the peers.
     var repair: BlockRepair
@@ -50,6 +50,7 @@ package struct Engine: Sendable {
         self.blockDecoder = blockDecoder
         turn = Turn(now: now)
         leader = LeaderRequests(settings)
+        snapshots = Snapshots(schedule: SnapshotSchedule(settings, jobBytes: state.machine.jobBytes))
         repair = BlockRepair(peers: replica.peers)
         health = HealthMonitor(settings.replica)
         routes = PeerRoutes(

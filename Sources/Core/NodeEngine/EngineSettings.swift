@@ -59,8 +59,7 @@ package struct EngineSettings: Sendable {
     /// A snapshot is taken when the log has grown by this many bytes since the last one, or by the size of that one if it is
     /// larger.
     package var snapshotBytes: UInt64 = 64 << 20
-    /// Jobs of this accounted size are not copied into snapshots while they only pile up.
-    package var largeBacklogBytes = 64 << 20
+    package var backlog = Backlog()
     /// Events remembered so that a watch can resume.
     package var rememberedEvents = 100_000
     /// Requests that a leader remembers to have answered without an effect, at most.
@@ -99,5 +98,15 @@ extension EngineSettings {
 
     var pendingReadLimits: PendingReads.Limits {
         PendingReads.Limits(count: pendingReads, bytes: pendingReadBytes, largePerConnection: listingsPerConnection)
+    }
+}
+
+extension EngineSettings {
+    /// Which jobs are not copied into snapshots while they only pile up.
+    package struct Backlog: Sendable {
+        /// Their least accounted size.
+        package var bytes = 64 << 20
+        /// A smaller block may take a page of the disk, most of which a snapshot frees.
+        package var minBlockBytes = 2048
     }
 }

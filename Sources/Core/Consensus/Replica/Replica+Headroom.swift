@@ -9,6 +9,12 @@ extension Replica {
         return min(headroom, DiskHeadroom(rawValue: UInt8(reached))!)
     }
 
+    /// No follower has reported less than ample headroom to this leader.
+    package var areFollowersDisksAmple: Bool {
+        guard case .leader(let leadership) = role else { return true }
+        return leadership.followers.allSatisfy { $0.headroom ?? .ample == .ample }
+    }
+
     /// The lowest memory limit of this leader and of all voters that it has heard in this term, as in
     /// `ReplicaSettings.memoryBytes`; nil if none has a limit, or if this node does not lead. A voter that falls silent keeps
     /// its limit, since it has to load the same state when it comes back.

@@ -12,33 +12,35 @@ extension Engine {
     /// node is unrecoverable: on an idle cluster no other mark would follow, and that node would wait indefinitely.
     mutating func proposeMarkWhenDue() {
         let newestIsLost = snapshots.repair.unrecoverable != nil && snapshots.repair.unrecoverable == replica.snapshot
-        let isDue =
-            newestIsLost || snapshots.schedule.isMarkWanted
-            || snapshots.schedule.isDue(
-                minimum: settings.snapshotBytes, largeBacklog: largeBacklog, mayDefer: mayDeferSnapshot,
-                isShortOfDisk: headroom.disk.isShort)
+        let isDue = newestIsLost || snapshots.schedule.isMarkWanted || hasLogGrownEnough
         guard isDue, replica.isTermStartCommitted, turn.acceptsWrites, !replica.isTransferringLeadership,
             snapshots.schedule.allowsMark(applied: state.index)
         else { return }
-        snapshots.schedule.markProposed(at: replica.log.lastIndex + 1)
+        snapshots.schedule.markProposed(at: replica.log.lastIndex + 1, now: turn.now.monotonic)
         snapshots.repair.replaceUnrecoverable()
         drive(.propose(kind: .snapshotMark, payload: [], commandCount: 0))
     }
 
+    private var hasLogGrownEnough: Bool {
+        guard !headroom.disk.isShort else { return snapshots.schedule.isDueForSpace(now: turn.now.monotonic) }
+        if keepsRoomForBacklog, snapshots.schedule.isBacklogDrained { return true }
+        return snapshots.schedule.isDue(mayDefer: mayDeferSnapshot)
+    }
+
     /// The size of the backlog that no snapshot has yet. The disk must keep room for it.
     package var deferredSnapshotBytes: UInt64 {
-        guard leader.term == 0 || mayDeferSnapshot else { return 0 }
-        return snapshots.schedule.deferredBytes(minimum: settings.snapshotBytes, largeBacklog: largeBacklog)
+        keepsRoomForBacklog && !replica.members.isOnlyVoter ? snapshots.schedule.deferredBytes : 0
     }
 
-    /// A single voter has no peer to repair its log from, so it needs the second copy. And snapshots resume while the disk has
-    /// plenty of room for them, so that keeping that room refuses no post.
+    /// A single voter has no peer to repair its log from, so it needs the second copy. And snapshots resume while every disk has
+    /// room for them, so that keeping that room refuses no post.
     private var mayDeferSnapshot: Bool {
-        !replica.members.isOnlyVoter && report.disk.freeBytes ?? .max >= (1 << 30) + 4 * UInt64(state.machine.jobBytes)
+        keepsRoomForBacklog && !replica.members.isOnlyVoter && replica.areFollowersDisksAmple
+            && report.disk.freeBytes ?? .max >= (1 << 30) + 4 * UInt64(state.machine.jobBytes)
     }
 
-    /// Nodes of 0.4.0 would not keep that room.
-    private var largeBacklog: Int { state.machine.format >= .five ? settings.largeBacklogBytes : .max }
+    /// Nodes of 0.4.0 would not.
+    private var keepsRoomForBacklog: Bool { state.machine.format >= .five }
 
     /// A running node lacks a block that peers have released, so it will never get it. Its state is whole in memory: a new
     /// snapshot makes the block unnecessary.

@@ -3,28 +3,22 @@ import Consensus
 
 /// How much the log has grown since the last snapshot mark, and how much of that a snapshot would only copy.
 struct LogGrowth: Sendable {
-    /// A smaller block may take a page of the disk, most of which a snapshot frees.
-    private static let smallestBacklogBlock = 2048
-
     private(set) var bytes: UInt64 = 0
+    private(set) var entries: UInt64 = 0
     /// The part of `bytes` that has piled up jobs.
     private(set) var backlogBytes: UInt64 = 0
-    /// The same before the mark, until a snapshot has it: one may be skipped, or fail.
-    var unsavedBytes: UInt64 = 0
     /// The accounted size of all jobs: now, and the largest since the mark.
     private(set) var jobBytes: (now: Int, peak: Int)
 
-    init(jobBytes: Int = 0) { self.jobBytes = (jobBytes, jobBytes) }
+    init(jobBytes: Int) { self.jobBytes = (jobBytes, jobBytes) }
 
     /// Counts an applied entry. `jobBytes`: the size of all jobs after it.
-    mutating func add(_ entry: Entry, events: [JobEvent], jobBytes: Int) {
-        guard entry.kind != .snapshotMark else {
-            return (bytes, backlogBytes, unsavedBytes, self.jobBytes) = (0, 0, unsavedBytes + backlogBytes, (jobBytes, jobBytes))
-        }
+    mutating func add(_ entry: Entry, events: [JobEvent], jobBytes: Int, minBacklogBlock: Int) {
         let (block, rise) = (entry.block.count, jobBytes - self.jobBytes.peak)
         bytes += UInt64(block)
+        entries += 1
         self.jobBytes = (jobBytes, max(jobBytes, self.jobBytes.peak))
-        guard rise > 0, block >= Self.smallestBacklogBlock, !events.isEmpty else { return }
+        guard rise > 0, block >= minBacklogBlock, !events.isEmpty else { return }
         let posts = events.indices.count { events[$0].kind == .posted }
         backlogBytes += UInt64(min(rise, block * posts / events.count))
     }

@@ -6,85 +6,115 @@ import Consensus
 /// The leader logs a *snapshot mark* when the log has grown enough, and every node takes its snapshot where it applies the
 /// mark. So all nodes have snapshots of the same entries, with equal bytes.
 struct SnapshotSchedule: Sendable {
+    private let minimum: UInt64
+    private let backlog: EngineSettings.Backlog
     private var growth: LogGrowth
     /// The entry of the last mark that this node proposed. No other is proposed until it is applied.
     private var proposedMark: LogIndex = 0
     /// A snapshot is being written.
     private(set) var isTaking = false
-    /// The part of `growth.unsavedBytes` that it has.
-    private var savingBytes: UInt64 = 0
+    /// The bytes that were put off before the last mark, until a snapshot has them: one may fail.
+    private var unsavedBytes: UInt64 = 0
     /// The newest snapshot's size on disk.
     private var newestBytes: UInt64
+    /// One more snapshot would free much of the disk: the one before the newest, and the log between them. Assumed after a start.
+    private var isSecondUseful = true
+    /// When this node has last proposed a mark, in monotonic milliseconds.
+    private var proposedAt: UInt64 = 0
     /// A node needs a snapshot although the log has not grown.
     private(set) var isMarkWanted = false
-    /// When that can be asked for again, in monotonic milliseconds.
-    private var nextWish: UInt64 = 0
-    private var wishPause = Self.wishPauses.lowerBound
+    /// When that can be asked for again.
+    private var nextRequest: UInt64 = 0
+    private var requestPause = Self.pauses.lowerBound
 
-    /// Milliseconds between such marks. The pause doubles while nodes keep asking: one that can't write a snapshot must not make
-    /// all others write theirs again and again.
-    private static let wishPauses: ClosedRange<UInt64> = 5000...3_600_000
+    /// Milliseconds between marks for which the log has not grown. The pause doubles while nodes keep asking: one that can't write
+    /// a snapshot must not make all others write theirs again and again.
+    private static let pauses: ClosedRange<UInt64> = 5000...3_600_000
+    /// The most disk space that a small entry takes.
+    private static let pageBytes: UInt64 = 4096
 
-    init(growth: LogGrowth = LogGrowth(), newestBytes: UInt64 = 0) {
-        self.growth = growth
+    init(_ settings: EngineSettings, jobBytes: Int = 0, newestBytes: UInt64 = 0) {
+        (minimum, backlog) = (settings.snapshotBytes, settings.backlog)
+        growth = LogGrowth(jobBytes: jobBytes)
         self.newestBytes = newestBytes
     }
 
     /// Whether a snapshot would free enough of the log, or shorten a restart enough.
     ///
-    /// That is so when the log has grown by `minimum` bytes, or by the size of the newest snapshot if that is larger. If it
-    /// `mayDefer`, the posts of a backlog of at least `largeBacklog` bytes count as a part of that snapshot instead. One is also
-    /// due when most of such a backlog is drained, and sooner if the cluster is short of disk space.
-    func isDue(minimum: UInt64, largeBacklog: Int, mayDefer: Bool, isShortOfDisk: Bool) -> Bool {
-        guard !isShortOfDisk else { return growth.bytes >= max(1, minimum / 64) }
-        let jobs = growth.jobBytes
-        if jobs.peak >= max(largeBacklog, Int(clamping: minimum)), jobs.now <= jobs.peak / 16 { return true }
-        let backlog = mayDefer && jobs.peak >= largeBacklog ? growth.backlogBytes : 0
-        return growth.bytes - backlog >= max(minimum, newestBytes + backlog)
+    /// That is so when the log has grown by the minimum, or by the size of the newest snapshot if that is larger. If it
+    /// `mayDefer`, the posts of a large backlog count as a part of that snapshot instead.
+    func isDue(mayDefer: Bool) -> Bool {
+        let deferred = mayDefer && hasLargeBacklog ? growth.backlogBytes : 0
+        return growth.bytes - deferred >= max(minimum, newestBytes + deferred)
+    }
+
+    /// Most of a large backlog is gone, so a snapshot would be small.
+    var isBacklogDrained: Bool {
+        hasLargeBacklog && growth.jobBytes.peak >= minimum && growth.jobBytes.now <= growth.jobBytes.peak / 16
+    }
+
+    /// Whether one is due while the cluster is short of disk space. The log may have stopped growing then, since posts are
+    /// refused and the jobs are done, and only two more snapshots free it.
+    func isDueForSpace(now: UInt64) -> Bool {
+        hasUsedReserve || (isSecondUseful || haveJobsHalved) && now >= proposedAt + Self.pauses.lowerBound
     }
 
     /// The bytes of a backlog that are only in the log, beyond what it may grow by between two snapshots anyway.
-    func deferredBytes(minimum: UInt64, largeBacklog: Int) -> UInt64 {
-        let usual = max(minimum, newestBytes)
-        // Posts may outrun a snapshot that was not put off.
-        guard growth.jobBytes.peak >= largeBacklog, !isTaking || growth.unsavedBytes / 2 >= usual else { return 0 }
-        return growth.backlogBytes - min(growth.backlogBytes, usual) + growth.unsavedBytes - min(growth.unsavedBytes, usual)
+    var deferredBytes: UInt64 { unsavedBytes + deferredSinceMark }
+
+    private var hasLargeBacklog: Bool { growth.jobBytes.peak >= backlog.bytes }
+    private var hasUsedReserve: Bool {
+        growth.bytes >= max(1, minimum / 64) || growth.entries * Self.pageBytes >= max(8 << 20, minimum / 8)
+    }
+    private var haveJobsHalved: Bool { growth.jobBytes.now <= growth.jobBytes.peak / 2 && growth.jobBytes.peak > minimum / 64 }
+
+    /// Posts that outrun a snapshot were not put off.
+    private var deferredSinceMark: UInt64 {
+        hasLargeBacklog && !isTaking ? growth.backlogBytes - min(growth.backlogBytes, max(minimum, newestBytes)) : 0
     }
 
     /// No snapshot is being written, and no mark is in flight.
     func allowsMark(applied: LogIndex) -> Bool { !isTaking && proposedMark <= applied }
 
     mutating func wantMark(now: UInt64) {
-        guard now >= nextWish else { return }
-        if now - nextWish > Self.wishPauses.upperBound { wishPause = Self.wishPauses.lowerBound }
-        (isMarkWanted, nextWish) = (true, now + wishPause)
-        wishPause = min(2 * wishPause, Self.wishPauses.upperBound)
+        guard now >= nextRequest else { return }
+        if now - nextRequest > Self.pauses.upperBound { requestPause = Self.pauses.lowerBound }
+        (isMarkWanted, nextRequest) = (true, now + requestPause)
+        requestPause = min(2 * requestPause, Self.pauses.upperBound)
     }
 
     /// An operator needs one now.
     mutating func requestMark() { isMarkWanted = true }
 
-    mutating func markProposed(at index: LogIndex) { (proposedMark, isMarkWanted) = (index, false) }
+    mutating func markProposed(at index: LogIndex, now: UInt64) {
+        (proposedMark, proposedAt) = (index, now)
+        isMarkWanted = false
+    }
 
     /// Counts an applied entry; true if the node must take a snapshot of the state now. A mark is skipped if the snapshot of
     /// the one before is still being written.
     mutating func applied(_ entry: Entry, events: [JobEvent] = [], jobBytes: Int = 0) -> Bool {
-        growth.add(entry, events: events, jobBytes: jobBytes)
-        guard entry.kind == .snapshotMark else { return false }
+        guard entry.kind == .snapshotMark else {
+            growth.add(entry, events: events, jobBytes: jobBytes, minBacklogBlock: backlog.minBlockBytes)
+            return false
+        }
+        unsavedBytes = deferredBytes
+        isSecondUseful = hasUsedReserve || haveJobsHalved
+        growth = LogGrowth(jobBytes: jobBytes)
         isMarkWanted = false
-        guard !isTaking else { return false }
-        (isTaking, savingBytes) = (true, growth.unsavedBytes)
-        return true
+        return !exchange(&isTaking, with: true)
+    }
+
+    /// Counts an entry that a start replays. If it is a mark, its snapshot was not written.
+    mutating func replayed(_ entry: Entry, events: [JobEvent], jobBytes: Int) {
+        if applied(entry, events: events, jobBytes: jobBytes) { (isTaking, isSecondUseful) = (false, true) }
     }
 
     /// The snapshot is durable, or could not be written.
     mutating func ended() { isTaking = false }
 
     /// There is a new newest snapshot, taken here or fetched.
-    mutating func kept(storedBytes: UInt64) {
-        growth.unsavedBytes -= min(growth.unsavedBytes, savingBytes)
-        (newestBytes, savingBytes) = (storedBytes, 0)
-    }
+    mutating func kept(storedBytes: UInt64) { (newestBytes, unsavedBytes) = (storedBytes, 0) }
 
     /// The state now comes from a fetched snapshot.
     mutating func installed(jobBytes: Int) { growth = LogGrowth(jobBytes: jobBytes) }

@@ -2,7 +2,7 @@ import Consensus
 
 /// What a node knows of snapshots. Each part has its own rules; the engine connects them.
 struct Snapshots: Sendable {
-    var schedule = SnapshotSchedule()
+    var schedule: SnapshotSchedule
     var comparison = SnapshotComparison()
     var repair = SnapshotRepair()
     /// The number of own snapshots, since the last good one, that could not be read after they had been written.

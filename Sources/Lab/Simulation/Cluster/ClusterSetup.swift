@@ -22,6 +22,7 @@ struct ClusterSetup {
         settings.rememberedEvents = random.below(2) == 0 ? 64 : 100_000
         if workload.hasJournals { settings.rememberedEvents = SimulatedJournal.rememberedEvents }
         settings.snapshotBytes = (1 << 10) << random.below(5)
+        if random.below(2) == 0 { (settings.backlog.bytes, settings.backlog.minBlockBytes) = (2 << 10, 0) }
         (settings.archiveInterval, settings.erasurePause) = (100, 3000)
         if workload.hasJournals, random.below(2) == 0 { settings.archiveQueueBytes = 256 << Int(random.below(8)) }
         // In format 3, a floor would take the place of a tombstone, and delete other jobs too.

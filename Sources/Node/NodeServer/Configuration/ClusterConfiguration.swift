@@ -133,6 +133,8 @@ package struct ClusterConfiguration: Sendable, Equatable {
 
     package func engineSettings() -> EngineSettings {
         var settings = EngineSettings(cluster: cluster, clientAddresses: clientAddressesByNode)
+        // An operator who lowers it wants frequent snapshots, also of a backlog.
+        if snapshotBytes < settings.snapshotBytes { settings.backlog.bytes = .max }
         settings.snapshotBytes = snapshotBytes
         let zones =
             ProcessInfo.processInfo.environment["TZDIR"].flatMap { $0.isEmpty ? nil : $0 } ?? SchedulePlanner.timeZoneFolder
