@@ -1,6 +1,7 @@
 """The rounds of Benchmarks/compare, with fake peers: warm-ups and hangs."""
 
 import argparse
+import subprocess
 import sys
 from pathlib import Path
 
@@ -149,3 +150,16 @@ def test_a_server_from_conda_forge_is_used_again_and_named_by_its_own_version(tm
     for name in ("openssl-3.6.0-h1_0", "valkey-server-tools-1.0-h1_0", "valkey-server-9.1.0-h519b1b1_0"):
         (records / f"{name}.json").touch()
     assert (conda.provide("valkey-server", False, print), conda.version("valkey-server")) == (records.parent, "9.1.0")
+
+
+@pytest.mark.parametrize("raw", [None, "", '{"began": "20'], ids=["missing", "empty", "cut off"])
+def test_writing_results_again_without_any_says_what_to_do(tmp_path, raw):
+    output = tmp_path / "comparison"
+    if raw is not None:
+        output.mkdir()
+        (output / "raw.jsonl").write_text(raw)
+    command = [sys.executable, conda.ROOT / "Benchmarks/compare", "--again", "--output", output]
+    ended = subprocess.run(command, capture_output=True, text=True, check=False)
+    (line,) = ended.stderr.splitlines()
+    assert ended.returncode == 1 and "has no results of an earlier run" in line
+    assert output.exists() == (raw is not None)
