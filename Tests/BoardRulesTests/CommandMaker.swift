@@ -110,6 +110,7 @@ struct CommandMaker {
             name: random.chance(30) ? random.pick(["a", "b", "c"]) : nil, session: owningSession())
         want.stepSupport = stepSupport(60)
         if usesRaces(15) { want.minRank = random.pick([1, 1, 2]) }
+        if usesRaces(30) { want.prefersRanks = true }
         return withNames(want)
     }
 

@@ -88,6 +88,21 @@ import Testing
         #expect(served >= 5)
     }
 
+    @Test(arguments: [DataFormat.four, .five]) func `an unstarted claim doesn't use up a rate, unless its interval is over`(
+        format: DataFormat
+    ) {
+        var board = BoardFixture(format: format)
+        board.setPolicy("*", GroupPolicy(rates: [.init(1, per: .seconds(10))]))
+        board.post(1...3, group: "a")
+        #expect(board.take() == [1])
+        _ = board.runAndCheck(.abandonUnstarted(board.owner(1), delayMilliseconds: nil))
+        #expect(board.take() == (format == .five ? [1] : []))
+        guard format == .five else { return }
+        board.wait(10_000)
+        #expect(board.take() == [2] && board.runAndCheck(.abandonUnstarted(board.owner(1), delayMilliseconds: nil)).error == nil)
+        #expect(board.take().isEmpty)
+    }
+
     @Test func `rates hold after a burst, and for a group that was empty in between`() {
         var board = BoardFixture()
         board.setPolicy("*", GroupPolicy(rates: [.init(10, per: .seconds(1), burst: 2), .init(3, per: .seconds(3), burst: 3)]))

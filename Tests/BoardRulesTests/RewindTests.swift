@@ -34,6 +34,15 @@ import Testing
         #expect(board.take().sorted() == [1, 3])
     }
 
+    @Test mutating func `a compensation that waits for a cancelled run keeps the time that it had left`() throws {
+        jump()
+        board.post(newJob(1) { $0.onTrash = newJob(0, "undo") })
+        board.start(1, stepSupport: .races)
+        _ = board.runAndCheck(.cancel(board: "default", job: jobID(1)))
+        let now = try rewind()
+        #expect(board[1]?.onTrashJob.flatMap { board.machine.job($0) }?.notBefore?.milliseconds == now + 60_000)
+    }
+
     @Test mutating func `delays, expiries, leases, keys and pauses keep the time that they had left`() throws {
         jump()
         board.post(newJob(1) { ($0.delay, $0.expiresAfter) = (.seconds(10), .seconds(20)) })

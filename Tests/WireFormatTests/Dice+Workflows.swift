@@ -79,6 +79,7 @@ extension Dice {
         (want.isRace, want.unhandled) = (coin(), list { $0.text() })
         var (claim, job) = (ClaimNext(board: text(), who: text()), newJob())
         (claim.stepSupport, claim.minRank, job.isMaxFailuresDefault) = (.races, UInt8(below(3)), true)
+        claim.prefersRanks = coin()
         let next = Command.workflow(.continueWith(credential(), details: bytes(), unread: list { $0.text() }))
         let all: [Command] = [
             .workflow(.record(want)), next, .exchange([next]), .claimNext(claim), .post(board: text(), jobs: [job]),
@@ -92,6 +93,7 @@ extension Dice {
         var step = step()
         if coin() { step.state = .withdrawn }
         (step.order, step.digest, step.race, step.isUnhandled) = (small(), coin() ? number() : 0, UInt16(below(3)), coin())
+        step.isLate = coin()
         return step
     }
 

@@ -82,8 +82,7 @@ def test_the_data_of_named_rows_becomes_details(shell, client, text, details):
     ("header", "own", "other"),
     [
         ("", '{"name":"delete-account","details":{}}', '{"name":"welcome","details":{}}'),
-        ("", '{"max_failures":3}', '{"name":"welcome","max_failures":3}'),
-        ("", '{"Name":"Ada","name":"delete-account","details":{}}', '{"Name":"welcome","maxFailures":3,"delay":"5m"}'),
+        ("", '{"Name":"Ada","name":"delete-account","details":{}}', '{"Name":"welcome","maxFailures":3,"Details":{}}'),
         ("Name,details\n", "delete-account,{}", "welcome,"),
     ],
 )
@@ -94,9 +93,15 @@ def test_a_row_that_is_plainly_another_job_is_refused(shell, client, header, own
 
 
 def test_a_row_with_everyday_words_or_other_keys_is_data(shell, client):
-    for text in ("name,delay\nAda,5m", '{"name": "Ada", "sku": 1, "details": {"colour": "red"}}'):
+    rows = ['{"name": "Ada", "sku": 1, "details": {"colour": "red"}}', '{"name": "Ada", "max_failures": 3}']
+    for text in ["name,delay\nAda,5m", *rows]:
         shell("post", "welcome", "--from", "-", stdin=text.encode())
-    assert [job.details["name"] for job in client.jobs()] == ["Ada", "Ada"]
+    assert [(job.details["name"], job.max_failures) for job in client.jobs()] == [("Ada", None), ("Ada", None), ("Ada", 3)]
+
+
+def test_keys_that_jobs_have_gained_stay_data(shell, client):
+    shell("post", "report", "--from", "-", stdin=b'{"warnings": ["x"], "details": {"a": 1}}\n{"lost_signals": 3}')
+    assert [job.details for job in client.jobs()] == [{"warnings": ["x"], "a": 1}, {"lost_signals": 3}]
 
 
 def test_the_ids_of_posts_tell_workers_that_no_task_has_checked_them(shell, client):

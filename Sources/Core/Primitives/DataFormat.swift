@@ -9,7 +9,8 @@ package enum DataFormat: UInt16, Sendable, Comparable, CustomStringConvertible {
     case three = 3
     /// Replicates finished jobs and old events.
     case four = 4
-    /// Remembers purges until every member has erased them, and which losses an operator has acknowledged. Adds `max_bytes`.
+    /// Remembers purges until every member has erased them, and which losses an operator has acknowledged. Adds `max_bytes`,
+    /// and races, ranks and cancelled runs for workflows.
     case five = 5
 
     package static let newest = DataFormat.five

@@ -85,7 +85,7 @@ extension Model {
         observed.removeAll { $0.position == later.first?.position }
         (job.id, job.traceparent) = (posted?.job ?? JobID(high: .max, low: .max), item.traceparent)
         if let run = item.run.fifth.cancelled, !run.isReset || run.hookJob == nil { item.run.fifth.cancelled?.hookJob = job.id }
-        if let end = unendedRun(of: item)?.until, now + Int64(job.delayMilliseconds ?? 0) < end {
+        if let end = endOfRuns(before: item, hookPostedAt: now), now + Int64(job.delayMilliseconds ?? 0) < end {
             note(.hookHeldBack)
             (job.notBefore, job.delayMilliseconds) = (JobTimestamp(milliseconds: end), nil)
             job.expiresAfterMilliseconds = job.expiresAfterMilliseconds.map { $0 + UInt64(limits.windUpMilliseconds) }

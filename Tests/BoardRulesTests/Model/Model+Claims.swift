@@ -52,9 +52,10 @@ extension Model {
             $0.priority >= priority && want.asks(for: $0.name)
                 && (want.priorities.isEmpty || want.priorities.contains($0.priority))
         }
+        let byRank = want.prefersRanks || isHalfOfQuotaUsed(on: board(want.board))
         let ranked = fitting.map { item in
-            let turn = turn(of: item)
-            return (item: item, rank: (item.priority, turn.pass, turn.serial, lineOrder(of: item).0, lineOrder(of: item).1))
+            let (turn, line) = (turn(of: item), lineOrder(of: item))
+            return (item: item, rank: (item.priority, turn.pass, turn.serial, byRank ? line.0 : 0, line.1))
         }
         guard let first = ranked.min(by: { $0.rank < $1.rank })?.item else { return nil }
         let overtakes = fitting.contains {
@@ -85,6 +86,8 @@ extension Model {
         move(item, to: .claimed)
         item.claim = Claim(owner: want.who, fence: fence, leaseUntil: lease, session: session)
         (item.claim!.seesRaces, item.run.fifth.cancelled) = (want.stepSupport == .races, nil)
+        item.claim?.changedAt = now
+        item.run.entries.removeAll(where: \.isLate)
         item.claim?.runUntil = item.new.maxRunMilliseconds.map { now + Int64($0) }
         return Answer(id: item.id, state: .claimed)
     }
@@ -184,7 +187,7 @@ extension Model {
         }
         let item = try held(credential)
         let steps = try plan(followUps, on: board, consumed: item)
-        if format >= .five, !item.run.inbox.isEmpty { emit(.missed, item) }
+        if format >= .five, !item.run.inbox.isEmpty { emit(.signalsLost, item) }
         emit(.consumed, item)
         item.consume = item.claim.map { ($0, followUps) }
         board.items.removeAll { $0 === item }

@@ -31,6 +31,7 @@ extension Model {
     func abandonUnstarted(_ item: Item, delay: UInt64?) {
         note(.unstarted)
         item.claims -= 1
+        if format >= .five { refundClaim(of: item) }
         abandon(item, delay: delay)
     }
 }

@@ -55,7 +55,7 @@ extension Model {
     }
 
     func hasGoneOn(_ item: Item, after failed: Entry) -> Bool {
-        item.run.entries.contains { entry in
+        item.run.entries.filter { !$0.isLate }.contains { entry in
             entry.startedAt > failed.endedAt ?? 0
                 || entry.startedAt == failed.endedAt && entry.kind == .value && entry.order > failed.order
         }
@@ -115,6 +115,11 @@ extension Model {
         }
     }
 
+    /// A board's bytes are not modelled, so these tests set no limit on them.
+    func isHalfOfQuotaUsed(on board: Board) -> Bool {
+        2 * board.items.count(where: \.isOnBoard) >= board.settings.maxJobs ?? .max
+    }
+
     func lineOrder(of item: Item) -> (Int, UInt64) { (-item.run.fifth.rank, item.turn ?? item.position) }
 
     // MARK: Cancelled runs
@@ -147,12 +152,10 @@ extension Model {
         if !new.isEmpty {
             note(.recordedLate)
             emit(.recordedLate, item)
-            for entry in item.run.entries where !run.isReset && item.state == .trashed && entry.kind == .child {
-                if entry.state == .failed, !hasGoneOn(item, after: entry) { entry.isUnhandled = true }
-            }
             for step in new where !run.isReset {
-                endIfPossible(add(step, to: item), of: item)
-                (item.run.fifth.rank, item.run.fifth.cancelled!.holdsRestore) = (max(1, item.run.fifth.rank), true)
+                let entry = add(step, to: item)
+                endIfPossible(entry, of: item)
+                (entry.isLate, item.run.fifth.cancelled!.holdsRestore) = (true, true)
             }
             if let undone = hook?.run.fifth.undone {
                 let all = undone + new.map(\.name).filter { !undone.contains($0) }
@@ -162,8 +165,38 @@ extension Model {
         guard hasEnded else { return }
         item.run.fifth.cancelled = nil
         if item.delayedUntil == run.until { rearrange(item, delayedUntil: now) }
-        for case let hook? in [hook, item.run.hookJob.flatMap(item.board.item)] where hook.delayedUntil == run.until {
-            rearrange(hook, delayedUntil: hook.postedAt + Int64(item.run.hook?.delayMilliseconds ?? 0))
+        for case let hook? in [hook, unfinishedHook(of: item)] where hook.delayedUntil == run.until { reschedule(hook, of: item) }
+        for job in sequence(first: item, next: { $0.run.caller?.goneAs == nil ? $0.run.caller : nil }) {
+            guard let hook = unfinishedHook(of: job), hook.delayedUntil == hook.postedAt + limits.windUpMilliseconds else {
+                continue
+            }
+            reschedule(hook, of: job)
+        }
+    }
+
+    private func reschedule(_ hook: Item, of item: Item) {
+        let own = hook.postedAt + Int64(item.run.hook?.delayMilliseconds ?? 0)
+        let moment = max(own, endOfRuns(before: item, hookPostedAt: hook.postedAt) ?? 0)
+        if moment != hook.delayedUntil { rearrange(hook, delayedUntil: moment) }
+    }
+
+    func endOfRuns(before item: Item, hookPostedAt start: Int64) -> Int64? {
+        hasRunsBelow(item) ? start + limits.windUpMilliseconds : unendedRun(of: item)?.until
+    }
+
+    private func hasRunsBelow(_ item: Item) -> Bool {
+        let others = boards.flatMap(\.items).filter { $0.isOnBoard && $0 !== item }.flatMap(\.run.pending)
+        return item.run.entries.filter { $0.state != .done }.compactMap(\.child).contains { child in
+            child.goneAs == nil && child.run.caller === item && !child.run.isDetached && !others.contains { $0.child === child }
+                && (child.claim?.seesRaces == true || unendedRun(of: child) != nil || hasRunsBelow(child))
+        }
+    }
+
+    /// An older worker's run ends in the trash.
+    func markDoubtfulFailures(of item: Item) {
+        for failed in item.run.entries where failed.kind == .child && failed.state == .failed && hasGoneOn(item, after: failed) {
+            let hasWaited = item.run.entries.contains { $0.kind != .value && $0.startedAt > failed.endedAt ?? 0 }
+            if !hasWaited { failed.isUnhandled = true }
         }
     }
 }

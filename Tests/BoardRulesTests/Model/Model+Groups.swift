@@ -160,6 +160,13 @@ extension Model {
         dropUnusedGroups(on: item.board)
     }
 
+    func refundClaim(of item: Item) {
+        guard let group = group(of: item), let claim = item.claim else { return }
+        for (index, rate) in policy(of: group).rates.enumerated() where 1000 * (now - claim.changedAt) < spacing(rate) {
+            group.paidAt[index] -= spacing(rate)
+        }
+    }
+
     /// A claim moves the clock to the group's pass, and the pass on by one stride. It also counts against each rate.
     func countClaim(of item: Item) {
         let (board, group, pass) = (item.board, group(of: item), turn(of: item).pass)

@@ -53,6 +53,7 @@ extension Model {
     // MARK: The trash
 
     func trash(_ item: Item, because reason: String?) {
+        if format >= .five, item.claim?.seesRaces == false { markDoubtfulFailures(of: item) }
         emit(.trashed, item)
         item.lastFailure = reason ?? item.lastFailure
         (item.run.wait, item.run.isSetAside) = (nil, false)

@@ -20,6 +20,7 @@ extension Model {
         /// The first step of its race.
         var race: Int?
         var isUnhandled = false
+        var isLate = false
 
         init(_ name: String) { self.name = name }
     }
@@ -221,6 +222,7 @@ extension Model {
                 "the order and race of step \(step.name)", [Int(step.order), Int(step.race)],
                 [entry.order, (entry.race ?? -1) + 1])
             try check("whether step \(step.name) is unhandled", step.isUnhandled, entry.isUnhandled)
+            try check("whether step \(step.name) is late", step.isLate, entry.isLate)
         }
         try check("the signals", job.signals.map(\.name), run.inbox.map { $0.name })
         try check("the signals' values", job.signals.map(\.value), run.inbox.map { $0.value })

@@ -57,6 +57,7 @@ final class Model {
     func emit(_ kind: JobEvent.Kind, _ item: Item) {
         emit(kind, on: item.board, job: item.new.id)
         item.lastEvent = position
+        if kind == .extended || kind == .changed { item.claim?.changedAt = now }
     }
 
     func emit(_ kind: JobEvent.Kind, on board: Board, job: JobID? = nil) {

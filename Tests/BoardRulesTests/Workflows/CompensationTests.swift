@@ -42,6 +42,59 @@ import Testing
         #expect(board[1]?.steps.map(\.state) == [.reopened, .done])
     }
 
+    @Test(arguments: [true, false]) mutating func `the next run repeats a late step, which may have stopped early`(isCancel: Bool)
+        throws
+    {
+        board.post(newJob(1) { $0.onTrash = newJob(0, "undo") })
+        claim.fence = board.start(1, stepSupport: .races)?.fence
+        board.add(1, .value("reserve"))
+        let release = Command.release(board: "default", job: jobID(1), reason: "stuck", toTrash: false)
+        _ = board.runAndCheck(isCancel ? .cancel(board: "default", job: jobID(1)) : release)
+        #expect(windUp(.value("mail", "3"), hasEnded: true).error == nil)
+        if isCancel { board.restore(1, .keepSteps) }
+        try board.restart()
+        #expect(board[1]?.steps.map(\.isLate) == [false, true] && board.start(1)?.steps.map(\.name) == ["reserve"])
+    }
+
+    @Test(arguments: [[2, 4], [4, 2]] as [[UInt64]]) mutating func `it waits for the runs of cancelled descendants`(
+        ends: [UInt64]
+    )
+        throws
+    {
+        board.post(newJob(1) { $0.onTrash = newJob(0, "undo") })
+        board.suspend(1, for: .call(2), .call(3), .call(5, isDetached: true))
+        board.suspend(3, for: .call(4))
+        for number in ends + [5] { board.start(number, stepSupport: .races) }
+        _ = board.runAndCheck(.cancel(board: "default", job: jobID(1)))
+        hook = board[1]?.onTrashJob ?? hook
+        for number in ends {
+            try board.restart()
+            #expect(board.resume().isEmpty && board.machine.explain(hook, on: "default")?.reasons.map(\.kind) == [.cancelledRun])
+            #expect(board.runAndCheck(.workflow(.windUp(board.owner(number), steps: [], hasEnded: true))).error == nil)
+        }
+        #expect(board.resume() == [hook.low])
+    }
+
+    @Test mutating func `it sees a child's result that was too large to be copied`() {
+        board.post(newJob(1) { $0.onTrash = newJob(0, "undo") })
+        board.suspend(1, for: .call(2))
+        board.complete(2, jsonText(bytes: 20_000))
+        _ = board.runAndCheck(.cancel(board: "default", job: jobID(1)))
+        let seen = board[1]?.onTrashJob.flatMap { board.machine.parents(of: $0, on: "default") }?.first?.steps
+        #expect(board[1]?.steps.map(\.isReferenced) == [true] && seen?.map(\.value.count) == [20_000])
+    }
+
+    @Test mutating func `its children's results are not copied into the room of the steps that it is to undo`() throws {
+        board = BoardFixture { $0.stepBytes = 30_000 }
+        cancelRun()
+        #expect(windUp(.value("large", jsonText(bytes: 29_000))).error == nil && board.restore(1, .afresh).error == nil)
+        #expect(windUp(.value("larger", jsonText(bytes: 9000)), hasEnded: true).error == nil && board.resume().contains(hook.low))
+        let own = ClaimCredential(board: "default", job: hook, who: "w1")
+        #expect(board.runAndCheck(.workflow(.record(StepRequest(own, steps: [.call(2)])))).error == nil)
+        board.complete(2, jsonText(bytes: 5000))
+        #expect(board.machine.job(hook)?.steps.map(\.isReferenced) == [true] && stepsToUndo?.count == 3)
+    }
+
     @Test mutating func `it waits for a run whose claim was taken away before the cancel`() {
         board.post(newJob(1) { $0.onTrash = newJob(0, "undo") })
         claim.fence = board.start(1, stepSupport: .races)?.fence

@@ -33,15 +33,40 @@ import Testing
         #expect(board[3]?.state == .trashed && board[7]?.state == .unclaimed)
     }
 
-    @Test(arguments: ["handled", "named", "in the reason"])
-    mutating func `a restore reopens a failed child unless the job has handled its failure`(how: String) {
+    @Test(arguments: ["invoice", "$5 fee"], [true, false])
+    mutating func `a restore reopens a failed child unless the job has handled its failure`(next: String, isHandled: Bool) {
         board.suspend(1, for: .call(2))
         trash(2)
-        board.start(1)
-        board.add(1, .value("invoice"))
-        trash(1, because: how == "in the reason" ? "child \(jobID(2)) failed" : "no", unhandled: how == "named" ? ["c2"] : [])
+        board.start(1, stepSupport: .races)
+        board.add(1, .value(next))
+        trash(1, unhandled: isHandled ? [] : ["c2"])
         board.restore(1, nil)
-        #expect(board[1]?.steps.first?.state == (how == "handled" ? .failed : .reopened))
+        #expect(board[1]?.steps.first?.state == (isHandled ? .failed : .reopened))
+    }
+
+    @Test(arguments: ["a result", "a wait", "a wait, but it names the child"])
+    mutating func `under an older worker, only a later wait shows that a failure was handled`(next: String) {
+        board.suspend(1, for: .call(2))
+        trash(2)
+        board.wait(10)
+        board.start(1)
+        board.add(1, next == "a result" ? .value("tell the operators") : .sleep("pause", 0))
+        trash(1, because: next.hasSuffix("child") ? "child \(jobID(2)) failed" : "no label")
+        board.restore(1, nil)
+        #expect(board[1]?.steps.first?.state == (next == "a wait" ? .failed : .reopened))
+    }
+
+    @Test(arguments: [DataFormat.four, .five]) mutating func `a restore from a step drops the outcome that waited`(
+        format: DataFormat
+    ) {
+        board = BoardFixture(format: format)
+        board.start(1)
+        board.add(1, .value("charge"))
+        board.save(1, checkpoint: #"{"$steps":{},"$checkpoint":7,"$outcome":{"post":[]}}"#)
+        trash(1)
+        board.restore(1, .fromStep("charge"))
+        let text = String(decoding: board[1]?.checkpoint ?? [], as: UTF8.self)
+        #expect(text.contains(#""$checkpoint":7"#) && text.contains("$outcome") == (format == .four))
     }
 
     @Test(arguments: [true, false]) mutating func `a restore reopens a timeout that has ended the job, or else warns`(
@@ -85,18 +110,28 @@ import Testing
         #expect(board[1]?.failures == 2 && board[1]?.state == (isDefault ? .unclaimed : .trashed))
         guard isDefault else { return }
         board.start(1)
-        board.add(1, .value("progress"), .value("$not progress"))
+        board.add(1, .value("progress"), .value("$version:not progress"))
         fail(1)
         #expect(board[1]?.state == .trashed)
     }
 
-    @Test(arguments: [nil, "n"]) mutating func `deeper calls go first, then jobs that have begun, then the others`(name: String?)
-    {
-        for number: UInt64 in 1...3 { board.post(newJob(number, "n")) }
+    @Test(arguments: ["any", "by name", "in a group", "beside a pause"], ["plenty", "memory", "quota"])
+    mutating func `deeper calls go first, then jobs that have begun, but only when room is short`(way: String, room: String) {
+        let group = way == "in a group" ? "g" : nil
+        for number: UInt64 in 1...3 { board.post(newJob(number, "n") { $0.group = group }) }
         board.suspend(3, for: .sleep("s", 0))
-        board.suspend(2, for: .call(4), .call(5))
-        board.suspend(4, for: .call(6))
-        #expect(board.resume(name: name) == [6, 5, 3, 1])
+        board.suspend(2, for: .call(4) { $0.group = group }, .call(5) { $0.group = group })
+        board.suspend(4, for: .call(6) { $0.group = group })
+        board.post(newJob(7, "n") { $0.group = group })
+        var (settings, want) = (BoardSettings(), ClaimNext(board: "default", who: "w1", count: 9))
+        settings.maxJobs = room == "quota" ? 14 : 15
+        _ = board.run(.configure(board: "default", settings, resets: false))
+        if way == "beside a pause" {
+            #expect(board.run(.pause(PauseRequest(board: "default", flow: .claims, name: "other"))).error == nil)
+        }
+        (want.name, want.stepSupport, want.prefersRanks) = (way == "by name" ? "n" : nil, .steps, room == "memory")
+        #expect(
+            board.runAndCheck(.claimNext(want)).jobs.map(\.id.low) == (room == "plenty" ? [1, 3, 5, 6, 7] : [6, 5, 3, 1, 7]))
     }
 
     @Test mutating func `workflows of format 4 get their ranks when the cluster is finalized`() throws {

@@ -72,7 +72,7 @@ import Testing
         board.start(1, stepSupport: .races)
         board.complete(1, "4")
         #expect(board.steps(9) == ["c8 done 4"] && board[1]?.lostSignals == 2)
-        #expect(board.events.contains { $0.kind == .missed && $0.failure?.contains("continue_with") == true })
+        #expect(board.events.contains { $0.kind == .signalsLost && $0.failure?.contains("continue_with") == true })
     }
 
     @Test(arguments: ["first", "version", "continue"]) mutating func `a worker of format 4 gets no job that it would misread`(

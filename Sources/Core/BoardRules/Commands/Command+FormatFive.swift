@@ -17,7 +17,7 @@ extension Command {
         switch self {
         case .post(_, let jobs), .consume(_, _, let jobs): jobs.indices.contains { jobs[$0].hasHints }
         case .claim(_, _, _, _, _, let stepSupport): stepSupport == .races
-        case .claimNext(let want): want.stepSupport == .races || want.minRank > 0
+        case .claimNext(let want): want.stepSupport == .races || want.minRank > 0 || want.prefersRanks
         case .flow(_, .setSchedule(let schedule)): schedule.job.hasHints
         case .workflow(.record(let want)): want.steps.contains { $0.digest != 0 || $0.child?.hasHints == true }
         case .exchange(let operations): operations.contains(where: \.hasHints)
@@ -32,7 +32,7 @@ extension Command {
         case .consume(let claim, let result, let jobs):
             return .consume(claim, result: result, followUps: jobs.map(\.withoutHints))
         case .claimNext(var want):
-            (want.stepSupport, want.minRank) = (min(want.stepSupport, .steps), 0)
+            (want.stepSupport, want.minRank, want.prefersRanks) = (min(want.stepSupport, .steps), 0, false)
             return .claimNext(want)
         case .flow(let board, .setSchedule(var schedule)):
             schedule.job = schedule.job.withoutHints

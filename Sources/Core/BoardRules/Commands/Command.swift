@@ -134,6 +134,8 @@ package struct ClaimNext: Sendable, Equatable {
     package var stepSupport = StepSupport.checkpoint
     /// Only jobs of at least this rank, from 0 to 2. The leader sets it while memory is short. Needs format 5.
     package var minRank: UInt8 = 0
+    /// Without a least rank: higher ranks go first. The leader sets it while memory may get short. Needs format 5.
+    package var prefersRanks = false
 
     package init(
         board: String, who: String, count: UInt32 = 1, leaseMilliseconds: UInt32? = nil, priorities: JobPriorities = [],

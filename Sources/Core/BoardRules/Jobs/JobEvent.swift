@@ -183,7 +183,7 @@ extension JobEvent {
         public static var bulkStarted: Kind { Kind(rawValue: 15) }
         /// A bulk operation has ended. If it was ended early, `failure` is "cancelled".
         public static var bulkDone: Kind { Kind(rawValue: 16) }
-        /// A schedule has left out runs, or a job has ended without receiving signals; `failure` says which and why.
+        /// A schedule has left out runs; `failure` says which and why.
         public static var missed: Kind { Kind(rawValue: 17) }
         /// The owner gave up its claim to wait for some of the job's steps.
         public static var suspended: Kind { Kind(rawValue: 18) }
@@ -195,6 +195,8 @@ extension JobEvent {
         public static var continued: Kind { Kind(rawValue: 21) }
         /// A run that was cancelled has recorded the steps that it had begun.
         public static var recordedLate: Kind { Kind(rawValue: 22) }
+        /// The job is consumed with signals in its inbox; `failure` names the first.
+        public static var signalsLost: Kind { Kind(rawValue: 23) }
 
         package var namesSteps: Bool { self == .extended || self == .suspended || self == .woken || self == .recordedLate }
 
@@ -202,7 +204,7 @@ extension JobEvent {
         private static let names = [
             "POSTED", "CLAIMED", "EXTENDED", "ABANDONED", "FAILED", "LEASE_EXPIRED", "CONSUMED", "TRASHED", "RESTORED", "PURGED",
             "PAUSED", "RESUMED", "CHANGED", "REPLACED", "BULK_STARTED", "BULK_DONE", "MISSED", "SUSPENDED", "WOKEN", "SIGNALLED",
-            "CONTINUED", "RECORDED_LATE",
+            "CONTINUED", "RECORDED_LATE", "SIGNALS_LOST",
         ]
 
         /// The kinds that this version knows.

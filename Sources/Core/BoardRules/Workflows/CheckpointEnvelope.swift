@@ -30,6 +30,13 @@ package struct CheckpointEnvelope {
         }
     }
 
+    /// Returns false if it has none.
+    package mutating func dropOutcome() -> Bool {
+        let count = others.count
+        others.removeAll { $0.name.elementsEqual("$outcome".utf8) }
+        return others.count < count
+    }
+
     /// Keeps only these steps, and the task's own value.
     package mutating func keep(_ names: Set<[UInt8]>) {
         steps.removeAll { !names.contains($0.name) }

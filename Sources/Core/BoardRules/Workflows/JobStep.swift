@@ -66,6 +66,8 @@ public struct JobStep: Sendable, Equatable {
     public package(set) var isReferenced = false
     /// The job is known not to have handled the step's error.
     public package(set) var isUnhandled = false
+    /// It was recorded after its run was cancelled, so it may have stopped early. The job's next claim drops it.
+    public package(set) var isLate = false
 
     package init(_ name: String, _ kind: Kind, startedOn: JobTimestamp) {
         (self.name, self.kind, self.startedOn) = (name, kind, startedOn)
@@ -99,7 +101,10 @@ public struct JobStep: Sendable, Equatable {
     package var isOpen: Bool { state == .pending && kind != .child }
 
     /// Whether a library has recorded it for its own purposes.
-    package var isInternal: Bool { name.utf8.first == UInt8(ascii: "$") }
+    package var isInternal: Bool {
+        name.utf8.first == UInt8(ascii: "$")
+            && [Self.versionPrefix, "$schema:", "$refused outcome"].contains { name.utf8.starts(with: $0.utf8) }
+    }
 
     /// Begins the names of the steps that `version` records.
     package static let versionPrefix = "$version:"

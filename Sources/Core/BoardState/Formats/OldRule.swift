@@ -61,6 +61,10 @@ enum OldRule {
     case keepsNoStepsForHooks
     /// The default limit of lost claims counts all of them.
     case countsAllSetbacks
+    /// A restore from a step may leave the outcome of the dropped steps in the checkpoint.
+    case keepsOutcomeOfDroppedSteps
+    /// A claim that is abandoned unstarted counts against its group's rates.
+    case chargesUnstartedClaims
 
     /// The last format in which the rule holds. There is no `default`, so that a new rule must name its own.
     var lastFormat: DataFormat {
@@ -74,7 +78,7 @@ enum OldRule {
             .two
         case .hasNoArchive, .hasNoWorkflows: .three
         case .listsNoPurges, .hasNoMaxBytes, .mixesAutomaticKeys, .keepsNoStepOrder, .ranksNoFamilies,
-            .ignoresOtherCallers, .keepsNoStepsForHooks, .countsAllSetbacks:
+            .ignoresOtherCallers, .keepsNoStepsForHooks, .countsAllSetbacks, .keepsOutcomeOfDroppedSteps, .chargesUnstartedClaims:
             .four
         }
     }

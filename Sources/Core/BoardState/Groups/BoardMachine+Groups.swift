@@ -75,6 +75,13 @@ extension BoardMachine {
         if let timer = timer(ofGroup: index) { timers.insert(timer) }
     }
 
+    /// To be called before an unstarted claim ends, or a worker that lacks the task could use up a slow rate.
+    mutating func refundClaim(of slot: Slot) {
+        guard let index = group(of: slot), !follows(.chargesUnstartedClaims) else { return }
+        groups.refundClaim(of: index, at: slots[slot].lastModified, now: now)
+        updatePace(of: index)
+    }
+
     /// The group's timer has fired, or its policy has changed.
     mutating func reconsider(group index: GroupIndex) {
         updatePace(of: index)

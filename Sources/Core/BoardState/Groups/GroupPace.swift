@@ -15,6 +15,13 @@ package struct GroupPace: Sendable, Equatable {
         for (index, rate) in rates.enumerated() { paidAt[index] = max(paidAt[index], Self.microseconds(now)) + rate.interval }
     }
 
+    /// Takes back a claim that started nothing. Once an interval has passed, its place may have gone to another claim.
+    mutating func refund(claimAt time: JobTimestamp, now: JobTimestamp, _ rates: [GroupPolicy.Rate]) {
+        for (index, rate) in rates.enumerated() where Self.microseconds(now) - Self.microseconds(time) < rate.interval {
+            paidAt[index] -= rate.interval
+        }
+    }
+
     /// Recomputes `isBlocked` and `due`. If the rates have changed, a group owes at most one full burst of each.
     mutating func update(at now: JobTimestamp, _ rates: [GroupPolicy.Rate]) {
         let time = Self.microseconds(now)

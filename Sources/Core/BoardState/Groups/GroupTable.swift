@@ -61,6 +61,12 @@ struct GroupTable: Sendable {
         self[index].pace.update(at: now, rates)
     }
 
+    /// `updatePace` must follow.
+    mutating func refundClaim(of index: GroupIndex, at time: JobTimestamp, now: JobTimestamp) {
+        let rates = self[index].rates
+        self[index].pace.refund(claimAt: time, now: now, rates)
+    }
+
     // MARK: Jobs
 
     /// The group of a job that has one, and is on a board or in the trash.

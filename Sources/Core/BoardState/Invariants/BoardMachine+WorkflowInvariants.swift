@@ -83,7 +83,7 @@ extension Mixer {
         for time in [step.startedOn, step.endedOn, step.until] { combine(time) }
         combine(step.value)
         if let child = step.child { combine(child) }
-        let marks = UInt64(step.order) << 32 | UInt64(step.race) << 1 | (step.isUnhandled ? 1 : 0)
+        let marks = UInt64(step.order) << 32 | (step.isLate ? 1 << 31 : 0) | UInt64(step.race) << 1 | (step.isUnhandled ? 1 : 0)
         if marks != 0 || step.digest != 0 { for number in [marks, step.digest] { combine(number) } }
     }
 

@@ -80,8 +80,7 @@ extension BoardMachine {
         }
         var higher = 0
         for priority in JobPriority.allCases where priority < job.priority { higher += lanes[lane(board, priority)].ready.count }
-        let order = lanes[lane(board, job.priority)].ready
-        let (count, isExact) = order.count(before: order.location(after: job.place - 1), pages: limits.pageScan)
+        let (count, isExact) = countBefore(slot)
         return (higher + count, isExact && boards[board].flow.groups == 0)
     }
 
@@ -100,7 +99,7 @@ extension BoardMachine {
             if let turn = groupInTurn(on: board, priority, named: want.name) {
                 found = job(of: turn, named: want.name, or: found)
             }
-            if let found { return (job(in: found), true) }
+            if let found { return (job(in: slots[found].rank > 0 ? job(for: want, insteadOf: found) : found), true) }
             if order.element(from: &location) != nil { return (nil, false) }
         }
         return (nil, true)

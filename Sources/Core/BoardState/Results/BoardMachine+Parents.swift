@@ -102,6 +102,7 @@ extension BoardMachine {
                 found = found.withoutSteps
                 found.changeWorkflow { ($0.steps, $0.suspension) = (StepList(undone), nil) }
             }
+            if found.steps.contains(where: \.isReferenced) { found.changeWorkflow { $0.steps = withResults($0) } }
             page.jobs.append(found)
             (index, bytes) = (index + 1, bytes + found.answerBytes)
         }

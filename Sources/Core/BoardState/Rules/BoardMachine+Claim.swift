@@ -106,9 +106,15 @@ extension BoardMachine {
     @inline(__always)
     private mutating func firstReady(for want: ClaimNext, _ board: BoardIndex, _ priority: JobPriority) -> Slot? {
         guard want.minRank == 0 else { return firstRanked(for: want, board, priority) }
-        guard want.names.isEmpty else { return firstReady(among: want.names, board, priority) }
-        let slot = firstUngrouped(want.name, board, priority)
-        return boards[board].flow.groups == 0 ? slot : nextInTurn(on: board, priority, named: want.name, ungrouped: slot)
+        var slot: Slot?
+        if want.names.isEmpty {
+            slot = firstUngrouped(want.name, board, priority)
+            if boards[board].flow.groups > 0 { slot = nextInTurn(on: board, priority, named: want.name, ungrouped: slot) }
+        } else {
+            slot = firstReady(among: want.names, board, priority)
+        }
+        guard let slot, slots[slot].rank > 0 else { return slot }
+        return job(for: want, insteadOf: slot)
     }
 
     mutating func firstUngrouped(_ name: String?, _ board: BoardIndex, _ priority: JobPriority) -> Slot? {

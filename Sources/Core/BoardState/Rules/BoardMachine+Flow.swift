@@ -47,7 +47,7 @@ extension BoardMachine {
 
     /// A claim of a job with extras begins.
     mutating func beginRun(_ slot: Slot) {
-        if slots[slot].cancelledRun != nil { changeWorkflow(of: slot) { $0.cancelledRun = nil } }
+        if slots[slot].workflow != nil { forgetCancelledRun(of: slot) }
         guard let limit = slots[slot].extras?.values.maxRunMilliseconds else { return }
         let end = now.adding(milliseconds: Int64(clamping: limit))
         changeExtras(of: slot) { $0.runUntil = end }

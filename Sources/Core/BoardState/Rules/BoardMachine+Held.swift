@@ -53,7 +53,10 @@ extension BoardMachine {
         _ slot: Slot, delayMilliseconds: UInt64?, failure: String?, isUnstarted: Bool = false, isByOwner: Bool = true,
         events: inout [JobEvent]
     ) -> Job {
-        if isUnstarted { slots[slot].uncountClaim() }
+        if isUnstarted {
+            slots[slot].uncountClaim()
+            refundClaim(of: slot)
+        }
         let (owner, fence) = (slots.owner(of: slot), slots[slot].fence)
         var delay = delayMilliseconds
         if let failure {

@@ -48,7 +48,7 @@ extension BoardMachine {
 
     mutating func trashClaimed(_ slot: Slot, because reason: String?, into events: inout [JobEvent]) -> Job {
         let (owner, fence) = (slots.owner(of: slot), slots[slot].fence)
-        if slots[slot].workflow != nil, let reason { markUnhandled(of: slot, namedIn: reason) }
+        if slots[slot].workflow != nil { markUnhandled(of: slot, namedIn: reason) }
         endClaim(slot, to: .trashed)
         moveToTrash(slot, because: reason)
         emit(.trashed, slot, owner: owner, fence: fence, failure: reason, into: &events)

@@ -37,8 +37,12 @@ extension BoardRestorer {
         let racesFit = values.steps.enumerated().allSatisfy { Int($0.element.race) <= $0.offset + 1 }
         let copyFits = undone.count <= limits.steps && values.undoneBytes <= limits.undoBytes && undone.allSatisfy(isPossible)
         try require(racesFit && copyFits, "\(job.id) has an impossible race, or impossible steps to undo")
-        guard let run = values.cancelledRun else { return }
         let isIdle = job.state == .unclaimed || job.state == .trashed
+        let late = values.steps.drop { !$0.isLate }
+        try require(
+            late.isEmpty || isIdle && machine.format >= .five && late.allSatisfy { $0.isLate && $0.kind == .value },
+            "\(job.id) has an impossible late step")
+        guard let run = values.cancelledRun else { return }
         let isPossible = run.owner.utf8.count <= limits.nameBytes && run.until.milliseconds < .max
         try require(isIdle && isPossible && machine.format >= .five, "\(job.id) has an impossible cancelled run")
     }

@@ -79,6 +79,9 @@ struct TimeRewind {
     /// Whether the poster gave the job's `notBefore` as a time and not as a delay. Only the hash of the post still tells.
     private static func wasPostedWithTime(_ saved: SavedJob) -> Bool {
         let job = saved.job
+        // The rules themselves give this time to an `on_trash` job that waits for a cancelled run.
+        let endOfWindUp = job.createdOn.adding(milliseconds: BoardLimits().windUpMilliseconds)
+        if job.postedBy != nil, let start = job.notBefore, (job.createdOn...endOfWindUp).contains(start) { return false }
         var post = NewJob(repeating: job)
         post.expiresAfterMilliseconds = job.expiresOn.map { UInt64(clamping: $0.milliseconds &- job.createdOn.milliseconds) }
         return job.claimCount == 0 && post.content(on: job.board) == saved.content

@@ -1,4 +1,4 @@
-/// A job may be trashed in the middle of a step. Its compensation, and its next run, wait until that step is recorded.
+/// A job may be trashed in the middle of a step. Its compensation, and its next run, wait until that step has ended.
 extension BoardMachine {
     /// To be called before a job is trashed without its owner's knowledge. Older workers would never report the end.
     mutating func noteCancelledRun(of slot: Slot) {
@@ -15,10 +15,54 @@ extension BoardMachine {
 
     func unendedRun(of slot: Slot) -> CancelledRun? { slots[slot].cancelledRun.flatMap { $0.until > now ? $0 : nil } }
 
-    /// Whether the job's delay is there for a cancelled run: its own, or its parent's.
+    /// A new run begins. It repeats the steps that ended after the cancel, since they may have stopped early because of it.
+    mutating func forgetCancelledRun(of slot: Slot) {
+        let steps = slots[slot].steps
+        guard slots[slot].cancelledRun != nil || steps.last?.isLate == true else { return }
+        changeWorkflow(of: slot) { values in
+            values.cancelledRun = nil
+            if steps.last?.isLate == true { values.steps = StepList(steps.prefix { !$0.isLate }) }
+        }
+    }
+
+    /// Whether the job's delay is there for a cancelled run: its own, its parent's, or one below its parent.
     func waitsForCancelledRun(_ slot: Slot) -> Bool {
         let parent = slots[slot].extras?.values.parents?.poster.flatMap { slots.find($0.id, on: slots[slot].board) }
+        if let parent, heldHookJob(of: parent) == slot, hasRunsBelow(parent) { return true }
         return [slot, parent].contains { $0.flatMap(unendedRun).map { $0.until == slots[slot].notBefore } == true }
+    }
+
+    /// Until when the job's compensation, posted at `start`, must wait for runs; nil if it needn't.
+    func endOfRuns(before slot: Slot, hookPostedAt start: JobTimestamp) -> JobTimestamp? {
+        hasRunsBelow(slot) ? start.adding(milliseconds: limits.windUpMilliseconds) : unendedRun(of: slot)?.until
+    }
+
+    /// Whether a child that is cancelled with the job, or a child of such a child, may still be at work.
+    private func hasRunsBelow(_ slot: Slot) -> Bool {
+        var (callers, left) = ([slot], limits.steps + limits.pageScan)
+        while let caller = callers.popLast(), left > 0 {
+            let steps = slots[caller].steps
+            guard !steps.arePlain else { continue }
+            left -= steps.count
+            for step in steps where step.state != .done {
+                guard let child = step.child.flatMap(self.slot(of:)), isOnlyCalled(child, by: caller) else { continue }
+                if slots[child].ownerSeesRaces || unendedRun(of: child) != nil { return true }
+                callers.append(child)
+            }
+        }
+        return false
+    }
+
+    private func isOnlyCalled(_ child: Slot, by caller: Slot) -> Bool {
+        guard let own = slots[child].workflow?.values.caller, own.link.position == slots[caller].position, !own.isDetached
+        else { return false }
+        return !calls.pendingCalls(of: slots[child].position).contains { $0.slot != caller && slots[$0.slot].isOnBoard }
+    }
+
+    /// The job that the hook has posted, if it has the longest delay for runs.
+    private func heldHookJob(of slot: Slot) -> Slot? {
+        guard let hook = unfinishedHookJob(of: slot), slots[hook].state == .unclaimed else { return nil }
+        return slots[hook].notBefore == slots[hook].createdOn.adding(milliseconds: limits.windUpMilliseconds) ? hook : nil
     }
 
     func planWindUp(of claim: ClaimCredential, _ steps: [NewStep], hasEnded: Bool) throws(JobboardError) -> Plan {
@@ -48,30 +92,40 @@ extension BoardMachine {
         }
         guard hasEnded else { return job(in: slot).withoutOwnerOrBody }
         changeWorkflow(of: slot) { $0.cancelledRun = nil }
-        stopWaiting(for: run, slot, until: nil)
-        for case let hook? in [hook, slots[slot].workflow?.values.hookJob.flatMap { slots.find($0, on: slots[slot].board) }] {
-            stopWaiting(for: run, hook, until: slots[slot].workflow?.values.hook?.moment(at: slots[hook].createdOn))
+        if isDelayed(slot, until: run.until) { reschedule(slot, to: nil) }
+        for case let hook? in [hook, unfinishedHookJob(of: slot)] where isDelayed(hook, until: run.until) {
+            reschedule(hook: hook, of: slot)
         }
+        for job in lineage(of: slot) { if let hook = heldHookJob(of: job) { reschedule(hook: hook, of: job) } }
         return job(in: slot).withoutOwnerOrBody
     }
 
     private mutating func append(late steps: [JobStep], to slot: Slot) {
         var list = slots[slot].steps
-        // A late step doesn't show that the run has handled an error, least of all that of a child cancelled with it.
-        for offset in stepsToReopen(of: slot) where slots[slot].state == .trashed && list[offset].hasFailed {
-            list[offset].isUnhandled = true
+        for var step in steps {
+            step.isLate = true
+            list.append(numbered(step, among: list))
         }
-        for step in steps { list.append(numbered(step, among: list)) }
         changeWorkflow(of: slot) { values in
             values.steps = list
             values.cancelledRun?.holdsRestore = true
         }
-        if slots[slot].rank == 0 { setRank(1, of: slot) }
     }
 
-    /// Leaves a delay alone that something else has set since.
-    private mutating func stopWaiting(for run: CancelledRun, _ slot: Slot, until moment: JobTimestamp?) {
-        guard slots[slot].state == .unclaimed, slots[slot].notBefore == run.until else { return }
+    /// False for a delay that something else has set since.
+    private func isDelayed(_ slot: Slot, until moment: JobTimestamp) -> Bool {
+        slots[slot].state == .unclaimed && slots[slot].notBefore == moment
+    }
+
+    /// A run has ended, so the hook's job waits only for the others, and for its own delay.
+    private mutating func reschedule(hook: Slot, of parent: Slot) {
+        let start = slots[hook].createdOn
+        let moments = [slots[parent].workflow?.values.hook?.moment(at: start), endOfRuns(before: parent, hookPostedAt: start)]
+        let moment = moments.compactMap(\.self).max()
+        if moment != slots[hook].notBefore { reschedule(hook, to: moment) }
+    }
+
+    private mutating func reschedule(_ slot: Slot, to moment: JobTimestamp?) {
         leavePlace(slot)
         takePlace(slot, from: moment)
     }

@@ -140,6 +140,9 @@ extension BoardMachine {
         return step
     }
 
+    /// What the steps that a hook's job is to undo take of the room for copied results.
+    func excessOfUndoneSteps(of slot: Slot) -> Int { max(0, (slots[slot].workflow?.values.undoneBytes ?? 0) - limits.stepBytes) }
+
     /// The end of a failure's text, where a traceback names the error, as a JSON string.
     private static func excerpt(of failure: String?) -> [UInt8] {
         failure.map { JSONMember.quoted($0.utf8.suffix(1024).drop(while: UTF8.isContinuation)) } ?? []
@@ -151,7 +154,8 @@ extension BoardMachine {
             let values = slots[edge.slot].workflow?.values ?? JobWorkflow.Values()
             // Another step for the same child may have won its race.
             guard values.steps[edge.step].state == .pending else { continue }
-            var settled = step(values.steps[edge.step], calling: .job(child), besides: values.entryBytes)
+            var settled = step(
+                values.steps[edge.step], calling: .job(child), besides: values.entryBytes + excessOfUndoneSteps(of: edge.slot))
             settled.isUnhandled = settled.state == .failed && !slots[edge.slot].isOnBoard && !follows(.ignoresOtherCallers)
             settle([(settled, edge.step)], of: edge.slot, into: &events)
         }

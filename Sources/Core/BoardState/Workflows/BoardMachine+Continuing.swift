@@ -36,7 +36,7 @@ extension BoardMachine {
             rest.lostSignals = UInt32(old.inbox.count)
             let others = old.inbox.count > 1 ? " and \(old.inbox.count - 1) more were" : " was"
             let text = "the signal '\(first.name)'\(others) not received; a loop keeps its signals with continue_with"
-            emit(.missed, slot, failure: text, into: &events)
+            emit(.signalsLost, slot, failure: text, into: &events)
         }
         changeWorkflow(of: slot) { $0 = rest }
     }

@@ -27,8 +27,8 @@ extension BoardMachine {
             // After a reset, the run's late steps belong with those that the earlier hook has kept.
             if let run = values.cancelledRun, !run.isReset || run.hookJob == nil { values.cancelledRun?.hookJob = id }
         }
-        if let run = unendedRun(of: slot), job.moment(at: now) ?? now < run.until {
-            (job.notBefore, job.delayMilliseconds) = (run.until, nil)
+        if let end = endOfRuns(before: slot, hookPostedAt: now), job.moment(at: now) ?? now < end {
+            (job.notBefore, job.delayMilliseconds) = (end, nil)
             job.expiresAfterMilliseconds = job.expiresAfterMilliseconds.map { $0 + UInt64(limits.windUpMilliseconds) }
         }
         let posted = insert(job, on: board, poster: slot, events: &events)

@@ -1,4 +1,4 @@
-/// Workflows that have begun go first, so that a backlog of them doesn't begin all at once. See `Docs/Design/Workflows.md`.
+/// When room is short, workflows that have begun go first, so that a backlog of them can end. See `Docs/Design/Workflows.md`.
 extension BoardMachine {
     /// The accounted size of a board's jobs that have begun, or that others wait for.
     package func rankedBytes(on board: String) -> Int { boards.indexes[board].map { boards[$0].bytes.ranked } ?? 0 }

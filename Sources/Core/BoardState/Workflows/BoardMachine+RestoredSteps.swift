@@ -38,8 +38,12 @@ extension BoardMachine {
         forgetCalls(of: slot, from: end)
         changeWorkflow(of: slot) { $0.steps = StepList(steps[..<end]) }
         var envelope = CheckpointEnvelope(slots[slot].extras?.values.checkpoint)
-        guard !envelope.names.allSatisfy(kept.contains) else { return }
-        envelope.keep(kept)
+        if envelope.names.allSatisfy(kept.contains) {
+            // With an outcome left, the next run would only report that.
+            guard !follows(.keepsOutcomeOfDroppedSteps), envelope.dropOutcome() else { return }
+        } else {
+            envelope.keep(kept)
+        }
         changeExtras(of: slot) { [most = limits.checkpointBytes] in
             $0.checkpoint = envelope.text.count <= most ? envelope.text : nil
         }
@@ -83,17 +87,24 @@ extension BoardMachine {
         return Set(failed + steps.indices.filter { races.contains(steps[$0].race) })
     }
 
-    /// Older workers don't say which step's error ends a job, but the error names the child or the signal.
-    mutating func markUnhandled(of slot: Slot, namedIn reason: String) {
+    /// Older workers don't say which step's error ends a job, but the error may name the child or the signal. If it doesn't, only
+    /// a later wait or call shows that the job has got over a child's failure: a result may come from code that then gives up.
+    mutating func markUnhandled(of slot: Slot, namedIn reason: String?) {
         let steps = slots[slot].steps
         guard !steps.arePlain, !slots[slot].ownerSeesRaces, !follows(.ignoresOtherCallers) else { return }
         let isPassed = steps.passedErrors
-        let named = steps.indices.reversed().filter { steps[$0].hasFailed }.prefix(64).filter { offset in
+        let lastWait = steps.lazy.filter { $0.kind != .value }.map(\.startedOn).max()
+        let failed = steps.indices.filter { steps[$0].hasFailed }
+        let named = failed.suffix(64).filter { offset in
             let step = steps[offset]
             let word = step.child.map { "\($0.id)" } ?? (isPassed(step) ? nil : step.signal)
-            return word.map(reason.hasWord) ?? false
+            return word.flatMap { reason?.hasWord($0) } ?? false
         }
-        changeWorkflow(of: slot) { values in for offset in named { values.steps[offset].isUnhandled = true } }
+        let doubtful = failed.filter { offset in
+            let step = steps[offset]
+            return step.kind == .child && isPassed(step) && step.endedOn ?? step.startedOn >= lastWait ?? step.startedOn
+        }
+        changeWorkflow(of: slot) { values in for offset in named + doubtful { values.steps[offset].isUnhandled = true } }
     }
 }
 
@@ -112,7 +123,8 @@ extension StepList {
     /// Tells whether the job has recorded another step after a step's error, and so has presumably handled it.
     var passedErrors: (JobStep) -> Bool {
         // Within one millisecond, only the order of results tells.
-        let last = lazy.filter { !$0.isInternal }.map { ($0.startedOn, $0.kind == .value ? $0.order : 0) }.max(by: <)
+        let last = lazy.filter { !$0.isInternal && !$0.isLate }.map { ($0.startedOn, $0.kind == .value ? $0.order : 0) }.max(
+            by: <)
         return { step in last.map { $0 > (step.endedOn ?? step.startedOn, step.order) } ?? false }
     }
 }

@@ -52,6 +52,20 @@ extension BoardMachine {
         return .page(page)
     }
 
+    /// The steps with the results that they refer to, as far as these are in memory and fit into a job.
+    func withResults(_ values: JobWorkflow.Values) -> StepList {
+        var (steps, room) = (values.steps, limits.stepBytes - values.entryBytes - values.undoneBytes)
+        for offset in steps.indices where steps[offset].isReferenced {
+            var step = steps[offset]
+            guard let result = step.child.flatMap(slot(of:)).flatMap({ slots[$0].rare?.values.result }), result.count <= room
+            else { continue }
+            (step.value, step.isReferenced) = (result, false)
+            steps[offset] = step
+            room -= result.count
+        }
+        return steps
+    }
+
     /// Nil if the child may be on a disk. Throws if it was deleted.
     private func result(of link: JobLink, stored: [Job], at time: JobTimestamp) throws(JobboardError) -> [UInt8]? {
         if let slot = slot(of: link) { return slots[slot].rare?.values.result ?? [] }

@@ -81,7 +81,7 @@ extension BoardMachine {
             if step.kind != .value { values.hasWaited = true }
             calls.list(step, at: offset, of: slots[slot], in: slot, true)
         }
-        if format >= .five { noteProgress(made, by: want, of: slots[slot], in: &values) }
+        if !follows(.countsAllSetbacks) { noteProgress(made, by: want, of: slots[slot], in: &values) }
         changeWorkflow(of: slot) { $0 = values }
         if !made.isEmpty, slots[slot].rank == 0 { setRank(1, of: slot) }
         if let wait = want.wait {
@@ -96,7 +96,7 @@ extension BoardMachine {
 
     /// The new steps, settled as far as they can be.
     private func steps(of recording: Recording, calling children: ArraySlice<Child>, inbox: inout [JobSignal]) -> [JobStep] {
-        var (children, bytes) = (children, recording.bytes)
+        var (children, bytes) = (children, recording.bytes + excessOfUndoneSteps(of: recording.slot))
         return recording.steps.enumerated().map { index, entry in
             var step = JobStep(entry.new, at: now)
             guard recording.winner ?? index == index else { return step }

@@ -45,7 +45,13 @@ extension JobRecord {
     /// The job's place among the ready ones: by rank, and then by turn.
     var place: UInt64 {
         guard let values = extras?.values else { return 1 << 63 | position }
-        let (rank, turn) = (values.workflow?.values.rank ?? 0, values.turn ?? position)
-        return rank == 0 ? 1 << 63 | turn : UInt64(Self.highestRank - rank) << 57 | turn & (1 << 57 - 1)
+        return Self.place(rank: values.workflow?.values.rank ?? 0, turn: values.turn ?? position)
+    }
+
+    /// The bits of a place with a rank that hold the turn.
+    static var turnMask: UInt64 { 1 << 57 - 1 }
+
+    static func place(rank: UInt8, turn: UInt64) -> UInt64 {
+        rank == 0 ? 1 << 63 | turn : UInt64(highestRank - rank) << 57 | turn & turnMask
     }
 }

@@ -19,7 +19,7 @@ extension Engine {
     /// Gives the claims of a command the least rank of their boards.
     @inline(__always)
     mutating func holdBackNewWork(for command: inout Command) {
-        if case .claimNext(let want) = command, want.minRank > 0 { return applyHolds(to: &command) }
+        if case .claimNext(let want) = command, want.minRank > 0 || want.prefersRanks { return applyHolds(to: &command) }
         if headroom.memory.isTight { applyHolds(to: &command) }
     }
 
@@ -31,13 +31,16 @@ extension Engine {
             {
                 holds.childBoards[want.claim.board] = board
             }
-            guard case .claimNext(let want) = operation else { return }
-            if headroom.memory.isNearlyFull, holds.earlierBytes[want.board] == nil {
-                let bytes = holds.bytes(ofWorkflowsOn: want.board, in: state.machine)
-                if headroom.memory.areHeavy(workflows: bytes) { holds.earlierBytes[want.board] = bytes }
+            guard case .claimNext(var want) = operation else { return }
+            let bytes = holds.bytes(ofWorkflowsOn: want.board, in: state.machine)
+            let areHeavy = headroom.memory.isTight && headroom.memory.areHeavy(workflows: bytes)
+            if areHeavy, headroom.memory.isNearlyFull, holds.earlierBytes[want.board] == nil {
+                holds.earlierBytes[want.board] = bytes
             }
             reviewHold(on: want.board)
-            if want.minRank != holds.minRanks[want.board] ?? 0 { operation = .claimNext(holds.applied(to: want)) }
+            guard want.minRank != holds.minRanks[want.board] ?? 0 || want.prefersRanks != areHeavy else { return }
+            want.prefersRanks = areHeavy
+            operation = .claimNext(holds.applied(to: want))
         }
     }
 

@@ -17,7 +17,7 @@ struct SnapshotSchedule: Sendable {
     private var unsavedBytes: UInt64 = 0
     /// The newest snapshot's size on disk.
     private var newestBytes: UInt64
-    /// One more snapshot would free much of the disk: the one before the newest, and the log between them. Assumed after a start.
+    /// One more snapshot would free much space: the one before the newest, and the log between them. Assumed after a start.
     private var isSecondUseful = true
     /// When this node has last proposed a mark, in monotonic milliseconds.
     private var proposedAt: UInt64 = 0
@@ -27,8 +27,8 @@ struct SnapshotSchedule: Sendable {
     private var nextRequest: UInt64 = 0
     private var requestPause = Self.pauses.lowerBound
 
-    /// Milliseconds between marks for which the log has not grown. The pause doubles while nodes keep asking: one that can't write
-    /// a snapshot must not make all others write theirs again and again.
+    /// Milliseconds between marks for which the log has not grown. The pause doubles while nodes keep asking: one that can't
+    /// write a snapshot must not make all others write theirs again and again.
     private static let pauses: ClosedRange<UInt64> = 5000...3_600_000
     /// The most disk space that a small entry takes.
     private static let pageBytes: UInt64 = 4096

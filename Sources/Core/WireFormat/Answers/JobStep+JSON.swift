@@ -22,6 +22,7 @@ extension JobStep: JSONObject {
         },
         .ifSet("race", "The same for all steps that were recorded together with first.") { $0.race == 0 ? nil : Int($0.race) },
         .ifSet("unhandled", "True if the job is known not to have handled its error.") { $0.isUnhandled ? true : nil },
+        .ifSet("late", "True if it ended after its run was cancelled. The next run repeats it.") { $0.isLate ? true : nil },
     ]).named("Step")
 }
 

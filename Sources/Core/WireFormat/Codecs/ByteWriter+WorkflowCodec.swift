@@ -60,7 +60,7 @@ extension ByteWriter {
         varint(
             flag(step.endedOn != nil, 0) | flag(step.until != nil, 1) | flag(step.signal != nil, 2) | flag(step.child != nil, 3)
                 | flag(step.isReferenced, 4) | flag(step.state == .withdrawn, 5) | flag(step.isUnhandled, 6)
-                | flag(step.order != 0, 7) | flag(step.digest != 0, 8) | flag(step.race != 0, 9))
+                | flag(step.order != 0, 7) | flag(step.digest != 0, 8) | flag(step.race != 0, 9) | flag(step.isLate, 10))
         u8(step.kind.rawValue)
         // Older clients refuse a state that they don't know.
         u8((step.state == .withdrawn ? .timedOut : step.state).rawValue)
@@ -135,7 +135,7 @@ extension ByteReader {
     private mutating func steps() throws(WireError) -> [(step: JobStep, flags: UInt64)] {
         var steps: [(step: JobStep, flags: UInt64)] = []
         for _ in 0..<(try count(minimumSize: 6, maximum: AnswerBounds.steps)) {
-            let flags = try flags(known: 0b11_1111_1111)
+            let flags = try flags(known: 0b111_1111_1111)
             steps.append((try step(flags), flags))
         }
         return steps
@@ -161,7 +161,7 @@ extension ByteReader {
         var step = JobStep(name, kind, startedOn: try timestamp())
         guard flags.has(5) ? state == .timedOut : state != .withdrawn else { throw WireError("a step with two states") }
         (step.state, step.value) = (flags.has(5) ? .withdrawn : state, value)
-        (step.isReferenced, step.isUnhandled) = (flags.has(4), flags.has(6))
+        (step.isReferenced, step.isUnhandled, step.isLate) = (flags.has(4), flags.has(6), flags.has(10))
         if flags.has(0) { step.endedOn = try timestamp() }
         if flags.has(1) { step.until = try timestamp() }
         guard flags.has(0) == (step.endedOn != nil), flags.has(1) == (step.until != nil) else {

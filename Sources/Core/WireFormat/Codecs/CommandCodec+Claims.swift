@@ -30,7 +30,7 @@ extension CommandCodec {
         writer.varint(
             flag(claim.leaseMilliseconds != nil, 0) | flag(!claim.priorities.isEmpty, 1) | flag(claim.name != nil, 2)
                 | flag(claim.session != nil, 3) | supportFlags(claim.stepSupport, 4, 6) | flag(!claim.names.isEmpty, 5)
-                | UInt64(claim.minRank & 3) << 7)
+                | UInt64(claim.minRank & 3) << 7 | flag(claim.prefersRanks, 9))
         writer.string(claim.board)
         writer.string(claim.who)
         writer.varint(UInt64(claim.count))
@@ -44,7 +44,7 @@ extension CommandCodec {
     }
 
     static func decodeClaimNext(_ reader: inout ByteReader) throws(WireError) -> ClaimNext {
-        let flags = try reader.flags(known: 0b1_1111_1111)
+        let flags = try reader.flags(known: 0b11_1111_1111)
         var claim = ClaimNext(board: try reader.name(), who: try reader.name(), count: try reader.varint32())
         if flags.has(0) { claim.leaseMilliseconds = try reader.varint32() }
         if flags.has(1) {
@@ -54,6 +54,7 @@ extension CommandCodec {
         if flags.has(2) { claim.name = try reader.name() }
         if flags.has(3) { claim.session = try reader.sessionKey() }
         (claim.stepSupport, claim.minRank) = (try stepSupport(in: flags, 4, 6), UInt8(flags >> 7 & 3))
+        claim.prefersRanks = flags.has(9)
         guard flags.has(5) else { return claim }
         for _ in 0..<(try reader.count(minimumSize: 1, maximum: RequestBounds.claimNames)) {
             claim.names.append(try reader.name())

@@ -22,7 +22,7 @@ struct FlowCheck {
     private var changes: [UInt64: GroupRule] = [:]
     private var policies: [String: GroupPolicy] = [:]
     /// When each group had its last claim, since the last change of a policy.
-    private var lastClaims: [String: JobTimestamp] = [:]
+    private var lastClaims: [String: (job: JobID, time: JobTimestamp)] = [:]
     private var lastRuns: [String: JobTimestamp] = [:]
     /// The schedules that have neither changed nor left out a run since their last one.
     private var unbroken: Set<String> = []
@@ -51,7 +51,10 @@ struct FlowCheck {
         case .claimed:
             try checkClaim(of: id, event, &coverage)
             jobs[id]?.state = .claimed
-        case .abandoned, .failed, .leaseExpired, .restored: jobs[id]?.state = .unclaimed
+        case .abandoned, .failed, .leaseExpired, .restored:
+            jobs[id]?.state = .unclaimed
+            guard event.failure == JobEvent.unstarted, machine.format >= .five, let group = jobs[id]?.group else { break }
+            if lastClaims[group]?.job == id { lastClaims[group] = nil }
         case .consumed:
             jobs[id]?.state = .complete
             jobs[id]?.wasConsumed = true
@@ -128,7 +131,7 @@ struct FlowCheck {
         {
             throw violation("group \(group) is fifo and has an older job")
         }
-        if let last = lastClaims.updateValue(event.time, forKey: group), let rate = policy.rates.first,
+        if let last = lastClaims.updateValue((id, event.time), forKey: group)?.time, let rate = policy.rates.first,
             event.time < last.adding(milliseconds: rate.interval / 1000)
         {
             throw violation("group \(group) had a claim at \(last), and may have \(rate)")

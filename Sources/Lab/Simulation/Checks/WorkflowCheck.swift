@@ -71,9 +71,10 @@ struct WorkflowCheck {
         case .posted where event.name == WorkflowRun.hook:
             hooks += 1
             coverage.add(.hooksFired)
-        case .suspended, .extended, .missed:
+        case .suspended, .extended, .signalsLost:
             jobs[id]?.hasUnread = false
-            if event.kind != .extended { coverage.add(event.kind == .missed ? .signalsMissed : .suspensions) }
+            if event.kind != .extended { coverage.add(event.kind == .signalsLost ? .signalsMissed : .suspensions) }
+        case .claimed: jobs[id]?.steps.removeAll(where: \.isLate)
         case .recordedLate: coverage.add(.stepsRecordedLate)
         case .consumed:
             guard jobs[id]?.hasUnread != true || format < .five else {
@@ -98,6 +99,9 @@ struct WorkflowCheck {
             guard let job = machine.job(id, on: board), job.state != .complete else { continue }
             var known = jobs[id] ?? Known()
             try Self.compare(job.steps, with: known, of: id, &coverage)
+            guard job.state != .claimed || !job.steps.contains(where: \.isLate) else {
+                throw Violation("a run of job \(id) skips a step that may have stopped early")
+            }
             try Self.checkHook(of: job, in: machine, &coverage)
             let found = job.steps.filter { $0.kind == .signal && $0.state == .done }.map(\.value) + job.signals.map(\.value)
             guard Set(found).count == found.count, known.signals.isSuperset(of: found) else {

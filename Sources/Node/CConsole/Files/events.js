@@ -38,7 +38,7 @@ async function readOn(path, signal, { events, next }) {
 /** Events in groups, since people don't look for one of so many kinds. */
 const groups = {
   Posted: 'POSTED,REPLACED', Claimed: 'CLAIMED,EXTENDED,ABANDONED,CONTINUED,RECORDED_LATE',
-  Consumed: 'CONSUMED', Failed: 'FAILED,LEASE_EXPIRED,TRASHED', Missed: 'MISSED',
+  Consumed: 'CONSUMED', Failed: 'FAILED,LEASE_EXPIRED,TRASHED', Missed: 'MISSED,SIGNALS_LOST',
   Suspended: 'SUSPENDED,WOKEN,SIGNALLED', Manual: 'RESTORED,PURGED,CHANGED,PAUSED,RESUMED,BULK_STARTED,BULK_DONE',
 };
 
@@ -49,7 +49,7 @@ const stepVerbs = { EXTENDED: 'recorded', SUSPENDED: 'waits for', WOKEN: 'woken 
 /** The text of an event is a failure, or names steps or a signal. */
 export function EventText({ event: { event: kind, step, failure, uuid } }) {
   if (kind === 'CONTINUED') return 'started the job again with new details, without its steps';
-  if (kind === 'MISSED' && uuid) return html`<span class="late">The job ended with unread signals: ${failure}</span>`;
+  if (kind === 'SIGNALS_LOST') return html`<span class="late">The job ended with unread signals: ${failure}</span>`;
   if (kind === 'SIGNALLED') return short(failure && `signal ${failure}`);
   return step ? short(`${stepVerbs[kind] ?? 'step'} ${step}`) : html`<${Failure} text=${failure} />`;
 }

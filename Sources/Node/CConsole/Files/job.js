@@ -103,7 +103,7 @@ const headings = { CLAIMED: 'It is running', TRASHED: 'Why is it in the trash?',
 /** What a job does after an event, for the column of lengths. */
 const phases = { CLAIMED: 'ran', EXTENDED: 'ran', SUSPENDED: 'suspended', CONSUMED: '', TRASHED: '' };
 /** These change nothing about what the job does. */
-const isAside = ({ event }) => ['SIGNALLED', 'RECORDED_LATE', 'MISSED'].includes(event);
+const isAside = ({ event }) => ['SIGNALLED', 'RECORDED_LATE', 'SIGNALS_LOST'].includes(event);
 
 const Timeline = ({ events, isWhole, mayBeOutdated }) => html`
   <section class="panel">

@@ -59,14 +59,15 @@ extension StepCopy {
     /// Nil if the job has neither steps nor signals.
     init?(_ job: Job) {
         guard !job.steps.isEmpty || !job.signals.isEmpty else { return nil }
-        self.init(steps: job.steps, signals: job.signals, checkpoint: job.checkpoint, suspension: job.suspension)
+        self.init(
+            steps: job.steps.filter { !$0.isLate }, signals: job.signals, checkpoint: job.checkpoint, suspension: job.suspension)
     }
 
     /// Reads a printed job; nil if it shows neither steps nor signals.
     init?(_ job: JSONValue, of text: [UInt8]) throws(JobboardError) {
         let job = Fields(value: job, text: text)
         self.init(steps: [], signals: [], checkpoint: job["checkpoint"]?.json)
-        for step in try job.list("steps") { steps.append(try step.step()) }
+        for step in try job.list("steps") where step["late"] == nil { steps.append(try step.step()) }
         for signal in try job.list("signals") {
             signals.append(JobSignal(try signal.string("name"), value: signal["value"]?.json ?? [], sentOn: Fields.anyTime))
         }

@@ -10,10 +10,11 @@ struct RowRules: Sendable {
     }
 
     private static let optionKeys = Set(JobField.inputs.map(\.key) + ["board"])
-    private static let knownKeys = Set(JobField.all.map(\.key))
+    /// Keys that jobs have gained since 0.4.0 are left out, since users' rows may have them as data.
+    private static let knownKeys = Set(JobField.all.map(\.key)).subtracting([
+        "steps_version", "overcome_failures", "lost_signals", "warnings", "may_be_outdated",
+    ])
     private static let jobWords = Set(knownKeys.union(optionKeys).map(letters))
-    private static let jobOnlyWords = Set(
-        optionKeys.filter { $0 == "details" || $0.contains("_") && $0 != "not_before" }.map(letters))
     private static let maxNotedKeys = 30
 
     /// The name of all jobs; nil if each has its own.
@@ -75,11 +76,11 @@ struct RowRules: Sendable {
         return own?.value.string.flatMap { $0 == name ? nil : $0 }
     }
 
-    /// All keys are a job's, in any spelling, and one is no everyday word.
+    /// All keys are a job's, in any spelling, and it has details of its own.
     private static func arePlainlyOfJob(_ keys: [String]) -> Bool {
         let words = keys.map(letters).filter { !$0.isEmpty }
         return words.allSatisfy { jobWords.contains($0) || jobWords.contains($0 + "ms") }
-            && words.contains(where: jobOnlyWords.contains)
+            && words.contains("details")
     }
 
     private static func letters(_ key: String) -> String { Spelling.word(key).filter { $0 != "_" } }
