@@ -1,4 +1,3 @@
-import ArgumentParser
 import CommandSupport
 import Foundation
 import Logging
@@ -12,10 +11,6 @@ import Testing
 @Suite struct GeneratedDocsTests {
     @Test func `the table of budgets is the table in code`() throws {
         try GeneratedPart(of: "Budgets.md").expect(Budget.markdown)
-    }
-
-    @Test func `the command reference is the help of every command`() throws {
-        try GeneratedPart(of: "CommandReference.md").expect(sections(of: RootCommand.self, named: []).joined(separator: "\n"))
     }
 
     /// The meanings are written by hand, and `TidyTests` compares the keys with those that are read.
@@ -32,14 +27,6 @@ import Testing
             table += "| `\(key)` | \(type) | \(value) | \(cells[cells.count - 1]) |\n"
         }
         try part.expect(table)
-    }
-
-    /// The help of a command and of all below it, each under a heading.
-    private func sections(of command: any ParsableCommand.Type, named words: [String]) -> [String] {
-        let words = words + [command._commandName]
-        let help = RootCommand.helpMessage(for: command, columns: 120).trimmingCharacters(in: .whitespacesAndNewlines)
-        let own = "## \(words.joined(separator: " "))\n\n```text\n\(help)\n```\n"
-        return [own] + command.configuration.subcommands.flatMap { sections(of: $0, named: words) }
     }
 
     /// What holds if a file leaves a key out.

@@ -9,22 +9,18 @@ struct RootCommand: AsyncParsableCommand {
         commandName: "jobboard",
         abstract: "A replicated job board: post work, claim it, consume it exactly once.",
         discussion: """
-            Start with 'jobboard demo': it runs a temporary cluster, processes 10,000 jobs, kills the leader along the \
-            way, and checks that every job was consumed exactly once.
+            Start with 'jobboard demo': it runs a temporary cluster, processes 10,000 jobs, kills the leader along the way, and \
+            checks that every job was consumed exactly once.
 
-            Basic use:
-              jobboard serve                                    one node on loopback
-              jobboard post resize --details '{"width":640}'    prints the job
-              jobboard work --who me -- ./resize.sh             runs a command for each job
+            Exit codes: 0 ok, 1 failed, 2 usage, 3 not found, 4 refused, 5 unavailable, 6 not allowed, 7 nothing to claim in \
+            time, 8 outcome unknown.
 
-            Data goes to standard output, everything else to standard error. Exit codes: 0 ok, 1 failed, 2 usage, 3 not found, 4 \
-            refused, 5 unavailable, 6 not allowed, 7 nothing to claim in time, 8 outcome unknown; of 'jobboard step' also 9 \
-            suspended, 10 step failed.
+            Examples:
+              jobboard serve
+              jobboard post resize --details '{"width":640}'
+              jobboard work --who me -- ./resize.sh
 
-            An option that shows no environment variable in its help has one named after the command and the option, such as \
-            JOBBOARD_POST_PRIORITY. --yes, --all, --where, --reset, --rejoin, --insecure and --idempotency-key have none. For \
-            client commands, JOBBOARD_NODES takes precedence over JOBBOARD_CONFIG. In a variable, separate several hosts, \
-            origins or boards for 'work' with commas.
+            Manual: Docs/CommandLine.md, Docs/CommandReference.md
             """,
         version: "jobboard \(number)",
         groupedSubcommands: [

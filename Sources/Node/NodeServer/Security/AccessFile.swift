@@ -2,7 +2,7 @@ package import BoardRules
 import Crypto
 package import WireFormat
 
-/// The contents of an access file. `jobboard tokens --help` describes its keys.
+/// The contents of an access file. `Docs/Commands/Security.md` describes its keys.
 package struct AccessFile: Sendable, Equatable {
     package struct Token: Sendable, Equatable {
         /// In hexadecimal.

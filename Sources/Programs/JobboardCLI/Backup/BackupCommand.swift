@@ -14,9 +14,9 @@ struct BackupCommand: AsyncParsableCommand {
 
             Examples:
               jobboard backup jobs.backup
-              jobboard backup jobs.backup --from 2 --rate 20MB
-              jobboard backup jobs.backup --data /var/lib/jobboard
               jobboard backup verify jobs.backup
+
+            Manual: Docs/Backups.md
             """,
         subcommands: [BackupCreateCommand.self, BackupInspectCommand.self, BackupVerifyCommand.self],
         defaultSubcommand: BackupCreateCommand.self)

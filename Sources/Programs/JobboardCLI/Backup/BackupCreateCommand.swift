@@ -12,28 +12,15 @@ struct BackupCreateCommand: AsyncParsableCommand {
         commandName: "create",
         abstract: "Write a backup of a running cluster, or of a data folder.",
         discussion: """
-            The backup holds everything that was acknowledged before the command started, and from format 4 on the archive of \
-            finished jobs and events. It is read from a follower if possible, and from another node if that one fails. It is \
-            not encrypted.
-
-            The file appears only when it is complete and on disk, with mode 0600. It replaces an earlier backup of that name, \
-            but no other file.
-
-            It needs a quorum at its start, and fails if a part of the archive is only on silent nodes. It warns of a loss \
-            that is not acknowledged, and of parts with too few copies. A backup to standard \
-            output can't start again after its node fails or members are added, so check the exit code.
-
-            The node postpones compacting its log meanwhile. If the reader stalls for 10 s, or free space falls below four log \
-            files plus twice the backup, it compacts anyway, and the backup may fail. If you purge a job during a backup, take \
-            another: the first may hold an earlier run of its id.
-
-            --data needs no quorum, and 'backup verify' warns if that folder lacked a part of the archive. The alert \
-            JobboardBackupOld ignores such backups, but counts one to standard output even if its reader fails later.
+            The backup holds everything that was acknowledged before the command started. It is not encrypted. It replaces an \
+            earlier backup of that name, but no other file. When you write to standard output, check the exit code.
 
             Examples:
               jobboard backup jobs.backup --config cluster.json
               jobboard backup - --rate 20MB | ssh vault 'cat > jobs.backup'
               jobboard backup jobs.backup --data /var/lib/jobboard
+
+            Manual: Docs/Backups.md, Docs/Commands/Backups.md#jobboard-backup-create
             """)
 
     /// How much of a folder's log is taken.

@@ -13,6 +13,8 @@ struct BackupInspectCommand: AsyncParsableCommand {
 
             Example:
               jobboard backup inspect jobs.backup
+
+            Manual: Docs/Backups.md#a-lost-quorum
             """)
 
     @Argument(help: ArgumentHelp("The backup; - for standard input.", valueName: "file"), completion: .file())

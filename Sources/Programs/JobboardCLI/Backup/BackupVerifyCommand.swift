@@ -11,11 +11,13 @@ struct BackupVerifyCommand: AsyncParsableCommand {
         commandName: "verify",
         abstract: "Check that a backup can be restored, and show what it holds.",
         discussion: """
-            Checks every digest and rebuilds the boards in memory, which takes as much memory as a node. The state digest is \
-            the one that 'jobboard status --digest' shows at the same entry. Exits with 1 if the backup is damaged.
+            Checks every digest and rebuilds the boards in memory, which takes as much memory as a node. The state digest is the \
+            one that 'jobboard status --digest' shows at the same entry. Exits with 1 if the backup is damaged.
 
             Example:
               jobboard backup verify jobs.backup
+
+            Manual: Docs/Backups.md
             """)
 
     @Argument(help: ArgumentHelp("The backup; - for standard input.", valueName: "file"), completion: .file())

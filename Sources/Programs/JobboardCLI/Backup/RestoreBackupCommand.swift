@@ -14,33 +14,15 @@ struct RestoreBackupCommand: AsyncParsableCommand {
         commandName: "restore-backup",
         abstract: "Create a node's data folder from a backup, for a new cluster.",
         discussion: """
-            The new cluster may have any name and size. Stop the old one, run this once for each new node, then start them. The \
-            first run prints a generation; pass it to the other runs within an hour. Fences and positions continue from that \
-            number, so none is ever handed out twice. Never reuse it for another restore.
-
-            Jobs that were consumed after the backup run again, and those posted after it are gone. Finished jobs and events \
-            are restored if the backup has the archive.
-
-            If a wrong clock has put log time ahead, --log-time now sets it back, so that schedules and times of jobs are right \
-            again. Leases and delays keep the time that they had left.
-
-            In detail: a not_before, expiry or end of a pause from before the clock went wrong keeps its time. So does a later \
-            not_before, unless its job was claimed or changed, or a dependency completed. Other deadlines keep the time that \
-            they had left. Future timestamps become now, except in the archive. Schedules may repeat a run that came early.
-
-            Fences stay below 2^53 until the year 2242.
-
-            The new cluster applies its own limits to the archive, including journal_days. --until can't bring back purged \
-            jobs that the nodes have erased. A warning names what is left out for these reasons. Without the archive, events \
-            are dropped, and only the complete jobs in memory stay, without their details.
-
-            If root restores into or below another user's folder, the new files belong to that user.
+            Stop the old cluster, run this once for each new node, then start them. The first run prints a generation; pass it \
+            to the other runs within an hour, and never reuse it for another restore. Jobs that were consumed after the backup \
+            run again, and those posted after it are gone.
 
             Examples:
-              jobboard restore-backup jobs.backup
-              jobboard restore-backup jobs.backup --config new.json --node 1 --data /var/lib/jobboard
+              jobboard restore-backup jobs.backup --config new.json --node 1
               jobboard restore-backup jobs.backup --config new.json --node 2 --generation 1885660012345678
-              jobboard restore-backup jobs.backup --until 2026-03-01T09:30:00Z
+
+            Manual: Docs/Backups.md#restoring-a-cluster, Docs/Commands/Backups.md#jobboard-restore-backup
             """)
 
     /// The value of `--until`.

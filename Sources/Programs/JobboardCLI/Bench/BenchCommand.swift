@@ -11,21 +11,14 @@ struct BenchCommand: AsyncParsableCommand {
         commandName: "bench",
         abstract: "Measure how many jobs a cluster can process.",
         discussion: """
-            A job cycle posts a job, claims it and consumes it. --concurrency sets how many cycles run in parallel; each starts \
-            when the previous one ends. Each measurement follows a warm-up and runs --repeat times: the figures are medians, and \
-            RANGE shows the minimum and maximum. The jobs go to a separate board.
-
-            Costs are per job: syncs and log entries across all nodes, log bytes before and after compression, and the CPU time \
-            and memory of the nodes on this machine.
-
-            --failover measures availability instead: it repeatedly kills the leader with SIGKILL while jobs are in flight, and \
-            reports the longest time without an acknowledgement. The killed node is restarted each time. With \
-            --graceful the leader transfers its leadership instead, and a failed call is an error.
+            A job cycle posts a job, claims it and consumes it, on a separate board. --concurrency sets how many cycles run in \
+            parallel. --failover measures availability instead: it repeatedly kills the leader with SIGKILL, and restarts it.
 
             Examples:
               jobboard bench --config cluster.json --concurrency 1,64 --seconds 10
-              jobboard bench --local-nodes 3 --repeat 3 --mode claim-next
               jobboard bench --local-nodes 3 --failover 20 --concurrency 16
+
+            Manual: Docs/Commands/Nodes.md#jobboard-bench
             """)
 
     @Option(

@@ -7,13 +7,14 @@ struct BulkCommand: AsyncParsableCommand {
         commandName: "bulk",
         abstract: "Restore, retry, cancel, trash, purge or change all jobs that match a filter.",
         discussion: """
-            The cluster runs the operation in the background, even if this command exits or a node fails. Each job is changed at \
-            most once. Jobs posted later are never changed, and claimed jobs only by cancel-jobs.
+            The cluster runs the operation in the background, even if this command exits or a node fails.
 
             Examples:
               jobboard bulk retry 'name=resize failure~timeout' --dry-run
               jobboard bulk retry 'name=resize failure~timeout' --rate 50 --wait
               jobboard bulk list
+
+            Manual: Docs/Jobs.md#changing-many-jobs-at-once
             """,
         subcommands: [
             BulkRestoreCommand.self, BulkRetryCommand.self, BulkCancelJobsCommand.self, BulkTrashCommand.self,
@@ -28,11 +29,13 @@ struct BulkRestoreCommand: AsyncParsableCommand {
         commandName: "restore",
         abstract: "Restore all matching jobs from the trash.",
         discussion: """
-            Each job returns to its original position, as with 'jobboard restore'. Jobs whose --on-trash job was \
-            posted are skipped.
+            Each job returns to its original position, as with 'jobboard restore'. Jobs whose --on-trash job was posted are \
+            skipped.
 
             Example:
               jobboard bulk restore 'name=resize failures>=5' --board media --rate 100
+
+            Manual: Docs/JobRules.md#bulk-operations
             """)
 
     @OptionGroup var bulk: BulkSelection
@@ -49,14 +52,13 @@ struct BulkRetryCommand: AsyncParsableCommand {
         commandName: "retry",
         abstract: "Retry matching jobs now: restore them from the trash, or skip their backoff.",
         discussion: """
-            Trashed jobs are restored. Waiting jobs that have ever failed or lost a claim become claimable immediately, even if \
-            they were given another delay since. Other delayed jobs and suspended ones keep waiting. Jobs whose \
-            --on-trash job was posted are skipped. Cancelled jobs are restored too, with a warning; 'failure~TEXT' selects \
-            only those that failed with that text.
+            Cancelled jobs are restored too, with a warning; 'failure~TEXT' selects only those that failed with that text.
 
             Examples:
               jobboard bulk retry 'failure~"connection refused"' --rate 50 --wait
               jobboard bulk retry 'name=extract' --with-dependants
+
+            Manual: Docs/JobRules.md#bulk-operations
             """)
 
     @OptionGroup var bulk: BulkSelection
@@ -73,11 +75,12 @@ struct BulkCancelJobsCommand: AsyncParsableCommand {
         commandName: "cancel-jobs",
         abstract: "Cancel all matching jobs, whether they wait or run.",
         discussion: """
-            Each job moves to the trash, as with 'jobboard cancel'. The role cancel is enough; --dry-run, --wait and the count \
-            of jobs in the confirmation also need read.
+            Each job moves to the trash, as with 'jobboard cancel'.
 
             Example:
               jobboard bulk cancel-jobs 'tag=customer:7' --yes --wait
+
+            Manual: Docs/JobRules.md#bulk-operations
             """)
 
     @OptionGroup var bulk: BulkSelection
@@ -95,6 +98,8 @@ struct BulkTrashCommand: AsyncParsableCommand {
 
             Example:
               jobboard bulk trash 'tag=customer:7' --reason 'customer has left'
+
+            Manual: Docs/JobRules.md#bulk-operations
             """)
 
     @OptionGroup var bulk: BulkSelection
@@ -112,6 +117,8 @@ struct BulkPurgeCommand: AsyncParsableCommand {
 
             Example:
               jobboard bulk purge 'age>=30d' --yes
+
+            Manual: Docs/JobRules.md#purging
             """)
 
     @OptionGroup var bulk: BulkSelection
@@ -127,6 +134,8 @@ struct BulkSetCommand: AsyncParsableCommand {
         discussion: """
             Example:
               jobboard bulk set 'name=invoice age>=1h' --priority high
+
+            Manual: Docs/JobRules.md#bulk-operations
             """)
 
     @OptionGroup var change: ChangeOptions

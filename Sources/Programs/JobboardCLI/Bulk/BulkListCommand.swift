@@ -14,6 +14,8 @@ struct BulkListCommand: AsyncParsableCommand {
 
             Example:
               jobboard bulk list -o jsonl | jq 'select(.state == "RUNNING")'
+
+            Manual: Docs/JobRules.md#bulk-operations
             """)
 
     @OptionGroup var cluster: ClusterOptions
@@ -37,6 +39,8 @@ struct BulkCancelCommand: AsyncParsableCommand {
 
             Example:
               jobboard bulk cancel 91230
+
+            Manual: Docs/JobRules.md#bulk-operations
             """)
 
     @Argument(help: ArgumentHelp("The operation's number, as shown by 'bulk list'.", valueName: "id"))

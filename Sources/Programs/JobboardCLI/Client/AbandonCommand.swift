@@ -9,15 +9,14 @@ struct AbandonCommand: AsyncParsableCommand, JobCommand {
         commandName: "abandon",
         abstract: "Give up a claim; the job keeps its position in the claim order.",
         discussion: """
-            --failure records a failure: the job can be claimed again after a backoff that grows with each failure, and is \
-            TRASHED once it reaches its --max-failures.
-
-            Each backoff is shortened by up to 25 %, so that jobs that fail together don't return together. --delay replaces it \
-            with an exact delay. With --unstarted, the ABANDONED event has the failure "unstarted".
+            With --failure, the job is retried after a backoff, or after exactly --delay, and is trashed once it reaches its \
+            --max-failures.
 
             Examples:
-              jobboard abandon 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 --who me
-              jobboard abandon 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 --who me --failure 'disk full' --delay 1m
+              jobboard abandon 0b8a7a3e --who me
+              jobboard abandon 0b8a7a3e --who me --failure 'disk full' --delay 1m
+
+            Manual: Docs/Jobs.md#retries, Docs/JobRules.md#failures
             """)
 
     @OptionGroup var credential: CredentialOptions

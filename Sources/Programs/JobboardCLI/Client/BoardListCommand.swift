@@ -14,6 +14,8 @@ struct BoardListCommand: AsyncParsableCommand {
 
             Example:
               jobboard board list -o jsonl | jq -r 'select(.paused) | .board'
+
+            Manual: Docs/Jobs.md#settings-of-a-board
             """)
 
     @Flag(help: "Allow a stale read from the contacted node, which may lag behind the leader.")

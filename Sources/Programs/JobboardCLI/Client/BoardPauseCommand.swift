@@ -9,16 +9,14 @@ struct BoardPauseCommand: AsyncParsableCommand {
         commandName: "pause",
         abstract: "Stop claims or posts on a board until it is resumed.",
         discussion: """
-            Without --in or --out, claims are paused and posts continue. Existing claims are not affected, and waiting workers \
-            keep waiting. Refused posts exit with code 4. Follow-up jobs of a consume are still accepted.
-
-            If you pause twice, the later end wins; to shorten a pause, resume first. Jobs that are paused by --name still \
-            count as ready, and must be resumed by --name. Pausing a name visits all its groups at once, and the nodes answer \
-            nothing meanwhile.
+            Without --in or --out, claims are paused and posts continue. Existing claims are not affected. Refused posts exit \
+            with code 4.
 
             Examples:
               jobboard board pause mail --reason 'the mail server is down' --for 30m
               jobboard board pause --in --out --name resize
+
+            Manual: Docs/Jobs.md#pausing-a-board, Docs/JobRules.md#pauses
             """)
 
     @OptionGroup var target: BoardArgument

@@ -15,6 +15,8 @@ struct BoardResumeCommand: AsyncParsableCommand {
             Examples:
               jobboard board resume mail
               jobboard board resume --name resize
+
+            Manual: Docs/JobRules.md#pauses
             """)
 
     @OptionGroup var target: BoardArgument

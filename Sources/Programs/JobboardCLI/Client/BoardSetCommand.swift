@@ -10,24 +10,14 @@ struct BoardSetCommand: AsyncParsableCommand {
         commandName: "set",
         abstract: "Change how long a board keeps finished jobs, its backoff after failures, and its quotas.",
         discussion: """
-            Settings that you omit are unchanged. The board is created if necessary, and exists as long as it has settings. Asks \
-            for confirmation if a lower limit may delete jobs.
-
-            --keep-complete and --keep-complete-bytes limit the jobs in memory. Older ones are read from the nodes' disks, \
-            within finished_bytes and journal_days, unless either option is 0. --keep-complete-for applies to both.
-
-            Deleted jobs don't return if you raise a limit. The trash is checked at intervals of a sixteenth of \
-            --keep-trashed-for, so with 16d, a job may stay for 17 days.
-
-            --max-bytes counts what unclaimed and claimed jobs take in memory: about 400 bytes each, plus their details, steps, \
-            signals and failures. Only posts are refused at that size; children and follow-ups have an allowance. It needs \
-            format 5. 'board show' prints the bytes in use.
+            Settings that you omit are unchanged. The board is created if necessary. Asks for confirmation if a lower limit may \
+            delete jobs, which don't return if you raise it again.
 
             Examples:
               jobboard board set reports --keep-complete 100000 --keep-complete-for 7d
-              jobboard board set mail --keep-trashed-for 30d --first-backoff 10s --longest-backoff 1h
               jobboard board set mail --max-jobs 100000 --max-bytes 512MiB
-              jobboard board set mail --reset
+
+            Manual: Docs/Jobs.md#settings-of-a-board, Docs/JobRules.md#retention
             """)
 
     @OptionGroup var target: BoardArgument

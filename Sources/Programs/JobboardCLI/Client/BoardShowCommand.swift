@@ -10,6 +10,8 @@ struct BoardShowCommand: AsyncParsableCommand {
         discussion: """
             Example:
               jobboard board show mail
+
+            Manual: Docs/Jobs.md#settings-of-a-board
             """)
 
     @OptionGroup var name: BoardArgument

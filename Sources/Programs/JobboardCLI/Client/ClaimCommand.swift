@@ -9,12 +9,14 @@ struct ClaimCommand: AsyncParsableCommand, JobCommand {
         commandName: "claim",
         abstract: "Claim a specific job, or the next available jobs.",
         discussion: """
-            Each claim returns a fence, a number larger than every earlier fence. Pass it to the systems that the job writes to, \
-            so that they can reject writes from an owner whose lease has expired.
+            Each claim returns a fence, a number larger than every earlier one, with which other systems can reject a former \
+            owner's writes. With --next, the exit code is 7 if there was no job in time.
 
             Examples:
-              jobboard claim 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 --who me --lease 2m
-              jobboard claim --next --who me --count 10 --wait 30s      exits with 7 if there was no job in time
+              jobboard claim 0b8a7a3e --who me --lease 2m
+              jobboard claim --next --who me --count 10 --wait 30s
+
+            Manual: Docs/Concepts.md, Docs/Recipes.md#fencing-what-you-write-to
             """)
 
     @Argument(help: ArgumentHelp("The job's uuid.", valueName: "id"))

@@ -10,19 +10,15 @@ struct ConsumeCommand: AsyncParsableCommand, JobCommand {
         commandName: "consume",
         abstract: "Mark a claimed job as complete.",
         discussion: """
+            With --fence the command is safe to retry: as long as the job is remembered, the output is the same and the first \
+            result is kept. Pass a large result through a pipe or as @FILE, since Linux limits an argument to 128 KiB.
+
             Examples:
-              jobboard consume 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 --who me --fence 812
-              ./resize.sh | jobboard consume 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 --who me --result -
-              jobboard consume 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 --who me --post '{"name":"publish"}'
+              jobboard consume 0b8a7a3e --who me --fence 812
+              ./resize.sh | jobboard consume 0b8a7a3e --who me --result -
+              jobboard consume 0b8a7a3e --who me --post '{"name":"publish"}'
 
-            With --fence the command is safe to retry: as long as the job is remembered, the output is the same and the \
-            first result is kept.
-
-            Under 'jobboard work', if the result or a follow-up is too large, or a follow-up is invalid, and the script \
-            then fails, the job is trashed instead of run again.
-
-            A script may go on after consuming its job, but a failure is then no longer retried. Pass a large result through a \
-            pipe or as @FILE, since Linux limits an argument to 128 KiB.
+            Manual: Docs/Recipes.md#follow-up-jobs, Docs/Commands/Workers.md#results-and-failures
             """)
 
     @OptionGroup var credential: CredentialOptions

@@ -10,15 +10,13 @@ struct CountCommand: AsyncParsableCommand {
         commandName: "count",
         abstract: "Count the jobs on a board.",
         discussion: """
-            Without a filter, the count is exact and takes constant time; with one, the jobs are read page by page. It covers \
-            unclaimed and claimed jobs unless you specify a state. Prints only the number, unless -o selects JSON.
-
-            --state complete counts every job that the board has consumed, including those no longer kept. It restarts from 0 if \
-            the board is removed.
+            Counts unclaimed and claimed jobs unless you specify a state. Prints only the number, unless -o selects JSON.
 
             Examples:
               jobboard count --state unclaimed
               jobboard count 'state=trashed failure~timeout' -o json
+
+            Manual: Docs/Values.md#filters, Docs/JobRules.md#reading-jobs
             """)
 
     @OptionGroup var filter: FilterArgument

@@ -15,6 +15,8 @@ struct EntitiesCommand: AsyncParsableCommand {
             Examples:
               jobboard entities
               jobboard entities --board mail -o id
+
+            Manual: Docs/Concepts.md#a-worker-claims-it
             """)
 
     private static let columns: [TextTable.Column] = [

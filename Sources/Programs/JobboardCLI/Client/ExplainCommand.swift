@@ -12,11 +12,10 @@ struct ExplainCommand: AsyncParsableCommand, JobCommand {
         discussion: """
             Prints every reason that applies, how many jobs are ahead of this one, and how many claims are waiting for it.
 
-            The reasons include delayed, backoff, paused, after (a dependency), group_limit, group_rate, group_order, claimed, \
-            complete, trashed and no_claim_waits. The last does not see workers that poll instead of waiting.
-
             Example:
-              jobboard explain 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42
+              jobboard explain 0b8a7a3e
+
+            Manual: Docs/Jobs.md#why-isnt-my-job-running
             """)
 
     @Argument(help: ArgumentHelp("The job's uuid.", valueName: "id"))
@@ -44,11 +43,10 @@ struct ExplainClaimCommand: AsyncParsableCommand {
         discussion: """
             Does not claim the job.
 
-            It examines the first 2,000 claimable jobs. Besides the reasons of 'jobboard explain', it can say no_jobs, or \
-            other_jobs if their names or priorities don't match.
-
             Example:
               jobboard explain-claim --who worker-7 --name resize
+
+            Manual: Docs/Jobs.md#why-isnt-my-job-running
             """)
 
     @Option(help: ArgumentHelp("The owner name that the worker claims under.", valueName: "name", variable: "JOBBOARD_WHO"))

@@ -12,8 +12,10 @@ struct ExtendCommand: AsyncParsableCommand, JobCommand {
             The new lease counts from now, so without --lease it may shorten a long one. No claim outlasts its job's --max-run.
 
             Examples:
-              jobboard extend 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 --who me --fence 812 --lease 5m
+              jobboard extend 0b8a7a3e --who me --fence 812 --lease 5m
               jobboard extend "$JOBBOARD_JOB" --fence "$JOBBOARD_FENCE" --checkpoint '{"next_row":5000}'
+
+            Manual: Docs/Recipes.md#progress-and-checkpoints
             """)
 
     @OptionGroup var credential: CredentialOptions

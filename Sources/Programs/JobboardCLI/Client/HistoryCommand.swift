@@ -13,7 +13,9 @@ struct HistoryCommand: AsyncParsableCommand, JobCommand {
             Nodes keep old events for a limited time. If the earliest events are missing, a note is printed on standard error.
 
             Example:
-              jobboard history 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42
+              jobboard history 0b8a7a3e
+
+            Manual: Docs/Jobs.md#events
             """)
 
     @Argument(help: ArgumentHelp("The job's uuid.", valueName: "id"))

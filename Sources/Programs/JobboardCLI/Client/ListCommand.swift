@@ -9,19 +9,15 @@ struct ListCommand: AsyncParsableCommand {
         commandName: "list",
         abstract: "List jobs by priority, then in posting order.",
         discussion: """
-            Lists unclaimed and claimed jobs unless you specify a state. The list is read page by page, so a job that changes in \
-            the meantime may appear in its old or new state. If its priority changes, it may appear twice or not at all; with \
-            --newest, each job appears once. See Docs/Values.md for the filter syntax.
-
-            Board, state, priority and position are indexed. Other conditions are checked job by job, 2,000 at a time, so they \
-            take longer on a large board but don't stall it. waits_for sees only the first 64 steps that a job waits for.
-
-            Complete jobs stay in memory only for a while. --stored searches all that the cluster keeps on disk.
+            Lists unclaimed and claimed jobs unless you specify a state. Complete jobs stay in memory only for a while; --stored \
+            searches all that the cluster keeps on disk.
 
             Examples:
               jobboard list --state claimed --owner worker-7
-              jobboard list 'state=trashed name^=re failures>=3 failure~timeout' --limit 20 -o id
+              jobboard list 'state=trashed name^=re failure~timeout' --limit 20 -o id
               jobboard list --stored tag=customer:7 -o jsonl
+
+            Manual: Docs/Values.md#filters, Docs/JobRules.md#reading-jobs
             """)
 
     private static let pageSize = 1000

@@ -13,7 +13,9 @@ struct OwnerCommand: AsyncParsableCommand, JobCommand {
             Prints only the name, unless -o asks for JSON.
 
             Example:
-              jobboard owner 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42
+              jobboard owner 0b8a7a3e
+
+            Manual: Docs/Concepts.md
             """)
 
     @Argument(help: ArgumentHelp("The job's uuid.", valueName: "id"))

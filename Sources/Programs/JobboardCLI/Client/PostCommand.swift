@@ -1,10 +1,10 @@
-import WireFormat
 import ArgumentParser
 import BoardRules
 import CommandSupport
 import FoundationEssentials
 import Glibc
 import Jobboard
+import WireFormat
 
 /// `jobboard post`.
 struct PostCommand: AsyncParsableCommand {
@@ -12,49 +12,15 @@ struct PostCommand: AsyncParsableCommand {
         commandName: "post",
         abstract: "Post a job, or a file of jobs.",
         discussion: """
-            When the command returns, the job is durable on a majority of the cluster's disks.
+            When the command returns, the job is durable on a majority of the cluster's disks. --from reads JSON, CSV or TSV, \
+            and stops at the first line that is refused.
 
             Examples:
               jobboard post resize --details '{"width":640}'
-              jobboard post nightly-report --key report-2026-03-01 --priority high --delay 5m --max-run 1h
-              jobboard post publish --group customer:7 --after 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42
-              jobboard post --from jobs.csv             JSON, CSV or TSV; "-" reads standard input
-              jobboard post resize --from sizes.csv     the rows need no name; a table's header is its first line
+              jobboard post report --key report-7 --priority high --delay 5m
+              jobboard post --from jobs.csv
 
-            The file has JSON objects, alone or in arrays, or a table with a header row. Required: \(keys(required: true)). \
-            Optional: \(keys(required: false)), and "board", which --board overrides. A table's other columns become strings in \
-            the details. The other keys that 'jobboard list -o jsonl' prints are ignored, so its output can be posted to \
-            another cluster; 'jobboard board copy' copies more, such as policies and schedules.
-
-            Options such as --priority are defaults for all rows, and --details adds the keys that a row's details lack. With a \
-            name, the other keys of JSON rows go into the details too, and so does a row's own "name" if it differs. But a row \
-            is refused if it is plainly another job: it has only a job's keys, among them "details" or one such as \
-            "max_failures". A key that only the board sets, such as "owner", becomes a detail only if another key of this or \
-            an earlier row does. --uuid, --key and --idempotency-key are refused with --from, and a "schedule" key can't make a \
-            job repeat.
-
-            Posting a listing drops each job's finished parents, and the checkpoint of a job without steps. Steps that it shows \
-            only in the checkpoint are dropped too, with a note. --keep-state has the limits of 'jobboard board copy', and also \
-            refuses all callers and children, and a listing with "omitted_steps".
-
-            Posting the same uuid with the same content again has no effect, so a file with uuids can be posted again after an \
-            interruption. Lines are posted in order until one is refused; the error names the line to continue from. With \
-            --skip-bad, refused lines are written to a new file instead, and the exit code is 4 if there are any. With -o, the \
-            posted jobs are printed; -o id prints their uuids.
-
-            If --after-group names an unknown group or closes a cycle, the post succeeds with a warning. The search for cycles \
-            needs the role read, and gives up on large workflows.
-
-            --on-conflict replace also overwrites the traceparent and --on-trash, removes a delay or expiry that the post \
-            lacks, and clears the job's failures, lost claims, progress, checkpoint and steps. replace and extend-delay are \
-            refused unless the job is unclaimed and not suspended. A refusal affects all jobs of the request, and one key twice \
-            in a request acts like two posts. If a timed key has outlasted its job, the answer has "gone":true.
-
-            A job of --after must still be kept, or come earlier in the same request; if it is a duplicate there, the key's \
-            holder takes its place. A job can expire while it waits for others. If it expires while claimed, it is trashed only \
-            if that claim ends without a consume. Posting a uuid that is only in the archive creates a new job.
-
-            Names, keys and owners can't contain control characters, and their equivalent Unicode spellings are equal.
+            Manual: Docs/Jobs.md, Docs/Values.md#job-files, Docs/JobRules.md#keys
             """)
 
     @Argument(help: ArgumentHelp("The job's name. With --from: the name of all its jobs.", valueName: "name"))
@@ -77,10 +43,7 @@ struct PostCommand: AsyncParsableCommand {
             valueName: "when"))
     var keyUntil: KeyHolding?
 
-    @Option(
-        help: ArgumentHelp(
-            "What to do if another job holds the key: same (post nothing), refuse, replace (its details, priority, delay and "
-                + "expiry), or extend-delay (restart its delay and expiry).", valueName: "what"))
+    @Option(help: ArgumentHelp("What to do if another job holds the key. The default, same, posts nothing.", valueName: "what"))
     var onConflict: KeyConflict?
 
     @Option(help: ArgumentHelp("Delay before the job can be claimed.", valueName: "duration"))
@@ -205,10 +168,6 @@ struct PostCommand: AsyncParsableCommand {
         var job = job
         for id in after { job.after.append(try await id.completed(by: client)) }
         return job
-    }
-
-    private static func keys(required: Bool) -> String {
-        JobField.inputs.filter { $0.isRequired == required }.map { "\"\($0.key)\"" }.joined(separator: ", ")
     }
 
     private func newJob() throws -> NewJob {

@@ -8,13 +8,14 @@ struct PurgeCommand: AsyncParsableCommand, SelectingCommand {
         commandName: "purge",
         abstract: "Permanently delete a trashed or complete job, or all matching jobs.",
         discussion: """
-            Asks for confirmation; without a terminal, such as in a script, --yes is required. Prints the deleted job. --where \
-            deletes complete jobs only if the filter includes 'state=complete'. For a single job, it warns if a waiting job \
-            needs the result, or if its caller or children keep copies of the details.
+            Asks for confirmation, and prints the deleted job. --where deletes complete jobs only if the filter includes \
+            'state=complete'.
 
             Examples:
-              jobboard purge 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 --yes
+              jobboard purge 0b8a7a3e --yes
               jobboard purge --where 'age>=30d' --dry-run
+
+            Manual: Docs/JobRules.md#purging
             """)
 
     @OptionGroup var jobs: JobSelection

@@ -9,12 +9,13 @@ struct ReleaseCommand: AsyncParsableCommand, JobCommand {
         commandName: "release",
         abstract: "Release a job: take the claim away from its owner.",
         discussion: """
-            The job becomes claimable immediately, or moves to the trash with --trash. Further requests from its former owner \
-            are refused. If that worker is still running, it can still write to other systems unless they check the fence. Asks \
-            for confirmation; without a terminal, such as in a script, --yes is required.
+            The job becomes claimable immediately, and further requests from its former owner are refused. That worker can still \
+            write to other systems unless they check the fence. Asks for confirmation.
 
             Example:
-              jobboard release 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 --reason 'host is being replaced' --yes
+              jobboard release 0b8a7a3e --reason 'host is being replaced' --yes
+
+            Manual: Docs/Recipes.md#fencing-what-you-write-to
             """)
 
     @Argument(help: ArgumentHelp("The job's uuid.", valueName: "id"))

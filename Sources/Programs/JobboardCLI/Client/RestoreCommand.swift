@@ -9,21 +9,14 @@ struct RestoreCommand: AsyncParsableCommand, SelectingCommand {
         commandName: "restore",
         abstract: "Restore a job from the trash, or all matching jobs.",
         discussion: """
-            The job returns to its original position without any delay or backoff. Its counts of failures and lost claims are \
-            reset to 0. It keeps its steps, and calls again the failed children that it has not handled. \
-            If its --on-trash job was posted, which may have undone those steps, you must choose \
-            --afresh, --from-step or --keep-steps.
-
-            The job no longer expires, and is refused if its key is taken. Children that are called again continue from their \
-            own steps, unless their --on-trash job was posted.
-
-            With --with-dependants, a dependant returns once its last trashed dependency does, and waits for it again. It stays \
-            in the trash if it was trashed for a reason other than "dependency failed", a dependency was purged, its key is \
-            taken, or its --on-trash job was posted. If you restore it directly, it ignores purged dependencies.
+            The job returns to its original position, and keeps its steps. If its --on-trash job was posted, which may have \
+            undone those steps, you must choose --afresh, --from-step or --keep-steps.
 
             Examples:
-              jobboard restore 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42
+              jobboard restore 0b8a7a3e
               jobboard restore --where 'name=resize failures>=5' --rate 50/s
+
+            Manual: Docs/JobRules.md#restoring, Docs/Workflows.md#restoring-a-workflow
             """)
 
     @OptionGroup var jobs: JobSelection

@@ -15,6 +15,8 @@ struct SessionsCommand: AsyncParsableCommand {
 
             Example:
               jobboard sessions -o jsonl | jq 'select(.claims == 0)'
+
+            Manual: Docs/Concepts.md#a-worker-claims-it
             """)
 
     private static let columns: [TextTable.Column] = [

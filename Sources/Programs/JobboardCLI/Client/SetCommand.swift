@@ -11,9 +11,10 @@ struct SetCommand: AsyncParsableCommand, SelectingCommand {
             The job keeps its posting position, so it stays ahead of newer jobs with its new priority.
 
             Examples:
-              jobboard set 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 --priority very-high --now
-              jobboard set 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 --tag customer:7 --tag urgent
+              jobboard set 0b8a7a3e --priority very-high --now
               jobboard set --where 'name=invoice age>=1h' --priority high
+
+            Manual: Docs/Jobs.md#delays-and-priorities
             """)
 
     @OptionGroup var jobs: JobSelection

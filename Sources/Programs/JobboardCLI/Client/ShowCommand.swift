@@ -9,16 +9,13 @@ struct ShowCommand: AsyncParsableCommand, JobCommand {
         commandName: "show",
         abstract: "Show all fields of one job.",
         discussion: """
-            Consumed jobs are shown as COMPLETE, for as long as a node has them in memory or on disk. The latest ones \
-            come from memory, which lacks their details; --stored reads those too.
-
-            If a uuid was posted several times, the newest job is shown. not_found means that the job never existed, was \
-            purged, or is older than the archive ("finished_since" in 'jobboard status'). With the reason forgotten, a board's \
-            setting has removed it, or all nodes have lost a part of the archive. After unavailable, try again: the nodes that \
-            may have the job can't be reached.
+            Complete jobs are shown as long as a node has them in memory or on disk. The latest ones come from memory, which \
+            lacks their details; --stored reads those too.
 
             Example:
-              jobboard show 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 -o json
+              jobboard show 0b8a7a3e -o json
+
+            Manual: Docs/JobRules.md#reading-jobs
             """)
 
     @Argument(help: ArgumentHelp("The job's uuid.", valueName: "id"))

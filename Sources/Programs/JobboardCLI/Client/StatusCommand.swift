@@ -11,33 +11,15 @@ struct StatusCommand: AsyncParsableCommand {
         commandName: "status",
         abstract: "Show the status of a cluster's nodes.",
         discussion: """
-            Asks the given nodes, and the other members that they report. A node is "unreachable" if no connection can be made, \
-            "no answer" if it accepts the connection but does not reply in time, and "refuses" if it closes the connection. \
-            Through a load balancer or a port forward, members that answer the leader are "not reachable from here", and count \
-            as serving. Exits with 5 if there is no leader or no majority is serving; with --metrics, only if no node answered. \
-            Below the table are the nodes that are sick and why, the time since which each node has all finished jobs on its \
-            disk, any trouble with the archive, and clocks that are more than a second off.
-
-            Columns: LOG is the size of the log before compression, STORED its size after compression, and DISK the space it \
-            takes on disk. FSYNC P99 is the 99th percentile of recent syncs. Jobs are counted over all boards. CONNS is the \
-            number of client connections and FILES the number of open files and sockets, each with its limit; the JSON lists \
-            all budgets under "budgets". DAMAGE lists the parts of a node's log or snapshots that can't be read. A node \
-            whose role is "repairing" serves no clients until it is repaired.
-
-            --digest adds a digest of each node's boards, and the log entry at which it was taken. A node computes it in the \
-            background from all its jobs, at most once a second.
-
-            --metrics prints the status as Prometheus text, for a textfile collector or a script. Counters are reset when a \
-            node restarts.
-
-            TERM can jump by billions after a node has rejoined. LOG, STORED and DISK count what a node found at its start and \
-            has written since, so compaction doesn't lower them. The offset of a clock that jumps ahead grows by only 15 s a \
-            minute, until its node restarts. A single node's wrong clock shows only after you correct it.
+            Asks the given nodes, and the other members that they report. Exits with 5 if there is no leader or no majority is \
+            serving; with --metrics, only if no node answered.
 
             Examples:
               jobboard status --config cluster.json
               jobboard status -o jsonl | jq .status.role
               jobboard status --metrics > jobboard.prom
+
+            Manual: Docs/Operating.md#troubleshooting, Docs/Commands/Nodes.md#jobboard-status
             """)
 
     @OptionGroup var cluster: ClusterOptions

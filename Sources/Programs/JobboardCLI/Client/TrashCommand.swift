@@ -8,12 +8,14 @@ struct TrashCommand: AsyncParsableCommand, SelectingCommand {
         commandName: "trash",
         abstract: "Move a job, or all matching jobs, to the trash; 'restore' undoes this.",
         discussion: """
-            The job must be unclaimed, or claimed by --who. To stop a running job, use 'jobboard cancel'. --where \
-            skips claimed jobs. --reason is stored with each job.
+            The job must be unclaimed, or claimed by --who. To stop a running job, use 'jobboard cancel'. --where skips claimed \
+            jobs. --reason is stored with each job.
 
             Examples:
-              jobboard trash 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 --reason 'customer has left'
+              jobboard trash 0b8a7a3e --reason 'customer has left'
               jobboard trash --where 'tag=customer:7' --reason 'customer has left'
+
+            Manual: Docs/Jobs.md#states
             """)
 
     /// The name under which unclaimed jobs are trashed without --who.

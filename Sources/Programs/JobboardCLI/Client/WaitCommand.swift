@@ -13,6 +13,8 @@ struct WaitCommand: AsyncParsableCommand, JobCommand {
 
             Example:
               jobboard wait "$(jobboard post report -o id)" --for 10m -o json
+
+            Manual: Docs/Jobs.md#posting-a-job-and-reading-its-result
             """)
 
     @Argument(help: ArgumentHelp("The job's uuid.", valueName: "id"))

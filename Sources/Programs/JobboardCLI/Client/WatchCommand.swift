@@ -9,20 +9,14 @@ struct WatchCommand: AsyncParsableCommand {
         commandName: "watch",
         abstract: "Print events that match a filter, or all events, once and in order, across fail-overs.",
         discussion: """
-            Prints JSON lines unless -o selects another format. To resume after an interruption, pass the "cursor" of the \
-            last line to --from. Filters select events by the job's resulting state, board, name, owner, position and failure.
-
-            Jobs have the events POSTED, CLAIMED, EXTENDED, ABANDONED, FAILED, LEASE_EXPIRED, CONSUMED, TRASHED, RESTORED, \
-            PURGED, CHANGED, REPLACED, SUSPENDED, WOKEN and SIGNALLED. Boards have PAUSED, RESUMED, CHANGED, BULK_STARTED, \
-            BULK_DONE and MISSED, with "uuid":null.
-
-            Positions number the events of all boards, so those of one board have gaps. Before format 4, a node that caught up \
-            from a snapshot lacks the events that it skipped.
+            Prints JSON lines unless -o selects another format. To resume after an interruption, pass the "cursor" of the last \
+            line to --from.
 
             Examples:
               jobboard watch -o table
-              jobboard watch 'name^=re failure~timeout'
               jobboard watch --all-boards --from 0 | jq -r 'select(.event == "FAILED") | .failure'
+
+            Manual: Docs/Jobs.md#events, Docs/Values.md#filters
             """)
 
     @OptionGroup var filter: FilterArgument

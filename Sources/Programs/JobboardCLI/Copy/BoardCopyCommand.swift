@@ -10,40 +10,15 @@ struct BoardCopyCommand: AsyncParsableCommand {
         commandName: "copy",
         abstract: "Copy boards, or some of their jobs, from another cluster.",
         discussion: """
-            Copies the unclaimed, claimed and trashed jobs with their uuids, order and dependencies, and the board's settings, \
-            pauses, group policies and schedules. Stop the posters and workers of both boards first. The other cluster is only \
-            read, so its schedules keep running.
-
-            Steps, signals, children and --on-trash are copied too, and no --on-trash fires. Steps get new times, and a complete \
-            child is posted and consumed again. Finished parents are dropped, as is the checkpoint of a job without steps. A \
-            copy gets its steps under a claim, so this cluster's board must have no workers, pause of claims or policy for its \
-            group. Nothing is changed, and the exit code is 4, if:
-            - the filter selects only part of a family, or only one of a trashed job and its --on-trash job;
-            - a family spans boards, or a job has called an unfinished one that it did not post;
-            - a job with steps, or a child, waits for other jobs;
-            - a restored job has not called its failed children again.
-
-            Steps that are all plain results cause no refusal, unless their job has signals, a caller or --on-trash. If they \
-            would, or if this cluster lacks format 4, all such jobs of the board are copied without steps and checkpoints, with \
-            a note. Those steps then run again. A backup has none of these limits.
-
-            With a filter, only the matching jobs are copied, and the dependants of the trashed ones among them. This cluster's \
-            workers can keep running if all of them are in the trash and have no steps.
-
-            Jobs that this cluster already has are skipped, so the command can be repeated. Only one that a purge has cut off \
-            from a copied dependency is replaced. The exit code is 4 if another job has the key of one to be copied.
-
-            Not copied: claims, complete jobs with their results and timed keys, events, progress, counts of failures and lost \
-            claims, used rates, and idempotency keys. A trashed job loses a key that is released or ends within 5 s. A \
-            schedule's --overlap doesn't wait for copied jobs. In a cycle through --after-group, the oldest job runs.
-
-            You need 'read' on the other cluster, 'admin' on this one, and memory for all the jobs. If no machine reaches \
-            both, save the output of 'list --all-boards --state unclaimed,claimed,trashed -o jsonl', and pass it to 'post \
-            --from FILE --keep-state' with JOBBOARD_BOARD unset. That copies only jobs, without their expiries.
+            Copies the unclaimed, claimed and trashed jobs, and the board's settings, pauses, group policies and schedules. Stop \
+            the posters and workers of both boards first. The other cluster is only read, so its schedules keep running. The \
+            command can be repeated; it exits with 4 if jobs can't be copied.
 
             Examples:
               jobboard board copy --all-boards --from-config old.json --config new.json
               jobboard board copy 'name=resize state=trashed' --board images --from-nodes 127.0.0.1:7209
+
+            Manual: Docs/Operating.md#moving-jobs-to-another-cluster, Docs/Commands/Boards.md#jobboard-board-copy
             """)
 
     @OptionGroup var filter: FilterArgument

@@ -8,20 +8,15 @@ struct DemoCommand: AsyncParsableCommand {
         commandName: "demo",
         abstract: "Run a real cluster on this machine, kill its leader, and check that every job was consumed once.",
         discussion: """
-            The nodes, the workers and the producer are real processes on loopback, with their data in a temporary folder. When \
-            40 % of the jobs are consumed, the leader is killed with SIGKILL; it is restarted three seconds later. Meanwhile a \
-            probe measures the longest time without an acknowledgement.
-
-            The exit code is 0 only if exactly one worker consumed each posted job, each node's log contains exactly one \
-            CONSUMED event for it, and all logs are identical.
-
-            With --console nothing is checked and no node is killed: the cluster runs under a moderate load until Ctrl-C, so \
-            that you can explore it in a browser.
+            The nodes and workers are real processes on loopback, with their data in a temporary folder. The exit code is 0 only \
+            if every check passes. With --console nothing is checked or killed: the cluster runs until Ctrl-C, so that you can \
+            explore it in a browser.
 
             Examples:
               jobboard demo
               jobboard demo --console
-              jobboard demo --nodes 5 --jobs 100000 --keep
+
+            Manual: Docs/Commands/Tools.md#jobboard-demo
             """)
 
     @Option(help: ArgumentHelp("Number of nodes: 1, 3, 5 or 7.", valueName: "number"))

@@ -9,6 +9,8 @@ struct GroupCommand: AsyncParsableCommand {
         commandName: "group", abstract: "Limit how many jobs of a group run, and how often.",
         discussion: """
             A job's group is set by 'jobboard post --group'. Within a priority, groups take turns, with or without a policy.
+
+            Manual: Docs/Flow.md#groups
             """,
         subcommands: [List.self, Show.self, GroupSetCommand.self, Delete.self])
 
@@ -21,6 +23,8 @@ struct GroupCommand: AsyncParsableCommand {
                 Examples:
                   jobboard group list 'customer:*'
                   jobboard group list --policies
+
+                Manual: Docs/Flow.md#groups
                 """)
 
         @Argument(help: ArgumentHelp("Only groups that match: a name, or a prefix followed by *.", valueName: "pattern"))
@@ -54,6 +58,8 @@ struct GroupCommand: AsyncParsableCommand {
             discussion: """
                 Example:
                   jobboard group show customer:7
+
+                Manual: Docs/Flow.md#groups
                 """)
 
         @Argument(help: ArgumentHelp("A group's name, or the pattern of a policy.", valueName: "group"))
@@ -80,6 +86,8 @@ struct GroupCommand: AsyncParsableCommand {
 
                 Example:
                   jobboard group delete 'customer:*' --yes
+
+                Manual: Docs/Flow.md#concurrency-and-rate-limits
                 """)
 
         @Argument(help: ArgumentHelp("The policy's pattern.", valueName: "pattern"))

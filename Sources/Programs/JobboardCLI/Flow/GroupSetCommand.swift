@@ -11,16 +11,13 @@ struct GroupSetCommand: AsyncParsableCommand {
         commandName: "set", abstract: "Set the limits of each group that matches a pattern.",
         discussion: """
             Limits that you omit are unchanged. Only one policy applies to a group: the one with its exact name, or else the one \
-            with the longest prefix. A lower limit takes effect as claims end.
-
-            The default burst is 1, or the claims of 50 ms, so give a long rate such as 1000/1d a large one. fifo ignores \
-            priorities. --max-jobs also refuses follow-ups, but not restores. A group's name can't contain *, and is compared \
-            byte for byte.
+            with the longest prefix.
 
             Examples:
               jobboard group set 'customer:*' --running 2 --rate 30/1m --burst 5
-              jobboard group set customer:7 --running 10 --weight 5
               jobboard group set 'account:*' --running 1 --order fifo
+
+            Manual: Docs/Flow.md#concurrency-and-rate-limits, Docs/JobRules.md#groups
             """)
 
     @Argument(help: ArgumentHelp("A group's name, or a prefix followed by *.", valueName: "pattern"))

@@ -9,19 +9,13 @@ struct ParentsCommand: AsyncParsableCommand, JobCommand {
         commandName: "parents",
         abstract: "List the jobs that a job was posted after, with their results.",
         discussion: """
-            Lists the jobs of --after in the order given, then those of --after-group in posting order, in any state. For a \
-            follow-up without dependencies, it lists the job that posted it. If a parent is forgotten, the exit code is 3, and \
-            what was printed is incomplete. A job's owner needs only the role work.
-
-            A parent that was purged from the trash is listed with "gone":true, and one that both options name is listed twice.
-
-            A complete parent is forgotten once it is purged or has left the archive. You get the same error for jobs from \
-            before the upgrade to 0.3.0 was finalized, and if the board may have lost count of the batch: it keeps the counts \
-            of 16,384 empty groups, and for a day after dropping one, it can't tell whether a group is new.
+            If a parent is forgotten, the exit code is 3, and what was printed is incomplete.
 
             Examples:
-              jobboard parents 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42
+              jobboard parents 0b8a7a3e
               jobboard parents "$JOBBOARD_JOB" -o json | jq 'map(.result) | add'
+
+            Manual: Docs/Flow.md#parents, Docs/JobRules.md#parents
             """)
 
     @Argument(help: ArgumentHelp("The job's uuid.", valueName: "id"))
@@ -45,7 +39,9 @@ struct DependantsCommand: AsyncParsableCommand, JobCommand {
             Complete ones are listed only while the cluster has them in memory.
 
             Example:
-              jobboard dependants 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 -o id
+              jobboard dependants 0b8a7a3e -o id
+
+            Manual: Docs/Flow.md#dependencies
             """)
 
     @Argument(help: ArgumentHelp("The uuid of the job that they depend on.", valueName: "id"))

@@ -16,8 +16,8 @@ struct ScheduleCommand: AsyncParsableCommand {
     }
 
     private static func configuration(_ abstract: String, _ note: String = "", example: String) -> CommandConfiguration {
-        CommandConfiguration(
-            abstract: abstract, discussion: (note.isEmpty ? "" : note + "\n\n") + "Example:\n  jobboard schedule \(example)")
+        let paragraphs = [note, "Example:\n  jobboard schedule \(example)", "Manual: Docs/Flow.md#schedules"]
+        return CommandConfiguration(abstract: abstract, discussion: paragraphs.filter { !$0.isEmpty }.joined(separator: "\n\n"))
     }
 
     struct List: AsyncParsableCommand {

@@ -9,21 +9,14 @@ struct ScheduleSetCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "set", abstract: "Create or replace a schedule.",
         discussion: """
-            The whole schedule is replaced; setting the same one again changes nothing. --dry-run lists its next times. \
-            Options that work against each other get a warning.
-
-            A run is late while the cluster is short of disk space or memory. It is missed, with a MISSED event, if a pause or \
-            a quota refuses it. --catch-up once posts no late run if another is on time.
-
-            A job with --max-failures gets all its attempts before a later run supersedes it, unless you have since changed, \
-            paused or resumed the schedule.
-
-            The leader reads time zones from /usr/share/zoneinfo or $TZDIR, and notices updates within a minute. If an update \
-            makes the next run earlier, that run keeps its old time unless you pause and resume the schedule.
+            The whole schedule is replaced; setting the same one again changes nothing. --dry-run lists its next times. Options \
+            that work against each other get a warning.
 
             Examples:
               jobboard schedule set nightly --cron '0 2 * * *' --tz Europe/Berlin --name backup --overlap skip
               jobboard schedule set poll --every 90s --max-run 1m --details '{"feed":"news"}'
+
+            Manual: Docs/Flow.md#schedules, Docs/JobRules.md#schedules
             """)
 
     @OptionGroup var target: ScheduleCommand.Name

@@ -9,11 +9,10 @@ struct MembersCommand: AsyncParsableCommand {
         abstract: "Add, replace and remove nodes while the cluster runs.",
         discussion: """
             A cluster has 1, 3, 5 or 7 voters, and makes one change at a time. The commands wait until the change is complete. \
-            Interrupting them stops nothing, and repeating them is harmless. They warn first if the change would cost \
-            finished jobs or events.
+            Interrupting them stops nothing, and repeating them is harmless. They warn first if the change would cost finished \
+            jobs or events.
 
-            Changes need the role admin. Through a single address, the commands can check only that node and the leader. About \
-            1,000 nodes can be removed in a cluster's lifetime; a restore resets the count.
+            Manual: Docs/Members.md, Docs/Commands/Nodes.md#jobboard-members
             """,
         subcommands: [MembersListCommand.self, Add.self, Replace.self, Remove.self, Cancel.self])
 
@@ -26,6 +25,8 @@ struct MembersCommand: AsyncParsableCommand {
 
                 Example:
                   jobboard members add 4 5 --config cluster.json
+
+                Manual: Docs/Members.md#from-one-node-to-three
                 """)
 
         @Argument(help: ArgumentHelp("The new nodes.", valueName: "node"))
@@ -47,6 +48,8 @@ struct MembersCommand: AsyncParsableCommand {
 
                 Example:
                   jobboard members replace 2 6 --config cluster.json
+
+                Manual: Docs/Members.md#replacing-a-machine
                 """)
 
         @Argument(help: "The node to remove.")
@@ -78,6 +81,8 @@ struct MembersCommand: AsyncParsableCommand {
 
                 Example:
                   jobboard members remove 4 5 --config cluster.json
+
+                Manual: Docs/Members.md#shrinking
                 """)
 
         @Argument(help: ArgumentHelp("The nodes to remove.", valueName: "node"))
@@ -98,6 +103,8 @@ struct MembersCommand: AsyncParsableCommand {
 
                 Example:
                   jobboard members cancel --config cluster.json
+
+                Manual: Docs/Members.md#when-a-change-waits
                 """)
 
         @OptionGroup var options: MemberChangeOptions

@@ -13,6 +13,8 @@ struct MembersListCommand: AsyncParsableCommand {
 
             Example:
               jobboard members list --config cluster.json
+
+            Manual: Docs/Members.md#when-a-change-waits
             """)
 
     @OptionGroup var cluster: ClusterOptions

@@ -15,16 +15,14 @@ struct GatewayCommand: AsyncParsableCommand {
         commandName: "gateway",
         abstract: "Run a standalone HTTP gateway to a cluster.",
         discussion: """
-            Every node already serves HTTP on its "http_port". Use this command on machines without a node: it needs no data \
-            folder, and you can run any number of gateways. SIGTERM and SIGINT shut it down gracefully.
-
-            On other addresses than loopback it needs --tls-cert and --tls-key, and a cluster with an access file. Its own \
-            token needs the role read on all boards; the nodes decide what each caller may do.
+            Every node already serves HTTP; use this on machines without a node. SIGTERM and SIGINT shut it down gracefully. On \
+            other addresses than loopback it needs --tls-cert, --tls-key, and a cluster with an access file.
 
             Examples:
-              jobboard gateway --config cluster.json
               jobboard gateway --nodes 127.0.0.1:7201,127.0.0.1:7202 --port 8080
               jobboard gateway --config cluster.json --token-file gw.token --host :: --tls-cert gw.pem --tls-key gw.key
+
+            Manual: Docs/HTTP.md#the-gateway
             """)
 
     @OptionGroup var cluster: ClusterOptions

@@ -8,18 +8,13 @@ struct LogDumpCommand: AsyncParsableCommand {
         commandName: "dump",
         abstract: "Print every event of a data folder, as JSON lines unless -o selects another format.",
         discussion: """
-            Replays the log from the start or, if it was compacted, from the oldest usable snapshot; earlier \
-            events are no longer stored. Nothing is changed, and the node may be running. The checksum of every block is \
-            verified. A summary goes to standard error.
-
-            Only events that the log itself records as committed are printed. The log records commits a little later than the \
-            node learns of them, so the newest events can be missing: --all prints them as well, although some may never be \
-            committed. A line on standard error says where they start.
-
-            --from, --to and --job only select what is printed; the whole log is always replayed.
+            The node may be running. Only events that the log itself records as committed are printed, so the newest can be \
+            missing; --all prints them as well. A summary goes to standard error.
 
             Example:
               jobboard log dump jobboard-data | jq -r 'select(.event == "CONSUMED") | .job'
+
+            Manual: Docs/Commands/Nodes.md#jobboard-log-dump
             """)
 
     @Argument(help: ArgumentHelp("The node's data folder.", valueName: "data-dir"), completion: .directory)

@@ -11,18 +11,13 @@ struct LogVerifyCommand: AsyncParsableCommand {
         commandName: "verify",
         abstract: "Check the log, the snapshots and the archive of a data folder for damage.",
         discussion: """
-            Reads every frame and every block, including blocks that were repaired with the help of other nodes, and every \
-            snapshot, and checks the chain of entries. Nothing is changed, and the node may be running.
-
-            Exits with 1 if an acknowledged entry is missing or a snapshot is damaged, and prints a line for each. A running \
-            node fetches what is missing from the others. Harmless corruption, in data that was repaired or is \
-            stored elsewhere, is listed too.
-
-            It also reads the files of finished jobs and events, and lists their damage and the holes between them. These \
-            don't change the exit code: the node copies them from its peers, and 'jobboard check archive' tells if it can't.
+            Nothing is changed, and the node may be running. Exits with 1 if an acknowledged entry is missing or a snapshot is \
+            damaged, and prints a line for each.
 
             Example:
               jobboard log verify jobboard-data
+
+            Manual: Docs/Operating.md#a-nodes-log-is-damaged, Docs/Commands/Nodes.md#jobboard-log-verify
             """)
 
     @Argument(help: ArgumentHelp("The node's data folder.", valueName: "data-dir"), completion: .directory)

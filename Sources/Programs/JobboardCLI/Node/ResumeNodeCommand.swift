@@ -14,6 +14,8 @@ struct ResumeNodeCommand: ParsableCommand {
 
             Example:
               jobboard resume-node /var/lib/jobboard
+
+            Manual: Docs/Operating.md#two-clusters
             """)
 
     @Argument(help: ArgumentHelp("The node's data folder.", valueName: "folder"), completion: .directory)

@@ -17,6 +17,8 @@ struct RetireGenerationCommand: ParsableCommand {
 
             Example:
               jobboard retire-generation 1885660012345678 /var/lib/jobboard
+
+            Manual: Docs/Operating.md#giving-up-a-restore
             """)
 
     @Argument(help: ArgumentHelp("The generation, as 'restore-backup' and 'resume-node' print it.", valueName: "number"))

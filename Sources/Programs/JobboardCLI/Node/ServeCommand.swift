@@ -19,20 +19,15 @@ struct ServeCommand: AsyncParsableCommand {
         commandName: "serve",
         abstract: "Run one node.",
         discussion: """
-            Without --config, runs a single node on loopback, with its data in ./jobboard-data and HTTP on port 7301. With \
-            --config, runs the node that --node selects from the cluster file. SIGTERM and SIGINT shut it down gracefully; \
-            SIGHUP reloads "nodes" and "log_level" from the cluster file. Certificates and the access file are reloaded when \
-            they change.
-
-            --node auto selects the node whose "host" is this machine, by name or by address, so that all machines can run the \
-            same command.
+            Without --config, runs a single node on loopback, with its data in ./jobboard-data and HTTP on port 7301. SIGTERM \
+            and SIGINT shut it down gracefully; SIGHUP reloads "nodes" and "log_level" from the cluster file.
 
             Examples:
               jobboard serve
               jobboard serve --config cluster.json --node 2 --data /var/lib/jobboard
-              jobboard serve --config cluster.json --node auto --log-format json
               jobboard serve --config cluster.json --node 2 --check
-              jobboard serve --config cluster.json --node 2 --data /mnt/new-disk --rejoin
+
+            Manual: Docs/Configuration.md, Docs/Operating.md#start-and-stop
             """)
 
     private typealias ListedNodes = NIOLockedValueBox<[ClusterConfiguration.Node]>
@@ -84,7 +79,7 @@ struct ServeCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "trace, debug, info, notice, warning, error or critical. Default: the cluster file's setting, or info.",
+            "The least severe level to log. Default: the cluster file's setting, or info.",
             valueName: "level",
             variable: "JOBBOARD_LOG_LEVEL")
     )

@@ -17,6 +17,8 @@ struct AcknowledgeLossCommand: AsyncParsableCommand {
 
             Example:
               jobboard acknowledge-loss --dry-run
+
+            Manual: Docs/Operating.md#lost-results
             """)
 
     @OptionGroup var confirmation: ConfirmationOptions

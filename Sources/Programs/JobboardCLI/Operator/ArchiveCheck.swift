@@ -14,6 +14,8 @@ struct ArchiveCheck: Check {
 
             It is a WARNING if fewer than a majority have a part, or if a node is copying, short of space or behind. A cluster \
             that keeps no archive is OK.
+
+            Manual: Docs/Operating.md#the-archive
             """)
 
     @OptionGroup var cluster: ClusterOptions

@@ -7,16 +7,17 @@ struct CheckCommand: ParsableCommand, FailureReporting {
         commandName: "check",
         abstract: "Check a node or the cluster, for Nagios and health probes.",
         discussion: """
-            Prints one line, and exits as Nagios plugins do: 0 OK, 1 WARNING, 2 CRITICAL, or 3 UNKNOWN if the check could not \
-            be made or the command line is wrong.
+            Prints one line, and exits as Nagios plugins do: 0 OK, 1 WARNING, 2 CRITICAL, or 3 UNKNOWN if the check could not be \
+            made or the command line is wrong.
 
-            livez and readyz need an http_port, but no token. In a secure cluster, backlog, lag, disk and archive need a \
-            token with 'read'.
+            livez and readyz need an http_port, but no token. In a secure cluster, backlog, lag, disk and archive need a token \
+            with 'read'.
 
             Examples:
               jobboard check readyz
               jobboard check backlog --board mail --warning 1000 --critical-age 1h
-              jobboard check disk --format json
+
+            Manual: Docs/Operating.md#monitoring
             """,
         subcommands: [
             LiveCheck.self, ReadyCheck.self, BacklogCheck.self, LagCheck.self, DiskCheck.self, ArchiveCheck.self,

@@ -10,11 +10,13 @@ struct DeclareLostCommand: AsyncParsableCommand {
         commandName: "declare-lost",
         abstract: "Stop waiting for finished jobs and events that only silent members have.",
         discussion: """
-            Until then, reads that need them fail as unavailable, and bulk purges and backups can't finish. Afterwards such \
-            jobs are forgotten. If a member returns with them, they count again, so repeat any bulk purge that ran meanwhile.
+            Until then, reads that need them fail as unavailable, and bulk purges and backups can't finish. Afterwards such jobs \
+            are forgotten. If a member returns with them, they count again, so repeat any bulk purge that ran meanwhile.
 
             Example:
               jobboard declare-lost --dry-run
+
+            Manual: Docs/Operating.md#the-archive
             """)
 
     @OptionGroup var confirmation: ConfirmationOptions

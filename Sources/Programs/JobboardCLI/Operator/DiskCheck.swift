@@ -9,12 +9,10 @@ struct DiskCheck: Check {
     static let configuration = CommandConfiguration(
         commandName: "disk", abstract: "Check the disk headroom of all nodes.",
         discussion: """
-            A node whose headroom is low is a WARNING, and so is one that does not answer. A node that is using up its reserve \
-            is CRITICAL. A node that drops old finished jobs or events for lack of space is a WARNING.
+            A node is a WARNING if its headroom is low, if it does not answer, or if it drops old finished jobs or events for \
+            lack of space. A node that is using up its reserve is CRITICAL.
 
-            Finished jobs are dropped to keep space for eight log files and two snapshots, and events for four log files and \
-            two snapshots. The warning lasts until another twelfth of their limit is free, so that the node can copy them \
-            again.
+            Manual: Docs/Operating.md#a-full-disk, Docs/Commands/Nodes.md#jobboard-check-disk
             """)
 
     @OptionGroup var cluster: ClusterOptions

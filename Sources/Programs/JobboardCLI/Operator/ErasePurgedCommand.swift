@@ -10,21 +10,14 @@ struct ErasePurgedCommand: AsyncParsableCommand {
         commandName: "erase-purged",
         abstract: "Remove the data of purged jobs from every node's files.",
         discussion: """
-            A purge hides a job at once, but its details, result and checkpoints stay in the log and in snapshots until those \
-            are replaced. This command replaces them now, and waits until the archive is clean too. The cluster keeps serving.
-
-            It covers the jobs that were purged before it started. All members must be serving. Events, and backups that \
-            were taken earlier, stay as they are. Interrupting it is harmless.
-
-            The folders of removed nodes and set-aside files stay too. Files are deleted, not overwritten, so encrypt the disks \
-            if that matters.
-
-            If a uuid was posted several times, a purge of it covers all those jobs. A filter covers the newest match and \
-            all earlier ones; before format 5, only if that match is the newest job.
+            It covers the jobs that were purged before it started. All members must be serving. The cluster keeps serving, and \
+            interrupting the command is harmless. Events and earlier backups stay as they are.
 
             Example:
               jobboard bulk purge 'state=complete tag=customer:7' --wait --yes
               jobboard erase-purged --yes
+
+            Manual: Docs/Jobs.md#erasing-a-customers-data
             """)
 
     private static let pause = Duration.milliseconds(250)

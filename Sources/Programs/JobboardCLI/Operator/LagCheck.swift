@@ -8,8 +8,10 @@ struct LagCheck: Check {
     static let configuration = CommandConfiguration(
         commandName: "lag", abstract: "Check that all nodes serve, and how far the slowest is behind.",
         discussion: """
-            The lag is the number of committed log entries that a node has not applied. A node that is down, sick, \
-            repairing or still copying the archive is a WARNING; no leader or no majority is CRITICAL.
+            The lag is the number of committed log entries that a node has not applied. A node that is down, sick, repairing or \
+            still copying the archive is a WARNING; no leader or no majority is CRITICAL.
+
+            Manual: Docs/Operating.md#a-node-is-sick
             """)
 
     @Option(name: .shortAndLong, help: ArgumentHelp("WARNING if a node is more entries behind than this.", valueName: "number"))

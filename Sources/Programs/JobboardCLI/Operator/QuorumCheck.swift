@@ -10,10 +10,12 @@ struct QuorumCheck: Check {
     static let configuration = CommandConfiguration(
         commandName: "quorum", abstract: "CRITICAL if stopping a node would lose the quorum.",
         discussion: """
-            It is OK if the other voters that serve, are not sick and keep up with the leader are a majority. It is a WARNING \
-            if keeping the node running can't help: it is the only voter, or the quorum is already lost.
+            It is OK if the other voters that serve, are not sick and keep up with the leader are a majority. It is a WARNING if \
+            keeping the node running can't help: it is the only voter, or the quorum is already lost.
 
             In a secure cluster it uses the node's own certificate, so run it on that machine as the node's user or root.
+
+            Manual: Docs/Operating.md#a-node-is-sick
             """)
 
     private static let maxBehind: UInt64 = 10_000

@@ -13,12 +13,13 @@ struct TransferLeaderCommand: AsyncParsableCommand {
             Use it before maintenance, or to move the leader closer to its clients. Calls in flight wait for the new leader and \
             don't fail. Prints the old leader, the new one, and the gap: the time until the new leader answered.
 
-            Exits with 5 if the node is unreachable, behind or short of disk space, or did not become the leader within \
-            --timeout.
+            Exits with 5 if the node is unreachable, behind or short of disk space, or did not become the leader within --timeout.
 
             Examples:
               jobboard transfer-leader
               jobboard transfer-leader 2 -o json
+
+            Manual: Docs/Operating.md#start-and-stop
             """)
 
     @Argument(help: ArgumentHelp("The id of the next leader. Default: the most up-to-date follower.", valueName: "node"))

@@ -4,7 +4,7 @@ import CommandSupport
 
 /// What `set` changes about a job, or about each of many.
 struct ChangeOptions: ParsableArguments {
-    @Option(help: ArgumentHelp("very-high, high, normal, low or very-low.", valueName: "priority"))
+    @Option(help: ArgumentHelp("The job's priority.", valueName: "priority"))
     var priority: JobPriority?
 
     @Option(help: ArgumentHelp("Not claimable before this time (RFC 3339).", valueName: "time"))

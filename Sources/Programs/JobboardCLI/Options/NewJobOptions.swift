@@ -8,7 +8,7 @@ struct NewJobOptions: ParsableArguments {
     @Option(help: ArgumentHelp("The job's details. At most 1 MiB.", valueName: "JSON|@FILE|-"))
     var details: String?
 
-    @Option(help: ArgumentHelp("very-high, high, normal, low or very-low.", valueName: "priority"))
+    @Option(help: ArgumentHelp("The job's priority.", valueName: "priority"))
     var priority: JobPriority?
 
     @Option(help: ArgumentHelp("The job's group, such as customer:7; see 'jobboard group'.", valueName: "group"))

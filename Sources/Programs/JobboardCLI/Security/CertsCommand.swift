@@ -16,6 +16,8 @@ struct CertsCommand: AsyncParsableCommand {
         discussion: """
             Nodes and gateways reload a replaced certificate, and use it for new connections. Removing an authority makes the \
             nodes reconnect.
+
+            Manual: Docs/Security.md
             """,
         subcommands: [Authority.self, Node.self, Gateway.self])
 
@@ -25,8 +27,10 @@ struct CertsCommand: AsyncParsableCommand {
             discussion: """
                 Nodes and clients need ca.pem. Keep ca.key off their machines: it can issue a certificate for any node.
 
-                Examples:
+                Example:
                   jobboard certs ca --dir pki
+
+                Manual: Docs/Install.md#three-machines
                 """)
 
         @Option(help: ArgumentHelp("The folder for the files; created if missing.", valueName: "folder"), completion: .directory)
@@ -50,6 +54,8 @@ struct CertsCommand: AsyncParsableCommand {
                 Examples:
                   jobboard certs node --dir pki --config cluster.json
                   jobboard certs node --dir pki --config cluster.json --node 2 --host localhost --out renewed
+
+                Manual: Docs/Security.md#renewing-certificates
                 """)
 
         @Option(help: ArgumentHelp("The cluster file.", valueName: "file", variable: "JOBBOARD_CONFIG"), completion: .file())
@@ -79,8 +85,10 @@ struct CertsCommand: AsyncParsableCommand {
             discussion: """
                 The certificate serves HTTPS and grants no access to the nodes. For that, the gateway needs a token.
 
-                Examples:
+                Example:
                   jobboard certs gateway --dir pki --host jobs.example.com
+
+                Manual: Docs/HTTP.md#the-gateway
                 """)
 
         @OptionGroup var issuing: IssuingOptions

@@ -19,6 +19,8 @@ struct SecretCommand: AsyncParsableCommand {
                 Examples:
                   jobboard secret new
                   jobboard secret new --file /etc/jobboard/secret
+
+                Manual: Docs/Configuration.md#keys
                 """)
 
         @Option(

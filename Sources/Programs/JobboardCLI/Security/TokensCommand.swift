@@ -10,16 +10,9 @@ struct TokensCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "tokens", abstract: "Add, list and revoke the tokens in an access file.",
         discussion: """
-            Each principal in the file has a "name", "roles", optionally "boards" and "who_prefix", a "salt" that keeps its \
-            idempotency keys separate, and up to two "tokens", each with a "sha256" and optionally "expires". Tokens start \
-            with jbt_, and an Authorization header with anything else is ignored.
+            Connections of a changed, revoked or expired principal end within 3 s, and requests in flight have an unknown outcome.
 
-            Connections of a changed, revoked or expired principal end within 3 s, and requests in flight have an unknown \
-            outcome.
-
-            A principal with "boards" can't search by uuid alone. It sees only its boards' bulk operations, and workers that \
-            serve just one of its boards. Without 'read', 'cancel' sees only bulk cancels, and no jobs in their dry runs; \
-            'work' sees claimed jobs with their checkpoints, steps and parents, and the next claimable job.
+            Manual: Docs/Security.md#the-access-file, Docs/Commands/Security.md#jobboard-tokens
             """,
         subcommands: [Add.self, List.self, Revoke.self])
 
@@ -27,18 +20,14 @@ struct TokensCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "add", abstract: "Create a token and print it, once. The access file keeps only its hash.",
             discussion: """
-                Roles: read (queries, events, status, metrics), post, work (claim, extend, abandon, consume), cancel (cancel \
-                jobs), schedule (read, change and run schedules), signal (send signals), admin (all). Nodes of 0.2.0 refuse a \
-                file with cancel or schedule, and those of 0.3.0 one with signal.
-
-                To replace a token, add a second one for the same name, and later revoke the first. The name "anonymous" gets \
-                no token: it gives roles to clients without one.
-
-                Copy the access file to all nodes afterwards; they reload it within a second.
+                Copy the access file to all nodes afterwards; they reload it within a second. The name "anonymous" gets no \
+                token: it gives roles to clients without one.
 
                 Examples:
                   jobboard tokens add shop --roles post --boards mail --access-file access.json
                   jobboard tokens add mailers --roles work --who-prefix mailer- --access-file access.json --file mailers.token
+
+                Manual: Docs/Security.md#roles, Docs/Security.md#replacing-a-token
                 """)
 
         @Argument(
@@ -132,8 +121,10 @@ struct TokensCommand: AsyncParsableCommand {
             discussion: """
                 ID is the start of the token's SHA-256. Of two tokens with one name, the older comes first.
 
-                Examples:
+                Example:
                   jobboard tokens list --access-file access.json
+
+                Manual: Docs/Security.md#the-access-file
                 """)
 
         @OptionGroup var access: AccessFileOptions
@@ -173,6 +164,8 @@ struct TokensCommand: AsyncParsableCommand {
                 Examples:
                   jobboard tokens revoke shop --access-file access.json
                   jobboard tokens revoke shop --id 3fa85f64 --access-file access.json --yes
+
+                Manual: Docs/Security.md#replacing-a-token
                 """)
 
         @Argument(help: ArgumentHelp("The principal.", valueName: "name"))

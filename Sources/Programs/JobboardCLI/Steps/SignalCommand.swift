@@ -10,15 +10,14 @@ struct SignalCommand: AsyncParsableCommand, JobCommand {
         abstract: "Send a signal to a job.",
         usage: "jobboard signal <id> <name> [<options>]\njobboard signal --key <key> <name> [<options>]",
         discussion: """
-            The job's oldest pending wait for that name takes the signal. Until there is one, it stays in the job's inbox. If \
-            the job has ended or its inbox is full, the exit code is 4. The role signal is enough if you give the whole uuid or \
-            a key.
-
-            Signals that are still in the inbox when the job is complete are dropped.
+            The signal stays in the job's inbox until its oldest wait for that name takes it. If the job has ended or its inbox \
+            is full, the exit code is 4.
 
             Examples:
-              jobboard signal 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 approval --value '{"by":"ann"}'
+              jobboard signal 0b8a7a3e approval --value '{"by":"ann"}'
               jobboard signal --key order-7 paid --idempotency-key payment-812
+
+            Manual: Docs/Workflows.md#signals
             """)
 
     @Argument(help: ArgumentHelp("The job's uuid, unless --key is given, and then the signal's name.", valueName: "word"))

@@ -11,21 +11,16 @@ struct StepCommand: AsyncParsableCommand {
         commandName: "step",
         abstract: "In a script under 'jobboard work': run a step once, sleep, wait for a signal, or call jobs.",
         discussion: """
-            Each command prints the value of its step if that is settled. Otherwise it exits with 9, and the script should end, \
-            as it does with 'set -e'. The job is then suspended, whatever the script's exit code, and later steps do nothing. \
-            When it wakes, the script runs again from the top. Exit code 10 means that the step failed or timed out. If that is \
-            recorded, and the script ends with 10 too, the job is trashed, since a retry would find the same.
-
-            The command of 'step run' gets JOBBOARD_IN_STEP, under which that job's waits, calls and continue-with exit with 10. \
-            Without 'jobboard work', pass --job, --who and --fence: a step that has to wait then suspends the job itself, and \
-            each wait in a loop needs its own name. first, continue-with and version need 'jobboard work'.
+            Each command prints the value of its step if that is settled. Otherwise it exits with 9, and the script must end, as \
+            it does with 'set -e'. When the job wakes, the script runs again from the top. Exit code 10 means that the step \
+            failed or timed out.
 
             Example:
               set -e
               charge=$(jobboard step run charge -- ./charge.sh)
               answer=$(jobboard step wait approval --for 3d)
-              jobboard step sleep cool-off 1h
-              jobboard step call label print-label --details "$answer"
+
+            Manual: Docs/CommandLine.md#workflows-in-scripts, Docs/Commands/Workflows.md#jobboard-step
             """,
         subcommands: [
             StepRunCommand.self, Sleep.self, Wait.self, Call.self, CallAll.self, StepFirstCommand.self, StepContinueCommand.self,
@@ -38,6 +33,8 @@ struct StepCommand: AsyncParsableCommand {
             discussion: """
                 Example:
                   jobboard step sleep cool-off 1h
+
+                Manual: Docs/Workflows.md#steps
                 """)
 
         @OptionGroup var options: StepOptions
@@ -71,6 +68,8 @@ struct StepCommand: AsyncParsableCommand {
 
                 Example:
                   jobboard step wait approval --for 3d
+
+                Manual: Docs/Workflows.md#signals
                 """)
 
         @OptionGroup var options: StepOptions
@@ -107,18 +106,10 @@ struct StepCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "call", abstract: "Post a child job, wait for it, and print its result as JSON.",
             discussion: """
-                A caller doesn't block its children. They go first in its fifo group. On its board and in its group, they may \
-                exceed --max-jobs up to twice its value plus 1,000, and a pause of posts doesn't stop them. A child can't be \
-                posted after its caller. It needs only the role work, or on another board, post and read.
-
-                If another job holds the child's key, the step waits for that job instead, and never cancels it. That job \
-                doesn't go first in a fifo group, so don't call one that is behind its caller.
-
-                A result over 16 KiB stays with the child, which is pinned in memory until its caller is complete or purged. \
-                Give the board a --keep-trashed-for, or trashed callers can use up its limit of pins.
-
                 Example:
                   jobboard step call label print-label --details '{"order":7}' --max-failures 3
+
+                Manual: Docs/Workflows.md#children, Docs/JobRules.md#children
                 """)
 
         @OptionGroup var options: StepOptions
@@ -157,6 +148,8 @@ struct StepCommand: AsyncParsableCommand {
 
                 Example:
                   jq -c '.items[] | {name: "pack", details: .}' | jobboard step call-all pack --from -
+
+                Manual: Docs/Workflows.md#children, Docs/Values.md#job-files
                 """)
 
         @OptionGroup var options: StepOptions

@@ -8,14 +8,14 @@ struct StepContinueCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "continue-with", abstract: "Start the job again with new details, and without its steps.",
         discussion: """
-            It exits with 9, and the job starts again when the script has ended. The job keeps its id, key, signals, callers and \
-            on_trash, and loses its checkpoint and progress. Its unfinished children are cancelled unless they are detached. It \
-            needs format 5.
+            It exits with 9, and the job starts again when the script has ended. The job loses its checkpoint and progress too.
 
             Example:
               balance=$(cat)
               amount=$(jobboard step wait deposit)
               jobboard step continue-with --details $((balance + amount))
+
+            Manual: Docs/WorkflowRecipes.md#a-job-that-lives-forever, Docs/JobRules.md#children
             """)
 
     @Option(help: ArgumentHelp("The job's new details. At most 1 MiB.", valueName: "JSON|@FILE|-"))

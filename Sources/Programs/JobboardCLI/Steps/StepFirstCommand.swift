@@ -9,15 +9,13 @@ struct StepFirstCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "first", abstract: "Wait for the first of several signals, sleeps and children, and print the winner.",
         discussion: """
-            It prints {"index":N,"value":V}: the winner's position, from 0, and the signal's value or the child's result. If a \
-            trashed child wins, the exit code is 10. The other waits take no signal, and their children are cancelled unless \
-            they are detached. The steps are named STEP[0], STEP[1] and so on. It needs format 5.
-
-            A wait is signal:NAME, sleep:DURATION, until:TIME, or call:JOB. JOB is a name, or JSON or @FILE as in 'jobboard post \
-            --from'.
+            A wait is signal:NAME, sleep:DURATION, until:TIME, or call:JOB. It prints {"index":N,"value":V}: the winner's \
+            position, from 0, and the signal's value or the child's result. If a trashed child wins, the exit code is 10.
 
             Example:
               jobboard step first reply signal:approval signal:refusal sleep:3d
+
+            Manual: Docs/WorkflowRecipes.md#a-race, Docs/Commands/Workflows.md#jobboard-step-first
             """)
 
     @OptionGroup var options: StepOptions

@@ -11,16 +11,12 @@ struct StepRunCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "run", abstract: "Run a command unless it has succeeded before, and print its output.",
         discussion: """
-            The command's standard output, of at most 1 MiB, is recorded as a JSON string without its last line feed. If it \
-            can't be recorded, later runs fail instead of repeating the command. A command that fails is not recorded, and the \
-            exit code is 10.
-
-            If the job is cancelled, the command gets SIGTERM, and SIGKILL 5 seconds later. If it still exits with 0, it is \
-            recorded for the job's on_trash, so a command that gives up its work must exit with another code. \
-            That needs format 5.
+            The command's standard output is recorded. A command that fails is not recorded, and the exit code is 10.
 
             Example:
               jobboard step run charge -- ./charge.sh "$order"
+
+            Manual: Docs/Workflows.md#steps, Docs/Commands/Workflows.md#jobboard-step-run
             """)
 
     @OptionGroup var options: StepOptions

@@ -10,11 +10,13 @@ struct StepsCommand: AsyncParsableCommand, JobCommand {
         commandName: "steps",
         abstract: "List the steps of a job, in the order in which they were recorded.",
         discussion: """
-            Those of a complete job come from a node's disk, without the large results of its children. -o id prints the \
-            steps' names. A job's owner needs only the role work.
+            Those of a complete job come from a node's disk, without the large results of its children. -o id prints the steps' \
+            names.
 
             Example:
-              jobboard steps 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42
+              jobboard steps 0b8a7a3e
+
+            Manual: Docs/Workflows.md#steps
             """)
 
     private static let columns: [TextTable.Column] = [

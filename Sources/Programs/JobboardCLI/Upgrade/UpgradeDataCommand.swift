@@ -24,6 +24,8 @@ struct UpgradeDataCommand: AsyncParsableCommand {
             Examples:
               jobboard upgrade data jobboard-data
               jobboard upgrade data --config cluster.json n1 n2 n3
+
+            Manual: Docs/Upgrading.md#from-the-first-release
             """)
 
     @Argument(help: ArgumentHelp("The data folder of every node.", valueName: "folder"), completion: .directory)

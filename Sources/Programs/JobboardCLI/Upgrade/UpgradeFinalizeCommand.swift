@@ -13,13 +13,10 @@ struct UpgradeFinalizeCommand: AsyncParsableCommand {
             Run it when all nodes have the new version and you won't go back: older versions can neither open the data folders \
             nor join afterwards. All nodes must be serving. Clients are not affected.
 
-            Format 3 adds finished jobs on disk, parents, cancel, --max-run, checkpoints and the outcomes of schedules. Format 4 \
-            replicates finished jobs and old events, and lets you search, purge and back them up. It also adds workflows, and \
-            details and results of 1 MiB. In format 5, a purge also holds on a node that has missed it, and a board can \
-            have --max-bytes.
-
             Example:
               jobboard upgrade finalize --config cluster.json --yes
+
+            Manual: Docs/Upgrading.md#finalizing, Docs/Commands/Nodes.md#jobboard-upgrade-finalize
             """)
 
     @OptionGroup var confirmation: ConfirmationOptions

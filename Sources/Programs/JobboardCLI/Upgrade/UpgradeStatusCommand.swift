@@ -14,6 +14,8 @@ struct UpgradeStatusCommand: AsyncParsableCommand {
 
             Example:
               jobboard upgrade status --config cluster.json
+
+            Manual: Docs/Upgrading.md#going-back
             """)
 
     @OptionGroup var cluster: ClusterOptions

@@ -12,45 +12,16 @@ struct WorkCommand: AsyncParsableCommand {
         commandName: "work",
         abstract: "Claim jobs and run a command for each.",
         discussion: """
-            The command gets the job's details on its standard input, and in its environment JOBBOARD_JOB, JOBBOARD_NAME, \
-            JOBBOARD_FENCE, JOBBOARD_BOARD, JOBBOARD_WHO and JOBBOARD_NODES. JOBBOARD_CLAIMS numbers the attempt, from 1, and \
-            JOBBOARD_FAILURES counts the earlier failures. JOBBOARD_GROUP, JOBBOARD_SCHEDULED_FOR and TRACEPARENT are empty if \
-            the job has none. JOBBOARD_LAST_PROGRESS and JOBBOARD_CHECKPOINT have what earlier owners stored with 'jobboard \
-            extend'. A session of this worker owns its claims, and one heartbeat keeps them all.
+            The command gets the job's details on its standard input, and its uuid in JOBBOARD_JOB. Exit code 0 consumes the \
+            job; any other is a failure. If the claim is lost, the command gets SIGTERM, and SIGKILL five seconds later.
 
-            The command inherits the worker's environment and standard output, and its standard error is forwarded. If nothing \
-            reads the worker's standard error, a command that writes there blocks.
-
-            A script can sleep, wait for signals and call other jobs with 'jobboard step'. If the job has steps or signals, or \
-            over 64 KiB of details and checkpoint, JOBBOARD_JOB_FILE names a file with all of it as JSON; otherwise it is empty. \
-            The file is deleted after the run. Steps keep notes for the worker in JOBBOARD_RUN_FOLDER, a private folder in \
-            TMPDIR.
-
-            A 'step run' in the background is recorded even if another step has to wait meanwhile, so end the script with \
-            'wait'. One that has not begun or that fails is put off until the job wakes, so the step that asks for a signal must \
-            come before the wait.
-
-            Exit 0 consumes the job. Anything else is a failure: the job can be claimed again after a backoff that grows with \
-            each failure, and is TRASHED at its --max-failures. When the claim is lost, for instance because this machine was \
-            suspended for longer than the lease, the command gets SIGTERM, and SIGKILL five seconds later: another worker may \
-            have the job then, with a higher fence. The same happens after --max-run, which counts as a failure.
-
-            Each command has its own process group. When it exits, the rest of the group is stopped, and a failed job is \
-            abandoned only after that. A process that has left the group (setsid) keeps running; redirect its standard error to \
-            a file, since writing to the closed pipe would kill it. If the worker is killed, its commands are killed too, but \
-            not the processes that they started.
-
-            If a command can't be started, the job is abandoned without a failure. If the cause may be temporary (a lack of \
-            processes, descriptors or memory), the worker claims nothing for a while; otherwise it exits with 1.
-
-            SIGTERM, SIGINT and, unless it is ignored as under nohup, SIGHUP end the worker: running commands are stopped in \
-            the same way, and their jobs are abandoned without a failure, however the commands exit; the worker exits with 0. \
-            With --drain, the worker claims no more jobs and first lets its commands finish; a second signal ends that. With \
-            --until-idle, exit code 5 means that no node answered whether any job is claimable.
+            On SIGTERM or SIGINT, the worker stops its commands in the same way, and abandons their jobs without a failure.
 
             Examples:
               jobboard work --who worker-1 -- ./resize.sh
               jobboard work --who worker-2 -n 8 --name send-email -- sh -c 'jq -r .to | xargs ./send'
+
+            Manual: Docs/CommandLine.md#work, Docs/Commands/Workers.md#jobboard-work
             """)
 
     @Option(
