@@ -134,7 +134,8 @@ def without_steps(found, steps, sources):
         if not any(re.fullmatch(re.sub(r"\{\w+\}", "[^/]+", route), request) for request in asked):
             yield route
     lines = [" ".join(step["run"]) + " " for step in steps if "run" in step]
-    commands = [line[len("## jobboard "):] for line in read_lines(sources, "CommandReference") if line.startswith("## jobboard ")]
+    commands = re.findall(r"^\| \[`([^`]+)`\]", "\n".join(read_lines(sources, "CommandReference")), re.MULTILINE)
+    assert commands, "Docs/CommandReference.md lists no commands"
     yield from (name for name in set(commands) - NEED_NO_STEP if not any(line.startswith(f"{name} ") for line in lines))
     files = [*CLUSTER_FILES, *(step["serve"] for step in steps if "serve" in step)]
     documented = {match[1] for line in read_lines(sources, "Configuration") if (match := re.match(r"\| `(\S+)` \|", line))}
