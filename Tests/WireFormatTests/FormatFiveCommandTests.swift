@@ -18,6 +18,23 @@ struct FormatFiveCommandTests {
         #expect(try encoded(.claimNext(want)) == [5, 0, 1, 1, 0, 0x20, 1, 98, 1, 119, 1, 2, 1, 120, 2, 121, 122])
     }
 
+    @Test func `a worker that knows races, and a least rank, are only flags`() throws {
+        let claim = Command.claim(board: "b", job: JobID(high: 0, low: 0), who: "w", leaseMilliseconds: nil, stepSupport: .races)
+        let id = [UInt8](repeating: 0, count: 16)
+        #expect(try encoded(claim) == Array([[4, 0, 1, 1, 0, 0x0c, 1, 98], id, [1, 119]].joined()))
+        for (rank, flags) in [(0, [0x50]), (1, [0xd0, 0x01]), (2, [0xd0, 0x02])] as [(UInt8, [UInt8])] {
+            var want = ClaimNext(board: "b", who: "w")
+            (want.stepSupport, want.leastRank) = (.races, rank)
+            #expect(try encoded(.claimNext(want)) == Array([[5, 0, 1, 1, 0], flags, [1, 98, 1, 119, 1]].joined()))
+        }
+    }
+
+    @Test func `an exchange can continue a job`() throws {
+        let claim = ClaimCredential(board: "b", job: JobID(high: 0, low: 0), who: "w", fence: 9)
+        let parts: [[UInt8]] = [[13, 0, 1, 1, 0, 1, 19, 1, 1, 98], [UInt8](repeating: 0, count: 16), [1, 119, 9, 1, 49, 0]]
+        #expect(try encoded(.exchange([.workflow(.continueWith(claim, details: [49], unread: []))])) == Array(parts.joined()))
+    }
+
     @Test func `races, continuing and late steps have these bytes, which are fuzz seeds`() throws {
         let claim = ClaimCredential(board: "b", job: JobID(high: 0, low: 0), who: "w")
         let owner: [UInt8] = [1, 98] + [UInt8](repeating: 0, count: 16) + [1, 119]
