@@ -1,6 +1,7 @@
-"""Has a release write the stored cluster `restored`, whose archive has been through a restore, a loss and `erase-purged`.
+"""Has a program write the stored cluster `restored`, whose archive has been through a restore, a loss and `erase-purged`.
 
-So the archive's plans have lost and skipped positions. They are in the snapshot, and again in the log, where two voters join.
+So the archive's plans have lost, acknowledged, skipped and erased positions.
+They are in the snapshot, and again in the log, where two voters join.
 """
 
 import shutil
@@ -30,8 +31,10 @@ def lose_finished_jobs(writer):
     for path, content in files.items():
         path.write_bytes(content)
     cluster.start(1)
-    writer.do(board.read("lost", until=FORGOTTEN, shows=[FORGOTTEN]))
-    return Topic(reads=[board.list(), board.read("lost", shows=[FORGOTTEN])])
+    writer.do(board.read("lost", until=FORGOTTEN, shows=[FORGOTTEN]), run("acknowledge-loss --yes"))
+    # This fails as long as a loss is not acknowledged.
+    is_acknowledged = run("check archive", until=SUCCESS, varies=["out"])
+    return Topic(reads=[board.list(), board.read("lost", shows=[FORGOTTEN]), is_acknowledged])
 
 
 def restore(cluster):

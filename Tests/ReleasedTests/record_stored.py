@@ -1,8 +1,4 @@
-"""Has a program write two stored clusters and a backup, and records their answers.
-
-    Scripts/check-python run Tests/ReleasedTests/record_stored.py PROGRAM COMMIT
-
-PROGRAM is a build of COMMIT. The records go to Releases/format-N, which must not exist. record.py uses this for a release.
+"""Has a program write two stored clusters and a backup, and records their answers. record.py and record_format.py use this.
 
 Each topic in the files stored_*.py is stored twice: on a board whose name starts with `snapshot` before the last snapshot, and
 on one that starts with `log` after it.
@@ -10,38 +6,38 @@ on one that starts with `log` after it.
 `compacted` has lost the start of its log: node 1 has released its first segment, and nodes 3 and 4 have joined from a snapshot.
 So they have copied the archive of the boards `snapshot`. The backup is of this cluster.
 
-`upgraded` is the cluster `compacted` of 0.3.0, finalized. Its older snapshot still has format 3.
+`upgraded` is the cluster `compacted` of 0.4.0, finalized. Its older snapshot still has format 4.
 """
 
 import json
 import lzma
-import shutil
 import subprocess
 import sys
 import tarfile
-import tempfile
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import stored_archive
+import stored_boards
 import stored_control
 import stored_exchanges
 import stored_flow
+import stored_races
 import stored_results
 import stored_upgrade
 import stored_workflows
 from Harness.cluster import Cluster
 from jobboard._nodes import wait_for
-from releases import RELEASES, full_hash, load, save
+from releases import RELEASES, load, save
 from scenarios import NODES, SUCCESS, get, post, run, serve
 from steps import Conversation
-from stored_steps import FILLER, LOST, Board, job, phase
+from stored_steps import FILLER, LOST, Board, job, phase, with_hooks_first
 
 # FILLER causes a snapshot, and the boards `log` don't. It also completes a file of finished jobs.
-SETTINGS = {"snapshot_bytes": 1 << 17, "journal_days": 36500, "finished_bytes": 1 << 20}
+SETTINGS = {"snapshot_bytes": 1 << 18, "journal_days": 36500, "finished_bytes": 1 << 20}
 # Log time never goes back, so whenever a cluster is opened, its leases still run and no schedule is due.
 CLOCK = datetime(2076, 6, 15, 10, tzinfo=UTC)
-OLD_CLUSTER = RELEASES / "0.3.0/compacted.tar.xz"
+OLD_CLUSTER = RELEASES / "0.4.0/compacted.tar.xz"
 # What a write changes with the time of the test, or with a restore.
 WRITTEN = ["created_on", "last_modified", "lease_until", "fence", "position", "started_on", "ended_on", "sent_on", "since"]
 LEAD = run("transfer-leader 1", until=SUCCESS, varies=["out"], **LOST)
@@ -52,15 +48,15 @@ def fail(message):
     sys.exit(f"record_stored.py: {message}")
 
 
-def old_topics(place):
-    """OLD_CLUSTER has these already."""
-    return [stored_flow.topic(place), *stored_results.topics(place), *stored_control.topics(place)]
-
-
-def new_topics(place, writer):
-    """Their filling must begin within a minute, or the session expires."""
+def old_topics(place, writer):
+    """OLD_CLUSTER has these already. Their filling must begin within a minute, or the session expires."""
     session = writer.perform(post("/v1/exchange/sessions", None))["out"][0]["session"]
-    return stored_exchanges.topics(place, session) + stored_workflows.topics(place) + stored_archive.topics(place)
+    topics = stored_exchanges.topics(place, session) + stored_workflows.topics(place) + stored_archive.topics(place)
+    return [*topics, stored_flow.topic(place), *stored_results.topics(place), *stored_control.topics(place)]
+
+
+def new_topics(place):
+    return stored_races.topics(place) + stored_boards.topics(place)
 
 
 def put_clock_ahead(cluster, clock):
@@ -111,7 +107,10 @@ class Writer(Conversation):
 
     def write_log(self, early, late):
         """Writes what follows the last snapshot."""
+        before = max(self.snapshots())
         self.do(*phase("filling", late), *phase("starts", late), *phase("settled", early + late), *phase("changes", early + late))
+        if max(self.snapshots()) > before:
+            fail("the boards `log` have caused a snapshot; raise snapshot_bytes and FILLER")
 
     def record_reads(self, topics, about_nodes=ABOUT_NODES):
         """The answers before the nodes stop, so that they don't depend on how the program reads its files."""
@@ -136,6 +135,13 @@ class Writer(Conversation):
                 files.add(cluster.folder / name, name)
         settings = cluster.settings | {"nodes": [{"id": node} for node in nodes]}
         archive.with_name(archive.name.replace(".tar.xz", ".cluster.json")).write_text(json.dumps(settings, indent=1) + "\n")
+
+
+def check_ledger(cluster):
+    """Fails unless the ledger is still needed. A node that has erased purged jobs leaves its files alone for 10 minutes."""
+    files = b"".join(path.read_bytes() for path in cluster.folder.glob("n1/finished-[0-9]*"))
+    if stored_boards.earlier_run(Board("snapshot-ledger")).encode() not in files:
+        fail("node 1 has already erased the run that only the ledger was to hide; record again")
 
 
 def record_writes(program, archive, reads, topics):
@@ -170,10 +176,11 @@ def record_compacted(program, folder):
         put_clock_ahead(cluster, CLOCK)
         writer = Writer(cluster)
         writer.do(serve(1))
-        early = new_topics("snapshot", writer) + old_topics("snapshot")
+        early = new_topics("snapshot") + old_topics("snapshot", writer)
         writer.do(*phase("filling", early))
         writer.complete_file()
         wait_for(lambda: writer.grow_log() or not (cluster.folder / "n1/segment-00000001").exists(), "the log to be released")
+        wait_for(lambda: list(cluster.folder.glob("n1/finished-erased-*")), "the first purges to be erased")
         writer.do(serve(1, 2, 3), run("members add 2 3 --yes", until=SUCCESS))
         before = max(writer.snapshots())
         writer.do(*phase("starts", early))
@@ -181,11 +188,12 @@ def record_compacted(program, folder):
         wait_for(lambda: min(writer.snapshots()) > before, "a snapshot")
         writer.do(*phase("pending", early))
         writer.do(serve(1, 2, 3, 4), run("members replace 2 4 --yes", until=SUCCESS), serve(1, 3, 4), LEAD)
-        late = new_topics("log", writer) + old_topics("log")
+        late = new_topics("log") + old_topics("log", writer)
         writer.write_log(early, late)
         writer.do(run("backup stored.backup"))
         expected = writer.record_reads(early + late)
         writer.store(archive, (1, 3, 4))
+        check_ledger(cluster)
         if not list(cluster.folder.glob("n1/finished-index-*")):
             fail("no file of finished jobs has an index")
         backup = (cluster.folder / "stored.backup").read_bytes()
@@ -205,31 +213,28 @@ def check_crowd(cluster, snapshot):
 def old_answers():
     """What OLD_CLUSTER must still answer once it is finalized."""
     expected = load(OLD_CLUSTER.with_name("compacted.expected.json.xz"))
-    for step in expected["reads"] + expected["writes"]:
-        if "http" in step and "headers" not in step:
-            # Backups now have the finished jobs.
-            step.pop("lost_by_restore", None)
-    for step in expected["reads"]:
-        if step["exit"] == 404 and "-floor/" in step["http"][1]:
-            # Format 4 removes the jobs below a floor from the files, and then can't say why they are gone.
-            del step["out"][0]["error"]["reason"]
-    return expected
+    return expected | {"writes": list(map(with_hooks_first, expected["writes"]))}
 
 
 def record_upgraded(program, folder):
     archive, old = folder / "upgraded.tar.xz", old_answers()
     with Cluster.stored(program, OLD_CLUSTER) as cluster:
+        cluster.settings |= SETTINGS
+        cluster.write_file()
         put_clock_ahead(cluster, CLOCK + timedelta(minutes=30))
         writer = Writer(cluster.start())
         writer.do(LEAD, run("upgrade finalize --yes", until=SUCCESS))
         writer.do(run("check lag", until=SUCCESS))
         writer.confirm(old["reads"])
-        early = [*new_topics("snapshot", writer), stored_upgrade.crowd()]
+        early = [*new_topics("snapshot"), *stored_upgrade.topics()]
         before = max(writer.snapshots())
-        writer.do(*phase("filling", early), *phase("starts", early))
+        writer.do(*phase("filling", early))
+        if max(writer.snapshots()) > before:
+            fail("the boards `snapshot` have caused a snapshot; raise snapshot_bytes and FILLER")
+        writer.do(*phase("starts", early))
         wait_for(lambda: min(writer.snapshots()) > before, "a snapshot", stored_control.SECONDS)
         writer.do(*phase("pending", early))
-        late = new_topics("log", writer)
+        late = new_topics("log")
         writer.write_log(early, late)
         expected = writer.record_reads(early + late)
         snapshot = max(writer.snapshots())
@@ -243,26 +248,3 @@ def record_upgraded(program, folder):
 def record(program, folder):
     record_compacted(program, folder)
     record_upgraded(program, folder)
-
-
-def newest_format(program):
-    with Cluster(program) as cluster:
-        return json.loads(cluster.start().succeed("upgrade", "status", "-o", "json").stdout)["format"]
-
-
-def main():
-    if len(sys.argv) != 3:
-        sys.exit(__doc__)
-    program, commit = Path(sys.argv[1]).resolve(), full_hash(sys.argv[2])
-    target = RELEASES / f"format-{newest_format(program)}"
-    if target.exists():
-        fail(f"{target.name} is recorded already, and records never change")
-    with tempfile.TemporaryDirectory() as folder:
-        record(program, Path(folder))
-        Path(folder, "commit").write_text(commit + "\n")
-        shutil.copytree(folder, target)
-    print(f"recorded {target}")
-
-
-if __name__ == "__main__":
-    main()

@@ -14,7 +14,7 @@ from wire import described
 
 _HELLO = b"JBCL\x01\x00\x01\x00\x00\x00\x00\x00\x00"
 _WRITE, _PRESENT = b"\x01", b"\x0c"
-_CONSUME, _FLOW = b"\x08", b"\x32"
+_CONSUME, _CONTINUE, _WIND_UP, _FLOW = b"\x08", b"\x13", b"\x17", b"\x32"
 _CANCEL = b"\x08"
 _LONGEST_TTL = 3_600_000
 
@@ -33,6 +33,15 @@ def consume(board, job, who, result):
 
 def cancel(board, job):
     return _FLOW + _string(board) + _CANCEL + _id(job)
+
+
+def continue_with(board, job, who, details):
+    return _CONTINUE + b"\x00" + _string(board) + _id(job) + _string(who) + _string(details) + varint(0)
+
+
+def wind_up(board, job, who):
+    """Says that a cancelled run has ended, without further steps."""
+    return _WIND_UP + b"\x02" + _string(board) + _id(job) + _string(who) + varint(0)
 
 
 def together(session, *commands, sequence=1, **more):

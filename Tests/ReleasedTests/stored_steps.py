@@ -15,7 +15,8 @@ from scenarios_workflows import SEES_STEPS
 
 DAY = 24 * HOUR
 # It repeats at a distance that xz sees, and the log's LZ4 does not.
-FILLER = random.Random(0).randbytes(34_000).hex() * 3
+FILLER = random.Random(0).randbytes(34_000).hex() * 4
+KNOWS_RACES = {"headers": SEES_STEPS["headers"] | {"Jobboard-Steps-Version": "2"}}
 LOST = {"lost_by_restore": True}
 NOT_FOUND, FORGOTTEN = '"code": "not_found"', '"reason": "forgotten"'
 CLAIMED, TRASHED = '"state": "CLAIMED"', '"state": "TRASHED"'
@@ -39,6 +40,15 @@ class Topic:
 
 def phase(name, topics):
     return [step for topic in topics for step in getattr(topic, name)]
+
+
+def with_hooks_first(step):
+    """A step that format 4 has recorded, as it holds from format 5 on, where `on_trash` jobs are claimed before others."""
+    if not step.get("http", ["", ""])[1].endswith("-hooks/claim"):
+        return step
+    # The other hooks' parents were restored before the cluster was stored.
+    jobs = sorted(step["out"][0]["jobs"], key=lambda job: job["name"] not in ("undo-fired", "undo-armed"))
+    return step | {"out": [step["out"][0] | {"jobs": jobs}]}
 
 
 def id_of(name):
@@ -70,10 +80,10 @@ def total(count):
 
 
 class Board:
-    """Makes the steps for a board whose jobs go by their names."""
+    """Makes the steps for a board whose jobs go by their names. `worker` has the header fields of its claims."""
 
-    def __init__(self, name):
-        self.name, self.path = name, f"/v1/boards/{name}"
+    def __init__(self, name, worker=SEES_STEPS):
+        self.name, self.path, self.worker = name, f"/v1/boards/{name}", worker
 
     def get(self, path, **more):
         return get(f"{self.path}/{path}", **more)
@@ -97,10 +107,10 @@ class Board:
         return get(f"/v1/bulk?board={self.name}", **more)
 
     def claim(self, name, **more):
-        return self.act(name, "claim", {"who": "w1", "lease_ms": DAY}, **SEES_STEPS, **more)
+        return self.act(name, "claim", {"who": "w1", "lease_ms": DAY}, **self.worker, **more)
 
     def claim_all(self, **more):
-        return self.post("claim", {"who": "w1", "lease_ms": DAY, "count": 20}, **SEES_STEPS, **more)
+        return self.post("claim", {"who": "w1", "lease_ms": DAY, "count": 20}, **self.worker, **more)
 
     def consume(self, name, **more):
         return self.act(name, "consume", {"who": "w1", "result": {"of": name, **DETAILS}}, **more)

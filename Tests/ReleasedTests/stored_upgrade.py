@@ -3,23 +3,27 @@
 import json
 
 from scenarios import get, uuid
-from session_commands import cancel, consume, together
-from stored_steps import FILLER, TRASHED, Board, Topic, id_of
+from session_commands import consume, continue_with, together
+from stored_races import reset_under_hook
+from stored_steps import FILLER, KNOWS_RACES, TRASHED, Board, Topic, id_of
 
 # An entry cancels 1,000 children, and a request calls as many.
 PER_ENTRY = 1000
 CROWD = 5 * PER_ENTRY + 1
-CROWDED = Board("crowd")
+CROWDED = Board("crowd", KNOWS_RACES)
 
 
 def crowd():
-    """The snapshot is taken while a cancel is on its way through many children.
+    """The snapshot is taken while the many children of a job that has continued are being cancelled.
 
     Its `starts` make the log grow by enough for a snapshot. It is too large to be in the backup as well.
     """
     board = CROWDED
     calls = [{"name": str(number), "kind": "child", "job": {"name": "j", "uuid": uuid(number)}} for number in range(CROWD)]
-    ends = [cancel(board.name, id_of("caller")), consume(board.name, id_of("filler"), "w1", json.dumps(FILLER))]
+    ends = [
+        continue_with(board.name, id_of("caller"), "w1", "2"),
+        consume(board.name, id_of("filler"), "w1", json.dumps(FILLER)),
+    ]
     return Topic(
         filling=[
             board.post("set", {"keep_complete": 0}),
@@ -28,12 +32,12 @@ def crowd():
             *(board.record("caller", *calls[start : start + PER_ENTRY]) for start in range(0, CROWD, PER_ENTRY)),
         ],
         starts=[together(id_of(board.name), *ends)],
-        settled=[get(board.path, until='"ready": 0')],
+        settled=[get(board.path, until=f'"trashed": {CROWD}')],
         reads=[get(board.path), board.get(f"jobs/{uuid(CROWD - 1)}", shows=[TRASHED])],
-        writes=[
-            board.act("caller", "restore"),
-            board.claim("caller", varies=["out"]),
-            board.record("caller", calls[-1]),
-            board.claim_all(shows=[uuid(CROWD - 1)]),
-        ],
+        writes=[board.claim_all(shows=['"details": 2'])],
     )
+
+
+def topics():
+    """The snapshot has a hook's job that waits for a cancelled run. `compacted` can't, since its log must not have that post."""
+    return [reset_under_hook(Board("waiting-hook", KNOWS_RACES), "reset"), crowd()]

@@ -13,6 +13,7 @@ from jobboard._nodes import wait_for
 from releases import COMPACTED, FORMATS, NUMBERED, SINCE_0_3, SINCE_0_4, SINCE_FORMAT_3, UNNUMBERED, data_format, load
 from scenarios import get
 from steps import Conversation
+from stored_steps import with_hooks_first
 
 # The last release, unless a later format has been recorded since.
 NEWEST = max([NUMBERED[-1], *FORMATS], key=data_format)
@@ -29,15 +30,6 @@ def holds_after_restore(step):
     if "http" in step:
         return not step["http"][1].partition("?")[0].endswith(("/history", "/events"))
     return step["run"][0] not in ("history", "watch", "members", "upgrade")
-
-
-def with_hooks_first(step):
-    """A restored cluster has the newest format, in which `on_trash` jobs are claimed before others."""
-    if not step.get("http", ["", ""])[1].endswith("-hooks/claim"):
-        return step
-    # The other hooks' parents were restored before the backup.
-    jobs = sorted(step["out"][0]["jobs"], key=lambda job: job["name"] not in ("undo-fired", "undo-armed"))
-    return step | {"out": [step["out"][0] | {"jobs": jobs}]}
 
 
 def posts(dump):
@@ -65,11 +57,13 @@ class StoredClusters(StoredCase):
             self.assertEqual(answer["fields"]["jobboard-cluster"].split(".")[:3], expected["mark"].split("."))
         self.check_answers(cluster, expected["reads"], expected["writes"])
 
-    def check_restore(self, cluster, file, expected, first=()):
+    def check_restore(self, cluster, file, expected, written_in, first=()):
         done = cluster.run(["restore-backup", file, *cluster.serve_arguments(1)[1:]])
         self.assertEqual(done.returncode, 0, done)
         holding = {kind: list(filter(holds_after_restore, expected[kind])) for kind in ("reads", "writes")}
-        holding["writes"] = list(map(with_hooks_first, holding["writes"]))
+        # A restored cluster has the newest format.
+        if written_in < 5:
+            holding["writes"] = list(map(with_hooks_first, holding["writes"]))
         self.check_answers(cluster.start(), first, [])
         self.check_whole(cluster, expected | holding)
 
@@ -79,7 +73,7 @@ class StoredClusters(StoredCase):
                 (cluster.folder / "stored.backup").write_bytes(lzma.decompress(archive.read_bytes()))
                 expected = expected_of(archive)
                 self.check_answers(cluster, expected["backup"], [])
-                self.check_restore(cluster, "stored.backup", expected, first=expected.get("restored", []))
+                self.check_restore(cluster, "stored.backup", expected, data_format(archive.parent), expected.get("restored", []))
 
     def check_open_whole(self, releases, pattern="*.tar.xz"):
         for release in releases:
@@ -116,7 +110,7 @@ class StoredClusters(StoredCase):
                 done = new.run(["backup", file, "--data", old.folder / "n1"])
                 self.assertEqual(done.returncode, 0, done)
                 self.assertEqual(contents(old.folder), before)
-                self.check_restore(new, file, expected_of(archive))
+                self.check_restore(new, file, expected_of(archive), data_format(archive.parent))
 
     @pytest.mark.long
     def test_other_stored_backups_verify_and_restore(self):
