@@ -180,8 +180,11 @@ import Testing
         }
         entries.removeAll()
         #expect(try store(disk).indexes() == [9, 6, 3])
+        for index: UInt64 in [4, 7] { disk.close(try disk.open(FileNames.partialSnapshot(index), create: true)) }
         try store(disk).removeOlder(than: 6)
         #expect(try store(disk).indexes() == [9, 6])
+        #expect(
+            try disk.list().compactMap(FileNames.partialSnapshotIndex) == [7], "a fetch that was given up may hold purged jobs")
     }
 
     // MARK: The log after a snapshot

@@ -63,6 +63,35 @@ import WireFormat
         #expect(try node.outcome(of: parked).claimedJobs.map(\.steps) == [[]])
     }
 
+    @Test(arguments: [1, 50]) mutating func `a child overtakes older jobs only while memory may get short`(roots: Int) throws {
+        _ = try node.ask(.post(board: "b", jobs: (1...100).map { StoringNode.job($0) }))
+        var want = ClaimNext(board: "b", who: "w", count: UInt32(roots))
+        want.stepSupport = .races
+        let begun = try node.ask(.claimNext(want)).claimedJobs
+        for job in begun {
+            let child = job.id == begun[0].id ? [NewStep("c", .child(StoringNode.job(500)))] : []
+            let steps = [NewStep("a", .value(Self.large))] + child
+            try #require(try node.ask(.workflow(.record(StepRequest(Self.claim(job), steps: steps)))).refusal == nil)
+        }
+        #expect(try node.ask(Self.next()).claimedJobs.map(\.id) == [StoringNode.id(roots == 1 ? 2 : 500)])
+    }
+
+    @Test(arguments: ["b", "other"]) mutating func `children that queue hold back only their callers' board`(board: String) throws
+    {
+        _ = try node.ask(.post(board: "b", jobs: (1...55).map { StoringNode.job($0) }))
+        while let job = try node.ask(Self.next()).claimedJobs.first {
+            let steps = [NewStep("a", .value(Self.large)), NewStep("go", .signal("go"))]
+            _ = try node.ask(.workflow(.record(StepRequest(Self.claim(job), steps: steps, wait: StepWait(["go"])))))
+        }
+        _ = try node.ask(.post(board: board, jobs: [StoringNode.job(100)]))
+        let caller = try #require(try node.ask(Self.next(on: board)).claimedJobs.first)
+        let calls = (200..<220).map { NewStep("c\($0)", .child(StoringNode.job($0))) }
+        _ = try node.ask(.workflow(.record(StepRequest(Self.claim(caller), steps: calls, childBoard: "gpu"))))
+        #expect(try node.ask(Self.next(on: "gpu")).claimedJobs.count == 1)
+        _ = try node.ask(.post(board: "b", jobs: [StoringNode.job(300)]))
+        #expect(try node.ask(Self.next()).claimedJobs.count == (board == "b" ? 0 : 1))
+    }
+
     @Test mutating func `workflows that only wait don't hold back plain jobs`() throws {
         _ = try node.ask(.post(board: "b", jobs: (1...20).map { StoringNode.job($0) }))
         for number in 1...13 {

@@ -31,7 +31,7 @@ from jobboard._nodes import wait_for
 from releases import RELEASES, load, save
 from scenarios import NODES, SUCCESS, get, post, run, serve
 from steps import Conversation
-from stored_steps import FILLER, LOST, Board, job, phase, with_hooks_first
+from stored_steps import FILLER, LOST, Board, job, phase
 
 # FILLER causes a snapshot, and the boards `log` don't. It also completes a file of finished jobs.
 SETTINGS = {"snapshot_bytes": 1 << 18, "journal_days": 36500, "finished_bytes": 1 << 20}
@@ -212,8 +212,7 @@ def check_crowd(cluster, snapshot):
 
 def old_answers():
     """What OLD_CLUSTER must still answer once it is finalized."""
-    expected = load(OLD_CLUSTER.with_name("compacted.expected.json.xz"))
-    return expected | {"writes": list(map(with_hooks_first, expected["writes"]))}
+    return load(OLD_CLUSTER.with_name("compacted.expected.json.xz"))
 
 
 def record_upgraded(program, folder):

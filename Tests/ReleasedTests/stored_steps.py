@@ -42,15 +42,6 @@ def phase(name, topics):
     return [step for topic in topics for step in getattr(topic, name)]
 
 
-def with_hooks_first(step):
-    """A step that format 4 has recorded, as it holds from format 5 on, where `on_trash` jobs are claimed before others."""
-    if not step.get("http", ["", ""])[1].endswith("-hooks/claim"):
-        return step
-    # The other hooks' parents were restored before the cluster was stored.
-    jobs = sorted(step["out"][0]["jobs"], key=lambda job: job["name"] not in ("undo-fired", "undo-armed"))
-    return step | {"out": [step["out"][0] | {"jobs": jobs}]}
-
-
 def id_of(name):
     return uuid(zlib.crc32(name.encode()))
 

@@ -13,7 +13,6 @@ from jobboard._nodes import wait_for
 from releases import COMPACTED, FORMATS, NUMBERED, SINCE_0_3, SINCE_0_4, SINCE_FORMAT_3, UNNUMBERED, data_format, load
 from scenarios import get
 from steps import Conversation
-from stored_steps import with_hooks_first
 
 # The last release, unless a later format has been recorded since.
 NEWEST = max([NUMBERED[-1], *FORMATS], key=data_format)
@@ -61,9 +60,6 @@ class StoredClusters(StoredCase):
         done = cluster.run(["restore-backup", file, *cluster.serve_arguments(1)[1:]])
         self.assertEqual(done.returncode, 0, done)
         holding = {kind: list(filter(holds_after_restore, expected[kind])) for kind in ("reads", "writes")}
-        # A restored cluster has the newest format.
-        if written_in < 5:
-            holding["writes"] = list(map(with_hooks_first, holding["writes"]))
         self.check_answers(cluster.start(), first, [])
         self.check_whole(cluster, expected | holding)
 

@@ -99,6 +99,6 @@ struct FormatFiveJobTests {
     }
 
     @Test func `continuing and late steps are the events 21 and 22`() {
-        #expect([JobEvent.Kind.continued, .recordedLate].map(\.rawValue) == [21, 22])
+        #expect([JobEvent.Kind.continued, .recordedLate, .signalsLost].map(\.rawValue) == [21, 22, 23])
     }
 }

@@ -98,8 +98,14 @@ package final class SnapshotService {
 
     /// Removes the snapshots of entries before `index`.
     package func removeOlder(than index: LogIndex) throws(EventLogError) {
-        if let reading, reading.contents.last.index < index { stopReading() }
+        closeOlder(than: index)
         try store.removeOlder(than: index)
+    }
+
+    /// An open file would keep its space on the disk after it is removed.
+    package func closeOlder(than index: LogIndex) {
+        if let reading, reading.contents.last.index < index { stopReading() }
+        if let receiver, receiver.contents.last.index < index { self.receiver.take()?.close() }
     }
 
     /// Checks the next part of the snapshots. Returns the snapshot if it is corrupt.

@@ -1,4 +1,5 @@
 import BoardRules
+import Primitives
 
 /// An exchange is its single commands in order. Only its claims of the next job know of each other.
 extension Model {

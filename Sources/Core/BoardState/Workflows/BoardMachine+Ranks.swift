@@ -2,8 +2,11 @@
 extension BoardMachine {
     /// The accounted size of a board's jobs that have begun, or that others wait for.
     package func rankedBytes(on board: String) -> Int { boards.indexes[board].map { boards[$0].bytes.ranked } ?? 0 }
-    /// How many jobs that others wait for are ready, and how many are claimed, on all boards.
-    package var awaitedJobs: (ready: Int, claimed: Int) { (ranked.ready, ranked.claimed) }
+
+    package func awaitedJobs(on names: [String]) -> AwaitedJobs {
+        let counts = names.compactMap { boards.indexes[$0].flatMap { ranked.awaited[$0] } }
+        return AwaitedJobs(ready: counts.reduce(0) { $0 + $1.ready }, claimed: counts.reduce(0) { $0 + $1.claimed })
+    }
 
     /// The number of callers above a job.
     package func callDepth(of id: JobID, on board: String) -> Int {

@@ -15,24 +15,36 @@ struct RankedJobs: Sendable {
 
     /// The ready jobs with a rank and a group. Those without a group are at the front of their lanes.
     private(set) var inGroups = SortedPages<Entry>()
-    /// How many jobs that others wait for are ready, and how many are claimed.
-    private(set) var (ready, claimed) = (0, 0)
+    /// Only looked up, and only for boards that have such jobs.
+    private(set) var awaited: [BoardIndex: AwaitedJobs] = [:]
 
     /// For a job with a rank that becomes ready, or stops being so.
     mutating func list(_ job: JobRecord, in slot: Slot, isReady: Bool) {
-        if job.rank >= JobRecord.awaitedRank { ready += isReady ? 1 : -1 }
+        if job.rank >= JobRecord.awaitedRank { count(on: job.board) { $0.ready += isReady ? 1 : -1 } }
         guard job.extras?.values.group != nil else { return }
         let entry = Entry(board: job.board, priority: job.priority, place: job.place, slot: slot)
         if isReady { inGroups.insert(entry) } else { inGroups.remove(entry) }
     }
 
     mutating func countClaim(of job: JobRecord, _ sign: Int) {
-        if job.rank >= JobRecord.awaitedRank { claimed += sign }
+        if job.rank >= JobRecord.awaitedRank { count(on: job.board) { $0.claimed += sign } }
+    }
+
+    private mutating func count(on board: BoardIndex, _ change: (inout AwaitedJobs) -> Void) {
+        var counts = awaited[board] ?? AwaitedJobs()
+        change(&counts)
+        awaited[board] = counts == AwaitedJobs() ? nil : counts
     }
 
     func isEqual(to other: RankedJobs) -> Bool {
-        (ready, claimed) == (other.ready, other.claimed) && inGroups.all == other.inGroups.all
+        awaited == other.awaited && inGroups.all == other.inGroups.all
     }
+}
+
+/// How many jobs that others wait for are ready, and how many are claimed.
+package struct AwaitedJobs: Sendable, Equatable {
+    package var ready = 0
+    package var claimed = 0
 }
 
 extension JobRecord {

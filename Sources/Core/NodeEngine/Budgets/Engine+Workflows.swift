@@ -13,7 +13,8 @@ extension Engine {
         guard headroom.memory.isTight, state.machine.format >= .five else { return 0 }
         let bytes = holds.bytes(ofWorkflowsOn: board, in: state.machine)
         let growth = bytes - (holds.earlierBytes[board] ?? bytes)
-        return headroom.memory.minRank(besideWorkflowsOf: bytes, growth: growth, awaited: state.machine.awaitedJobs)
+        let awaited = state.machine.awaitedJobs(on: holds.boards(calledFrom: board))
+        return headroom.memory.minRank(besideWorkflowsOf: bytes, growth: growth, awaited: awaited)
     }
 
     /// Gives the claims of a command the least rank of their boards.
@@ -26,10 +27,10 @@ extension Engine {
     private mutating func applyHolds(to command: inout Command) {
         command.changeOperations { operation in
             if case .workflow(.record(let want)) = operation, let board = want.childBoard,
-                state.machine.rankedBytes(on: want.claim.board) > 0,
-                headroom.memory.areHeavy(workflows: holds.bytes(ofWorkflowsOn: board, in: state.machine))
+                case let own = state.machine.rankedBytes(on: want.claim.board), own > 0,
+                headroom.memory.areHeavy(workflows: own + holds.bytes(ofWorkflowsOn: board, in: state.machine))
             {
-                holds.childBoards[want.claim.board] = board
+                holds.noteCall(from: want.claim.board, to: board)
             }
             guard case .claimNext(var want) = operation else { return }
             let bytes = holds.bytes(ofWorkflowsOn: want.board, in: state.machine)

@@ -1,5 +1,6 @@
 import Consensus
 import BoardRules
+import BoardState
 
 /// Whether the nodes have enough memory for more jobs.
 ///
@@ -120,7 +121,7 @@ struct MemoryHeadroom: Sendable {
     /// - Parameters:
     ///   - growth: how much they have grown since the memory is nearly full.
     ///   - awaited: how many children are ready, and how many are claimed.
-    func minRank(besideWorkflowsOf bytes: Int, growth: Int, awaited: (ready: Int, claimed: Int)) -> UInt8 {
+    func minRank(besideWorkflowsOf bytes: Int, growth: Int, awaited: AwaitedJobs) -> UInt8 {
         guard let limit, areHeavy(workflows: bytes) else { return 0 }
         let used = used - min(used, overdraft)
         // Workflows that only sleep must not hold back the plain jobs that would make room.

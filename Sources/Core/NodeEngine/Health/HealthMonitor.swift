@@ -98,7 +98,8 @@ struct HealthMonitor: Sendable {
         var report = HealthReport(term: replica.term)
         (report.number, report.sentAt) = lastReport
         report.isLeader = replica.isLeader
-        report.diskDelay = UInt32(clamping: replica.diskDelay)
+        // Writes that wait for space say nothing about the disk's speed.
+        report.diskDelay = replica.headroom == .exhausted ? 0 : UInt32(clamping: replica.diskDelay)
         // Ticks are 10 ms apart.
         report.loopLag = UInt32(clamping: max(10, tickGaps.max() ?? 0) - 10)
         tickGaps = tickGaps.suffix(9) + [0]

@@ -4,8 +4,8 @@ import BoardState
 struct BoardHolds: Sendable {
     /// `ClaimNext.minRank` for each such board. The parked claims go by this, and are tried again when it falls.
     var minRanks: [String: UInt8] = [:]
-    /// For a board whose jobs have called children on a board with heavy workflows: that board.
-    var childBoards: [String: String] = [:]
+    /// The other boards on which a board's jobs have last called children, if the workflows of either were heavy.
+    var childBoards: [String: [String]] = [:]
     /// For a board with heavy workflows: their size when the memory became nearly full.
     var earlierBytes: [String: Int] = [:]
 
@@ -15,13 +15,28 @@ struct BoardHolds: Sendable {
         return want
     }
 
+    private static let maxBoards = 8
+
+    mutating func noteCall(from board: String, to other: String) {
+        guard other != board, childBoards[board]?.contains(other) != true else { return }
+        childBoards[board] = childBoards[board, default: []].suffix(Self.maxBoards - 2) + [other]
+    }
+
+    /// The board, and those that it calls into, directly or not.
+    func boards(calledFrom board: String) -> [String] {
+        var (boards, next) = ([board], 0)
+        while next < boards.count, boards.count < Self.maxBoards {
+            boards += childBoards[boards[next], default: []].filter { !boards.contains($0) }
+            next += 1
+        }
+        return boards
+    }
+
     /// The size of a board's begun workflows, with those on the boards that it calls into.
     func bytes(ofWorkflowsOn board: String, in machine: borrowing BoardMachine) -> Int {
-        var (boards, bytes) = ([board], machine.rankedBytes(on: board))
-        while boards.count < 8, let next = childBoards[boards[boards.count - 1]], !boards.contains(next) {
-            boards.append(next)
-            bytes += machine.rankedBytes(on: next)
-        }
+        guard !childBoards.isEmpty else { return machine.rankedBytes(on: board) }
+        var bytes = 0
+        for name in boards(calledFrom: board) { bytes += machine.rankedBytes(on: name) }
         return bytes
     }
 }

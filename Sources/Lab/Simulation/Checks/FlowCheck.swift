@@ -1,4 +1,5 @@
 import BoardState
+import Primitives
 
 /// Checks from commands and events what is promised of groups, schedules and dependencies, on the board of `SimulatedFlow`.
 struct FlowCheck {

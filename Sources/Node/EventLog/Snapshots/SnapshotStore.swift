@@ -33,12 +33,14 @@ package struct SnapshotStore {
         try SnapshotWriter(on: disk, cluster: cluster, last: last, chunkBytes: chunkBytes)
     }
 
-    /// Removes the snapshots of entries before `index`. The log must not need them any more.
+    /// Removes the snapshots of entries before `index`, also those whose fetch was given up. The log must not need them any more.
     package func removeOlder(than index: LogIndex) throws(EventLogError) {
-        let old = try indexes().filter { $0 < index }
-        guard !old.isEmpty else { return }
         do {
-            for index in old { try disk.remove(FileNames.snapshot(index)) }
+            let old = try disk.list().filter {
+                FileNames.snapshotIndex($0) ?? FileNames.partialSnapshotIndex($0) ?? index < index
+            }
+            guard !old.isEmpty else { return }
+            for name in old { try disk.remove(name) }
             try disk.syncFolder()
         } catch {
             throw EventLogError(error)

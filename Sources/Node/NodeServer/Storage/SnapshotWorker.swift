@@ -85,6 +85,7 @@ final class SnapshotWorker: @unchecked Sendable {
     }
 
     func removeOlder(than index: LogIndex) {
+        serving.async { [self] in server.closeOlder(than: index) }
         writing.async { [self] in
             do {
                 try writer.removeOlder(than: index)
