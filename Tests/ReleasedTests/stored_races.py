@@ -71,7 +71,7 @@ def loops(board: Board) -> Topic:
         reads=[
             board.list(shows=['"round": 2', '"lost_signals": 2']),
             board.read("loop", "history", shows=["CONTINUED"]),
-            board.read("deaf", "history", shows=["not received"]),
+            board.read("deaf", "history", shows=["SIGNALS_LOST", "not received"]),
             board.read("deaf", "stored", shows=[*names("undo"), '"lost_signals": 2']),
         ],
         writes=[
@@ -116,9 +116,10 @@ def setbacks(board: Board) -> Topic:
 
 
 def ranks(board: Board) -> Topic:
-    """The jobs have four different ranks, which rise in the order of their posts. The claim records their order."""
+    """The jobs have four different ranks, which rise in the order of their posts. With the quota half used, a claim goes by them."""
     return Topic(
         filling=[
+            board.post("set", {"max_jobs": 10}),
             board.add("fresh", "begun", "caller"),
             *map(board.claim, ("begun", "caller")),
             board.record("begun", CHARGE),
@@ -164,7 +165,13 @@ def late_steps(board: Board) -> Topic:
     end = wind_up(board.name, id_of("twice"), "w1")
     session = id_of(board.name)
     return Topic(
-        filling=[board.add("late", "twice"), board.claim_all(), board.record("late", CHARGE)],
+        filling=[
+            board.add("late", "twice", "partial"),
+            board.claim_all(),
+            board.record("late", CHARGE),
+            board.act("partial", "cancel"),
+            board.act("partial", "wind-up", {"who": "w1", "steps": [LABEL], "ended": True}),
+        ],
         starts=[
             *(board.act(name, "cancel") for name in ("late", "twice")),
             # Both are logged, so the session keeps the refusal of the second.
@@ -173,9 +180,15 @@ def late_steps(board: Board) -> Topic:
         ],
         pending=[board.claim("late", shows=["unclaimable"])],
         settled=[board.act("late", "wind-up", {"who": "w1", "steps": [LABEL], "ended": True})],
-        reads=[board.list(), board.read("late", "history", shows=["RECORDED_LATE", '"step": "label"'])],
+        reads=[
+            board.list(),
+            board.read("late", "history", shows=["RECORDED_LATE", '"step": "label"']),
+            board.read("partial", "steps", shows=['"late": true']),
+        ],
         writes=[
-            board.claim_all(shows=names("late", "charge")),
+            board.act("partial", "restore"),
+            board.claim_all(shows=names("late", "charge", "partial")),
+            board.read("partial", "steps", shows=['"steps": []']),
             together(session, end, sequence=2, repeated=True, shows=["not_claimed"], **LOST),
         ],
     )

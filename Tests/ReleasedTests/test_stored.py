@@ -56,7 +56,7 @@ class StoredClusters(StoredCase):
             self.assertEqual(answer["fields"]["jobboard-cluster"].split(".")[:3], expected["mark"].split("."))
         self.check_answers(cluster, expected["reads"], expected["writes"])
 
-    def check_restore(self, cluster, file, expected, written_in, first=()):
+    def check_restore(self, cluster, file, expected, first=()):
         done = cluster.run(["restore-backup", file, *cluster.serve_arguments(1)[1:]])
         self.assertEqual(done.returncode, 0, done)
         holding = {kind: list(filter(holds_after_restore, expected[kind])) for kind in ("reads", "writes")}
@@ -69,7 +69,7 @@ class StoredClusters(StoredCase):
                 (cluster.folder / "stored.backup").write_bytes(lzma.decompress(archive.read_bytes()))
                 expected = expected_of(archive)
                 self.check_answers(cluster, expected["backup"], [])
-                self.check_restore(cluster, "stored.backup", expected, data_format(archive.parent), expected.get("restored", []))
+                self.check_restore(cluster, "stored.backup", expected, expected.get("restored", []))
 
     def check_open_whole(self, releases, pattern="*.tar.xz"):
         for release in releases:
@@ -106,7 +106,7 @@ class StoredClusters(StoredCase):
                 done = new.run(["backup", file, "--data", old.folder / "n1"])
                 self.assertEqual(done.returncode, 0, done)
                 self.assertEqual(contents(old.folder), before)
-                self.check_restore(new, file, expected_of(archive), data_format(archive.parent))
+                self.check_restore(new, file, expected_of(archive))
 
     @pytest.mark.long
     def test_other_stored_backups_verify_and_restore(self):
