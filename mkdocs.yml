@@ -61,6 +61,8 @@ nav:
       - CommandReference.md
       - HTTPReference.md
       - PythonReference.md
+      - TypeScriptReference.md
+      - GoReference.md
       - LogLines.md
       - Budgets.md
       - Glossary.md
@@ -78,7 +80,7 @@ extra:
   # Not `repo_url`, with which the theme would make requests to GitHub.
   repository_url: !ENV [REPOSITORY_URL, ""]
   images: [../Benchmarks/*.svg]
-  # A page's search scores are multiplied by its own weight, or else by that of its section, or else by 1.
+  # A page's search scores are multiplied by its own weight, or else by its innermost section's, or else by 1.
   search_weights:
     Python: 0.85
     Other languages: 0.8
@@ -92,6 +94,8 @@ extra:
     Docs/CommandReference.md: 0.4
     Docs/HTTPReference.md: 0.35
     Docs/PythonReference.md: 0.4
+    Docs/TypeScriptReference.md: 0.35
+    Docs/GoReference.md: 0.35
     Docs/README.md: 0.3
     README.md: 0.6
     CHANGELOG.md: 0.2

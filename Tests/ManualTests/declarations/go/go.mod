@@ -1,0 +1,3 @@
+module jobboard.example/declarations
+
+go 1.23
