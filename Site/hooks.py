@@ -62,8 +62,8 @@ def on_files(files: Files, config: MkDocsConfig) -> None:
 
 def on_page_markdown(markdown: str, page: Page, config: MkDocsConfig, files: Files) -> str:
     path, weights = _path(page.file), config.extra["search_weights"]
-    section = page.parent and list(page.ancestors)[-1].title
-    page.meta["search"] = {"boost": weights.get(path, weights.get(section, 1))}
+    keys = [path, *(section.title for section in page.ancestors)]
+    page.meta["search"] = {"boost": next((weights[key] for key in keys if key in weights), 1)}
     markdown = pages.with_links(markdown, path, _published, config.extra["repository_url"])
     try:
         return pages.with_tabs(pages.with_plain_pipes(markdown))
@@ -76,7 +76,9 @@ def on_page_content(html: str, **_: object) -> str:
     return html.replace('<label for="__tabbed', '<label data-search-exclude="true" for="__tabbed')
 
 
-def on_post_page(html: str, **_: object) -> str:
+def on_post_page(html: str, page: Page | None = None, **_: object) -> str:
+    if page and any(section.title == "Reference" for section in page.ancestors):
+        html = html.replace('<article class="', '<article class="reference ', 1)
     return _THEME_WORKER.sub(_WORKER, html)
 
 

@@ -33,6 +33,10 @@ const SYNONYMS = {
   ram: "memory",
   javascript: "typescript",
   golang: "go",
+  saga: "compensation",
+  prometheus: "monitoring",
+  versioning: "changing",
+  child: "children",
 };
 
 // The words of the query. The theme's listener comes second, and gets a placeholder, so that it parses no operators.
@@ -50,7 +54,8 @@ importScripts("@THEME_WORKER@");
 const joined = (word) => word.replace(/[-_]/g, "");
 const parts = (word) => word.match(/[^-_]+/g) ?? [];
 const stem = (word) => lunr.stemmer(new lunr.Token(joined(word))).toString();
-const synonyms = new Map(Object.entries(SYNONYMS).map((pair) => pair.map(stem)));
+// A key in -ing stands only for itself, since "versioning" is not "version".
+const synonyms = new Map(Object.entries(SYNONYMS).map(([key, word]) => [key.endsWith("ing") ? key : stem(key), stem(word)]));
 
 // An identifier is indexed whole and in parts.
 lunr.trimmer = (token) =>
@@ -62,7 +67,7 @@ function termsOf(word, index) {
   const term = stem(word);
   const like = (pattern) => index.tokenSet.intersect(pattern).toArray();
   const guesses = [
-    [term, synonyms.get(term) ?? term],
+    [term, synonyms.get(word) ?? synonyms.get(term) ?? term],
     like(lunr.TokenSet.fromString(`${term}*`)),
     parts(word).map(stem),
     term.length > 4 ? like(lunr.TokenSet.fromFuzzyString(term, 1)) : [],

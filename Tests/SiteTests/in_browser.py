@@ -15,6 +15,8 @@ from selenium.webdriver.support.wait import WebDriverWait
 HERE = Path(__file__).parent
 BUILT = HERE.parents[1] / ".build-site/html"
 PAGES = {str(file.relative_to(BUILT)).removesuffix("index.html"): file.read_text() for file in sorted(BUILT.rglob("index.html"))}
+REFERENCE = [page for page, html in PAGES.items() if '<article class="reference ' in html]
+assert "GoReference/" in REFERENCE
 ROWS = [line.split("|") for line in (HERE / "questions.txt").read_text().splitlines() if line and not line.startswith("#")]
 ANSWERS = {question.strip(): answers.split() for question, answers in ROWS}
 
@@ -135,3 +137,14 @@ def test_no_page_scrolls_sideways(reader, page):
             "return [...document.querySelectorAll('html, .md-content')].map((box) => box.scrollWidth - box.clientWidth)"
         )
         assert excess == [0, 0], f"at {width} px"
+
+
+@pytest.mark.parametrize("page", REFERENCE)
+def test_a_reference_page_is_not_cut_off_on_a_laptop(reader, page):
+    """Elsewhere, a wide table or block of code may scroll."""
+    reader.open(page)
+    cut_off = reader.browser.execute_script("""
+        return [...document.querySelectorAll("article :is(pre > code, .md-typeset__scrollwrap, table)")]
+            .filter((box) => box.scrollWidth > box.clientWidth)
+            .map((box) => `${box.scrollWidth - box.clientWidth} px of ${box.innerText.slice(0, 80)}`);""")
+    assert cut_off == []
