@@ -78,7 +78,7 @@ def on_page_content(html: str, **_: object) -> str:
 
 def on_post_page(html: str, page: Page | None = None, **_: object) -> str:
     if page and any(section.title == "Reference" for section in page.ancestors):
-        html = html.replace('<article class="', '<article class="reference ', 1)
+        html = pages.with_column_names(html).replace('<article class="', '<article class="reference ', 1)
     return _THEME_WORKER.sub(_WORKER, html)
 
 

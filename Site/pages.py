@@ -1,5 +1,6 @@
 """Turns Markdown that is written for GitHub into pages of the site. Paths are relative to the repository's root."""
 
+import itertools
 import posixpath
 import re
 import textwrap
@@ -71,3 +72,13 @@ def with_plain_pipes(markdown: str) -> str:
         return re.sub(_SPAN, lambda code: code[0].replace("\\|", "|"), line[0]) if line["row"] else line[0]
 
     return _ROW.sub(replace, markdown)
+
+
+def with_column_names(html: str) -> str:
+    """Gives each cell its column's name, which style.css shows where a phone has no room for columns."""
+
+    def replace(table: re.Match[str]) -> str:
+        heads = itertools.cycle(re.sub(r'<.*?>|"', "", head) for head in re.findall(r"<th\b[^>]*>(.*)</th>", table[0]))
+        return re.sub(r"<td\b", lambda _: f'<td data-column="{next(heads)}"', table[0])
+
+    return re.sub(r"(?s)<table>.*?</table>", replace, html)

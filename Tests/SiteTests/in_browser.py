@@ -140,11 +140,13 @@ def test_no_page_scrolls_sideways(reader, page):
 
 
 @pytest.mark.parametrize("page", REFERENCE)
-def test_a_reference_page_is_not_cut_off_on_a_laptop(reader, page):
+def test_a_reference_page_is_not_cut_off(reader, page):
     """Elsewhere, a wide table or block of code may scroll."""
     reader.open(page)
-    cut_off = reader.browser.execute_script("""
-        return [...document.querySelectorAll("article :is(pre > code, .md-typeset__scrollwrap, table)")]
-            .filter((box) => box.scrollWidth > box.clientWidth)
-            .map((box) => `${box.scrollWidth - box.clientWidth} px of ${box.innerText.slice(0, 80)}`);""")
-    assert cut_off == []
+    for width in (1280, 390):
+        reader.resize(width)
+        cut_off = reader.browser.execute_script("""
+            return [...document.querySelectorAll("article :is(pre > code, .md-typeset__scrollwrap, table)")]
+                .filter((box) => box.scrollWidth > box.clientWidth)
+                .map((box) => `${box.scrollWidth - box.clientWidth} px of ${box.innerText.slice(0, 80)}`);""")
+        assert cut_off == [], f"at {width} px"

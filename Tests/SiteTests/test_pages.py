@@ -53,3 +53,10 @@ def test_broken_tabs_are_an_error(lacking):
 def test_only_code_in_tables_loses_the_backslash_before_a_pipe():
     rest = " c \\| d |\n\n`e\\|f`\n\n```sh\n| `g\\|h`\n```"
     assert pages.with_plain_pipes("| `a \\| b` |" + rest) == "| `a | b` |" + rest
+
+
+def test_each_cell_gets_the_name_of_its_column():
+    head = "<table>\n<thead>\n<th>name</th>\n<th>in <code>JSON</code></th>\n</thead>"
+    html = pages.with_column_names(f"{head}<td>a</td><td></td><td>b</td></table>")
+    cells = '<td data-column="name">a</td><td data-column="in JSON"></td><td data-column="name">b</td>'
+    assert html == f"{head}{cells}</table>"
