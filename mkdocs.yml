@@ -58,7 +58,18 @@ nav:
       - Limits.md
       - Configuration.md
       - Values.md
-      - CommandReference.md
+      - JobRules.md
+      - Commands:
+          - Overview: CommandReference.md
+          - Jobs: Commands/Jobs.md
+          - Workers: Commands/Workers.md
+          - Workflows: Commands/Workflows.md
+          - Maintenance: Commands/Maintenance.md
+          - Boards: Commands/Boards.md
+          - Nodes: Commands/Nodes.md
+          - Backups: Commands/Backups.md
+          - Security: Commands/Security.md
+          - Tools: Commands/Tools.md
       - HTTPReference.md
       - PythonReference.md
       - TypeScriptReference.md
@@ -85,13 +96,13 @@ extra:
     Python: 0.85
     Other languages: 0.8
     Reference: 0.6
+    Commands: 0.4
     Internals: 0.3
     Docs/Limits.md: 1
     Docs/Configuration.md: 1
     Docs/CommandLine.md: 1
     Docs/Console.md: 0.7
     Docs/Kubernetes.md: 0.8
-    Docs/CommandReference.md: 0.4
     Docs/HTTPReference.md: 0.35
     Docs/PythonReference.md: 0.4
     Docs/TypeScriptReference.md: 0.35
