@@ -2,6 +2,7 @@
 
 import os
 import re
+import shutil
 import subprocess
 from contextlib import ExitStack, contextmanager
 from itertools import takewhile
@@ -20,8 +21,8 @@ def resident_bytes(cluster, node):
     return int(re.search(r"RssAnon:\s+(\d+) kB", status)[1]) << 10
 
 
-def batch(number):
-    return [{"name": f"{number}/{index}", "details": {"text": os.urandom(50_000).hex()}} for index in range(8)]
+def batch(number, count=8):
+    return [{"name": f"{number}/{index}", "details": {"text": os.urandom(50_000).hex()}} for index in range(count)]
 
 
 def drain(cluster, details):
@@ -48,6 +49,18 @@ def test_a_backlog_stays_in_the_log_until_it_is_drained_and_then_its_memory_is_r
         drain(cluster, details)
         wait_for(lambda: all(status["snapshot_index"] for status in cluster.statuses().values()), "snapshots")
         wait_for(lambda: all(resident_bytes(cluster, node) < full[node] - 100 * MIB for node in full), "less memory")
+
+
+@pytest.mark.long
+def test_a_node_that_lost_its_disk_gets_a_snapshot_of_a_backlog_that_was_only_in_the_log():
+    with led_by_node_1(3, []) as cluster:
+        for number in range(1100):
+            cluster.call("jobs", batch(number, count=1))
+        assert cluster.statuses()[1]["snapshot_index"] == 0
+        cluster.kill(3)
+        shutil.rmtree(cluster.folder / "n3")
+        cluster.start(3).await_agreement()
+        wait_for(lambda: cluster.statuses()[1]["snapshot_index"], "a snapshot")
 
 
 @contextmanager

@@ -100,6 +100,13 @@ import Testing
         #expect(!schedule.isBacklogDrained && !schedule.isDue(mayDefer: true))
     }
 
+    @Test func `a purge of a backlog that a snapshot has releases no log`() {
+        var schedule = Self.backlog()
+        _ = schedule.applied(Self.entry(.snapshotMark), jobBytes: 2_000_000)
+        _ = schedule.applied(Self.entry(.commands), events: Self.events(.purged), jobBytes: 0)
+        #expect(!schedule.isBacklogDrained && !schedule.isDue(mayDefer: true))
+    }
+
     /// The times at which an idle leader with a full disk logs marks.
     private static func marks(_ schedule: inout SnapshotSchedule, from start: UInt64, jobBytes: Int) -> [UInt64] {
         stride(from: start, to: start + 60_000, by: 1000).filter { now in

@@ -86,7 +86,8 @@ struct LinkTests {
             let words: [Substring] = file.text.split { !$0.isLetter && !$0.isNumber }
             for (keyword, name) in zip(words, words.dropFirst()) where keywords.contains(keyword) { declared.insert(name) }
         }
-        for file in Self.documents {
+        // That page is generated from TypeScript's declarations.
+        for file in Self.documents where file.path != "Docs/TypeScriptReference.md" {
             for quoted in Self.prose(file.text).flatMap({ String($0).quoted }) {
                 guard let match = quoted.wholeMatch(of: #/[A-Z][A-Za-z]+\.([a-z][A-Za-z]+)/#) else { continue }
                 if !declared.contains(match.output.1) { Issue.record("\(file.path) names \(quoted), which is not declared") }

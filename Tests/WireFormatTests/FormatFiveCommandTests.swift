@@ -24,9 +24,12 @@ struct FormatFiveCommandTests {
         #expect(try encoded(claim) == Array([[4, 0, 1, 1, 0, 0x0c, 1, 98], id, [1, 119]].joined()))
         for (rank, flags) in [(0, [0x50]), (1, [0xd0, 0x01]), (2, [0xd0, 0x02])] as [(UInt8, [UInt8])] {
             var want = ClaimNext(board: "b", who: "w")
-            (want.stepSupport, want.leastRank) = (.races, rank)
+            (want.stepSupport, want.minRank) = (.races, rank)
             #expect(try encoded(.claimNext(want)) == Array([[5, 0, 1, 1, 0], flags, [1, 98, 1, 119, 1]].joined()))
         }
+        var want = ClaimNext(board: "b", who: "w")
+        want.prefersRanks = true
+        #expect(try encoded(.claimNext(want)) == [5, 0, 1, 1, 0, 0x80, 0x04, 1, 98, 1, 119, 1])
     }
 
     @Test func `an exchange can continue a job`() throws {

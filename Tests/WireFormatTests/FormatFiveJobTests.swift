@@ -49,6 +49,13 @@ struct FormatFiveJobTests {
         try check(values, is: "0c", "02", resultHex, lostHex, inbox, "ac02", "0807060504030201", "0200")
     }
 
+    @Test func `a late step has flag 10`() throws {
+        var (step, values) = (result(order: 1), JobWorkflow.Values())
+        (step.isUnhandled, step.isLate) = (false, true)
+        values.steps = StepList([step])
+        try check(values, is: "04", "01", "8109", "0002" + "0161" + "0131" + "d00fd00f", "01")
+    }
+
     @Test func `the step in a suspension has no rest`() throws {
         var nap = JobStep("b", .sleep, startedOn: moment)
         (nap.until, nap.race) = (moment, 1)
@@ -98,7 +105,7 @@ struct FormatFiveJobTests {
         try check(raced, is: ["80808010", fields], write: { $0.job($1) }, read: { try $0.job() })
     }
 
-    @Test func `continuing and late steps are the events 21 and 22`() {
+    @Test func `continuing, late steps and lost signals are the events 21 to 23`() {
         #expect([JobEvent.Kind.continued, .recordedLate, .signalsLost].map(\.rawValue) == [21, 22, 23])
     }
 }

@@ -37,7 +37,7 @@ extension NodeRepair {
     /// Some block is not available as a single block, or there is no state to start from, or too many entries are missing.
     private func needsSnapshot(now: UInt64) -> Bool {
         if isLost { return isFarBehind }
-        return lacksState || blocks.refusals.areForSnapshot(now: now)
+        return lacksState || blocks.refusals.areForSnapshot(now: now) || covering == nil && missingCount > Self.blockFetchLimit
     }
 
     private var isFarBehind: Bool {

@@ -42,9 +42,9 @@ extension Engine {
     /// Nodes of 0.4.0 would not.
     private var keepsRoomForBacklog: Bool { state.machine.format >= .five }
 
-    /// A running node lacks a block that peers have released, so it will never get it. Its state is whole in memory: a new
-    /// snapshot makes the block unnecessary.
-    private mutating func replaceBlockBySnapshot() {
+    /// For a node that lacks blocks. If peers have released them it will never get them, but a new snapshot makes them
+    /// unnecessary.
+    private mutating func requestSnapshot() {
         if replica.isLeader { snapshots.schedule.wantMark(now: turn.now.monotonic) }
     }
 
@@ -230,9 +230,11 @@ extension Engine {
         guard peer != replica.id else { return }
         switch transfer {
         case .askContents, .askContentsAt, .askChunk, .askBlock:
+            // A node in repair would have to fetch a backlog that is only in the log one block at a time.
+            if case .askContents(nil) = transfer, deferredSnapshotBytes > 0 { requestSnapshot() }
             effects.append(.answer(to: peer, transfer))
         case .askCorruptBlock(let index, _):
-            if index <= replica.log.base.index { replaceBlockBySnapshot() }
+            if index <= replica.log.base.index { requestSnapshot() }
             effects.append(.answer(to: peer, transfer))
         case .contents(let snapshot, _) where snapshots.fetch == nil: receivedSnapshotIdentity(snapshot, from: peer)
         case .noSnapshot(nil) where snapshots.fetch == nil: receivedSnapshotIdentity(nil, from: peer)
@@ -250,7 +252,7 @@ extension Engine {
         case .noBlock(let index, let digest, let neverHad):
             repair.refused(MissingBlock(index: index, digest: digest), by: peer, neverHad: neverHad, now: turn.now.monotonic)
         case .corruptBlock(let index, let digest, let copy):
-            if copy == nil, index > replica.snapshot?.index ?? 0 { replaceBlockBySnapshot() }
+            if copy == nil, index > replica.snapshot?.index ?? 0 { requestSnapshot() }
             receive(copy, of: MissingBlock(index: index, digest: digest), from: peer)
         case .grewOlder(let opening): effects.append(.meet(peer, grownTo: opening))
         case .archive(let message): receive(archive: message, from: peer)

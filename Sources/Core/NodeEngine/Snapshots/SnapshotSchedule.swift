@@ -48,9 +48,10 @@ struct SnapshotSchedule: Sendable {
         return growth.bytes - deferred >= max(minimum, newestBytes + deferred)
     }
 
-    /// Most of a large backlog is gone, so a snapshot would be small.
+    /// Most of a large backlog is gone, so a snapshot would be small. The log must have grown too, or a mistaken bulk purge would
+    /// release the entries from which it can be undone.
     var isBacklogDrained: Bool {
-        hasLargeBacklog && growth.jobBytes.peak >= minimum && growth.jobBytes.now <= growth.jobBytes.peak / 16
+        hasLargeBacklog && growth.bytes >= minimum && growth.jobBytes.now <= growth.jobBytes.peak / 16
     }
 
     /// Whether one is due while the cluster is short of disk space. The log may have stopped growing then, since posts are
