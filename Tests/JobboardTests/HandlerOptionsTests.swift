@@ -24,6 +24,7 @@ import Testing
         try await board.post(NewJob("a", details: 1)).job.id
     }
 
+    @discardableResult
     private func job(_ id: JobID, when isRight: (Job) -> Bool) async throws -> Job {
         while true {
             let found = try await board.job(id)
@@ -74,6 +75,53 @@ import Testing
         let due = try #require(failed.notBefore)
         let delay: Int64 = due.milliseconds - failed.lastModified.milliseconds
         #expect(delay >= 750_000 && delay <= 1_000_000)
+    }
+
+    @Test func `a timeout that starts the compensation waits for the running step`() async throws {
+        var new = try NewJob("a", details: 1, maxFailures: 1)
+        new.onTrash = NewJob("refund")
+        let id = try await board.post(new).job.id
+        let (gate, open) = AsyncStream.makeStream(of: Void.self)
+        worker.register("a", options: .init(timeout: .seconds(60))) { [notes] (context: JobboardWorker.Context) in
+            try await context.step("charge") { () -> Void in
+                notes.add("begun")
+                while !Task.isCancelled { await Task.yield() }
+                let stuck = Task { for await _ in gate {} }
+                await stuck.value
+            }
+            return .consume()
+        }
+        let working = start()
+        try await job(id) { _ in !notes.all.isEmpty }
+        let limit = try await clock.waitForSleep(of: Duration.seconds(64)...Duration.seconds(120))
+        #expect(clock.now.duration(to: limit) == .seconds(120))
+        try await clock.endSleep(of: Duration.seconds(59)...Duration.seconds(60))
+        clock.advance(by: .seconds(30))
+        open.finish()
+        let trashed = try await job(id) { $0.state == .trashed }
+        working.cancel()
+        try await working.value
+        #expect(trashed.steps.map(\.name) == ["charge"] && trashed.lastFailure?.hasPrefix("ran longer") == true)
+    }
+
+    @Test func `outcomes that are too large to save don't keep other jobs from running`() async throws {
+        let large = Array("\"\(String(repeating: "x", count: 550_000))\"".utf8)
+        var (next, other) = (NewJob("b", detailsJSON: large), NewJob(name: "b"))
+        (next.group, other.group) = ("full", "full")
+        try await board.flowControl().setPolicy(GroupPolicy(maxJobs: 1), for: "full")
+        try await board.post(other)
+        let ids = [try await post(), try await post(), try await post()]
+        worker.register("a") { [next] (context: JobboardWorker.Context) in
+            context.job.id == ids[2] ? .consume() : .consume(resultJSON: large, followUps: [next])
+        }
+        let working = start()
+        while try await board.job(ids[2]).state != .complete {
+            try await clock.waitForSleep(of: Duration.zero...Duration.seconds(2))
+            clock.advance(by: .seconds(301))
+        }
+        for id in ids.prefix(2) { #expect(try await board.job(id).failures == 0) }
+        working.cancel()
+        try await working.value
     }
 
     @Test func `a later run gets the results of steps, and its own checkpoint`() async throws {

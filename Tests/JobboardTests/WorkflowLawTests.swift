@@ -177,6 +177,48 @@ import Testing
         #expect(bench.notes.all == ["refund 42"])
     }
 
+    @Test func `compensation waits for a cancelled child without steps, and no longer`() async throws {
+        bench.worker.register(onTrash: "refund", Int.self) { [notes = bench.notes] _, _, _ in notes.add("refund") }
+        bench.worker.register("charge", Int.self) { [board, notes = bench.notes] (_: Int, context: Context) -> Void in
+            try await board.cancel(try #require(context.job.calledBy).id)
+            while (try? await board.job(context.job.id))?.state == .claimed { await Task.yield() }
+            notes.add("charge")
+        }
+        var job = try NewJob("flow", details: 7)
+        job.onTrash = NewJob("refund")
+        let id = try await bench.post(job) { (context: Context) -> Int in
+            try await context.call("pay", NewJob("charge", details: 1))
+            return 0
+        }
+        try await bench.working { () -> Void in
+            let hook = try #require(try await bench.ended(id).onTrashJob)
+            #expect(try await bench.ended(hook).state == .complete)
+        }
+        #expect(bench.notes.all == ["charge", "refund"])
+    }
+
+    @Test(arguments: ["gives up", "gives up after a lost mail", "waits", "fails in a step"])
+    func `a restore calls a failed child again if the handler has only reported that`(reaction: String) async throws {
+        var job = try NewJob("flow", details: 7)
+        job.maxFailures = 1
+        let id = try await bench.post(job) { (context: Context) -> Int in
+            do {
+                return try await context.call("label", NewJob("double", details: -1), as: Int.self)
+            } catch is JobboardWorker.ChildFailed {
+                try await context.step("tell") {}
+                if reaction == "waits" { try await context.waitFor("go") }
+                do {
+                    if reaction != "gives up" { try await context.step("mail") { () -> Void in throw Wrapped(causes: []) } }
+                } catch is Wrapped where reaction != "fails in a step" {}
+                throw JobboardWorker.Reject("no label")
+            }
+        }
+        try await board.signal(.job(id), "go")
+        #expect(try await bench.finish(id).state == .trashed)
+        try await board.restore(id)
+        #expect(try await board.steps(of: id).first?.state == (reaction.hasPrefix("gives up") ? .reopened : .failed))
+    }
+
     @Test(arguments: [false, true])
     func `a restore reopens the timeout that has ended the job, but not a handled one`(isWrapped: Bool) async throws {
         var job = try NewJob("flow", details: 7)

@@ -17,6 +17,10 @@ struct Branches: Sendable {
     private(set) var isConcurrent = false
     /// The offset of the last recorded result that the root has passed.
     private(set) var reached = -1
+    /// The step that the root has run last, if that has thrown and no wait has followed.
+    var failedStep: String?
+    /// For each task, the offsets of the claim's steps that it has asked for.
+    private(set) var offsets: [Int: [Int]] = [:]
     /// For the other tasks, the step that each has run since its last wait.
     private var lastSteps: [Int: String] = [:]
     private var uses: [Int: Use] = [:]
@@ -25,13 +29,21 @@ struct Branches: Sendable {
 
     mutating func note(_ task: Int, running step: String, recordedAt offset: Int?) {
         note(task)
-        if task == root { reached = max(reached, offset ?? -1) } else { lastSteps[task] = step }
+        if let offset { offsets[task, default: []].append(offset) }
+        if task == root { (reached, failedStep) = (max(reached, offset ?? -1), nil) } else { lastSteps[task] = step }
     }
+
+    mutating func note(_ task: Int, failing step: String) { if task == root { failedStep = step } }
+
+    mutating func note(_ task: Int, waitingAt recorded: [Int]) { offsets[task, default: []] += recorded }
 
     /// Tells a task's next wait from those of branches that share its code; 0 if nothing does.
     mutating func takeDigest(of task: Int) -> UInt64 {
         note(task)
-        guard let step = lastSteps.removeValue(forKey: task) else { return 0 }
+        return lastSteps.removeValue(forKey: task).map(Self.digest(after:)) ?? 0
+    }
+
+    static func digest(after step: String) -> UInt64 {
         var mixer = Mixer()
         mixer.combine(step)
         return mixer.value

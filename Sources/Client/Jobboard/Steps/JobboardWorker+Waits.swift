@@ -1,4 +1,5 @@
 public import BoardRules
+import NIOConcurrencyHelpers
 
 // Each of these is a step that the cluster settles. While it is pending, it throws `Suspend`: the job gives up its claim, and its
 // handler later runs again from the start.
@@ -107,6 +108,7 @@ extension JobboardWorker.Context {
         }
         guard let first = failed.first, let child = first.child else { return }
         steps.note(failed: failed.map(\.name))
+        steps.state.withLockedValue { $0.thrown.children += failed }
         throw JobboardWorker.ChildFailed(step: first.name, child: child, failure: try? first.value(as: String.self))
     }
 

@@ -51,6 +51,46 @@ extension StepList {
         }
     }
 
+    /// For a version: whether there is a step that the code after this point may have recorded. In doubt there is, since a job
+    /// must not take both paths.
+    /// - Parameter own: the offsets of the steps of earlier runs that the asking branch has got.
+    package func hasPassed(besides asked: Set<[UInt8]>, own: [Int], isConcurrent: Bool) -> Bool {
+        // A wait that a deployment has put before this point is recorded after the old path's steps, so its offset says nothing.
+        let reached: Int = own.filter { self[$0].kind == .value }.max() ?? -1
+        let waits: [Int] = own.filter { self[$0].kind != .value }
+        // The digests of the results that this run has asked for, and that are recorded after the step at hand.
+        var later = Set(asked.map { String(decoding: $0, as: UTF8.self) }.filter { offset(of: $0) == nil }.map(Branches.digest))
+        var mayBeInside = false
+        for (index, step) in enumerated().reversed() where !step.isInternal {
+            if asked.contains(Array(step.name.utf8)) {
+                // A step has no waits inside it, but other branches may wait meanwhile.
+                mayBeInside = step.kind == .value || (isConcurrent && mayBeInside)
+                if step.kind == .value { later.insert(Branches.digest(after: step.name)) }
+            } else if step.kind == .value {
+                // No run asks again for a step inside one that has its result.
+                let isBehind = index < reached || waits.contains { $0 < index && self[$0].outlasts(step) }
+                if !(mayBeInside && isBehind) { return true }
+            } else if step.kind != .sleep || !later.contains(step.digest) {
+                // Nor for the pauses between the tries of a step, once that has succeeded.
+                return true
+            }
+        }
+        return false
+    }
+
+    /// The names of the settled waits for signals after whose end another step has begun.
+    var passedWaits: Set<[UInt8]> {
+        var names: Set<[UInt8]> = []
+        var lastStart: JobTimestamp?
+        for step in reversed() {
+            if step.kind == .signal, step.isSettled, let end = step.endedOn, let lastStart, lastStart >= end {
+                names.insert(Array(step.name.utf8))
+            }
+            lastStart = Swift.max(lastStart ?? step.startedOn, step.startedOn)
+        }
+        return names
+    }
+
     /// A step that says that the job has taken a new path, if the run has got past it without asking.
     package func skippedVersion(besides asked: Set<[UInt8]>) -> JobStep? {
         let replayed: Int = lastIndex { !$0.isInternal && asked.contains(Array($0.name.utf8)) } ?? 0
@@ -62,6 +102,17 @@ extension StepList {
 }
 
 extension JobStep {
+    /// `isInternal`, for a step of which only the name is at hand.
+    package static func isInternal(name: String) -> Bool {
+        JobStep(name, .value, startedOn: JobTimestamp(milliseconds: 0)).isInternal
+    }
+
+    /// Whether it was still pending when that result was recorded.
+    fileprivate func outlasts(_ result: JobStep) -> Bool {
+        guard let endedOn else { return true }
+        return (endedOn, order) > (result.startedOn, result.order)
+    }
+
     package var isTrueVersion: Bool {
         isInternal && name.utf8.starts(with: Self.versionPrefix.utf8) && value.elementsEqual("true".utf8)
     }
@@ -78,6 +129,9 @@ extension JobStep {
 }
 
 extension NewStep {
+    /// For a sleep that follows a failed try of that step. A run in which the step succeeds skips it.
+    package mutating func markAsPause(after step: String) { digest = Branches.digest(after: step) }
+
     package func named(_ name: String) -> NewStep {
         var step = self
         step.name = name

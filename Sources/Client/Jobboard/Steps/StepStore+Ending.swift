@@ -49,12 +49,21 @@ extension StepStore {
 
     /// Notes that the error of the first step stands for all these.
     func note(failed steps: [String]) {
-        state.withLockedValue { $0.failed[steps[0]] = steps }
+        state.withLockedValue { $0.thrown.groups[steps[0]] = steps }
+    }
+
+    /// The steps that a run has not got over if it ends with this error; nil for a failure in its verdict.
+    func unhandled(by error: (any Error)?) -> [String] {
+        let causes: [String] = error.map(steps(causing:)) ?? []
+        guard causes.isEmpty, !Task.isCancelled, !(error is JobboardWorker.CannotRun) else { return causes }
+        if let error, gate.failures.values.contains(where: { type(of: $0) == type(of: error) }) { return [] }
+        // The handler has given up, and its last steps may only have reported a child's failure.
+        return state.withLockedValue { $0.thrown.children.map(\.name) }
     }
 
     /// The steps whose errors this error is or contains.
-    func steps(causing error: any Error) -> [String] {
-        let failed = state.withLockedValue { $0.failed }
+    private func steps(causing error: any Error) -> [String] {
+        let failed = state.withLockedValue { $0.thrown.groups }
         var (found, values, index) = (Set<String>(), [error as Any], 0)
         // Errors have no common way to name their causes. The limit ends cycles.
         while index < values.count, !failed.isEmpty {
@@ -86,9 +95,10 @@ extension StepStore {
         }
     }
 
-    /// For a run that has ended without ending its claim. If its job was trashed, the `onTrash` and a restore wait for this.
+    /// For a run that has ended without ending its claim. If its job was trashed, a restore waits for this, and so does the
+    /// `onTrash` of the job or of its callers.
     func reportEnd() async {
-        guard job.ownerSeesRaces, job.onTrash != nil || hasSteps else { return }
+        guard job.ownerSeesRaces, job.onTrash != nil || job.calledBy != nil || hasSteps else { return }
         let end = loop.clock.now + .milliseconds(Self.limits.windUpMilliseconds)
         await withTaskGroup(of: Void.self) { group in
             // Tasks that the handler has left behind may be in the middle of a step.

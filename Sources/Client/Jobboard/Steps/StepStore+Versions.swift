@@ -44,8 +44,8 @@ extension StepStore {
         while true {
             let (branches, names) = state.withLockedValue { ($0.branches, $0.names) }
             let hasUnasked =
-                claimed.hasUnasked(besides: names, reached: task == branches.root ? branches.reached : -1)
-                || checkpoints.stepNames.contains { !$0.hasPrefix("$") && !names.contains(Array($0.utf8)) }
+                claimed.hasPassed(besides: names, own: branches.offsets[task] ?? [], isConcurrent: branches.isConcurrent)
+                || checkpoints.stepNames.contains { !JobStep.isInternal(name: $0) && !names.contains(Array($0.utf8)) }
             let count = claimed.count { names.contains(Array($0.name.utf8)) }
             guard hasUnasked, count != earlierCount else { return hasUnasked }
             earlierCount = count

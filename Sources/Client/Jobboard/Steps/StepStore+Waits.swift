@@ -5,7 +5,9 @@ import NIOConcurrencyHelpers
 extension StepStore {
     /// Returns a sleep or a wait for a signal if it is settled, and otherwise unwinds the handler.
     func settle(_ wait: NewStep) async throws -> JobStep {
-        let (choice, digest) = choose(wait.name, for: [wait], isRace: false)
+        let isAlone = try await yieldBeforeRenaming(wait)
+        let (choice, digest) = choose(wait.name, for: [wait], isRace: false, isAlone: isAlone)
+        if choice.ground == .renamed { warn(wait.warningOfRenamedSignal) }
         var new = wait.named(choice.name)
         new.digest = digest
         do {
@@ -49,13 +51,40 @@ extension StepStore {
         return (index, steps[0])
     }
 
-    private func choose(_ name: String, for wanted: [NewStep], isRace: Bool) -> (WaitNames.Choice, digest: UInt64) {
+    /// Returns whether the wait may take a step that has another signal. Other tasks get time to ask for that step first.
+    private func yieldBeforeRenaming(_ wait: NewStep) async throws -> Bool {
+        let task = Branches.current
+        let (isRenamed, isKnown) = state.withLockedValue { (state: inout State) -> (Bool, Bool) in
+            let names = state.waitNames ?? WaitNames(claimed)
+            state.waitNames = names
+            return (
+                task == state.branches.root && names.isRenamed(wait.name, wait), names.renamed.contains(Array(wait.name.utf8))
+            )
+        }
+        guard isRenamed, !isKnown else { return isRenamed }
+        try gate.enter()
+        defer { gate.leave() }
+        try await Task.sleep(for: SuspensionGate.quietTime * 5)
+        return true
+    }
+
+    /// Also returns the digest to record with a new step.
+    private func choose(
+        _ name: String, for wanted: [NewStep], isRace: Bool, isAlone: Bool = false
+    ) -> (WaitNames.Choice, digest: UInt64) {
         let task = Branches.current
         let (choice, digest, isAmbiguous) = state.withLockedValue { (state: inout State) -> (WaitNames.Choice, UInt64, Bool) in
-            let digest = state.branches.takeDigest(of: task)
+            var digest = state.branches.takeDigest(of: task)
             var names = state.waitNames.take() ?? WaitNames(claimed)
-            let choice = names.take(name, for: wanted, isRace: isRace, branch: digest, isConcurrent: state.branches.isConcurrent)
+            let choice = names.take(
+                name, for: wanted, isRace: isRace, branch: digest, isConcurrent: state.branches.isConcurrent, isAlone: isAlone)
             state.waitNames = names
+            if task == state.branches.root, !isRace {
+                if names.renamed.contains(Array(name.utf8)) { digest = WaitNames.digestAfterRenaming }
+                if let failed = state.branches.failedStep.take(), wanted[0].stepKind == .sleep {
+                    digest = Branches.digest(after: failed)
+                }
+            }
             return (choice, digest, state.branches.isAmbiguous(name, wanted, choice.ground, in: task))
         }
         if isAmbiguous { warn("it is ambiguous which task's wait is which step '\(name)'; give each its own name") }
@@ -76,9 +105,22 @@ extension StepStore {
             if earlier?.isSettled != true || isRace { wait.names.append(new.name) }
             if earlier == nil || earlier?.state == .reopened { wait.new.append(new) }
         }
+        note(askingFor: wanted.compactMap { offset(of: $0.name) }, isNew: !wait.new.isEmpty)
         if !isSettled(wait) { try await waitUntilSettled(wait) }
         state.withLockedValue { (state: inout State) in for new in wanted { state.unread.remove(Array(new.name.utf8)) } }
         return wanted.compactMap { step(named: $0.name) }.filter(\.isSettled)
+    }
+
+    /// - Parameter offsets: those of the waits that the claim has shown.
+    private func note(askingFor offsets: [Int], isNew: Bool) {
+        let starts: [JobTimestamp] = offsets.map { claimed[$0].startedOn }
+        state.withLockedValue { (state: inout State) in
+            state.branches.note(Branches.current, waitingAt: offsets)
+            // A wait that is older than a child's failure belongs to another task.
+            state.thrown.children.removeAll { (child: JobStep) -> Bool in
+                isNew || starts.contains { $0 >= child.endedOn ?? child.startedOn }
+            }
+        }
     }
 
     func isSettled(_ wait: SuspensionPlan.Wait) -> Bool {

@@ -20,14 +20,21 @@ final class StepStore: Sendable {
         /// The waits for signals that this run has asked for, and whose values it has not got.
         var unread: Set<[UInt8]> = []
         var cancelledWaits: [String] = []
-        /// For each step whose error was thrown, the steps that have failed with it.
-        var failed: [String: [String]] = [:]
+        var thrown = ThrownErrors()
         /// Work that is done, and could not be recorded yet after the claim was lost.
         var late: [NewStep] = []
         var versions: [[UInt8]: (answer: Bool, isStored: Bool)] = [:]
         /// What counts towards the job's limits, with space for the steps that are running.
         var count = 0
         var bytes = 0
+    }
+
+    /// The recorded errors that the handler has got.
+    struct ThrownErrors: Sendable {
+        /// For each step whose error was thrown, the steps that have failed with it.
+        var groups: [String: [String]] = [:]
+        /// The failed children since which the handler has neither waited nor called.
+        var children: [JobStep] = []
     }
 
     /// The store whose step the current task is running.
@@ -112,6 +119,7 @@ final class StepStore: Sendable {
             return result
         } catch {
             gate.note(error, of: name)
+            state.withLockedValue { $0.branches.note(Branches.current, failing: name) }
             if error is JobboardWorker.StepFailed { note(failed: [name]) }
             throw error
         }
@@ -197,7 +205,7 @@ final class StepStore: Sendable {
                 // In a task of its own, which a cancellation does not reach: work that is done should be recorded.
                 await Task { [loop, job] in await loop.record([step], of: job) }.value
             }
-            if !step.name.hasPrefix("$") { state.withLockedValue { $0.hasProgressed = true } }
+            if !JobStep.isInternal(name: step.name) { state.withLockedValue { $0.hasProgressed = true } }
         } catch {
             release(count: 0, bytes: step.value.count)
             if !(error is JobboardWorker.Reject) { await recordLate(step) }

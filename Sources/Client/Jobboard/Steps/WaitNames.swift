@@ -9,11 +9,13 @@ package struct WaitNames: Sendable {
             /// The step is new, or the same branch has recorded it.
             case certain
             case time, position
+            /// The job has passed the wait with another signal.
+            case renamed
         }
 
         /// For a race, without the members' `[0]`, `[1]` and so on.
         package let name: String
-        let ground: Ground
+        package let ground: Ground
         fileprivate let key: [UInt8]
         fileprivate let entry: Entry
     }
@@ -28,6 +30,8 @@ package struct WaitNames: Sendable {
         let number: Int
         let isRace: Bool
         var steps: [JobStep]
+        /// It is a wait for a signal, and the job has gone on from it.
+        var isPassed = false
 
         var branch: UInt64 { steps.first { $0.kind != .child }?.digest ?? 0 }
 
@@ -64,6 +68,11 @@ package struct WaitNames: Sendable {
         var next = 1
     }
 
+    /// The digest of a loop's waits after one that is `renamed`. Otherwise its first round would take them for their signal.
+    package static let digestAfterRenaming = Branches.digest(after: "$renamed")
+
+    /// The names for which `take` has chosen a `renamed` step.
+    private(set) var renamed: Set<[UInt8]> = []
     private var families: [[UInt8]: Family] = [:]
     private let passed: Set<[UInt8]>
 
@@ -77,10 +86,12 @@ package struct WaitNames: Sendable {
             groups[Group(name: Array(name[..<end]), isRace: step.race != 0), default: []].append(step)
         }
         var entries: [[UInt8]: [Entry]] = [:]
+        let passedWaits = steps.passedWaits
         for (group, steps) in groups {
-            entries[group.name, default: []].append(Entry(number: 1, isRace: group.isRace, steps: steps))
+            let isPassed = !group.isRace && passedWaits.contains(group.name)
+            entries[group.name, default: []].append(Entry(number: 1, isRace: group.isRace, steps: steps, isPassed: isPassed))
             guard let (stem, number) = Self.split(group.name) else { continue }
-            entries[stem, default: []].append(Entry(number: number, isRace: group.isRace, steps: steps))
+            entries[stem, default: []].append(Entry(number: number, isRace: group.isRace, steps: steps, isPassed: isPassed))
         }
         families = entries.mapValues { (all: [Entry]) -> Family in
             let unused = all.filter { !passed.contains(Array($0.steps[0].name.utf8)) }.sorted { $0.number < $1.number }
@@ -88,17 +99,32 @@ package struct WaitNames: Sendable {
         }
     }
 
+    /// Whether the job has passed the next step of this name with another signal, and no later step is meant for this wait.
+    func isRenamed(_ name: String, _ wait: NewStep) -> Bool {
+        guard wait.signal != nil, let family = families[Array(name.utf8)], let first = family.unused.first, first.isPassed,
+            first.number == 1 || family.numbers.contains(first.number - 1), !first.fits([wait], isRace: false)
+        else { return false }
+        guard let own = family.unused.first(where: { $0.fits([wait], isRace: false) }) else { return true }
+        return own.branch == Self.digestAfterRenaming && first.precedes(own)
+    }
+
     /// - Parameters:
     ///   - wanted: one sleep or wait, or the members of a race. Their names don't matter.
     ///   - branch: the digest of the branch that asks; 0 if it has none.
     ///   - isConcurrent: if false, the waits for one signal keep their order whatever their timeouts.
+    ///   - isAlone: no other branch is on its way to a step, so a wait for another signal may be this one before a deployment.
     package mutating func take(
-        _ name: String, for wanted: [NewStep], isRace: Bool = false, branch: UInt64 = 0, isConcurrent: Bool = false
+        _ name: String, for wanted: [NewStep], isRace: Bool = false, branch: UInt64 = 0, isConcurrent: Bool = false,
+        isAlone: Bool = false
     ) -> Choice {
         let key = Array(name.utf8)
-        // If the handler itself has chosen a name like "order#17", that is no repeat of "order".
+        // A name like "order#17" that the handler has chosen isn't a repeat of "order".
         if let (stem, number) = Self.split(key), let index = families[stem]?.unused.firstIndex(where: { $0.number == number }) {
             families[stem]?.unused.remove(at: index)
+        }
+        if isAlone, isRenamed(name, wanted[0]), let entry = families[key]?.unused.popFirst() {
+            renamed.insert(key)
+            return Choice(name: Self.numbered(name, entry.number), ground: .renamed, key: key, entry: entry)
         }
         var family = families.removeValue(forKey: key) ?? Family()
         defer { families[key] = family }
@@ -162,6 +188,10 @@ package struct WaitNames: Sendable {
 }
 
 extension NewStep {
+    package var warningOfRenamedSignal: String {
+        "the wait '\(name)' is now for '\(signal ?? "")', but the job has passed it with another, and keeps that outcome"
+    }
+
     package var stepKind: JobStep.Kind {
         switch action {
         case .value, .error, .unstored: .value

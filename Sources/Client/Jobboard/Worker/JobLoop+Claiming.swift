@@ -23,6 +23,8 @@ extension JobLoop {
         case timeIsUp
     }
 
+    private static let mostBlocked = 64
+
     /// One child task claims jobs, and one for each job handles it. This loop starts them and processes their results.
     func work(in group: inout ThrowingTaskGroup<Step, any Error>) async throws {
         let slots = max(1, configuration.concurrency)
@@ -34,8 +36,7 @@ extension JobLoop {
         var retries = Self.backoff(shortest: 500, longest: 5000)
         var fatal: JobboardWorker.CannotRun?
         while !stopping || claiming || handling + blocked > 0 {
-            // Beyond this many, blocked jobs keep their slots, so that their outcomes can't pile up.
-            let count = slots - handling - max(0, blocked - slots)
+            let count = slots - handling
             if !stopping, !claiming, !pauses.isPausing, count > 0 {
                 claiming = true
                 let pause = Duration.nanoseconds(retries.next())
@@ -56,10 +57,14 @@ extension JobLoop {
             case .blocked(let outcome, let job, let session):
                 handling -= 1
                 blocked += 1
+                // Outcomes must not pile up, and to stop claiming could keep the quota full forever.
+                let failure = "quota_exceeded: the follow-ups wait for a quota, and the outcome is too large to save"
+                let report: Report =
+                    blocked <= max(slots, Self.mostBlocked) ? .hold(outcome) : .verdict(.abandon(failure: failure))
                 configuration.isBusy(true)
                 group.addTask {
                     defer { configuration.isBusy(false) }
-                    await hold(outcome, of: job, session)
+                    await hold(report, of: job, session)
                     return .unblocked
                 }
             case .unblocked: blocked -= 1

@@ -22,7 +22,11 @@ extension JobLoop {
     }
 
     /// How long a handler has to return after its timeout has cancelled it.
-    private static let grace = Duration.seconds(5)
+    private static func grace(for job: Job) -> Duration {
+        // The last failure starts the job's `onTrash`, which must not overtake the work that it undoes.
+        let startsHook = job.onTrash != nil && job.countedFailures + 1 >= job.maxFailures ?? .max
+        return startsHook ? .milliseconds(StepStore.limits.windUpMilliseconds) : .seconds(5)
+    }
 
     /// Runs the handler and carries out its verdict, as long as the session lives that owns the claim. If the cluster can't carry
     /// out the verdict at present, it is sent again for as long as the claim lasts.
@@ -33,7 +37,7 @@ extension JobLoop {
             group.addTask { await runHandler(claim) }
             group.addTask { await awaitEnd(ofClaimOn: job, session) }
             if let timeout = options.timeout {
-                group.addTask { await wait(timeout + Self.grace, then: .overdue(timeout)) }
+                group.addTask { await wait(timeout + Self.grace(for: job), then: .overdue(timeout)) }
             }
             var trouble: JobboardWorker.CannotRun?
             var lost: (end: HeldSession.End, job: Job?)?
@@ -92,11 +96,11 @@ extension JobLoop {
         return step
     }
 
-    /// Sends the outcome until its quota has space, or the claim ends.
-    func hold(_ outcome: SavedOutcome, of job: Job, _ session: HeldSession) async {
+    /// Sends the report of a blocked job until it is accepted, or the claim ends.
+    func hold(_ report: Report, of job: Job, _ session: HeldSession) async {
         await withTaskGroup(of: Bool.self) { group in
             group.addTask {
-                _ = await carryOut(.hold(outcome), job)
+                _ = await carryOut(report, job)
                 return true
             }
             group.addTask { await session.end(of: job.fence ?? 0)?.isCertain ?? true }
@@ -153,9 +157,10 @@ extension JobLoop {
             return .suspended(report)
         }
         if case .answered(.consume) = part, !Task.isCancelled { await claim.steps.warnOfLostSignals() }
+        if case .answered(.abandon(_, _?)) = part { await claim.steps.report(unhandled: claim.steps.unhandled(by: nil)) }
         guard case .threw(let error) = part else { return part }
         if let report = (error as? JobboardWorker.Suspend)?.report { return .suspended(report) }
-        await claim.steps.report(unhandled: claim.steps.steps(causing: error))
+        await claim.steps.report(unhandled: claim.steps.unhandled(by: error))
         return part
     }
 

@@ -12,7 +12,8 @@ extension JobboardWorker {
         /// whatever the handler returns.
         ///
         /// A task can't be killed. If the handler still runs five seconds later, the job fails without waiting for it, and the
-        /// handler counts towards `Configuration.concurrency` until it returns.
+        /// handler counts towards `Configuration.concurrency` until it returns. A failure that would start the job's `onTrash`
+        /// waits up to a minute.
         public var timeout: Duration?
         /// The delay after a failure, unless the handler's verdict has one; nil for the board's backoff.
         public var backoff: Backoff?
