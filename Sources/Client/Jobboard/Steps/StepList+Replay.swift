@@ -44,7 +44,7 @@ extension StepList {
     /// Whether earlier runs got further than this one.
     /// - Parameter reached: the offset of a result that the asking branch has passed. Results before it may be those of steps
     ///   inside it, which no later run asks for.
-    package func hasUnasked(besides asked: Set<[UInt8]>, reached: Int) -> Bool {
+    func hasUnasked(besides asked: Set<[UInt8]>, reached: Int) -> Bool {
         indices.reversed().contains { offset in
             let step = self[offset]
             return !step.isInternal && (offset > reached || step.kind != .value) && !asked.contains(Array(step.name.utf8))

@@ -6,26 +6,31 @@ import Jobboard
 extension ScriptRun {
     /// A sleep or a wait for a signal. In a loop, its step is `NAME#2` and so on.
     func settled(wait: NewStep) async throws -> JobStep {
+        var wait = wait
+        if folder?.lines(of: .renamed).contains(wait.name) == true { wait.digest = WaitNames.digestAfterRenaming }
+        if wait.stepKind == .sleep, let failed = folder?.lines(of: .unhandled).last { wait.markAsPause(after: failed) }
         var job = try await beginWaiting(wait.name, using: [])
         while true {
             var names = WaitNames(job.stepList, passed: passed)
             // Without the worker, there is no telling which of the steps the run has passed.
-            let new = folder == nil ? wait : wait.named(names.take(wait.name, for: [wait]).name)
+            let new = folder == nil ? wait : wait.named(names.take(wait.name, for: [wait], isAlone: true).name)
             let isMissing = try step(new.name, kind: new.stepKind, of: job) == nil
             if isMissing {
                 try prepare([new], in: job)
                 _ = try await recordWhatFits([new], childBoard: nil)
                 job = try await claimedJob()
             }
-            if let step = job.stepList[named: new.name], step.kind == new.stepKind,
-                (step.signal ?? "").hasSameBytes(as: new.signal ?? "")
-            {
-                guard step.isSettled else { throw try await suspend(for: [step.name]) }
-                try pass([step.name])
-                return step
-            }
+            guard let step = job.stepList[named: new.name], step.kind == new.stepKind else { continue }
+            let isRenamed = !(step.signal ?? "").hasSameBytes(as: new.signal ?? "")
             // A command in the background may just have taken the name.
-            if !isMissing { throw rejection("step '\(new.name)' was recorded as a wait for another signal") }
+            if isRenamed, isMissing { continue }
+            guard step.isSettled else { throw try await suspend(for: [step.name]) }
+            if isRenamed {
+                Console.warn("job \(id): \(wait.warningOfRenamedSignal)")
+                try folder?.add([wait.name], to: .renamed)
+            }
+            try pass([step.name])
+            return step
         }
     }
 
@@ -82,6 +87,7 @@ extension ScriptRun {
 
     private func beginWaiting(_ name: String?, using names: [String]) async throws -> Job {
         if isInStep, let name { throw rejection("'\(name)' can't wait inside another step, whose work would be repeated") }
+        if name != nil { folder?.clear(.failedChildren) }
         return try await begin(names)
     }
 

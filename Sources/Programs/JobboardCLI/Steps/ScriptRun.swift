@@ -106,7 +106,7 @@ struct ScriptRun {
 
     /// The values of settled steps, as JSON.
     func results(of steps: [JobStep]) throws -> [[UInt8]] {
-        try folder?.add(steps.filter { $0.state == .failed }.map(\.name), to: .unhandled)
+        note(errorsOf: steps.filter { $0.state == .failed })
         return try steps.map(result(of:))
     }
 
@@ -123,8 +123,13 @@ struct ScriptRun {
             let child = step.child.map { ": job \($0.id) was trashed" } ?? ""
             problem = "failed\(child)" + (text.map { ": \($0)" } ?? "")
         }
-        try? folder?.add([step.name], to: .unhandled)
+        note(errorsOf: [step])
         throw rejection("step '\(step.name)' \(problem)", code: step.state.name)
+    }
+
+    func note(errorsOf steps: [JobStep]) {
+        try? folder?.add(steps.map(\.name), to: .unhandled)
+        try? folder?.add(steps.filter { $0.kind == .child }.map(\.name), to: .failedChildren)
     }
 
     static func print(json: [UInt8]) throws(CommandFailure) { try print(JSONSyntax.compacted(json)) }

@@ -58,7 +58,7 @@ struct StepRunCommand: AsyncParsableCommand {
         }
         run.warnOfOlderCode(in: job)
         // The folder tells the worker that the run has steps, whose end the cluster may wait for.
-        try? run.pass([])
+        try? run.folder?.add([options.step], to: .performed)
         let signals = job.ownerSeesRaces && run.folder != nil ? try Self.outliveCancel(of: run) : nil
         defer { withExtendedLifetime(signals) {} }
         let (end, output) = try await Self.output(of: SystemText.lastArguments(command), job: job.id)
@@ -69,6 +69,7 @@ struct StepRunCommand: AsyncParsableCommand {
         var step = JobStep(options.step, .value, startedOn: .now)
         guard end == .exited(0) else {
             guard keepError else {
+                run.note(errorsOf: [step])
                 throw CommandFailure(.stepFailed, code: "failed", Console.printable("step '\(step.name)' failed: \(end.text)"))
             }
             let error = Array(#"{"type":"CommandFailed","message":"\#(end.text)"}"#.utf8)
@@ -99,8 +100,9 @@ struct StepRunCommand: AsyncParsableCommand {
     }
 
     private static func terminate() -> Never {
-        signal(SIGTERM, SIG_DFL)
-        kill(getpid(), SIGTERM)
+        let number = StopSignals.last
+        signal(number, SIG_DFL)
+        kill(getpid(), number)
         while true { pause() }
     }
 

@@ -33,10 +33,10 @@ struct StepVersionCommand: AsyncParsableCommand {
     func run() async throws {
         let step = JobStep.versionPrefix + name
         try await claim.withRun(board, cluster) { run in
-            _ = try run.requireFolder(for: "version")
+            let folder = try run.requireFolder(for: "version")
             var job = try await run.begin([])
             if try run.step(step, kind: .value, of: job) == nil {
-                let new = NewStep(step, .value(Array("\(!Self.hasPassed(job, besides: run.passed))".utf8)))
+                let new = NewStep(step, .value(Array("\(!Self.hasPassed(job, in: folder))".utf8)))
                 try run.requireRoom(for: [new], in: job)
                 try await run.record([new])
                 job = try await run.claimedJob()
@@ -46,13 +46,15 @@ struct StepVersionCommand: AsyncParsableCommand {
         }
     }
 
-    private static func hasPassed(_ job: Job, besides passed: Set<[UInt8]>) -> Bool {
-        let steps = job.stepList
-        let reached = steps.lastIndex { $0.kind == .value && !$0.isInternal && passed.contains(Array($0.name.utf8)) }
-        let isUnasked = { (name: [UInt8]) in name.first != UInt8(ascii: "$") && !passed.contains(name) }
-        return steps.hasUnasked(besides: passed, reached: reached ?? -1)
-            || ScriptRun.checkpointedNames(of: job).contains {
-                isUnasked($0) && steps.offset(of: String(decoding: $0, as: UTF8.self)) == nil
+    private static func hasPassed(_ job: Job, in folder: RunFolder) -> Bool {
+        let (steps, passed) = (job.stepList, folder.passed)
+        // A step that this run has added says nothing about the earlier ones.
+        let replayed = passed.subtracting(folder.lines(of: .performed).map { Array($0.utf8) })
+        let own = steps.indices.filter { !steps[$0].isInternal && replayed.contains(Array(steps[$0].name.utf8)) }
+        return steps.hasPassed(besides: passed, own: own, isConcurrent: false)
+            || ScriptRun.checkpointedNames(of: job).contains { (bytes: [UInt8]) -> Bool in
+                let name = String(decoding: bytes, as: UTF8.self)
+                return !JobStep.isInternal(name: name) && !passed.contains(bytes) && steps.offset(of: name) == nil
             }
     }
 }

@@ -60,12 +60,18 @@ struct CommandHandler: Sendable {
         let racing = folder.lines(of: .racing)
         let awaited = (racing + folder.lines(of: .awaited)).prefix(BoardLimits().stepsAtOnce)
         if !awaited.isEmpty { throw JobboardWorker.Suspend(wait: StepWait(Array(awaited), needsAll: racing.isEmpty)) }
-        if result.end == .exited(ExitStatus.stepFailed.rawValue), let reason = folder.lines(of: .rejected).last {
-            await claim.report(unhandled: folder.lines(of: .unhandled))
+        let isOfStep = result.end == .exited(ExitStatus.stepFailed.rawValue)
+        let unhandled = folder.lines(of: .unhandled)
+        if isOfStep, let reason = folder.lines(of: .rejected).last {
+            await claim.report(unhandled: unhandled)
             throw JobboardWorker.Reject(reason)
         }
         if !result.isSuccess, let reason = folder.lines(of: .refused).last {
             throw JobboardWorker.Reject("the command has run, but its result or follow-ups were refused: \(reason)")
+        }
+        if !result.isSuccess, result.stopReason == nil, !isOfStep || unhandled.isEmpty {
+            // The script has given up, and its last steps may only have reported a child's failure.
+            await claim.report(unhandled: folder.lines(of: .failedChildren))
         }
         return nil
     }

@@ -23,6 +23,12 @@ struct RunFolder: Sendable {
         case refused
         /// The steps that this run has passed.
         case passed
+        /// Those of them whose commands it has run.
+        case performed
+        /// The names of the waits that the job had passed with another signal.
+        case renamed
+        /// The failed children since which it has neither waited nor called.
+        case failedChildren
         /// The steps whose errors the last command has ended with.
         case unhandled
         /// The details with which the job starts again.

@@ -11,7 +11,8 @@ import Synchronization
 final class StopSignals: Service {
     /// Signals within this time of the first count as one: `timeout` signals its command, and then its process group.
     private static let echo = Duration.milliseconds(200)
-    private static let received = Atomic(false)
+    /// The last signal's number; 0 for none.
+    private static let received = Atomic<Int32>(0)
     /// The descriptor by which the handler rings the bell.
     private static let bellFile = Atomic<Int32>(-1)
     private static let asking = Mutex(())
@@ -44,7 +45,7 @@ final class StopSignals: Service {
         }
         source.activate()
         // Static properties are initialised at their first use, which must not be in the handler.
-        Self.received.store(false, ordering: .releasing)
+        Self.received.store(0, ordering: .releasing)
         _ = Self.answered
         Self.bellFile.store(bell.ringingFile, ordering: .releasing)
         var action = sigaction()
@@ -52,10 +53,10 @@ final class StopSignals: Service {
         sigfillset(&action.sa_mask)
         action.__sigaction_handler.sa_handler = { _ in StopSignals.answered.signal() }
         sigaction(SIGURG, &action, nil)
-        action.__sigaction_handler.sa_handler = { _ in
+        action.__sigaction_handler.sa_handler = { number in
             let before = errno
             var byte: UInt8 = 1
-            StopSignals.received.store(true, ordering: .releasing)
+            StopSignals.received.store(number, ordering: .releasing)
             _ = write(StopSignals.bellFile.load(ordering: .acquiring), &byte, 1)
             errno = before
         }
@@ -73,8 +74,10 @@ final class StopSignals: Service {
             kill(getpid(), SIGURG)
             answered.wait()
         }
-        return received.load(ordering: .acquiring)
+        return last != 0
     }
+
+    static var last: Int32 { received.load(ordering: .acquiring) }
 
     /// Whether a process was ended by one of the signals, or says so in its exit code as shells do.
     static func hasEnded(_ end: RunningProcess.End) -> Bool { all.contains { end == .signalled($0) || end == .exited(128 + $0) } }
