@@ -13,8 +13,13 @@ from jobboard._core import digests
 POOL = "concurrent.futures.thread"
 
 
+def digest_after(step: str) -> str:
+    """For a wait that follows the step with this name."""
+    return digests.of_text(step.encode(errors="replace"))
+
+
 class Asker:
-    __slots__ = ("is_handler", "is_one_branch", "loop", "previous")
+    __slots__ = ("failed", "is_handler", "is_one_branch", "loop", "previous")
 
     def __init__(self, loop: Any, is_handler: bool, is_one_branch: bool) -> None:
         #: The event loop of a coroutine; and whether it is the thread that has called the task.
@@ -23,11 +28,17 @@ class Asker:
         self.is_one_branch = is_one_branch
         #: The last step that it has asked for.
         self.previous: str | None = None
+        #: Its last step with a function, if that has raised an error which was not recorded.
+        self.failed: str | None = None
+
+    @property
+    def is_after_failure(self) -> bool:
+        return self.failed is not None and self.failed == self.previous
 
     @property
     def digest(self) -> str | None:
         """Tells its next wait from those of other branches, since each step belongs to one."""
-        return None if self.previous is None else digests.of_text(self.previous.encode(errors="replace"))
+        return None if self.previous is None else digest_after(self.previous)
 
 
 def _running_loop() -> Any:
@@ -52,6 +63,8 @@ class Askers:
         self.threads = {handler} if handler else set()
         #: By a step's name.
         self.asked: dict[str, Asker] = {}
+        #: The steps of the versions that the run has asked for, whose names the task can't use.
+        self.versions: set[str] = set()
         #: When a branch has last asked for a step or got one, by the monotonic clock.
         self.active = time.monotonic()
         self._known: dict[object, Asker] = {}

@@ -75,10 +75,10 @@ class Journal:
         order: Order = vars(self).setdefault("order", Order(self.job.steps))
         return order
 
-    def claimed_names(self) -> list[str]:
-        """Of the steps that earlier runs have recorded, oldest first."""
+    def claimed_steps(self) -> list[Step]:
+        """Those that earlier runs have recorded, oldest first."""
         members = self._checkpoint.members
-        return [*members[STEPS], *members.get(ERRORS, ()), *(step.name for step in self.job.steps)]
+        return [*filter(None, map(self.find, [*members[STEPS], *members.get(ERRORS, ())])), *self.job.steps]
 
     def _run(self, call: Callable[[], Call[T]]) -> T:
         result: T = self._insist(lambda: self.client._transport.run(call()))

@@ -19,6 +19,7 @@ from jobboard._askers import Askers
 from jobboard._core.running import running
 from jobboard._polling import Poller
 from jobboard._step import StepCall
+from jobboard._versions import PREFIX
 from jobboard._wait import Wait
 from jobboard._wait_journal import WaitJournal
 from jobboard._waits import Suspended
@@ -234,7 +235,7 @@ class Parking:
         for name in self._order.names[self._passed : place]:
             if (step := steps.get(name)) is not None and step.is_arriving:
                 return False
-            has_gap |= name not in asked and not name.startswith("$")
+            has_gap |= name not in asked and not name.startswith(PREFIX)
         return not (has_gap and self._waits_for_branch(now))
 
     def _waits_for_branch(self, now: float) -> bool:

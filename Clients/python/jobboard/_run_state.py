@@ -106,7 +106,7 @@ class RunState:
 
     @functools.cached_property
     def _waiting_steps(self) -> Waits:
-        waits: Waits = vars(self).setdefault("_waiting_steps", Waits(self._journal, self._askers.asked, self._skipped))
+        waits: Waits = vars(self).setdefault("_waiting_steps", Waits(self._journal, self._askers, self._skipped))
         return waits
 
     @functools.cached_property
@@ -121,7 +121,7 @@ class RunState:
 
     @functools.cached_property
     def _versions(self) -> Versions:
-        versions: Versions = vars(self).setdefault("_versions", Versions(self._journal, self._askers.asked))
+        versions: Versions = vars(self).setdefault("_versions", Versions(self._journal, self._askers))
         return versions
 
     @property

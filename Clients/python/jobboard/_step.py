@@ -92,7 +92,7 @@ class StepCall:
         if context._is_suspending and not self.is_nested:
             raise Suspended
         recorded, waits = self._recorded, vars(context).get("_waiting_steps")
-        if waits is not None and self.name in waits.names:
+        if (waits is not None and self.name in waits.names) or self.name in context._askers.versions:
             raise self._finals.mark(used_twice(self.name))
         if recorded is not None and recorded.kind != "value":
             with self._finals.marking():
@@ -111,6 +111,8 @@ class StepCall:
         running_step.reset(self._outer)
         self.has_failed, self._has_ended = self._recorded is None, True
         self._context._askers.active = time.monotonic()
+        if not self.is_nested:
+            self.asker.failed = self.name if self.has_failed else None
         if self.has_failed:
             self._journal.release(self.name)
 

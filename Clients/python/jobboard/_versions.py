@@ -4,24 +4,35 @@ from __future__ import annotations
 
 import threading
 
-from jobboard._askers import Asker
+from jobboard._askers import Asker, Askers, digest_after
 from jobboard._core.calls import log
 from jobboard._core.steps import checked_name
 from jobboard._journal import Journal
+from jobboard._wait import KINDS, has_changed, used_twice
+from jobboard.models import Step
 
-_PREFIX = "$version:"
+PREFIX = "$version:"
+
+
+def _is_answer(step: Step) -> bool:
+    """The task's own steps may have such names too."""
+    return step.name.startswith(PREFIX) and step.kind == "value" and isinstance(step.value, bool)
 
 
 class Versions:
-    def __init__(self, journal: Journal, asked: dict[str, Asker]) -> None:
-        self._journal, self._asked, self._lock = journal, asked, threading.Lock()
+    def __init__(self, journal: Journal, askers: Askers) -> None:
+        self._journal, self._asked, self._own, self._lock = journal, askers.asked, askers.versions, threading.Lock()
         #: The offsets of the true ones that this run hasn't asked for.
-        steps = enumerate(journal.job.steps)
-        self._unasked = {step.name: offset for offset, step in steps if step.value is True and step.name.startswith(_PREFIX)}
+        self._unasked = {step.name: offset for offset, step in enumerate(journal.job.steps) if step.value and _is_answer(step)}
 
     def ask(self, name: str) -> str:
         """Returns the name of its step."""
-        step = checked_name(_PREFIX + checked_name(name, "a version's name"))
+        step = checked_name(PREFIX + checked_name(name, "a version's name"))
+        if step in self._asked:
+            raise used_twice(step)
+        if (found := self._journal.find(step)) is not None and not _is_answer(found):
+            raise has_changed(found, KINDS[found.kind], "a version")
+        self._own.add(step)
         self._unasked.pop(step, None)
         return step
 
@@ -29,13 +40,27 @@ class Versions:
         return None if (found := self._journal.find(step)) is None else found.value is True
 
     def has_passed(self, asker: Asker) -> bool:
-        """Whether the job has steps that the code after this point may have recorded."""
-        for name in reversed(self._journal.claimed_names()):
-            if (other := self._asked.get(name)) is None and not name.startswith("$"):
+        """Whether the job has steps that the code after this point may have recorded.
+
+        The order of the steps can't rule that out, since one that was added before this point is recorded after them.
+        """
+        steps, asked = self._journal.claimed_steps(), self._asked.copy()
+        # The steps of this run that were not yet recorded when the one at hand was.
+        later = list(asked.keys() - {step.name for step in steps})
+        is_behind = may_be_inside = False
+        for step in reversed(steps):
+            if (other := asked.get(step.name)) is not None:
+                is_behind |= other is asker and asker.is_one_branch
+                if step.kind == "value":
+                    may_be_inside = True
+                    later.append(step.name)
+            elif step.kind == "value":
+                # No run asks again for a step inside one that has its result.
+                if not (_is_answer(step) or (is_behind and may_be_inside)):
+                    return True
+            # Nor for the pauses between the tries of a step, once that has succeeded.
+            elif step.kind != "sleep" or step.digest is None or step.digest not in map(digest_after, later):
                 return True
-            if other is asker and asker.is_one_branch:
-                # Earlier ones that it hasn't asked for were inside other steps, or are no longer in the code.
-                break
         return False
 
     def record(self, step: str, value: bool) -> bool:
@@ -55,7 +80,8 @@ class Versions:
             return
         job = self._journal.job
         replayed = max((offset for offset, step in enumerate(job.steps) if step.name in self._asked), default=-1)
-        if missed := [name for name, offset in list(self._unasked.items()) if offset < replayed or offset == len(job.steps) - 1]:
+        passed = [name for name, offset in list(self._unasked.items()) if offset < replayed or offset == len(job.steps) - 1]
+        if missed := [name for name in passed if name not in self._asked]:
             self._unasked = {}
             text = "%s %s has taken the new path at the version %r, which this code has not asked for; it may be older code"
-            log.warning(text, job.name, job.uuid, missed[0].removeprefix(_PREFIX))
+            log.warning(text, job.name, job.uuid, missed[0].removeprefix(PREFIX))

@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable
 from contextlib import suppress
 from datetime import datetime
 
-from jobboard._askers import Asker
+from jobboard._askers import Askers
 from jobboard._core import digests, formats, values
 from jobboard._core.posts import NewJob
 from jobboard._core.steps import MOST_AT_ONCE, NewStep, batches, checked_name, child_board, wait_ms
@@ -59,13 +59,13 @@ def _deadline(duration: Duration | None, until: Time | None) -> float:
 
 
 class Waits:
-    """`asked` has the names that the run has used, and `skipped` the kinds that a test makes end.
+    """`skipped` has the kinds that a test makes end.
 
     The methods that make a wait return None if it should first let the other branches take their recorded steps.
     """
 
-    def __init__(self, journal: WaitJournal, asked: dict[str, Asker], skipped: frozenset[str]) -> None:
-        self._journal, self._asked, self._skipped = journal, asked, skipped
+    def __init__(self, journal: WaitJournal, askers: Askers, skipped: frozenset[str]) -> None:
+        self._journal, self._asked, self._versions, self._skipped = journal, askers.asked, askers.versions, skipped
         self._matching, self._lock = Matching(journal.job), threading.Lock()
         self.names: set[str] = set()
         #: Those that branches are in, oldest first; and what the job is suspended for.
@@ -74,7 +74,7 @@ class Waits:
 
     def _take(self, names: list[str], asking: Asking) -> None:
         for name in names:
-            if name in self._asked:
+            if name in self._asked or name in self._versions:
                 raise used_twice(name)
             self._asked[name if name in self._journal.steps else checked_name(name)] = asking.asker
             self.names.add(name)
@@ -85,7 +85,9 @@ class Waits:
             return self._matching.name_of_wait(checked_name(name), want, asking)
 
     def _digest(self, asking: Asking) -> str | None:
-        return asking.asker.digest if asking.has_company and self._journal.is_format_5 else None
+        """After a failure, it tells a version that the wait may be a pause between two tries."""
+        is_needed = asking.has_company or asking.asker.is_after_failure
+        return asking.asker.digest if is_needed and self._journal.is_format_5 else None
 
     def _single(self, name: str, want: Want, asking: Asking, make: Callable[[str], NewWait]) -> Wait | None:
         if (numbered := self._numbered(name, want, asking)) is None:

@@ -138,8 +138,11 @@ class Workflow(Waiting):
         """False for a job that had passed this point before the call was deployed, and True for all others.
 
         Put the new code under `if run.version("name")`, and the old under `else`. The answer is recorded as the step
-        "$version:NAME", and you can ask again. A job has passed the point if it has later steps that this run hasn't asked for,
-        so the old code must have a step. In concurrent branches, the steps of those that are slow to replay count too.
+        "$version:NAME", and you can ask again. A job has passed the point if it has steps that this run hasn't asked for, so
+        the old code must have a step. Steps that you have removed may count too, as do those of branches that are slow to replay.
+
+        A result that was recorded before one that this run has asked for doesn't count, since it may be from a step inside that.
+        So ask for the version before any `step` that you add with it.
         """
         step, asker = self._checked(self._versions.ask, name), self._askers.current()
         if (found := self._versions.find(step)) is not None:
