@@ -144,7 +144,7 @@ class Matching:
     def name_of_wait(self, name: str, want: Want, asking: Asking) -> str | None:
         """None if the step that it would get may be another branch's, and it can wait to see that."""
         series = self._series_of(name)
-        # If the task itself has chosen a name like "order#17", that is no repeat of "order".
+        # A name like "order#17" that the task has chosen isn't a repeat of "order".
         if match := _NUMBERED.fullmatch(name):
             self._series_of(match[1]).use(int(match[2]))
         if (number := self._number(name, series, want, asking)) is None:

@@ -13,15 +13,12 @@ import itertools
 import threading
 import time
 from contextlib import suppress
-from typing import Any, Protocol
+from typing import Any
 
-from jobboard._askers import Askers
 from jobboard._core.running import running
-from jobboard._polling import Poller
-from jobboard._step import StepCall
+from jobboard._suspendable import Suspendable
 from jobboard._versions import PREFIX
 from jobboard._wait import Wait
-from jobboard._wait_journal import WaitJournal
 from jobboard._waits import Suspended
 
 #: Seconds that a branch may spend between steps. After that it is taken for a background task, which never ends.
@@ -35,22 +32,6 @@ _RETRY = 0.1
 #: Turns of the event loop in which the end of one task reaches the next, and after which a task is taken to be spinning.
 _TURNS, _MOST_TURNS = 3, 100
 _JOINS = {("asyncio.tasks", name) for name in ("_wait", "_wait_for_one", "wait_for")}
-
-
-class _Run(Protocol):
-    _is_suspending: bool
-    _has_returned: bool
-    _preparing: int
-    _steps: dict[str, StepCall]
-
-    @property
-    def _journal(self) -> WaitJournal: ...
-    @property
-    def _askers(self) -> Askers: ...
-    @property
-    def _poller(self) -> Poller: ...
-    def _has_open_steps(self) -> bool: ...
-    def _suspend(self) -> None: ...
 
 
 def _is_of_tasks(future: asyncio.Future[Any]) -> bool:
@@ -94,7 +75,7 @@ class _Parked(asyncio.Future[None]):
 class Parking:
     """For one run in one event loop."""
 
-    def __init__(self, run: _Run) -> None:
+    def __init__(self, run: Suspendable) -> None:
         self._run, self._loop, self._order = run, asyncio.get_running_loop(), run._journal.order
         #: The run, or None in a thread that was started without its context.
         self._context = running.get()

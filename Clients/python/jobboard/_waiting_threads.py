@@ -11,11 +11,10 @@ import time
 import weakref
 from collections.abc import Iterator
 from types import FrameType
-from typing import Any, Protocol
+from typing import Any
 
-from jobboard._askers import POOL, Askers
-from jobboard._polling import Poller
-from jobboard._step import StepCall
+from jobboard._askers import POOL
+from jobboard._suspendable import Suspendable
 from jobboard._wait import Wait
 from jobboard._waits import Suspended
 from jobboard.errors import ClaimLost
@@ -25,21 +24,6 @@ _BRANCH_TIMEOUT, _START_TIMEOUT = 2, 0.25
 #: Seconds for which all must look idle, since one that was just woken still does; and between two looks.
 _CALM, _PAUSE = 0.02, 0.01
 _JOINS = ("concurrent.futures._base", POOL, "multiprocessing.pool")
-
-
-class _Run(Protocol):
-    _is_suspending: bool
-    _has_failed: bool
-    _steps: dict[str, StepCall]
-
-    @property
-    def lost(self) -> bool: ...
-    @property
-    def _askers(self) -> Askers: ...
-    @property
-    def _poller(self) -> Poller: ...
-    def _has_open_steps(self) -> bool: ...
-    def _suspend(self) -> None: ...
 
 
 def _callers(frame: FrameType | None) -> Iterator[FrameType]:
@@ -83,7 +67,7 @@ def _is_idle(top: FrameType | None) -> bool:
 class WaitingThreads:
     """For one run. One of the waiting threads looks on behalf of all."""
 
-    def __init__(self, run: _Run) -> None:
+    def __init__(self, run: Suspendable) -> None:
         self._run = run
         self.waits: dict[threading.Thread, Wait] = {}
         #: Those in `let_others_replay`.
