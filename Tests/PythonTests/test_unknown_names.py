@@ -71,7 +71,7 @@ def test_no_job_waits_for_a_worker_that_lacks_its_task(direct, concurrency):
 def test_a_backlog_of_another_service_is_left_as_it_is(direct, caplog):
     others, own = [direct.post("bill") for _ in range(30)], direct.post("mail")
     jobboard.Worker(service("mail"), until_idle=0).run()
-    assert direct.get(own).state == "COMPLETE" and caplog.text.count("no task is named 'bill'") == 8
+    assert direct.get(own).state == "COMPLETE" and caplog.text.count("no task is named 'bill'") == 1
     assert {(job.state, job.claims, job.not_before) for job in map(direct.get, others)} == {("UNCLAIMED", 0, None)}
 
 

@@ -170,7 +170,8 @@ class WorkerCore:
     def _take(self, works: list[Work], was_filtered: bool, now: float) -> list[Action]:
         if (unknown := [work.job for work in works if work.is_unknown]) and self.names.met_unknown(was_filtered, now):
             for job in unknown:
-                log.warning("no task is named %r; job %s is left to other workers", job.name, job.uuid)
+                if self.names.is_news(job.name, now):
+                    log.warning("no task is named %r; job %s and others like it are left to other workers", job.name, job.uuid)
                 self.outbox.waiting.append(Abandon(job, unstarted=True))
             # They don't count towards the quota, since the next process would get them again.
             works = [work for work in works if not work.is_unknown]

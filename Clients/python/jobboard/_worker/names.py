@@ -15,6 +15,8 @@ from jobboard.errors import InvalidArgument, JobboardError, Unsupported
 _MAX_NAMES, _MAX_BYTES = 1024, 12 << 10
 #: Seconds for which claims have the names, or go without them because they are of no use.
 _PERIOD = 60
+#: Seconds after which the unknown names are logged again.
+_QUIET = 3600
 
 
 def listed(names: Collection[str]) -> list[str] | None:
@@ -24,7 +26,8 @@ def listed(names: Collection[str]) -> list[str] | None:
 
 class NameFilter:
     def __init__(self) -> None:
-        self._on_until = self._useless_until = -math.inf
+        self._on_until = self._useless_until = self._quiet_until = -math.inf
+        self._logged: set[str] = set()
         #: Whether the claim in flight has the names, and whether the one that goes with the report has.
         self.in_claim = self.in_report = False
 
@@ -38,6 +41,14 @@ class NameFilter:
         elif now >= self._useless_until:
             self._on_until = now + _PERIOD
         return self.is_on(now)
+
+    def is_news(self, name: str, now: float) -> bool:
+        """Whether to log an unknown name. On a shared board, the same ones come back whenever claims go without names."""
+        if now >= self._quiet_until:
+            self._logged, self._quiet_until = set(), now + _QUIET
+        is_new = name not in self._logged
+        self._logged.add(name)
+        return is_new
 
     def explains(self, error: JobboardError | None, was_filtered: bool, now: float) -> bool:
         """Whether a claim was refused for its names, as by an older node. Any other cause shows in the next claim."""
