@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+import sys
 import threading
 import time
 import traceback
@@ -18,7 +19,7 @@ from jobboard._core.default_limit import counted_failures
 from jobboard._core.posts import NewJob
 from jobboard._polling import Poller
 from jobboard._rules import DEFAULT, FinalErrors, is_group, warn_of_refusal, with_members
-from jobboard._step import StepCall
+from jobboard._step import StepCall, running_step
 from jobboard._versions import Versions
 from jobboard._wait_journal import WaitJournal
 from jobboard._waits import Waits
@@ -126,8 +127,21 @@ class RunState:
 
     @property
     def lost(self) -> bool:
-        """True once the claim has ended, as by a cancel or a time limit. A long task should check it and return."""
-        return self._is_over or not self._session.holds(self.job)
+        """True once the claim has ended, as by a cancel or a time limit. A long task should check it and return.
+
+        A step that has seen it true may have stopped early, so its result is not recorded.
+        """
+        if not self._is_over and self._session.holds(self.job):
+            return False
+        if not str(sys._getframe(1).f_globals.get("__name__")).startswith("jobboard."):
+            self._note_warned_steps()
+        return True
+
+    def _note_warned_steps(self) -> None:
+        """A thread without the step's context may be working for any of them."""
+        own = running_step.get()
+        for step in list(self._steps.values()) if own is None else [own]:
+            step.has_seen_loss = True
 
     @property
     def _failures(self) -> int:

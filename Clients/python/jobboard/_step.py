@@ -60,6 +60,8 @@ class StepCall:
     has_failed = _has_ended = _is_cancelled = False
     #: Its run no longer waits for its thread.
     is_forgotten = False
+    #: Its function has found `lost` true.
+    has_seen_loss = False
     #: Its result is recorded as a step, and not in the checkpoint.
     _is_own = False
     task: Any = None
@@ -164,6 +166,8 @@ class StepCall:
         if inspect.iscoroutine(result):
             result.close()
             raise self._finals.mark(InvalidArgument(f"the step {self.name!r} is a coroutine; use astep"))
+        if self.has_seen_loss:
+            raise ClaimLost(f"the step {self.name!r} is not recorded, since it may have stopped early when its claim ended")
         state, kind = "done", self._type
         if self.kept is not None:
             state, kind, result = "failed", None, {"type": type(result).__name__, "message": values.failure_text(str(result))}
@@ -186,7 +190,7 @@ class StepCall:
         import asyncio
 
         loop, new, journal = asyncio.get_running_loop(), None, self._journal
-        if self._is_own and self.kept is None:
+        if self._is_own and self.kept is None and not self.has_seen_loss:
             # `record` meets any error again, and handles it.
             with suppress(Exception):
                 new = NewStep(self.name, result if self._type is None else self._type.dump_loosely(result, omits_unset=True))
