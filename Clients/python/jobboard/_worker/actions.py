@@ -62,6 +62,8 @@ class Activity(NamedTuple):
     is_in_coroutine: bool
     holds_loop: bool
     waits_for_jobs: bool
+    #: It has timed out for the last time in the middle of a step, which its `on_trash` job is to undo.
+    holds_up_hook: bool = False
 
 
 Action = (

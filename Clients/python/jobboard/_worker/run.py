@@ -81,6 +81,10 @@ class Run:
         return self._handler is None and self._kept is None and self._error is None
 
     @property
+    def holds_up_hook(self) -> bool:
+        return self.verdict is not None and workflows.holds_up_hook(self.context)
+
+    @property
     def delay(self) -> float | None:
         """After a failure."""
         return self.rules.delay(self.context._failures)

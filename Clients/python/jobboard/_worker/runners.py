@@ -133,7 +133,7 @@ class Runners:
     def activity(self, work: Work) -> Activity:
         run: Run = work.run
         holds_loop = self.loop is not None and self.loop.is_running(run.task)
-        return Activity(run.began, run.is_alone, run.task is not None, holds_loop, run.context._waits > 0)
+        return Activity(run.began, run.is_alone, run.task is not None, holds_loop, run.context._waits > 0, run.holds_up_hook)
 
     def blocked_for(self) -> float:
         if self.loop is None:

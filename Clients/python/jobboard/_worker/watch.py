@@ -16,6 +16,8 @@ _LONG_RUN, _CHECK_INTERVAL = 0.25, 0.7
 _THREAD_CLEANUP, _COROUTINE_CLEANUP = 1.0, 5.0
 #: Seconds from which the process or its event loop counts as blocked, and slots that all wait for jobs as a deadlock.
 _BLOCKED, _DEADLOCK = 1.0, 2.0
+#: Seconds for which a step that has timed out may hold up its compensation, as one that is cancelled does in the cluster.
+_WIND_UP = 60
 
 
 def end(work: Work, verdict: Abandon | None, now: float) -> Action:
@@ -38,6 +40,8 @@ class Watch:
         is_blocked = self._is_supervised and blocked > _BLOCKED
         coroutines = sum(activity.is_in_coroutine for activity in activities.values())
         is_jammed = is_blocked and any(work.is_async or activities[work].is_in_coroutine for work in activities.keys() - runs)
+        # Otherwise giving up a run ends its process, and with that its thread.
+        stays_alive = not self._is_supervised or any(not activities[work].holds_up_hook for work in runs)
         for work in runs:
             activity = activities[work]
             # How long another coroutine may have held it up.
@@ -47,6 +51,8 @@ class Watch:
             if activity.is_isolated:
                 has_long_run |= now - work.claimed > _LONG_RUN and now < work.told_to_end
             elif now >= work.told_to_end:
+                if activity.holds_up_hook and stays_alive and now < _end_of_wind_up(work):
+                    continue
                 if now > self._end_of_cleanup(work, activity, blocked):
                     yield "forget", work
                 elif not work.is_lingering and now > _earliest_end(work, activity, blocked):
@@ -94,6 +100,11 @@ class Watch:
 
 def _earliest_end(work: Work, activity: Activity, blocked: float) -> float:
     return work.told_to_end + (_COROUTINE_CLEANUP if activity.is_in_coroutine and blocked <= _BLOCKED else _THREAD_CLEANUP)
+
+
+def _end_of_wind_up(work: Work) -> float:
+    """After `max_run`, the cluster has ended the claim, and holds back `on_trash` itself."""
+    return min(work.told_to_end + _WIND_UP, work.claimed + (work.job.max_run or math.inf) + 1)
 
 
 def _suspect(work: Work, cause: str, now: float) -> Action:

@@ -35,6 +35,13 @@ def report_unhandled(context: Context, error: BaseException) -> None:
             context._insist(lambda: client._transport.run(workflows.record_unhandled(client._cluster, context.job, names)))
 
 
+def holds_up_hook(context: Context) -> bool:
+    """Whether reporting a failure now would start the job's `on_trash` beside one of its steps."""
+    job = context.job
+    is_last = bool(job.on_trash and job.max_failures and context._failures + 1 >= job.max_failures)
+    return is_last and (bool(context._threads) or any(step.is_open for step in list(context._steps.values())))
+
+
 def may_have_taken_signals(context: Context) -> bool:
     """Whether a wait that the task has left is still pending, as far as the run knows."""
     if not (context.job.steps or "_waiting_steps" in vars(context)):
