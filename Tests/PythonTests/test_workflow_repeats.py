@@ -3,7 +3,7 @@
 import pytest
 from jobboard._nodes import TIMEOUT, wait_for
 from support import HOUR, working
-from workflow_support import STYLES, states, task
+from workflow_support import STYLES, states, task, warnings
 
 
 def suspended_at(client, handle, step):
@@ -48,3 +48,20 @@ def test_a_name_may_look_like_the_repeat_of_another(app, direct, style, in_branc
             suspended_at(direct, handle, step)
             handle.signal("paid", number)
         assert handle.result(TIMEOUT) == [0, 1]
+
+
+@STYLES
+def test_a_wait_that_the_job_has_passed_keeps_its_value_when_its_signal_is_renamed(app, job_board, style, caplog):
+    signal = "ok"
+
+    @task(app, style)
+    async def order(calls):
+        return [await calls.wait_for("approval", signal=signal), await calls.wait_for("shipped")]
+
+    handle = order.post()
+    handle.signal("ok", "ann")
+    job_board.run_until_idle(app)
+    signal = "approved"
+    handle.signal("shipped", 1)
+    job_board.run_until_idle(app)
+    assert (handle.result(0), len(warnings(caplog, "has passed it"))) == (["ann", 1], 1)

@@ -164,6 +164,10 @@ class Matching:
         # A number without a step is from a wait that an earlier run has left before it was recorded.
         keeps_gap = series.position not in series.recorded and (asker.loop is not None or not asking.has_company)
         alike = [] if keeps_gap else series.alike(want)
+        if not (alike or asking.has_company) and self._is_passed(series.recorded.get(series.position), want):
+            problem = f"the wait {name!r} is now for the signal {want.key!r}, but the job has passed it with another"
+            self._warn(name, f"{problem}, and keeps that outcome")
+            return series.position
         number = alike[0].number if alike else series.next_for(want, skips_kinds=asking.has_company)
         found = series.recorded.get(number)
         is_foreign = found is not None and found.digest is not None
@@ -177,6 +181,13 @@ class Matching:
             if found is not None:
                 series.guessed[want] = asker
         return number
+
+    def _is_passed(self, wait: _Recorded | None, want: Want) -> bool:
+        """For a wait that isn't alike: whether only its signal differs, and the job has gone on from it."""
+        if wait is None or not want.kind == wait.wants[0].kind == "signal" or wait.step.state not in ("done", "timed_out"):
+            return False
+        later = itertools.takewhile(lambda step: step is not wait.step, reversed(self._job.steps))
+        return any(step.started_on >= (wait.step.ended_on or step.started_on) for step in later)
 
     def check_child(self, name: str, job: NewJob, step: Step | None) -> None:
         if step is not None and step.kind == "child" and not _is_of(job, step):
