@@ -238,7 +238,26 @@ def test_the_cause_of_a_kept_error_has_its_class_and_message_in_every_run(app, j
     pay.post()
     job_board.run_until_idle(app)
     first, later = causes
-    assert first is error and isinstance(later, type(error)) and str(later) == str(error)
+    assert first is error and isinstance(later, type(error)) and str(later) == str(error) and vars(later) == vars(error)
+
+
+@pytest.mark.parametrize("is_from_0_4", [False, True])
+def test_an_attribute_that_was_not_kept_with_its_error_is_none(app, job_board, direct, is_from_0_4):
+    def charge():
+        raise Declined(object(), "x" * 1000)
+
+    @app.task
+    def pay():
+        with pytest.raises(errors.StepFailed) as failure:
+            current().step("card", charge, keep_on=Declined)
+        current().sleep("resume", 0)
+        return [failure.value.__cause__.card, failure.value.__cause__.reason, sorted(failure.value.details)]
+
+    handle = pay.post()
+    if is_from_0_4:
+        recorded(direct, handle, NewStep.error("card", "Declined", "7: expired"))
+    job_board.run_until_idle(app)
+    assert handle.result(0) == [None, None, ["message", "type"]]
 
 
 @STYLES

@@ -117,7 +117,8 @@ class Context(Workflow):
 
         A step that raised can be tried again under its name, unless the error is one of `keep_on`: that is stored, and
         this run and all later ones get `StepFailed`. Branch on its `details`, or test its `__cause__` with `isinstance`. In
-        later runs, that cause has the message of the original, but none of its other attributes.
+        later runs, that cause has the original's message, and those of its attributes that are numbers, truth values or texts of
+        up to about 250 bytes, which are stored with it. The others are None.
 
         Unless the task catches the error, the job is trashed after `StepFailed`, or if a name is used twice in one run, `post` is
         called inside a step, or the cluster is not finalized to format 3. A step needs the claim, so it raises `ClaimLost` in the

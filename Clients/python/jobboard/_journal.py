@@ -210,5 +210,5 @@ class Journal:
 
 def _new_step(name: str, state: str, value: Any) -> NewStep:
     if state == "failed":
-        return NewStep.error(name, value["type"], value["message"])
+        return NewStep._of(name, "error", {}, value=values.encode(value))
     return NewStep.unstored(name) if state == "unstored" else NewStep(name, value)

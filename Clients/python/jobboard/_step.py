@@ -11,9 +11,8 @@ from contextlib import suppress
 from contextvars import ContextVar
 from typing import Any, Protocol
 
-from jobboard import _convert, _recorder
+from jobboard import _convert, _kept_errors, _recorder
 from jobboard._askers import Askers
-from jobboard._core import values
 from jobboard._core.steps import NewStep
 from jobboard._journal import Journal, value_of
 from jobboard._rules import Exceptions, FinalErrors, Rules, classes, of_steps, summary
@@ -170,7 +169,7 @@ class StepCall:
             raise ClaimLost(f"the step {self.name!r} is not recorded, since it may have stopped early when its claim ended")
         state, kind = "done", self._type
         if self.kept is not None:
-            state, kind, result = "failed", None, {"type": type(result).__name__, "message": values.failure_text(str(result))}
+            state, kind, result = "failed", None, _kept_errors.described(result)
         try:
             if kind is not None:
                 with self._finals.marking():
@@ -219,8 +218,10 @@ class StepCall:
         if step.state == "failed":
             # Another program may have kept any value.
             kept = {"type": "an error", "message": step.value} | (step.value if isinstance(step.value, dict) else {})
+            attributes = kept.pop(_kept_errors.ATTRIBUTES, None)
             error = StepFailed(f"the step {self.name!r} has raised {kept['type']}: {kept['message']}", details=kept)
-            cause = _stand_in(self.keep_on, str(kept["type"]), str(kept["message"])) if self.kept is None else self.kept
+            if (cause := self.kept) is None:
+                cause = _kept_errors.stand_in(self.keep_on, str(kept["type"]), str(kept["message"]), attributes)
             raise of_steps(error, [self.name]) from cause
         plain = value_of(step)
         try:
@@ -230,31 +231,3 @@ class StepCall:
                 self._context._leave_to_another(str(error))
             self._finals.mark(error)
             raise
-
-
-class _Message(str):
-    """A `KeyError` shows the repr of its argument, which the kept message is already."""
-
-    __repr__ = str.__str__
-
-
-def _stand_in(keep_on: tuple[type[BaseException], ...], name: str, message: str) -> BaseException:
-    """For a kept error in a later run: its class and message, without its other attributes."""
-    kinds = list(keep_on)
-    for kind in kinds:
-        if kind.__name__ == name:
-            with suppress(Exception):
-                # Its `__init__` may take anything.
-                (error := kind.__new__(kind)).args = (_Message(message),)
-                with suppress(Exception):
-                    # A `__getattr__`, as in urllib's `HTTPError`, may need what `__init__` sets.
-                    if str(error) == message and not hasattr(kind, "__getattr__"):
-                        return error
-                return (like := _showing(name, kind, message)).__new__(like)
-        kinds += [each for each in type.__subclasses__(kind) if "_jobboard_stands_in" not in vars(each)]
-    return _showing(name.replace("\0", ""), Exception, message)(message)
-
-
-def _showing(name: str, base: type[BaseException], message: str) -> type[BaseException]:
-    members = {"__str__": lambda _: message, "__getattr__": object.__getattribute__, "_jobboard_stands_in": True}
-    return type(name, (base,), members | {"__module__": base.__module__})
