@@ -6,49 +6,64 @@ import threading
 import pytest
 from jobboard import NewJob, current
 from jobboard._nodes import TIMEOUT, wait_for
-from jobboard._worker import watch
+from jobboard._worker import runners, watch
 from support import HOUR, working
 from workflow_support import STYLES, states, task
 
 
+@pytest.fixture
+def time_is_up(monkeypatch):
+    """Once it is set, all runs seem to have begun two hours earlier."""
+    event, activity = threading.Event(), runners.Runners.activity
+
+    def aged(*arguments):
+        return (found := activity(*arguments))._replace(began=found.began - 2 * HOUR * event.is_set())
+
+    monkeypatch.setattr(runners.Runners, "activity", aged)
+    return event
+
+
 @pytest.mark.parametrize("has_context", [True, False])
 @pytest.mark.parametrize("end", ["cancel", "timeout"])
-def test_a_step_that_returns_early_because_it_is_lost_runs_again(app, direct, end, has_context):
-    tries = []
+def test_a_step_that_returns_early_because_it_is_lost_is_not_recorded(app, direct, time_is_up, end, has_context):
+    has_ended = threading.Event()
 
-    @app.task(max_failures=1, timeout=0.2 if end == "timeout" else None)
+    @app.task(max_failures=1, timeout=HOUR)
     def mail():
         def send():
-            tries.append(1)
-            end == "cancel" and direct.cancel(run.job)
+            direct.cancel(run.job) if end == "cancel" else time_is_up.set()
             (contextvars.copy_context() if has_context else contextvars.Context()).run(wait_for, lambda: run.lost)
 
         run = current()
         run.step("load", int)
-        run.step("send", send)
+        try:
+            run.step("send", send)
+        finally:
+            has_ended.set()
 
     handle = mail.post()
     with working(app):
-        direct.wait(handle, TIMEOUT)
-    assert "send" not in states(direct, handle) and (tries or end == "timeout")
+        assert has_ended.wait(TIMEOUT)
+    assert list(states(direct, handle)) == ["load"]
 
 
 @STYLES
-def test_compensation_waits_for_the_step_that_the_last_timeout_has_met(app, direct, style, monkeypatch):
-    monkeypatch.setattr(watch, "_THREAD_CLEANUP", 0)
-    monkeypatch.setattr(watch, "_COROUTINE_CLEANUP", 0)
-    runs, may_end = [], threading.Event()
-    marker = app.task(name="marker", timeout=0.3, max_failures=1)(lambda: may_end.wait(TIMEOUT))
+def test_compensation_waits_for_the_step_that_the_last_timeout_has_met(app, direct, style, time_is_up, monkeypatch):
+    for name in "_THREAD_CLEANUP", "_COROUTINE_CLEANUP":
+        monkeypatch.setattr(watch, name, 0)
+    monkeypatch.setattr(watch, "_WIND_UP", HOUR)
+    may_end = threading.Event()
+    plain = app.task(name="plain", timeout=HOUR, max_failures=1)(lambda: may_end.wait(TIMEOUT))
 
-    @task(app, style, timeout=1, max_failures=1, on_trash=NewJob("refund", delay=HOUR))
+    @task(app, style, timeout=HOUR, max_failures=1, on_trash=NewJob("refund", delay=HOUR))
     async def order(calls):
-        await calls.blocking("charge", lambda: runs.append(calls.run) or may_end.wait(TIMEOUT))
+        await calls.blocking("charge", lambda: time_is_up.set() or may_end.wait(TIMEOUT))
 
     with working(app):
-        handle = order.using(max_run=HOUR).post()
-        wait_for(lambda: runs and runs[0]._is_over)
+        handle = order.post()
+        assert time_is_up.wait(TIMEOUT)
         # It times out later, and is reported while its thread runs.
-        direct.wait(marker.post(), TIMEOUT)
+        direct.wait(plain.post(), TIMEOUT)
         state = direct.get(handle).state
         may_end.set()
         job = direct.wait(handle, TIMEOUT)

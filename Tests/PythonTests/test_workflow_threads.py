@@ -131,3 +131,34 @@ def test_a_run_with_many_steps_is_suspended_for_a_slow_child(app, job_board, dir
     handle = app.task(name="t")(lambda: [current().sleep("resume", 0), current().call("slow", slow)]).post()
     job_board.run_until_idle(app, concurrency=2)
     assert (direct.get(handle).suspended.step.name, direct.count()) == ("slow", 2)
+
+
+@pytest.mark.parametrize("kind", [threading.Lock, threading.Semaphore])
+def test_a_step_gets_the_lock_that_a_waiting_thread_holds(app, direct, kind, monkeypatch):
+    monkeypatch.setattr(_waiting_threads, "_DEADLOCK", 0.05)
+    asked = []
+
+    @app.task
+    def locked():
+        run, lock, is_held, is_asking = current(), kind(), threading.Event(), threading.Event()
+
+        def wait():
+            with lock:
+                is_held.set()
+                run.job.steps or is_asking.wait(TIMEOUT)
+                return run.wait_for("approval")
+
+        def ask():
+            is_asking.set()
+            is_held.wait(TIMEOUT)
+            with lock:
+                asked.append(1)
+
+        with ThreadPoolExecutor(1) as pool:
+            answer = pool.submit(wait)
+            run.step("ask", ask)
+            run.step("remind", lambda: direct.signal(run.job, "approval", "ann").uuid)
+            return answer.result()
+
+    with working(app):
+        assert (locked.post().result(TIMEOUT), asked) == ("ann", [1])

@@ -60,8 +60,8 @@ class RunState:
     job: Job
     follow_ups: list[NewJob]
     _rules = DEFAULT
-    #: The worker has given up on this run.
-    _is_over = False
+    #: The worker has given up on this run; and that was for its timeout.
+    _is_over = _has_timed_out = False
     #: The task has ended its own claim, which is no reason to stop it.
     _has_ended_job = False
     #: Passes that on to the process that watches this one.
@@ -76,6 +76,8 @@ class RunState:
     _awaits_all = _has_named_steps = False
     #: The task is being unwound, and the job will be suspended; and its coroutine has ended, one way or another.
     _is_suspending = _has_returned = False
+    #: It is unwound although its branches could go on, so the job is not suspended.
+    _runs_again = False
     #: The kinds of waits that a test lets end at once.
     _skipped: frozenset[str] = frozenset()
     #: The thread that has called the task, unless that is a coroutine.
@@ -134,14 +136,10 @@ class RunState:
         if not self._is_over and self._session.holds(self.job):
             return False
         if not str(sys._getframe(1).f_globals.get("__name__")).startswith("jobboard."):
-            self._note_warned_steps()
+            # Code outside a step's context may be working for any of them.
+            for step in list(self._steps.values()) if (own := running_step.get()) is None else [own]:
+                step.has_seen_loss = True
         return True
-
-    def _note_warned_steps(self) -> None:
-        """A thread without the step's context may be working for any of them."""
-        own = running_step.get()
-        for step in list(self._steps.values()) if own is None else [own]:
-            step.has_seen_loss = True
 
     @property
     def _failures(self) -> int:
@@ -165,6 +163,11 @@ class RunState:
         waits.awaited.update(waits.open.copy())
         if waits.awaited:
             self._is_suspending = True
+
+    def _unwind_for_locks(self) -> None:
+        text = "%s %s has steps that wait for locks, which a waiting thread may hold; it is unwound, and runs again"
+        calls.log.warning(text, self.job.name, self.job.uuid)
+        self._runs_again = self._is_suspending = True
 
     def _is_recording(self) -> bool:
         """Whether the result of a coroutine that was cancelled is on its way."""

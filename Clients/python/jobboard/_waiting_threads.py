@@ -5,6 +5,8 @@ A task doesn't tell the worker of its threads, so they are found in the local va
 
 from __future__ import annotations
 
+import linecache
+import re
 import sys
 import threading
 import time
@@ -23,6 +25,9 @@ from jobboard.errors import ClaimLost
 _BRANCH_TIMEOUT, _START_TIMEOUT = 2, 0.25
 #: Seconds for which all must look idle, since one that was just woken still does; and between two looks.
 _CALM, _PAUSE = 0.02, 0.01
+#: Seconds after which steps that all wait for locks are taken to need those of the waiting threads.
+_DEADLOCK = 5
+_LOCKING = re.compile(r"^\s*with\b|\.acquire\(")
 _JOINS = ("concurrent.futures._base", POOL, "multiprocessing.pool")
 
 
@@ -62,6 +67,14 @@ def _is_idle(top: FrameType | None) -> bool:
             is_waiting = module in _JOINS and (frame is not top or function == "worker")
             return is_waiting and not (function == "result" and getattr(frame.f_locals.get("self"), "done", bool)())
     return False
+
+
+def _is_locking(top: FrameType | None) -> bool:
+    """Whether it waits for a lock or a semaphore. A plain lock has no frame of its own, so the line has to tell."""
+    frames = list(_callers(top))
+    if any(frame.f_code.co_name == "acquire" for frame in frames):
+        return True
+    return top is not None and bool(_LOCKING.search(linecache.getline(top.f_code.co_filename, top.f_lineno or 0)))
 
 
 class WaitingThreads:
@@ -106,11 +119,17 @@ class WaitingThreads:
 
     def _look(self) -> None:
         """Until a wait is over, or the run is."""
-        run, calm_since = self._run, None
+        run, calm_since, quiet_since, looked = self._run, None, 0.0, 0.0
         while not (run._is_suspending or run._has_failed or run.lost or self._is_any_over()):
             now = time.monotonic()
             if run._has_open_steps() or self._behind:
-                run._askers.active, calm_since = now, None
+                # Any branch that begins or ends a step changes `active`.
+                quiet_since = quiet_since if run._askers.active == looked else now
+                run._askers.active, looked, calm_since = now, now, None
+                if now - quiet_since > _DEADLOCK:
+                    if self._are_steps_locking():
+                        return run._unwind_for_locks()
+                    quiet_since = now
             elif (is_busy := self._is_any_busy(set(), run._askers.active)) is None:
                 return run._suspend()
             elif is_busy:
@@ -124,6 +143,11 @@ class WaitingThreads:
             time.sleep(_PAUSE)
         # A thread whose wait is over needs a moment to leave.
         return time.sleep(_PAUSE / 10)
+
+    def _are_steps_locking(self) -> bool:
+        frames = sys._current_frames()
+        threads = [step.thread for step in list(self._run._steps.values()) if step.is_open and step.thread]
+        return bool(threads) and all(_is_locking(frames.get(thread.ident or 0)) for thread in threads)
 
     def _is_any_over(self) -> bool:
         return any(not wait.pending for wait in list(self.waits.values()))

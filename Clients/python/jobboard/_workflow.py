@@ -8,8 +8,9 @@ from typing import Any, NoReturn, Protocol
 
 from jobboard._askers import Asker
 from jobboard._core import formats, values
+from jobboard._core.endings import Abandon, Ending
 from jobboard._core.posts import NewJob, new_jobs
-from jobboard._core.workflows import Continue, Suspend
+from jobboard._core.workflows import Continue
 from jobboard._members import Call, Member
 from jobboard._step import running_step
 from jobboard._waiting import MakeWait, Waiting
@@ -191,8 +192,10 @@ class Workflow(Waiting):
     @abc.abstractmethod
     def _leave_to_another(self, problem: str) -> None: ...
 
-    def _interruption(self) -> Suspend | Continue:
+    def _interruption(self) -> Ending:
         """The ending of a run that `Suspended` has unwound."""
+        if self._runs_again:
+            return Abandon(self.job, unstarted=True)
         if self._successor is None:
             return self._waiting_steps.ending()
         return Continue(self.job, self._successor._details, self._journal.unread())

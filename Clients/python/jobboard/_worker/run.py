@@ -81,10 +81,6 @@ class Run:
         return self._handler is None and self._kept is None and self._error is None
 
     @property
-    def holds_up_hook(self) -> bool:
-        return self.verdict is not None and workflows.holds_up_hook(self.context)
-
-    @property
     def delay(self) -> float | None:
         """After a failure."""
         return self.rules.delay(self.context._failures)
@@ -223,6 +219,7 @@ class Run:
 
     def timed_out(self, stack: str) -> Ending:
         cause = f"{stack}{outcomes.timeout_text(self.rules.timeout)}"
+        self.context._has_timed_out = True
         self.log_failure(cause)
         return Abandon(self.job, failure=cause, delay=self.delay)
 

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 
 from jobboard._core.endings import Abandon, Ending
 from jobboard._rules import warn_once
-from jobboard._worker import stacks
+from jobboard._worker import stacks, workflows
 from jobboard._worker.actions import Activity, Work
 from jobboard._worker.logs import log
 from jobboard._worker.run import Run
@@ -133,7 +133,8 @@ class Runners:
     def activity(self, work: Work) -> Activity:
         run: Run = work.run
         holds_loop = self.loop is not None and self.loop.is_running(run.task)
-        return Activity(run.began, run.is_alone, run.task is not None, holds_loop, run.context._waits > 0, run.holds_up_hook)
+        holds_up_hook = run.context._has_timed_out and workflows.holds_up_hook(run.context)
+        return Activity(run.began, run.is_alone, run.task is not None, holds_loop, run.context._waits > 0, holds_up_hook)
 
     def blocked_for(self) -> float:
         if self.loop is None:
