@@ -243,3 +243,11 @@ def test_a_step_that_is_refused_for_memory_is_logged_once_and_tried_again(app, j
     handle = app.task(name="t")(lambda: len(current().step("large", lambda: "x" * 200_000))).post()
     job_board.run_until_idle(app)
     assert (handle.result(0), handle.job.claims, len(warnings(caplog, "memory is low"))) == (200_000, 1, 1)
+
+
+def test_compensation_sees_a_child_s_result_that_is_too_large_to_be_copied(app, job_board, direct):
+    charge = app.task(name="charge")(lambda: "x" * 20_000)
+    refund = app.task(name="refund")(lambda: [len(step.value) for each in current().parents() for step in each.steps])
+    handle = app.task(name="order", on_trash=refund, max_failures=1)(lambda: current().call("charge", charge.job()) / 0).post()
+    job_board.run_until_idle(app)
+    assert direct.get(direct.get(handle).on_trash_job).result == [20_000]
