@@ -175,6 +175,8 @@ class _Judge:
         # An error is not kept after a cancel, which may have caused it.
         if not self.is_format_5 or place.given.get("keep") or self.has_waited_out_bound():
             return True
+        if self.record.lines("held_too_long", effect["at"]):
+            return True
         return not (place.job == self.plan.label and self.plan.program.get("hook")) and not self.had_steps(place)
 
     def had_steps(self, place: Place) -> bool:
@@ -258,7 +260,7 @@ class _Judge:
         if not self.is_format_5 or len(trashings) != 1 or not lines:
             return
         trashed = trashings[0]["position"]
-        if self.has_waited_out_bound() and not self.runs.ended_by[trashed].is_cut_off:
+        if self.has_waited_out_bound() and not (self.runs.ended_by[trashed].is_cut_off or record.lines("held_too_long")):
             yield Violation(5, "unreported end", "the compensation waited out the bound, although the worker was alive")
         begun = max((each["position"] for each in record.history(root, "CONTINUED") if each["position"] < trashed), default=-1)
         effects = [line for line in record.lines("effect") if self.places[line["at"]].job == root]

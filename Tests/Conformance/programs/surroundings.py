@@ -13,6 +13,8 @@ from Conformance.programs.record import Record
 _HELD_AFTER_CANCEL = 8
 #: On a busy machine, those rounds could outlast the minute for which the cluster waits.
 _MOST_SECONDS_HELD = 2
+#: Even one round can. After this, a step has too little of that minute left.
+_SECONDS_TOO_LATE = 50
 
 
 class Surroundings:
@@ -29,6 +31,7 @@ class Surroundings:
         self._unsent: list[tuple[str, str, Json]] = []
         self._done: set[str] = set()
         self._rounds_since_cancel, self._cancelled_at = 0, 0.0
+        self._held_at_cancel: list[tuple[Json, Callable[[bool], object]]] = []
 
     def job(self) -> Json:
         hook = {"name": "compensate", "details": {"at": self._hook_label}}
@@ -95,6 +98,8 @@ class Surroundings:
 
     def _open(self, gate: tuple[Json, Callable[[bool], object]]) -> None:
         self.gates.remove(gate)
+        if gate in self._held_at_cancel and time.monotonic() - self._cancelled_at > _SECONDS_TOO_LATE:
+            self._note("held_too_long", at=gate[0]["at"])
         gate[1]("restoring" in self._done)
 
     def _may_pass(self, line: Json) -> bool:
@@ -142,7 +147,7 @@ class Surroundings:
                 return
         if self._once("cancel"):
             self._note("cancelling")
-            self._cancelled_at = time.monotonic()
+            self._cancelled_at, self._held_at_cancel = time.monotonic(), list(self.gates)
             if self._is_accepted(self.root, "cancel"):
                 self._note("cancelled")
 

@@ -173,6 +173,15 @@ def test_a_cancelled_step_is_repeated_only_if_it_is_the_first():
     assert Story(step(), step()).did().cancel().line("effect", "p.1").restore().did("p.1").verdict == {(5, "repeated")}
 
 
+def test_a_step_that_the_harness_has_held_too_long_is_excused():
+    def late(**keys):
+        return Story(step(), step(hold=True), **keys).did().cancel().line("held_too_long", "p.1").line("effect", "p.1")
+
+    assert late().restore().did("p.1").verdict == set()
+    assert late(hook=True).compensate("p.0", after=60).verdict == set()
+    assert late().restore().did().verdict == {(6, "repeated")}
+
+
 def test_a_child_is_cancelled_only_when_no_job_waits_for_it():
     def cancelled(story):
         return story.event("TRASHED", "p.0.j", failure="cancelled").verdict
