@@ -111,7 +111,11 @@ class _Generator:
     def deployed(self) -> Json:
         change = {"do": "version", "sides": [[step(), *self.block(0, least=0)], [step(), *self.block(0, least=0)]]}
         pauses = [[wait("changed")] * self.chance(0.5) for _ in range(2)]
-        return {"body": [*self.block(1, least=0), *pauses[0], change, *self.block(1, least=0), *pauses[1], step()]}
+        body = [*self.block(1, least=0), *pauses[0], change, *self.block(1, least=0), *pauses[1], step()]
+        if "added" in self.features and self.chance(0.5):
+            # A job that has passed the version records these after the old path's steps.
+            body.insert(body.index(change), self.random.choice([sleep(0, added=True), call(added=True)]))
+        return {"body": body}
 
     def looping(self) -> Json:
         body: Block = []

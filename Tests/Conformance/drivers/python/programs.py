@@ -34,8 +34,8 @@ def rotated(items, turn):
 class Run:
     """What both interpreters share."""
 
-    #: Which of `first`, `continue` and `version` it knows.
-    calls = ("first", "continue", "version")
+    #: Which of `first`, `continue`, `version` and `added` it knows.
+    calls = ("first", "continue", "version", "added")
 
     def __init__(self, task, say):
         self.task, self.say, self.run = task, say, jobboard.current()
@@ -71,7 +71,8 @@ class Run:
 
     def is_old(self, given):
         """Whether it plays the code from before this instruction was added."""
-        if is_old := given["do"] == "version" and os.environ.get("DRIVER_OLD_CODE") == "1":
+        is_old = (given["do"] == "version" or "added" in given) and os.environ.get("DRIVER_OLD_CODE") == "1"
+        if is_old and "sides" in given:
             self.note("passed", given)
         return is_old
 
@@ -112,7 +113,7 @@ class Threads(Run):
             elif given["do"] == "continue":
                 self.run.continue_with(**given["job"])
             elif self.is_old(given):
-                self.block(given["sides"][0])
+                self.block(given.get("sides", [[]])[0])
             elif given["do"] != "reject":
                 self.observe(given)
             elif not (given.get("once") and self.gate(given).result()):
@@ -178,7 +179,7 @@ class Coroutines(Run):
             elif given["do"] == "continue":
                 self.run.continue_with(**given["job"])
             elif self.is_old(given):
-                await self.block(given["sides"][0])
+                await self.block(given.get("sides", [[]])[0])
             elif given["do"] != "reject":
                 await self.observe(given)
             elif not (given.get("once") and await self.hold(given)):
