@@ -179,7 +179,7 @@ def test_a_step_that_the_harness_has_held_too_long_is_excused():
 
     assert late().restore().did("p.1").verdict == set()
     assert late(hook=True).compensate("p.0", after=60).verdict == set()
-    assert late().restore().did().verdict == {(6, "repeated")}
+    assert late().restore().did().verdict == {(5, "repeated")}
 
 
 def test_a_child_is_cancelled_only_when_no_job_waits_for_it():
