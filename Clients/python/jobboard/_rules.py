@@ -87,7 +87,7 @@ class TaskOptions(JobOptions, RunOptions, total=False):
     - In what seems to be a partial update, a computed default is left out too, with a warning. That is a model with Update,
       Patch or Partial in its name, one with a default of None and no required field, or any model if the task, or your code that
       it names, uses `exclude_unset` or `model_fields_set`.
-    - Posts with one `idempotency_key` must have the same details. Set a field yourself if its default differs between them.
+    - Posts with one `idempotency_key` or `uuid` must have the same details. Set a field yourself if its default may differ.
     - To decide yourself, and end the warnings, set `__jobboard_defaults__` in the class or a base class: "send" sends all
       defaults, and "omit" leaves out computed ones too. Dataclasses always send all fields.
 
