@@ -5,6 +5,7 @@ from uuid import uuid4
 import jobboard
 import pytest
 from jobboard import Abandon, Consume, current, errors
+from jobboard._core import outbox as outboxes
 from jobboard._core.outbox import Outbox
 from jobboard._nodes import TIMEOUT, wait_for
 from support import HOUR, working
@@ -43,6 +44,18 @@ def test_a_worker_keeps_the_claim_and_runs_the_jobs_that_fill_the_quota(direct, 
         assert fan.handle.result(TIMEOUT) == "done"
     assert (fan.runs, fan.handle.job.claims, fan.handle.job.failures, len(fan.handle.job.follow_ups)) == (1, 1, 0, 2)
     assert caplog.text.count("stays claimed") == caplog.text.count("refused the outcome") == 1
+
+
+def test_a_worker_that_holds_many_outcomes_saves_further_ones_and_goes_on(direct, monkeypatch):
+    monkeypatch.setattr(outboxes, "_MOST_REFUSED", 3)
+    fan = FanOut(direct)
+    for _ in range(4):
+        direct.post("parent")
+    small = fan.app.task(name="small")(lambda: 1).post()
+    with working(fan.app, concurrency=1):
+        assert small.result(TIMEOUT) == 1
+        wait_for(lambda: sorted(job.failures for job in direct.jobs(name="parent")) == [0, 0, 1, 1, 1])
+    assert fan.runs == 5
 
 
 @pytest.mark.parametrize("why", ["stops", "max_run"])

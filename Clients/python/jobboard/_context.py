@@ -204,7 +204,8 @@ class Context(Workflow):
         key's holder or a dependency, name `Duplicate` or `NotFound` in `reject_on`.
 
         If they exceed 64 KiB, or before format 3, the worker keeps the claim instead, and submits them again for up to an hour.
-        When it stops, or nears `max_run`, it saves them as a step. If that fails, as above 1 MiB, it trashes the job.
+        When it stops, or nears `max_run`, it saves them as a step. If that fails, as above 1 MiB, it trashes the job. A worker
+        that holds 63 outcomes saves further ones as steps at once, if they fit.
         """
         with self._finals.marking((InvalidArgument, TooLarge, TypeError)):
             if (step := running_step.get()) is not None:

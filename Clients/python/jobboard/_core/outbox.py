@@ -56,6 +56,11 @@ class Outbox:
         refused = len(self.refused) + len(self._retried)
         return len(self.waiting) + (refused if refused >= _MOST_REFUSED else min(refused, concurrency - 1))
 
+    @property
+    def room_for_refused(self) -> int:
+        """How many more it can hold without taking the last slot."""
+        return _MOST_REFUSED - 1 - len(self.refused) - len(self._retried)
+
     def sends_again(self, ending: Ending, error: JobboardError) -> bool:
         return isinstance(error, self.passing) and not ending._is_postponed_by(error)
 

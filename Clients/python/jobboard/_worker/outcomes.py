@@ -17,7 +17,7 @@ from jobboard._core.workflows import Continue, Suspend
 from jobboard._rules import warn_of_refusal
 from jobboard._worker.logs import log
 from jobboard.errors import ClaimLost, InvalidArgument, JobboardError, NotFound, QuotaExceeded, TooLarge
-from jobboard.models import Job
+from jobboard.models import Claim, Job
 
 UNSTORED = "the task has run, but its outcome can't be stored"
 #: Seconds until a job tries again to call children that were refused for now.
@@ -38,8 +38,8 @@ def timeout_text(seconds: float | None) -> str:
     return "TimeoutError: the task exceeded its timeout" + ("" if seconds is None else f" of {seconds:g} s")
 
 
-def instead(client: Client, ending: Ending, error: JobboardError) -> Ending | None:
-    """What to report after an ending has failed for good."""
+def instead(client: Client, ending: Ending, error: JobboardError, *, has_room: bool = True) -> Ending | None:
+    """What to report after an ending has failed for good. `has_room`: the worker can hold another outcome, and still work."""
     job, is_refused = ending.claim, ending._is_refused_by(error)
     if isinstance(error, ClaimLost | NotFound) and not is_refused:
         if isinstance(ending, Consume):
@@ -51,7 +51,7 @@ def instead(client: Client, ending: Ending, error: JobboardError) -> Ending | No
         log.error("the cluster refused the outcome of job %s: %s", job.uuid, error)
     if is_refused and isinstance(ending, Consume):
         if ending._may_pass_after(error):
-            return _postponed(client, ending, error)
+            return _postponed(client, ending, error, has_room)
         return _trashed(ending, error)
     if is_refused and (not isinstance(ending, Abandon) or ending._fields["delay_ms"] is not None):
         return Abandon(job, failure=f"the cluster refused the outcome: {error}")
@@ -79,7 +79,7 @@ def _trashed(ending: Ending, error: JobboardError) -> Ending:
     return Trash(ending.claim, f"the task has run, but the cluster refused the outcome: {error}")
 
 
-def _postponed(client: Client, ending: Consume, error: JobboardError) -> Ending:
+def _postponed(client: Client, ending: Consume, error: JobboardError, has_room: bool) -> Ending:
     """The task must not run again. If the checkpoint can't take its outcome, this worker keeps the claim for a while."""
     postponed = Abandon(ending.claim, failure=f"the cluster refused the outcome, which is kept for the next attempt: {error}")
     if isinstance(ending, _Stored):
@@ -89,18 +89,23 @@ def _postponed(client: Client, ending: Consume, error: JobboardError) -> Ending:
     outcome = {key: values.decode(default_limit.unmarked(value)) for key, value in encoded.items() if value is not None}
     try:
         if ending._refusals or not _succeeds(lambda: client.extend(job, checkpoint={STEPS: {}, OUTCOME: outcome})):
-            if _can_wait(ending):
+            can_wait = _can_wait(ending)
+            if not (can_wait and (has_room or ending._refusals)) and _succeeds(lambda: _save_as_step(client, job, outcome)):
+                return postponed
+            if can_wait:
                 if not ending._refusals:
                     log.warning("job %s stays claimed while its outcome is refused, since its checkpoint can't hold it", job.uuid)
                 ending._refusals += 1
                 return ending
-            run = client._transport.run
-            if not _succeeds(lambda: run(workflows.record_without_answer(client._cluster, job, [NewStep(_STEP, outcome)]))):
-                log.error("job %s goes to the trash, since its outcome is still refused and can't be stored: %s", job.uuid, error)
-                return _trashed(ending, error)
+            log.error("job %s goes to the trash, since its outcome is still refused and can't be stored: %s", job.uuid, error)
+            return _trashed(ending, error)
     except calls.TRANSIENT:
         return ending
     return postponed
+
+
+def _save_as_step(client: Client, job: Claim | Job, outcome: dict[str, object]) -> None:
+    client._transport.run(workflows.record_without_answer(client._cluster, job, [NewStep(_STEP, outcome)]))
 
 
 def _succeeds(store: Callable[[], object]) -> bool:

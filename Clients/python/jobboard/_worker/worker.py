@@ -305,11 +305,13 @@ class WorkerLoop:
         self._wind_ups.add_refused(endings, finished.errors, [work.job for work in self._core.stuck.copy()])
         self._wind_ups.send()
         instead: list[Ending] = []
+        room = self._core.outbox.room_for_refused
         for ending, error in finished.errors.items():
             if self._core.outbox.sends_again(ending, error):
                 self._session._keep([ending.claim] if isinstance(ending.claim, Job) else [])
-            elif (other := outcomes.instead(self._client, ending, error)) is not None:
+            elif (other := outcomes.instead(self._client, ending, error, has_room=room > 0)) is not None:
                 instead.append(other)
+                room -= other._refusals == 1
             if isinstance(error, calls.DENIED) and not ending._is_refused_by(error):
                 self._fail(error)
         self._tell(self._core.reported, finished.errors, instead, self._works(finished.jobs))
