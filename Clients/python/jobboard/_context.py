@@ -122,8 +122,8 @@ class Context(Workflow):
 
         Unless the task catches the error, the job is trashed after `StepFailed`, or if a name is used twice in one run, `post` is
         called inside a step, or the cluster is not finalized to format 3. A step needs the claim, so it raises `ClaimLost` in the
-        cleanup after a timeout or a cancel. One that is running when the job is cancelled is still recorded if it ends within
-        60 s, and `on_trash` waits for that. This needs format 5, and a function that isn't interrupted and doesn't see `lost`.
+        cleanup after a timeout or a cancel. If one is running when the job is cancelled, `on_trash` waits up to 60 s, and sees
+        its result. This needs format 5, and a function that the cancel doesn't interrupt. After a restore, that step runs again.
 
         A result has up to 1 MiB. If the job has no room for another step, the step is refused before its function runs. A result
         that can't be stored trashes the job, and a restore doesn't repeat that step unless you rename it or pass `from_step`.

@@ -195,17 +195,21 @@ class Journal:
 
     def _record_alone(self, new: NewStep, state: str) -> None:
         # The end of the claim may be what has made the step fail.
-        is_worth_keeping = self.is_format_5 and not (state == "failed" and self._context.lost)
+        is_worth_keeping = not (state == "failed" and self._context.lost)
         self.doubt_place(new.name)
         try:
             self.record([new])
         except JobboardError as error:
             self.order.unplaced.discard(new.name)
             if is_worth_keeping and isinstance(error, (ClaimLost, *TRANSIENT)):
-                # If the job was cancelled, its compensation must see the work.
-                with suppress(JobboardError):
-                    self.client._transport.run(workflows.wind_up(self.client._cluster, self.job, [new]))
+                self.wind_up(new)
             raise
+
+    def wind_up(self, new: NewStep) -> None:
+        """If the job was cancelled, its compensation must see the work."""
+        if self.is_format_5:
+            with suppress(JobboardError):
+                self.client._transport.run(workflows.wind_up(self.client._cluster, self.job, [new]))
 
 
 def _new_step(name: str, state: str, value: Any) -> NewStep:

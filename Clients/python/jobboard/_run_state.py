@@ -131,7 +131,7 @@ class RunState:
     def lost(self) -> bool:
         """True once the claim has ended, as by a cancel or a time limit. A long task should check it and return.
 
-        A step that has seen it true may have stopped early, so its result is not recorded.
+        A step that has seen it true may have stopped early, so the next run does it again.
         """
         if not self._is_over and self._session.holds(self.job):
             return False

@@ -165,8 +165,6 @@ class StepCall:
         if inspect.iscoroutine(result):
             result.close()
             raise self._finals.mark(InvalidArgument(f"the step {self.name!r} is a coroutine; use astep"))
-        if self.has_seen_loss:
-            raise ClaimLost(f"the step {self.name!r} is not recorded, since it may have stopped early when its claim ended")
         state, kind = "done", self._type
         if self.kept is not None:
             state, kind, result = "failed", None, _kept_errors.described(result)
@@ -174,6 +172,11 @@ class StepCall:
             if kind is not None:
                 with self._finals.marking():
                     result = kind.dump_loosely(result, omits_unset=True)
+            if self.has_seen_loss:
+                # After a timeout the claim still lasts, so the cluster would take the step for a finished one.
+                if self._is_own and self.kept is None:
+                    self._journal.wind_up(NewStep(self.name, result))
+                raise ClaimLost(f"the step {self.name!r} will run again, since it may have stopped early when its claim ended")
             self._journal.store(self.name, state, result, is_own=self._is_own)
         except (InvalidArgument, TooLarge) as error:
             # It is replaced by one that says more.

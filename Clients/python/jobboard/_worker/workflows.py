@@ -89,7 +89,7 @@ class WindUps:
 
     def add(self, job: object) -> bool:
         """For a run that has ended without its claim. Returns whether the cluster may be waiting for it."""
-        if isinstance(job, Job) and job.steps_version and (job.on_trash or job.steps or _HAS_RECORDED in vars(job)):
+        if isinstance(job, Job) and job.steps_version and (job.on_trash or job.called_by or job.steps or _HAS_RECORDED in vars(job)):
             self._jobs.append(job)
             return True
         return False
