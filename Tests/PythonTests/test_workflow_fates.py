@@ -80,7 +80,8 @@ def test_a_worker_that_stops_reports_the_end_of_a_cancelled_coroutine(app, proxy
 
 
 @STYLES
-def test_a_restore_leaves_a_handled_failure_alone(app, job_board, direct, style):
+@pytest.mark.parametrize("end", ["after the handler", "in a later step", "after a wait", "in the handler"])
+def test_a_restore_calls_a_failed_child_again_only_if_its_handler_has_given_up(app, job_board, direct, style, end):
     calls_made, is_broken = [], [True]
 
     @app.task(max_failures=1)
@@ -88,21 +89,27 @@ def test_a_restore_leaves_a_handled_failure_alone(app, job_board, direct, style)
         calls_made.append("card")
         return 1 / (not is_broken)
 
+    def reject_if(is_here):
+        if is_broken and is_here:
+            raise jobboard.Reject("out of stock")
+
     @task(app, style)
     async def pay(calls):
         try:
             await calls.call("card", by_card.job())
         except jobboard.JobFailed:
             await calls.step("invoice", lambda: calls_made.append("invoice"))
-            if is_broken:
-                raise jobboard.Reject("out of stock")  # noqa: B904 (it is merely raised while handling)
+            await calls.step("reserve", lambda: reject_if(end == "in a later step"))
+            end == "after a wait" and await calls.sleep("due", 0)
+            reject_if(end != "after the handler")
+        reject_if(True)
 
     handle = pay.post()
     job_board.run_until_idle(app)
     is_broken.clear()
     direct.restore(handle)
     job_board.run_until_idle(app)
-    assert (handle.result(0), calls_made) == (None, ["card", "invoice"])
+    assert (handle.result(0), calls_made) == (None, ["card", "invoice", *["card"] * (end == "in the handler")])
 
 
 def passed_on(error):

@@ -184,6 +184,14 @@ class FinalErrors(set[str]):
             raise
 
 
+def handled_steps(error: BaseException) -> list[str]:
+    """The recorded steps whose errors were being handled when it was raised."""
+    chain = [error]
+    while (earlier := chain[-1].__context__) is not None and not any(earlier is each for each in chain):
+        chain.append(earlier)
+    return [name for each in chain[1:] for name in steps_behind(each)]
+
+
 def summary(error: BaseException) -> str:
     """Its class and message, even if its `__str__` is broken."""
     return "".join(traceback.format_exception_only(error)).strip()

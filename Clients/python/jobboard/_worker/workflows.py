@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import math
 import threading
+import traceback
 from collections import deque
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
@@ -12,7 +14,7 @@ from jobboard._context import Context
 from jobboard._core import workflows
 from jobboard._core.calls import TRANSIENT
 from jobboard._core.endings import Ending
-from jobboard._rules import steps_behind
+from jobboard._rules import handled_steps, steps_behind, with_members
 from jobboard._worker.logs import log
 from jobboard.errors import ClaimLost, JobboardError
 from jobboard.models import Job
@@ -20,10 +22,26 @@ from jobboard.models import Job
 _LOOP_ADVICE = "a loop keeps its signals with continue_with"
 #: In the job of a run that has recorded a step, once that run has ended.
 _HAS_RECORDED = "_has_recorded"
+_STEP_CODE = Context.step.__code__, Context.astep.__code__
 
 
 def unhandled_steps(context: Context, error: BaseException) -> list[str]:
-    return steps_behind(error) if context.job.steps_version and "_journal" in vars(context) else []
+    if not context.job.steps_version or "_journal" not in vars(context):
+        return []
+    return list(dict.fromkeys(steps_behind(error) + _given_up_children(context, error)))
+
+
+def _given_up_children(context: Context, error: BaseException) -> list[str]:
+    """Those in whose `except` block the task has raised an error of its own, without waiting or calling since."""
+    frames = (frame for each in with_members(error) for frame, _ in traceback.walk_tb(each.__traceback__))
+    if not (names := handled_steps(error)) or any(frame.f_code in _STEP_CODE for frame in frames):
+        return []
+    steps = context._journal.steps.copy()
+    waits = [step for step in steps.values() if step.kind != "value"]
+    # One that this run has recorded has no time, and is the latest.
+    starts = [step.started_on.timestamp() if step.started_on else math.inf for step in waits if step.name not in names]
+    failed = [step for name in names if (step := steps.get(name)) and step.kind == "child"]
+    return [step.name for step in failed if max(starts, default=0) < (step.ended_on.timestamp() if step.ended_on else math.inf)]
 
 
 def report_unhandled(context: Context, error: BaseException) -> None:
