@@ -29,7 +29,8 @@ Violations = Iterator[Violation]
 
 def judge(record: Record) -> list[Violation]:
     it = _Judge(record)
-    checks = it.trashings, it.outcomes, it.agreement, it.effects, it.versions, it.waits, it.signals, it.compensation
+    checks = it.trashings, it.outcomes, it.agreement, it.effects, it.late_steps, it.versions, it.waits, it.signals
+    checks += (it.compensation,)
     # Any other fault can leave a job waiting.
     return [violation for check in checks for violation in check()] or list(it.endings())
 
@@ -48,11 +49,16 @@ class _Judge:
         self.seen: dict[str, list[Json]] = defaultdict(list)
         for line in sorted(record.lines("saw"), key=lambda line: self.runs.of(line).position):
             # A cancelled run may notice that its child was cancelled too. That matters only if it acts on it.
-            if not (line["value"] == "failed" and self.runs.of(line).is_cancelled and "catch" not in self.given(line)):
+            is_noticed = line["value"] == "failed" and self.runs.of(line).is_cancelled and "catch" not in self.given(line)
+            if not (is_noticed or self.is_late(line)):
                 self.seen[line["at"]].append(line)
 
     def given(self, line: Json) -> Json:
         return self.places[line["at"]].given
+
+    def is_late(self, line: Json) -> bool:
+        """Whether its step was recorded after a cancel, and before the job's next run. It may have stopped early."""
+        return self.given(line)["name"] in self.runs.of(line).late_steps
 
     def is_after_restore(self, line: Json) -> bool:
         return self.runs.of(line).position > self.restored
@@ -192,13 +198,18 @@ class _Judge:
     def effects(self) -> Violations:
         counted = defaultdict(list)
         for line in self.record.lines("effect"):
-            if not self.is_excused(line):
+            if not (self.is_excused(line) or self.is_late(line)):
                 counted[line["at"]].append(line)
         for at, lines in counted.items():
             if len(lines) > 1:
                 is_again = len({line["uuid"] for line in lines}) > 1 or any(map(self.is_after_restore, lines))
                 law = 5 if any(self.runs.of(line).is_cancelled for line in lines) else 6 if is_again else 1
                 yield Violation(law, "repeated", f"the step {at} had its effect {len(lines)} times")
+
+    def late_steps(self) -> Violations:
+        for line in filter(self.is_late, self.record.lines("effect")):
+            if any(each["value"] == f"{line['at']}@{line['fence']}" for each in self.seen.get(line["at"], ())):
+                yield Violation(5, "skipped", f"the step {line['at']} did not run again, although a cancel may have cut it short")
 
     def versions(self) -> Violations:
         for at, lines in self.seen.items():
@@ -235,7 +246,7 @@ class _Judge:
         race = self.places[note["at"]].member_of
         # A wait that has lost a native race may have taken it. The cluster can't know that it was abandoned.
         is_counted = self.is_format_5 and not (race and self.places[race].given["do"] == "race")
-        if is_counted and "MISSED" not in last:
+        if is_counted and "SIGNALS_LOST" not in last:
             yield Violation(3, "lost", f"the signal {note['value']} was not received, and the history doesn't say so")
         is_knowable = is_counted or last["SIGNALLED"]["position"] < last["CLAIMED"]["position"]
         is_alive = last["CLAIMED"]["owner"] not in self.record.killed

@@ -18,6 +18,8 @@ class Run:
     ending: Json | None = None
     #: Its worker was killed during it, or its lease ran out.
     is_cut_off: bool = False
+    #: The names of the steps that it has recorded after its end, and before the job's next claim.
+    late_steps: tuple[str, ...] = ()
 
     @property
     def is_cancelled(self) -> bool:
@@ -37,6 +39,10 @@ class Runs:
         for event in record.events:
             if event["event"] == "CLAIMED":
                 current[event["uuid"]] = self._all[event["uuid"], event["fence"]] = Run(event["position"], event["owner"])
+            elif event["event"] == "RECORDED_LATE":
+                claims = [key for key in self._all if key[0] == event["uuid"]]
+                if claims and claims[-1][1] == event["fence"]:
+                    self._all[claims[-1]].late_steps += tuple(event["steps"].split(", "))
             elif event["event"] in _ENDINGS and (run := current.pop(event["uuid"], None)):
                 self.ended_by[event["position"]], run.ending = run, event
                 was_taken = event["event"] == "ABANDONED" or is_cancel(event)

@@ -138,9 +138,10 @@ def test_the_loss_of_a_signal_must_be_visible():
     def story(**keys):
         return Story(wait("asked", signal="a"), **keys).signal("a/0").resume().saw("a/0").signal("a/1").event("CONSUMED")
 
-    assert story().event("MISSED").warn("not received").verdict == story().event("MISSED").kill().verdict == set()
+    assert story().event("SIGNALS_LOST").warn("not received").verdict == set()
+    assert story().event("SIGNALS_LOST").kill().verdict == set()
     assert story().warn("not received").verdict == {(3, "lost")}
-    assert story().event("MISSED").verdict == {(3, "no warning")}
+    assert story().event("SIGNALS_LOST").verdict == {(3, "no warning")}
     # The worker can't know of a signal that came after its claim.
     assert story(format=4).verdict == set()
 
@@ -168,9 +169,19 @@ def test_a_compensation_runs_once_and_sees_all():
     assert story().kill().compensate("", after=60).verdict == set()
 
 
-def test_a_cancelled_step_is_repeated_only_if_it_is_the_first():
+def test_a_cancelled_step_may_go_unrecorded_only_if_it_is_the_first():
     assert Story(step()).cancel().line("effect").restore().did().verdict == set()
     assert Story(step(), step()).did().cancel().line("effect", "p.1").restore().did("p.1").verdict == {(5, "repeated")}
+
+
+def test_a_late_step_runs_again_but_never_beside_the_next_run():
+    def story():
+        return Story(step(), step()).did().cancel().line("effect", "p.1")
+
+    late = {"fence": 0, "steps": "p.1"}
+    assert story().event("RECORDED_LATE", **late).restore().did("p.1").verdict == set()
+    assert story().event("RECORDED_LATE", **late).restore().saw("p.1@0", "p.1").verdict == {(5, "skipped")}
+    assert story().restore().event("RECORDED_LATE", **late).did("p.1").verdict == {(5, "repeated")}
 
 
 def test_a_step_that_the_harness_has_held_too_long_is_excused():
