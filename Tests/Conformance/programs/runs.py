@@ -42,7 +42,7 @@ class Runs:
             elif event["event"] == "RECORDED_LATE":
                 claims = [key for key in self._all if key[0] == event["uuid"]]
                 if claims and claims[-1][1] == event["fence"]:
-                    self._all[claims[-1]].late_steps += tuple(event["steps"].split(", "))
+                    self._all[claims[-1]].late_steps += tuple(event["step"].split(", "))
             elif event["event"] in _ENDINGS and (run := current.pop(event["uuid"], None)):
                 self.ended_by[event["position"]], run.ending = run, event
                 was_taken = event["event"] == "ABANDONED" or is_cancel(event)

@@ -178,7 +178,7 @@ def test_a_late_step_runs_again_but_never_beside_the_next_run():
     def story():
         return Story(step(), step()).did().cancel().line("effect", "p.1")
 
-    late = {"fence": 0, "steps": "p.1"}
+    late = {"fence": 0, "step": "p.1"}
     assert story().event("RECORDED_LATE", **late).restore().did("p.1").verdict == set()
     assert story().event("RECORDED_LATE", **late).restore().saw("p.1@0", "p.1").verdict == {(5, "skipped")}
     assert story().restore().event("RECORDED_LATE", **late).did("p.1").verdict == {(5, "repeated")}

@@ -107,10 +107,11 @@ class WindUps:
 
     def add(self, job: object) -> bool:
         """For a run that has ended without its claim. Returns whether the cluster may be waiting for it."""
-        if isinstance(job, Job) and job.steps_version and (job.on_trash or job.called_by or job.steps or _HAS_RECORDED in vars(job)):
+        if not (isinstance(job, Job) and job.steps_version):
+            return False
+        if is_awaited := bool(job.on_trash or job.called_by or job.steps or _HAS_RECORDED in vars(job)):
             self._jobs.append(job)
-            return True
-        return False
+        return is_awaited
 
     def add_refused(self, endings: list[Ending], errors: Mapping[Ending, JobboardError], running: list[Job]) -> None:
         """`running`: the jobs that were reported although their handlers have not returned."""
