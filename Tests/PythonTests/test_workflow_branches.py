@@ -209,3 +209,21 @@ def test_a_coroutine_s_result_that_can_not_be_stored_does_not_hurt_those_beside_
         handle.result(0)
     found = {step.name: step.state for step in handle.job.steps}
     assert found == {"small": "done", "large": "done", "huge": "unstored", "odd": "unstored"}
+
+
+def test_a_recorded_step_is_not_held_back_until_a_timeout_around_it_expires(app, job_board, monkeypatch):
+    monkeypatch.setattr(_parking, "_GAP_TIMEOUT", HOUR)
+
+    @app.task(max_failures=1)
+    async def quote():
+        run, background = current(), asyncio.ensure_future(asyncio.sleep(HOUR))
+        try:
+            # No later run asks for the inner step, but the background task might.
+            await asyncio.wait_for(run.astep("outer", lambda: run.astep("inner", int)), TIMEOUT / 2)
+        finally:
+            background.cancel()
+        await run.asleep("resume", 0)
+
+    handle = quote.post()
+    job_board.run_until_idle(app)
+    assert handle.result(0) is None

@@ -60,6 +60,11 @@ def _waits_for_tasks(task: Any) -> bool:
     return module == "asyncio.taskgroups" or (module, frame.f_code.co_name) in _JOINS
 
 
+def _is_timeout(callback: object) -> bool:
+    """Those of `asyncio.timeout`, of `wait_for` and `wait`, and of anyio. A timer that was cancelled has none."""
+    return getattr(callback, "__name__", None) in ("_on_timeout", "_release_waiter", "_timeout")
+
+
 def _excuse(task: asyncio.Task[Any]) -> None:
     """Its parent may be unwound before it awaits this task, and asyncio would log that as an error."""
     if not task.cancelled():
@@ -225,8 +230,17 @@ class Parking:
             self._gap_time -= now - self._gap_seen
         in_steps = {step.task for step in list(self._run._steps.values()) if step.task and step.is_open}
         is_waiting = self._gap_time > 0 and not all(task in in_steps or _waits_for_tasks(task) for task in self._others())
+        is_waiting = is_waiting and not self._has_time_limit(self._gap_time + _GAP_TIMEOUT)
         self._gap_seen = now if is_waiting else None
         return is_waiting
+
+    def _has_time_limit(self, seconds: float) -> bool:
+        """Whether a timeout of the run is due by then. Holding back a recorded step could make it expire."""
+        due = self._loop.time() + seconds
+        return any(
+            timer.when() < due and timer._context.get(running) is self._context and _is_timeout(timer._callback)
+            for timer in getattr(self._loop, "_scheduled", ())
+        )
 
     def _lacks_place(self) -> bool:
         """Whether a branch waits only to learn when its step was settled."""
