@@ -2,7 +2,7 @@
 
 import jobboard
 import pytest
-from jobboard import current
+from jobboard import NewStep, current
 from support import HOUR
 from workflow_support import STYLES, task, warnings
 
@@ -89,3 +89,21 @@ def test_a_step_and_a_version_do_not_take_each_other_s_answers(app, job_board, o
     job_board.run_until_idle(app)
     with pytest.raises(jobboard.JobFailed, match=r"used twice|is now a version"):
         handle.result(0)
+
+
+@STYLES
+def test_a_step_inside_another_branch_s_step_does_not_make_a_new_job_old(app, job_board, direct, style):
+    @task(app, style)
+    async def order(calls):
+        async def asking():
+            await calls.wait_for("go")
+            return await calls.version("v")
+
+        return (await calls.together(calls.step("outer", lambda: calls.run.step("inner", int)), asking()))[1]
+
+    handle = order.post()
+    direct.record(job := direct.claim(handle), [NewStep.wait("go"), NewStep("inner", 0), NewStep("outer", 0)])
+    direct.abandon(job)
+    handle.signal("go")
+    job_board.run_until_idle(app)
+    assert handle.result(0) is True

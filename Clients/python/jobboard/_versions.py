@@ -47,6 +47,9 @@ class Versions:
         steps, asked = self._journal.claimed_steps(), self._asked.copy()
         # The steps of this run that were not yet recorded when the one at hand was.
         later = list(asked.keys() - {step.name for step in steps})
+        own = [step for step in steps if asked.get(step.name) is asker and asker.is_one_branch]
+        # A wait is listed where it began, but the branch has gone on only when it ended.
+        reached = max(((step.ended_on, step.order or 0) for step in own if step.ended_on), default=None)
         is_behind = may_be_inside = False
         for step in reversed(steps):
             if (other := asked.get(step.name)) is not None:
@@ -56,7 +59,8 @@ class Versions:
                     later.append(step.name)
             elif step.kind == "value":
                 # No run asks again for a step inside one that has its result.
-                if not (_is_answer(step) or (is_behind and may_be_inside)):
+                is_earlier = is_behind or bool(reached and step.started_on and (step.started_on, step.order or 0) < reached)
+                if not (_is_answer(step) or (is_earlier and may_be_inside)):
                     return True
             # Nor for the pauses between the tries of a step, once that has succeeded.
             elif step.kind != "sleep" or step.digest is None or step.digest not in map(digest_after, later):
