@@ -260,3 +260,22 @@ def test_a_step_s_result_has_the_defaults_of_its_first_run(job_board, direct):
 def test_a_misspelled_choice_is_refused():
     with pytest.raises(errors.InvalidArgument, match='must be "send" or "omit"'):
         details(type("Wrong", (Point,), {"__jobboard_defaults__": True})())
+
+
+def test_an_imported_literal_and_a_secret_are_left_out(project, monkeypatch):
+    project.write("site_values.py", "import os\nPORT = 80\nZONE = os.environ.get('NO_SUCH_ZONE', 'eu')\n")
+    project.write(
+        "site_models.py",
+        """
+        import os, pydantic
+        from site_values import PORT, ZONE
+
+        class Site(pydantic.BaseModel):
+            id: int
+            port: int = PORT
+            zone: str = ZONE
+            api_key: str = os.environ.get("NO_SUCH_KEY", "hidden")
+        """,
+    )
+    monkeypatch.syspath_prepend(project.folder)
+    assert details(importlib.import_module("site_models").Site(id=1)) == {"id": 1, "zone": "eu"}

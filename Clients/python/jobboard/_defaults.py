@@ -8,7 +8,9 @@ from __future__ import annotations
 
 import ast
 import functools
+import importlib.util
 import inspect
+import re
 import sys
 import typing
 from collections import Counter
@@ -22,9 +24,11 @@ from jobboard._reach import used_names
 from jobboard._rules import warn_once
 from jobboard.errors import InvalidArgument
 
-_Constants = dict[str, ast.expr]
+#: A name's value, or the module and name that it is imported from.
+_Constants = dict[str, ast.expr | tuple[str, str]]
 _OPTION = "__jobboard_defaults__"
 _ADVICE = f'set {_OPTION} = "send" in the class to send all defaults, or "omit" to keep its fields unset'
+_SECRET = re.compile(r"secret|passw|token|credential|(api|access|private)_?key", re.IGNORECASE)
 _SIGNS_OF_UPDATES = frozenset(("exclude_unset", "model_fields_set", "__fields_set__", "__pydantic_fields_set__"))
 
 
@@ -42,7 +46,8 @@ def is_omitted(model: Any, name: str, task: object) -> bool:
         return False
     if (chosen := choice(model)) is not None:
         return chosen == "omit"
-    if not _is_computed(model, name) or _is_update(model):
+    # A secret from the poster's environment must not end up in the job.
+    if not _is_computed(model, name) or _is_update(model) or _SECRET.search(name):
         return True
     return _reads_unset(task if isinstance(task, Hashable) else type(task), model)
 
@@ -124,6 +129,9 @@ def _parsed(module: ModuleType) -> tuple[_Constants, list[ast.ClassDef]]:
     for each in tree.body:
         if isinstance(each, ast.Assign | ast.AnnAssign) and each.value is not None:
             constants |= {name: each.value for name in map(_stored_name, ast.walk(each)) if name and stores[name] == 1}
+        elif isinstance(each, ast.ImportFrom):
+            origin = importlib.util.resolve_name("." * each.level + (each.module or ""), module.__package__)
+            constants |= {name: (origin, alias.name) for alias in each.names if stores[name := alias.asname or alias.name] == 1}
     return constants, [each for each in nodes if isinstance(each, ast.ClassDef)]
 
 
@@ -149,6 +157,10 @@ def _is_constant(node: ast.AST, default: object, constants: _Constants) -> bool:
             return _last_name(function) in kinds and all(_is_constant(each, default, constants) for each in [*args, *keywords])
         case ast.Name(id=name):
             value = (others := dict(constants)).pop(name, None)
+            if isinstance(value, tuple):
+                with suppress(Exception):
+                    return _is_constant(ast.Name(id=value[1]), default, _parsed(sys.modules[value[0]])[0])
+                return False
             return value is not None and _is_constant(value, default, others)
     return all(_is_constant(each, default, constants) for each in ast.iter_child_nodes(node))
 
