@@ -65,3 +65,21 @@ def test_a_wait_that_the_job_has_passed_keeps_its_value_when_its_signal_is_renam
     handle.signal("shipped", 1)
     job_board.run_until_idle(app)
     assert (handle.result(0), len(warnings(caplog, "has passed it"))) == (["ann", 1], 1)
+
+
+@STYLES
+def test_a_loop_keeps_its_order_when_its_signal_is_renamed(app, job_board, style):
+    signal = "old"
+
+    @task(app, style)
+    async def votes(calls):
+        return [(await calls.wait_for("vote", signal=signal), await calls.wait_for("next"))[0] for _ in range(3)]
+
+    handle = votes.post()
+    for vote in range(3):
+        handle.signal(signal, vote)
+        job_board.run_until_idle(app)
+        signal = "new"
+        handle.signal("next")
+        job_board.run_until_idle(app)
+    assert handle.result(0) == [0, 1, 2]

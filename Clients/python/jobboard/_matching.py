@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from datetime import timedelta
 from typing import NamedTuple
 
-from jobboard._askers import Asker
+from jobboard._askers import Asker, digest_after
 from jobboard._core import digests
 from jobboard._core.calls import log
 from jobboard._core.posts import NewJob
@@ -19,6 +19,8 @@ from jobboard.models import Job, Step
 
 _NUMBERED = re.compile(r"(.+)#([2-9]|[1-9][0-9]+)")
 _MILLISECOND = timedelta(milliseconds=1)
+#: The digest of a loop's waits after one whose signal was renamed. Otherwise that one would take them for their signal.
+AFTER_RENAMING = digest_after("$renamed")
 
 
 class Want(NamedTuple):
@@ -115,6 +117,8 @@ class Matching:
         self._job = job
         self._series: dict[str, _Series] = {}
         self._warned: set[str] = set()
+        #: The names of the waits that the job has passed with another signal.
+        self.renamed: set[str] = set()
 
     @functools.cached_property
     def steps(self) -> dict[str, Step]:
@@ -164,7 +168,10 @@ class Matching:
         # A number without a step is from a wait that an earlier run has left before it was recorded.
         keeps_gap = series.position not in series.recorded and (asker.loop is not None or not asking.has_company)
         alike = [] if keeps_gap else series.alike(want)
-        if not (alike or asking.has_company) and self._is_passed(series.recorded.get(series.position), want):
+        # Before format 5, waits have no digests.
+        has_own = bool(alike) and alike[0].digest != AFTER_RENAMING and (self._job.steps_version or 0) >= 2
+        if not (has_own or asking.has_company) and self._is_passed(series.recorded.get(series.position), want):
+            self.renamed.add(name)
             problem = f"the wait {name!r} is now for the signal {want.key!r}, but the job has passed it with another"
             self._warn(name, f"{problem}, and keeps that outcome")
             return series.position
@@ -183,8 +190,10 @@ class Matching:
         return number
 
     def _is_passed(self, wait: _Recorded | None, want: Want) -> bool:
-        """For a wait that isn't alike: whether only its signal differs, and the job has gone on from it."""
-        if wait is None or not want.kind == wait.wants[0].kind == "signal" or wait.step.state not in ("done", "timed_out"):
+        """Whether only its signal differs, and the job has gone on from it."""
+        if wait is None or wait.fits(want) or not want.kind == wait.wants[0].kind == "signal":
+            return False
+        if wait.step.state not in ("done", "timed_out"):
             return False
         later = itertools.takewhile(lambda step: step is not wait.step, reversed(self._job.steps))
         return any(step.started_on >= (wait.step.ended_on or step.started_on) for step in later)

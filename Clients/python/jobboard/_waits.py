@@ -15,7 +15,7 @@ from jobboard._core.posts import NewJob
 from jobboard._core.steps import MOST_AT_ONCE, NewStep, batches, checked_name, child_board, wait_ms
 from jobboard._core.values import Duration, Time
 from jobboard._core.workflows import Suspend, SuspendForRace
-from jobboard._matching import Asking, Matching, Want, members
+from jobboard._matching import AFTER_RENAMING, Asking, Matching, Want, members
 from jobboard._members import Call, Member, Sleep, WaitFor
 from jobboard._model import _time
 from jobboard._wait import Race, Wait, check_kind, used_twice
@@ -93,7 +93,7 @@ class Waits:
     def _single(self, name: str, want: Want, asking: Asking, make: Callable[[str], NewWait]) -> Wait | None:
         if (numbered := self._numbered(name, want, asking)) is None:
             return None
-        digest = self._digest(asking)
+        digest = AFTER_RENAMING if name in self._matching.renamed and self._journal.is_format_5 else self._digest(asking)
         self._take([numbered], asking)
         check_kind(recorded := self._journal.find(numbered), want.kind)
         new = [make(numbered)] if recorded is None else []
