@@ -77,6 +77,8 @@ class Step(Model):
     race: int | None = None
     #: Its error has ended the job.
     unhandled: bool = False
+    #: It was recorded after its run was cancelled. It is there for `on_trash`, and the job's next run repeats it.
+    late: bool = False
 
 
 @dataclass(frozen=True, kw_only=True)
