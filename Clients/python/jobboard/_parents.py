@@ -8,7 +8,7 @@ from itertools import islice
 
 from jobboard._core import calls
 from jobboard._run_state import RunState, in_thread
-from jobboard.errors import Forbidden, Forgotten, NotFound, Unavailable
+from jobboard.errors import Forgotten, Unavailable
 from jobboard.models import Job
 
 
@@ -23,8 +23,8 @@ class Parents:
         while True:
             try:
                 for job in islice(context._client.parents(context.job), seen, None):
-                    parent, seen = job if job.state == "COMPLETE" else self._with_results(job), seen + 1
-                    yield parent
+                    seen += 1
+                    yield job
                 return
             except Forgotten as error:
                 context._finals.mark(error)
@@ -34,18 +34,6 @@ class Parents:
                 if not calls.is_of_archive(error) or context.lost:
                     raise
                 time.sleep(calls.backoff(5))
-
-    def _with_results(self, parent: Job) -> Job:
-        """A compensation needs those of its parent's children, also if the steps only refer to them."""
-        if any(step.referenced for step in parent.steps):
-            try:
-                full = {(step.name, step.child): step for step in self._context._client.steps(parent) if step.state == "done"}
-            except (Forbidden, NotFound) as error:
-                calls.log.warning("the steps of the parent %s lack the results of children: %s", parent.uuid, error)
-            else:
-                steps = (full.get((step.name, step.child), step) if step.referenced else step for step in parent.steps)
-                vars(parent)["steps"] = tuple(steps)
-        return parent
 
     async def __aiter__(self) -> AsyncIterator[Job]:
         # In a thread, since coroutine tasks must work without aiohttp.
