@@ -78,15 +78,15 @@ export interface WireStep {
   name: string; kind: "value" | "sleep" | "signal" | "child";
   state: "pending" | "done" | "failed" | "timed_out" | "unstored" | "reopened" | "withdrawn"; value: unknown; started_on: string;
   ended_on: string | null; until?: string | null; signal?: string | null; child?: WireJobLink | null; referenced?: boolean | null;
-  order?: number | null; digest?: string | null; race?: number | null; unhandled?: boolean | null;
+  order?: number | null; digest?: string | null; race?: number | null; unhandled?: boolean | null; late?: boolean | null;
 }
 
 export interface WireEvent {
   position: number; event: "POSTED" | "CLAIMED" | "EXTENDED" | "ABANDONED" | "FAILED" | "LEASE_EXPIRED" | "CONSUMED" | "TRASHED" |
   "RESTORED" | "PURGED" | "PAUSED" | "RESUMED" | "CHANGED" | "REPLACED" | "BULK_STARTED" | "BULK_DONE" | "MISSED" | "SUSPENDED" |
-  "WOKEN" | "SIGNALLED" | "CONTINUED" | "RECORDED_LATE"; at: string; board: string; uuid: string | null; job: string | null;
-  name: string | null; owner: string | null; fence: number | null; failure: string | null; step?: string | null;
-  in?: boolean | null; out?: boolean | null; bulk?: number | null; cursor: string;
+  "WOKEN" | "SIGNALLED" | "CONTINUED" | "RECORDED_LATE" | "SIGNALS_LOST"; at: string; board: string; uuid: string | null;
+  job: string | null; name: string | null; owner: string | null; fence: number | null; failure: string | null;
+  step?: string | null; in?: boolean | null; out?: boolean | null; bulk?: number | null; cursor: string;
 }
 
 export interface WireBook {

@@ -87,14 +87,19 @@ extension BoardMachine {
     /// The first claimable job that fits, and whether all were examined.
     private func firstClaimable(_ want: ClaimNext, _ board: BoardIndex) -> (job: Job?, isComplete: Bool) {
         let paused = boards[board].policy?.unclaimableNames ?? []
+        let isByRank = goesByRank(want, on: board)
         var left = limits.pageScan
         for priority in JobPriority.allCases where want.includes(priority) {
             let order = lanes[lane(board, priority)].ready
             var (location, found) = (order.start, nil as Slot?)
-            while found == nil, left > 0, let ready = order.element(from: &location) {
+            // The indexes may be incomplete, so an older job with a lower rank is looked for here.
+            while found.map({ slots[$0].rank > 0 && !isByRank }) ?? true, left > 0, let ready = order.element(from: &location) {
                 let name = slots.name(of: ready.slot)
-                if want.name == nil ? !paused.contains(name) : name == want.name { found = ready.slot } else { left -= 1 }
                 location.moveOn()
+                left -= 1
+                guard want.name == nil ? !paused.contains(name) : name == want.name else { continue }
+                if slots[ready.slot].turn < found.map({ slots[$0].turn }) ?? .max { found = ready.slot }
+                if slots[ready.slot].rank == 0 { break }
             }
             if let turn = groupInTurn(on: board, priority, named: want.name) {
                 found = job(of: turn, named: want.name, or: found)

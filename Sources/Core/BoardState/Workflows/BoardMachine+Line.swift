@@ -7,7 +7,7 @@ extension BoardMachine {
     /// The job that a claim gets. `first`: its choice by rank, which has one.
     func job(for want: ClaimNext, insteadOf first: Slot) -> Slot {
         let (board, priority) = (slots[first].board, slots[first].priority)
-        guard !want.prefersRanks, !isHalfOfQuotaUsed(on: board) else { return first }
+        guard !goesByRank(want, on: board) else { return first }
         let paused = boards[board].policy?.unclaimableNames ?? []
         var heads: [Slot] = [first]
         if let index = group(of: first) {
@@ -47,7 +47,9 @@ extension BoardMachine {
         return (count, isExact && !hasRanks)
     }
 
-    private func isHalfOfQuotaUsed(on board: BoardIndex) -> Bool {
+    /// That is so if the leader asks for it, or if half of the board's quota is used.
+    func goesByRank(_ want: ClaimNext, on board: BoardIndex) -> Bool {
+        guard !want.prefersRanks else { return true }
         guard let settings = boards[board].policy?.settings else { return false }
         let counts = boards[board].counts
         return 2 * (counts.unclaimed + counts.claimed) >= settings.maxJobs ?? .max
