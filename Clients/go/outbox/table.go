@@ -5,6 +5,7 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -67,7 +68,27 @@ func (t table) query(ctx context.Context, query string, arguments []any, each fu
 // firstIDs lists the oldest rows. One statement sees all of a transaction or nothing, so no row is listed without those
 // that were written before it. Continuing after the last id would miss the first rows of a transaction that commits meanwhile.
 func (t table) firstIDs(ctx context.Context, limit int) (ids []string, err error) {
-	query := fmt.Sprintf("SELECT id FROM @ WHERE id > '' ORDER BY id LIMIT %d", limit)
+	const list = "SELECT id FROM @ WHERE id > '' ORDER BY %s LIMIT %d"
+	ids, err = t.listIDs(ctx, fmt.Sprintf(list, "id", limit))
+	if err == nil && len(ids) == limit {
+		// The column's collation has chosen these. Any other order can't use the index, so it is the last resort.
+		var samples []string
+		if samples, err = t.listIDs(ctx, sortSamples); err == nil && !slices.IsSorted(samples) {
+			ids, err = t.listIDs(ctx, fmt.Sprintf(list, byBytes[t.Dialect], limit))
+		}
+	}
+	slices.Sort(ids)
+	return ids, err
+}
+
+// sortSamples shows whether the ids' collation keeps hexadecimal numbers in order. Danish and Norwegian put "aa" after "z",
+// and others compare digits as numbers.
+const sortSamples = "SELECT id FROM (SELECT id FROM @ WHERE 1 = 0 UNION ALL SELECT '10' UNION ALL SELECT '9a' " +
+	"UNION ALL SELECT 'aa' UNION ALL SELECT 'ab') samples ORDER BY id"
+
+var byBytes = map[Dialect]string{PostgreSQL: `id COLLATE "C"`, MySQL: "CAST(id AS BINARY)", SQLite: "id COLLATE BINARY"}
+
+func (t table) listIDs(ctx context.Context, query string) (ids []string, err error) {
 	err = t.query(ctx, query, nil, func(rows *sql.Rows) error {
 		ids = append(ids, "")
 		return rows.Scan(&ids[len(ids)-1])
@@ -79,12 +100,13 @@ func (t table) firstIDs(ctx context.Context, limit int) (ids []string, err error
 func (t table) read(ctx context.Context, ids []string) (all []row, err error) {
 	list, arguments := inList(ids)
 	query := "SELECT j.id, j.task, j.arguments, o.options FROM @ j LEFT JOIN @_options o ON o.id = j.id WHERE j.id " + list
-	err = t.query(ctx, query+" ORDER BY j.id", arguments, func(rows *sql.Rows) error {
+	err = t.query(ctx, query, arguments, func(rows *sql.Rows) error {
 		var id, task, arguments, options sql.NullString
 		err := rows.Scan(&id, &task, &arguments, &options)
 		all = append(all, row{id.String, task.String, arguments.String, cmp.Or(options.String, defaultOptions)})
 		return err
 	})
+	slices.SortFunc(all, func(a, b row) int { return cmp.Compare(a.id, b.id) })
 	return all, err
 }
 

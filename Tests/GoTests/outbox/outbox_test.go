@@ -3,6 +3,7 @@ package outbox
 import (
 	"context"
 	"errors"
+	"fmt"
 	"regexp"
 	"strconv"
 	"strings"
@@ -132,4 +133,27 @@ func TestAnApplicationNeedsNoOtherDriverThanPgx(t *testing.T) {
 	eventually("the posts", func() bool { return a.rows() == 0 })
 	stop()
 	equal(t, []any{<-ended, a.posted()}, []any{nil, []string{"2", "3"}})
+}
+
+func TestRowsKeepTheirOrderInADanishDatabase(t *testing.T) {
+	onEachServer(t, func(t *testing.T, at address) {
+		// The second count is more than a pass takes.
+		for _, count := range []int{200, 1100} {
+			a := newApp(t, at)
+			if at.Dialect == outbox.PostgreSQL {
+				must(a.db.Exec(`ALTER TABLE outbox ALTER id TYPE TEXT COLLATE "da-x-icu"`))
+			} else {
+				must(a.db.Exec("ALTER TABLE outbox MODIFY id VARCHAR(64) COLLATE utf8mb4_danish_ci"))
+				must(a.db.Exec("ALTER TABLE outbox_options MODIFY id VARCHAR(64) COLLATE utf8mb4_danish_ci"))
+			}
+			_, details := numbered(0, count)
+			var rows []string
+			for i := range count {
+				// The first row has "aa", which sorts last there.
+				rows = append(rows, fmt.Sprintf("('%04x', 'mail', '%d')", 0xaaff+i, i))
+			}
+			must(a.db.Exec("INSERT INTO outbox VALUES " + strings.Join(rows, ", ")))
+			equal(t, []any{must(a.flush()), a.posted()}, []any{count, details})
+		}
+	})
 }
