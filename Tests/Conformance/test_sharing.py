@@ -76,3 +76,13 @@ def test_mixed_workers_run_a_task_once_although_no_checkpoint_holds_its_refused_
         worker.ask("cancel", uuid=obstacle)
         assert [board.result(each) for each in board.complete(uuid)["follow_ups"]] == [value]
         assert worker.runs(uuid) == 0
+
+
+def test_a_stored_outcome_of_another_language_keeps_its_numbers(worker):
+    board, numbers = worker.board, [2.0, 2**63 + 1]
+    outcome = {"result": numbers, "post": [job("echo", {"delay_ms": HOUR_MS}, value=numbers)]}
+    in_checkpoint = {"action": "extend", "checkpoint": {"$steps": {}, "$outcome": outcome}}
+    in_step = {"action": "record", "steps": [{"name": "$refused outcome", "value": outcome}]}
+    for stored in in_checkpoint, in_step:
+        found = board.complete(board.post_after(job("echo"), stored))
+        assert repr([found["result"], board.get(found["follow_ups"][0])["details"]["value"]]) == repr([numbers, numbers])

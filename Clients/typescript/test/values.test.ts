@@ -4,10 +4,16 @@ import { test } from "node:test";
 import { inspect } from "node:util";
 import { runInNewContext } from "node:vm";
 import { App, parseJson, stringifyJson, toMilliseconds } from "jobboard";
+import { parseVerbatim } from "#internal/values/json.js";
 import { describe, failureText } from "#internal/values/text.js";
 import { Semaphore } from "#internal/values/waiting.js";
 import type { Wire } from "./mock.js";
 import { all, hasCode, latch } from "./support.js";
+
+test("JSON that is only passed on keeps every digit", () => {
+  const text = '{"a":[1.000000000000000001,-0,2.50,1e400,18446744073709551616],"b":"1.0 \\" 2.0","c":null}';
+  assert.equal(stringifyJson(parseVerbatim(text)), text);
+});
 
 test("integers beyond 2^53 are read exactly, and only those", () => {
   assert.equal(parseJson("9007199254740993"), 9007199254740993n);

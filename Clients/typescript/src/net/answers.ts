@@ -2,6 +2,7 @@
 
 import { errorOf, hasCode, isDenied, isTransient, JobboardError, withOutcome } from "../values/error.js";
 import { parseJson } from "../values/json.js";
+import { noteStoredOutcomes } from "../values/stored-outcomes.js";
 import { isReply, type NoReply, type Reply } from "./http.js";
 import type { WireError } from "./wire.js";
 
@@ -25,7 +26,10 @@ export function answerOf(url: string, reply: Reply | NoReply): object {
   } catch {
     // It is not from a node.
   }
-  if (reply.status < 300 && typeof data === "object" && data !== null) return data;
+  if (reply.status < 300 && typeof data === "object" && data !== null) {
+    noteStoredOutcomes(data, reply.body);
+    return data;
+  }
   const error = (data as { error?: WireError | null } | null | undefined)?.error;
   if (typeof error?.code === "string") return errorOf(error);
   if (reply.status === 413) return new JobboardError("too_large", `a proxy at ${url} has refused the request as too large`);

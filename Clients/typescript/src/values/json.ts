@@ -11,22 +11,42 @@ const MAX_DEPTH = 128;
 /** It may also match inside a string, which only costs time. Engines search five times as fast without `{16}`. */
 const LONG_INTEGER = new RegExp(`(?:^|[\\s:,[-])${"\\d".repeat(16)}`);
 const HALF_PAIR = /\p{Cs}/u;
-const NUMBER = /-?\d+(\.\d+)?([eE][+-]?\d+)?/y;
+const NUMBER = /-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 
 /** Like `JSON.parse`, but an integer beyond `Number.MAX_SAFE_INTEGER` becomes a `bigint`. */
 export function parseJson(text: string): unknown {
-  if (!LONG_INTEGER.test(text)) return JSON.parse(text);
-  // Such integers pass through the engine as strings, with a mark that no other string has.
+  return LONG_INTEGER.test(text) ? parseWithNumbers(text, isUnsafeInteger, integer) : JSON.parse(text);
+}
+
+const isUnsafeInteger = (number: string) => number.length >= 16 && !/[.eE]/.test(number) && !Number.isSafeInteger(Number(number));
+
+/** A number as another program has written it. */
+class Digits {
+  constructor(readonly text: string) {}
+}
+
+/** For JSON that is only passed on: `encode` writes each of its numbers as it was. */
+export function parseVerbatim(text: string): unknown {
+  return parseWithNumbers(
+    text,
+    () => true,
+    (number) => new Digits(number),
+  );
+}
+
+/** The chosen numbers pass through the engine as strings, with a mark that no other string has, and then go to `read`. */
+function parseWithNumbers(text: string, isChosen: (number: string) => boolean, read: (number: string) => unknown): unknown {
   const mark = randomUUID();
-  let [marked, copied] = ["", 0];
+  let marked = "";
+  let copied = 0;
   for (let at = 0; at < text.length; at++) {
     const char = text.charCodeAt(at);
     if (char === 0x22) {
       for (at++; at < text.length && text.charCodeAt(at) !== 0x22; at++) if (text.charCodeAt(at) === 0x5c) at++;
     } else if (char === 0x2d || (char >= 0x30 && char <= 0x39)) {
       NUMBER.lastIndex = at;
-      const [number = "-", fraction, exponent] = NUMBER.exec(text) ?? [];
-      if (number.length >= 16 && !fraction && !exponent && !Number.isSafeInteger(Number(number))) {
+      const [number = "-"] = NUMBER.exec(text) ?? [];
+      if (isChosen(number)) {
         marked += `${text.slice(copied, at)}"${mark}${number}"`;
         copied = at + number.length;
       }
@@ -35,7 +55,7 @@ export function parseJson(text: string): unknown {
   }
   if (copied === 0) return JSON.parse(text);
   const revive = (_: string, value: unknown) =>
-    typeof value === "string" && value.startsWith(mark) ? integer(value.slice(mark.length)) : value;
+    typeof value === "string" && value.startsWith(mark) ? read(value.slice(mark.length)) : value;
   return JSON.parse(marked + text.slice(copied), revive);
 }
 
@@ -94,6 +114,7 @@ function isPlain(value: unknown, depth: number): boolean {
 function write(value: unknown, path: (string | number)[], isExact: boolean): string {
   const refusal = (kind: string, advice = "") => new Error(`${path.length ? path.join(".") : "it"} is ${kind}${advice}`);
   if (typeof value === "bigint") return String(value);
+  if (value instanceof Digits) return value.text;
   if (typeof value === "string" && HALF_PAIR.test(value)) {
     throw refusal("text with half of a surrogate pair", ", as after a slice through an emoji; use toWellFormed()");
   }

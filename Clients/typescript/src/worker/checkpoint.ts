@@ -2,13 +2,12 @@
 
 import { closed, type Envelope, isEnvelope, isObject, isOfSchema, without } from "../values/envelope.js";
 import { encode, stringifyJson } from "../values/json.js";
+import { OUTCOME_STEP, verbatim } from "../values/stored-outcomes.js";
 import { byteLength } from "../values/text.js";
 import { type Consume, consume } from "./endings.js";
 import { type NewStep, newStep, type RecordedStep } from "./steps.js";
 
 const CHECKPOINT_BYTES = 64 << 10;
-/** The step for a refused outcome that the checkpoint can't hold. */
-const OUTCOME_STEP = "$refused outcome";
 
 /** What these functions need of a job. */
 export interface Checkpointed {
@@ -93,6 +92,6 @@ export function keptOutcome({ checkpoint, steps }: Checkpointed): Consume | unde
   const inCheckpoint = isEnvelope(checkpoint) ? checkpoint.$outcome : undefined;
   const outcome = inCheckpoint ?? steps?.find((step) => step.name === OUTCOME_STEP && step.state === "done")?.value;
   if (!isObject(outcome)) return undefined;
-  const { result, post } = outcome;
+  const { result, post } = verbatim(outcome);
   return consume(stringifyJson(result), Array.isArray(post) ? post.filter(isObject) : [], stringifyJson(post));
 }
