@@ -177,3 +177,15 @@ test("older code that gets a job with a version warns", async () => {
   await board.runUntilIdle();
   assert.match(warnings.join("\n"), /^.*the version "parcel".*$/);
 });
+
+test("a sleep or wait until a time before 1970 ends at once", async () => {
+  const { app, board } = setUp();
+  const task = app.task("late", async (_, run) => {
+    await run.sleep("nap", new Date(-1));
+    await assert.rejects(run.waitFor("answer", { until: new Date(-1) }), hasCode("timeout"));
+    return (await run.first("race", Wait.signal("answer"), Wait.sleep(new Date(-1)))).index;
+  });
+  const job = await task.post();
+  await board.runUntilIdle();
+  assert.equal(await job.result({ timeout: 0 }), 1);
+});

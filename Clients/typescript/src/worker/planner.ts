@@ -51,6 +51,8 @@ function once<T>(make: () => T): () => T {
 
 /** What is overdue ends at once. */
 const milliseconds = (time: Duration, what?: string) => toMilliseconds(typeof time === "number" ? Math.max(time, 0) : time, what);
+/** The cluster takes no time before 1970, which is overdue too. */
+const endTime = (time: Date, what: string) => timestamp(types.isDate(time) && time.getTime() < 0 ? new Date(0) : time, what);
 const dueAt = ({ ms, until }: End) => (until === undefined ? Date.now() + (ms ?? Infinity) : Date.parse(until));
 
 function timed(kind: string, makeEnd: () => End, signal?: string): Member {
@@ -68,7 +70,7 @@ function timed(kind: string, makeEnd: () => End, signal?: string): Member {
 }
 
 const sleepOf = (time: Duration | Date) =>
-  timed("sleep", () => (types.isDate(time) ? { until: timestamp(time, "the time") } : { ms: milliseconds(time) }));
+  timed("sleep", () => (types.isDate(time) ? { until: endTime(time, "the time") } : { ms: milliseconds(time) }));
 
 function childOf(job: NewJob, detach: boolean | undefined): Member {
   const digest = once(() => digestOf(job));
@@ -111,7 +113,7 @@ export class Planner {
     if (timeout !== undefined && until !== undefined) throw invalid("pass either timeout or until");
     checkedName(given, "a step's name");
     const end = () => {
-      if (until !== undefined) return { until: timestamp(until, "until") };
+      if (until !== undefined) return { until: endTime(until, "until") };
       return timeout === undefined ? {} : { ms: milliseconds(timeout, "timeout") };
     };
     const member = timed("signal", end, checkedName(signalName, "a signal's name"));
