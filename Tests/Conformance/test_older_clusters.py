@@ -2,15 +2,7 @@
 
 import pytest
 from Conformance.board import do, flow, job
-from Conformance.driver import ROOT
 from Conformance.together import together
-from Harness.cluster import Cluster, program
-
-
-@pytest.fixture
-def format_4():
-    with Cluster.stored(program(), ROOT / "Tests/ReleasedTests/Releases/0.4.0/compacted.tar.xz") as cluster:
-        yield cluster.start()
 
 
 @pytest.mark.long

@@ -32,8 +32,30 @@ type branch struct {
 	// blocked counts the waits and the calls of Parallel that it is in.
 	blocked    int
 	hasYielded bool
-	// passed counts the claim's steps up to the last one that it has asked for, or its parent had when it began.
-	passed int
+	// passed is how far it has got among the steps of earlier runs, or its parent had when it began.
+	passed position
+}
+
+// position is a point in a job's steps. Its zero value precedes them all.
+type position struct {
+	// place counts the claim's steps up to this point. A wait has its place from when it begins.
+	place int
+	// order and endedOn are those of the last step that was settled.
+	order   int
+	endedOn time.Time
+}
+
+func (p position) later(other position) position {
+	if other.endedOn.After(p.endedOn) {
+		p.endedOn = other.endedOn
+	}
+	return position{max(p.place, other.place), max(p.order, other.order), p.endedOn}
+}
+
+// follows reports whether the step had begun before this point, so that the code after it can't have made the step.
+func (p position) follows(step StepInfo, place int) bool {
+	beganEarlier := !step.StartedOn.IsZero() && step.StartedOn.Before(p.endedOn)
+	return place <= p.place || (step.Order > 0 && step.Order < p.order) || beganEarlier
 }
 
 func (b *branch) isHandler() bool { return !b.isGoroutine && b.fork == 0 }
@@ -100,7 +122,9 @@ func (s *scope) branch() *branch {
 		s.run.activity.hasGoroutines = true
 	}
 	if s.goroutines[id] == nil {
-		s.goroutines[id] = &branch{isGoroutine: true, anchor: s.own.anchor + "\ngo", isPositional: true, passed: s.own.passed}
+		// Its parent may have gone through a wait since it started this goroutine, so the end of that says nothing.
+		passed := position{place: s.own.passed.place}
+		s.goroutines[id] = &branch{isGoroutine: true, anchor: s.own.anchor + "\ngo", isPositional: true, passed: passed}
 	}
 	return s.goroutines[id]
 }
@@ -116,6 +140,8 @@ type activity struct {
 	last time.Time
 	// isSuspending is set once a wait has returned ErrSuspended.
 	isSuspending bool
+	// hasLeftBranches is set once Parallel has returned a failure while another of its branches had to wait.
+	hasLeftBranches bool
 }
 
 // block takes 1 when a branch stops, and -1 when it goes on.

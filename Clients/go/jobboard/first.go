@@ -57,9 +57,9 @@ func First(ctx context.Context, name string, waits ...Wait) (int, error) {
 		return -1, err
 	}
 	r := w.scope.run
-	position := slices.IndexFunc(steps, StepInfo.isSettled)
-	winner := steps[position : position+1]
-	index, err := r.indexOfWinner(winner[0], position, waits)
+	place := slices.IndexFunc(steps, StepInfo.isSettled)
+	winner := steps[place : place+1]
+	index, err := r.indexOfWinner(winner[0], place, waits)
 	if err == nil && winner[0].State == "failed" {
 		err = r.childrenFailed(winner)
 	}
@@ -146,11 +146,11 @@ func (w Wait) fits(step StepInfo) bool {
 }
 
 // indexOfWinner finds the wait that a step was recorded for, even if the waits have changed places since.
-func (r *run) indexOfWinner(winner StepInfo, position int, waits []Wait) (int, error) {
-	isInPlace := position < len(waits) && waits[position].isKindOf(winner)
+func (r *run) indexOfWinner(winner StepInfo, place int, waits []Wait) (int, error) {
+	isInPlace := place < len(waits) && waits[place].isKindOf(winner)
 	// A duration may be computed, and so be another's by chance.
-	if isInPlace && (winner.Kind != "child" || waits[position].fits(winner)) {
-		return position, nil
+	if isInPlace && (winner.Kind != "child" || waits[place].fits(winner)) {
+		return place, nil
 	}
 	if index := slices.IndexFunc(waits, func(w Wait) bool { return w.fits(winner) }); index >= 0 {
 		return index, nil
@@ -159,7 +159,7 @@ func (r *run) indexOfWinner(winner StepInfo, position int, waits []Wait) (int, e
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.warnOfOtherChild(winner.Name)
-		return position, nil
+		return place, nil
 	}
 	return -1, Reject(invalid("the step %q has won its race, but First has no such wait any more; rename the race", winner.Name))
 }

@@ -196,18 +196,20 @@ func (j *journal) isReplayed() bool {
 }
 
 // hasStepsAhead reports whether the job has work that this run has not asked for, and that may lie ahead of the branch.
-// What lies before the branch's last step was inside another step, or is no longer in the code.
+// What lies before the end of its last step was inside another step, or is no longer in the code.
 func (j *journal) hasStepsAhead(b *branch) bool {
 	return !j.isReplayed() && slices.ContainsFunc(j.earlier, func(name string) bool {
 		place, hasPlace := j.places[name]
-		return !j.used[name] && !isInternal(name) && (!hasPlace || place > b.passed)
+		step, _ := j.lookUp(name)
+		return !j.used[name] && !isInternal(name) && !(hasPlace && b.passed.follows(step, place))
 	})
 }
 
 // advance notes that a branch has asked for a step. A version may have been recorded long after the steps that follow it.
 func (j *journal) advance(b *branch, name string) {
-	if !isInternal(name) {
-		b.passed = max(b.passed, j.places[name])
+	if place, isEarlier := j.places[name]; isEarlier && !isInternal(name) {
+		step := j.steps[name]
+		b.passed = b.passed.later(position{place, step.Order, step.EndedOn})
 	}
 }
 

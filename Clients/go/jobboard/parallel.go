@@ -34,7 +34,7 @@ func Parallel(ctx context.Context, branches ...func(ctx context.Context) error) 
 		i := <-ended
 		r.mu.Lock()
 		r.activity.block(&scopes[i].own, 1)
-		parent.passed = max(parent.passed, scopes[i].own.passed)
+		parent.passed = parent.passed.later(scopes[i].own.passed)
 		if left == 0 {
 			r.activity.block(parent, -1)
 		}
@@ -58,10 +58,10 @@ func (s *scope) fork(ctx context.Context, count int) (parent *branch, scopes []s
 		r.activity.forks++
 		fork = r.activity.forks
 	}
-	position := parent.next("")
+	anchor := parent.next("")
 	scopes = make([]scope, count)
 	for i := range scopes {
-		own := branch{fork: fork, anchor: fmt.Sprintf("%s[%d]", position, i), isPositional: true, blocked: 1}
+		own := branch{fork: fork, anchor: fmt.Sprintf("%s[%d]", anchor, i), isPositional: true, blocked: 1}
 		own.passed = parent.passed
 		scopes[i] = scope{run: r, step: s.step, own: own}
 		r.activity.block(&scopes[i].own, -1)

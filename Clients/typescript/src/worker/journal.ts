@@ -4,6 +4,7 @@ import { stringifyJson } from "../values/json.js";
 import { byteLength, shown } from "../values/text.js";
 import { storedStep } from "./checkpoint.js";
 import { type ClaimedJob, hasFormatFive } from "./claimed-job.js";
+import { EstimatedOrder } from "./estimated-order.js";
 import type { NewStep, RecordedStep } from "./steps.js";
 
 /** A job's room for steps and signals, and what each takes besides its names and value. */
@@ -36,6 +37,7 @@ export class Journal {
   readonly inbox: WireSignal[];
   /** Whether the order of all settled steps is known. */
   readonly isOrdered: boolean;
+  readonly estimates: EstimatedOrder;
   /** It knows of every step that was settled up to this order. Before format 5, the numbers are this run's own. */
   lastOrder = 0;
   /** Whether a step has begun that the job didn't have. */
@@ -58,6 +60,7 @@ export class Journal {
       else if (step.state === "pending") this.pending.add(step.name);
       else if (step.state !== "withdrawn") this.isOrdered = false;
     }
+    this.estimates = new EstimatedOrder(job.steps ?? [], (name) => this.isUsed(name));
     this.inbox = [...(job.signals ?? [])];
     this.#count = this.steps.size + this.inbox.length;
   }

@@ -8,10 +8,10 @@ const nextTick = process.versions.bun || process.versions.deno ? undefined : pro
  * only after all that the previous one has set off, so that `Promise.race` and `Promise.all` end alike in every run.
  */
 export class Turns {
-  /** The order of the latest step that has had its turn. */
-  reached = 0;
+  /** The order of the latest step of an earlier run that has had its turn. */
+  reached = -Infinity;
   /** The next is last. */
-  readonly #queue: { order: number; resolve: () => void }[] = [];
+  readonly #queue: { order: number; isReplay: boolean; resolve: () => void }[] = [];
   readonly #onChange: () => void;
   #holds = 0;
   #isDue = false;
@@ -24,15 +24,17 @@ export class Turns {
     return this.#queue.length === 0;
   }
 
-  take(order: number): Promise<void> {
-    let [low, high] = [0, this.#queue.length];
+  /** `isReplay`: the step came with the claim. A new one doesn't show how far earlier runs had got. */
+  take(order: number, isReplay = false): Promise<void> {
+    let low = 0;
+    let high = this.#queue.length;
     while (low < high) {
       const middle = (low + high) >> 1;
       if ((this.#queue[middle]?.order as number) > order) low = middle + 1;
       else high = middle;
     }
     this.#schedule();
-    return new Promise((resolve) => this.#queue.splice(low, 0, { order, resolve }));
+    return new Promise((resolve) => this.#queue.splice(low, 0, { order, isReplay, resolve }));
   }
 
   /** Lets nothing overtake an outcome that needs a request first. */
@@ -49,7 +51,7 @@ export class Turns {
   release(): void {
     const next = this.#holds === 0 ? this.#queue.pop() : undefined;
     if (!next) return;
-    if (next.order !== Infinity) this.reached = Math.max(this.reached, next.order);
+    if (next.isReplay) this.reached = Math.max(this.reached, next.order);
     next.resolve();
     if (this.isEmpty) this.#onChange();
     else this.#schedule();

@@ -11,9 +11,10 @@ export const VERSION_STEP = "$version:";
 /** Whether the job has a step that no branch asks for when its turn comes, and that therefore lies beyond this point. */
 export async function hasPassed(job: ClaimedJob, journal: Journal, turns: Turns): Promise<boolean> {
   // A result from before this point is never asked for again if its step was inside another.
-  const isEarlier = ({ kind, order }: WireStep) => kind === "value" && (order ?? Infinity) < turns.reached;
+  const orderOf = ({ name, order }: WireStep) => order ?? journal.estimates.orderOf(name) ?? Infinity;
+  const isEarlier = (step: WireStep) => step.kind === "value" && orderOf(step) < turns.reached;
   const later = [
-    ...(job.steps ?? []).filter((step) => !isEarlier(step)).map(({ name, order }) => ({ name, order: order ?? Infinity })),
+    ...(job.steps ?? []).filter((step) => !isEarlier(step)).map((step) => ({ name: step.name, order: orderOf(step) })),
     ...storedNames(job).flatMap((name) => (journal.claimed(name) ? [] : [{ name, order: Infinity }])),
   ];
   for (const { name, order } of later.sort((a, b) => a.order - b.order || 0)) {

@@ -86,7 +86,8 @@ export class Workflow {
         throw invalid('a step takes a name and a function, as in step("charge", () => charge(order))');
       return this.journal.take(checkedName(name, "a step's name"), "value");
     });
-    if (recorded?.order) await this.#turns.take(recorded.order);
+    const order = recorded && (recorded.order ?? this.journal.estimates.turnOf([name], this.#turns.reached));
+    if (order) await this.#turns.take(order, true);
     if (recorded) return resultOf(recorded, this.#host.claimed);
     this.journal.reserve(name);
     this.consider();
@@ -122,7 +123,7 @@ export class Workflow {
   async sleep(name: string, time: Duration | Date): Promise<void> {
     if (this.#host.isPastHandler) return this.#host.tooLate();
     const plan = (mayGuess: boolean) => this.#beginWait(() => this.#planner.sleep(name, time, mayGuess));
-    const over = this.#over(plan(false) ?? ((await this.#turns.take(0).then(() => plan(true))) as Plan));
+    const over = this.#over(plan(false) ?? ((await this.#turns.take(-Infinity).then(() => plan(true))) as Plan));
     if (over) await over;
   }
 
@@ -134,7 +135,7 @@ export class Workflow {
   async #waitFor(name: string, options: WaitOptions, receipt: Receipt): Promise<unknown> {
     if (this.#host.isPastHandler) return this.#host.tooLate();
     const choose = (mayGuess: boolean) => this.#beginWait(() => this.#planner.waitFor(name, options, mayGuess));
-    const plan = choose(false) ?? ((await this.#turns.take(0).then(() => choose(true))) as Plan);
+    const plan = choose(false) ?? ((await this.#turns.take(-Infinity).then(() => choose(true))) as Plan);
     const over = this.#over(plan);
     if (over) await over;
     const step = this.journal.recorded(plan.names[0] as string);
@@ -280,13 +281,15 @@ export class Workflow {
 
   #turnOf({ names }: Plan): Promise<unknown> | undefined {
     const steps = names.map((name) => this.journal.recorded(name));
-    const order = steps.reduce((last, step) => Math.max(last, step.order ?? 0), 0);
+    const known = steps.reduce((last, step) => Math.max(last, step.order ?? 0), 0);
+    const order = known || this.journal.estimates.turnOf(names, this.#turns.reached);
+    const isReplay = names.every((name) => this.journal.claimed(name));
     const isIncomplete = steps.some((step) => step.referenced) && !steps.some((step) => step.state === "failed");
-    if (!isIncomplete) return order ? this.#turns.take(order) : undefined;
+    if (!isIncomplete) return order ? this.#turns.take(order, isReplay) : undefined;
     const loading = this.#host.busy(() => this.#recorder.resolve(names));
     if (!order) return loading;
     this.#turns.hold(loading);
-    return this.#turns.take(order).then(() => loading);
+    return this.#turns.take(order, isReplay).then(() => loading);
   }
 
   /** A job that is about to continue leaves the signal to its next round. */
