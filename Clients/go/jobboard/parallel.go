@@ -11,6 +11,8 @@ import (
 // Give the steps and calls of each branch their own names.
 //
 // If branches fail or panic, Parallel returns their errors, joined. Otherwise it returns [ErrSuspended] while any has to wait.
+// So after an error, the branches that have to wait are unfinished, and any later run continues them. To act on a failure
+// only once they have finished, keep it in a variable and return nil from its branch.
 func Parallel(ctx context.Context, branches ...func(ctx context.Context) error) error {
 	s, err := handlerScope(ctx, "Parallel")
 	if err != nil {
@@ -86,6 +88,7 @@ func (s *scope) join(scopes []scope, errs []error) error {
 	}
 	switch err := errors.Join(errs...); {
 	case err != nil:
+		r.activity.hasLeftBranches = r.activity.hasLeftBranches || len(awaited) > 0
 		if continues {
 			// Starting again would drop the work that has failed.
 			r.continuation = nil

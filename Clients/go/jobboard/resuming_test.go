@@ -103,3 +103,20 @@ func TestALoopInABranchKeepsItsOrderIfTimeoutsAreComputed(t *testing.T) {
 		})
 	}
 }
+
+func TestAHandlerThatGoesOnWithoutAWaitingBranchIsWarned(t *testing.T) {
+	for name, want := range map[string]int{"goes on": 1, "fails": 0} {
+		t.Run(name, func(t *testing.T) {
+			it := newTrial(t, func(ctx context.Context, _ *job) (any, error) {
+				err := jobboard.Parallel(ctx, func(context.Context) error { return jobboard.Reject(errBoom) },
+					func(ctx context.Context) error { return awaitAny(ctx, "approval") })
+				if name == "fails" {
+					return nil, err
+				}
+				return nil, nil
+			})
+			_, err := it.run(t, nil).Result(it.ctx)
+			equal(t, []any{errors.As(err, new(*jobboard.JobError)), it.log.count("were still waiting")}, []any{want == 0, want})
+		})
+	}
+}

@@ -146,9 +146,11 @@ func (r *run) decide(err, cause error) *ending {
 		if !errors.Is(err, ErrSuspended) {
 			r.logger().Warn("the job is suspended, although its handler has not returned ErrSuspended", "error", err)
 		}
+		r.warnOfLeftBranches()
 		return e
 	}
 	if err == nil {
+		r.warnOfLeftBranches()
 		return r.completed()
 	}
 	text := fmt.Sprint(err)

@@ -20,6 +20,16 @@ func (r *run) warnOfOtherChild(step string) {
 	r.warnOnce("a call matches no recorded child, and gets the outcome of one with other details", "step", step)
 }
 
+// warnOfLeftBranches is for a handler that has not failed.
+func (r *run) warnOfLeftBranches() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.activity.hasLeftBranches {
+		r.warnOnce("a handler has gone on after Parallel failed, although other branches were still waiting; " +
+			"they continue if the job runs again, so handle the failure inside its branch")
+	}
+}
+
 // warnIfFull takes the error of a request that records steps.
 func (l *workerLoop) warnIfFull(job *JobInfo, err *Error) {
 	if !err.has(ErrReadOnly, ErrQuotaExceeded) {
