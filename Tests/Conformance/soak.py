@@ -21,7 +21,8 @@ from Harness.cluster import Cluster
 
 TTL_MS = 10_000
 #: Each round has one fault, and every few rounds have a handler that blocks.
-MOST_ROUNDS, ROUNDS_PER_BLOCK = 40, 8
+MAX_ROUNDS = 40
+ROUNDS_PER_BLOCK = 8
 
 
 def some_job(dice):
@@ -74,7 +75,7 @@ class Soak:
         wait_for(is_done, f"at most {most} unfinished jobs")
 
     def run(self, count, dice):
-        rounds = max(2, min(MOST_ROUNDS, count // 500))
+        rounds = max(2, min(MAX_ROUNDS, count // 500))
         for number in range(rounds):
             pairs = [some_job(dice) for _ in range(number, count, rounds)]
             # Some jobs are running when the fault comes, however fast the workers are.

@@ -35,7 +35,7 @@ def sets_time(field, time, given=lambda board: {}):
 
 
 def check_default_mark(client):
-    """It is no option. A library sets it on its own default, and not on an equal limit that it is given."""
+    """It isn't an option. A library sets it on its own default, and not on an equal limit that it is given."""
     assert "max_failures_is_default" not in stored(client, max_failures=20)
 
 

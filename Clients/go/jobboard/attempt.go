@@ -14,7 +14,10 @@ import (
 	"time"
 )
 
-const maxAnswerBytes, maxKeptBuffer = 256 << 20, 4 << 20
+const (
+	maxAnswerBytes = 256 << 20
+	maxKeptBuffer  = 4 << 20
+)
 
 // answerBuffers has the memory of answers that have been read.
 var answerBuffers = sync.Pool{New: func() any { return &bytes.Buffer{} }}
@@ -53,7 +56,8 @@ func (c *cluster) newAttempt(ctx context.Context, to *node, r *request, limit ti
 	a.expects = len(a.body) > largeBody && !r.omitsExpect && !c.refusesExpect.Load()
 	a.progress.owesInterim = a.expects && c.meetsExpect.Load()
 	if !isCopy {
-		a.progress.wait, a.progress.overtime = r.wait, r.overtime
+		a.progress.wait = r.wait
+		a.progress.overtime = r.overtime
 	}
 	a.ctx, a.cancel = context.WithCancelCause(ctx)
 	return a

@@ -53,7 +53,9 @@ func withSteps(body jsontext.Object, job *JobInfo, steps []newStep) jsontext.Obj
 	items := make([][]byte, len(steps))
 	var board, race string
 	for i, step := range steps {
-		items[i], board, race = step.body, cmp.Or(board, step.board), step.race
+		items[i] = step.body
+		board = cmp.Or(board, step.board)
+		race = step.race
 	}
 	if board != job.Board {
 		body = body.String("child_board", board)

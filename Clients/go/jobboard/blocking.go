@@ -8,15 +8,18 @@ import (
 )
 
 // While waits are blocked, the run reads its steps at an interval that doubles between these.
-const firstPoll, longestPoll = 10 * time.Millisecond, time.Second
+const (
+	firstPoll   = 10 * time.Millisecond
+	longestPoll = time.Second
+)
 
 // blocking has the waits that keep their goroutines while other branches work. The run's lock guards it.
 type blocking struct {
 	waits []*wait
 	// unrecorded has those that the cluster may not know yet, including suspended ones.
 	unrecorded []*wait
-	// stirred is set while a goroutine watches the steps. It gets a value when that should look soon.
-	stirred chan struct{}
+	// wakeUp is set while a goroutine watches the steps. It gets a value when that should look soon.
+	wakeUp chan struct{}
 }
 
 // await returns nil once the wait is settled. If no other branch works before that, it suspends the wait's scope.
@@ -31,7 +34,8 @@ func (w *wait) await() error {
 	if w.isSettled && w.order == 0 {
 		return nil
 	}
-	w.since, w.ended = time.Now(), make(chan struct{})
+	w.since = time.Now()
+	w.ended = make(chan struct{})
 	r.blocking.waits = append(r.blocking.waits, w)
 	if len(w.unrecorded) > 0 {
 		r.blocking.unrecorded = append(r.blocking.unrecorded, w)
@@ -39,7 +43,7 @@ func (w *wait) await() error {
 	r.activity.block(w.branch, 1)
 	r.review()
 	if !w.hasEnded || (!w.isSettled && r.activity.running > 0) {
-		r.stir()
+		r.wakeWatcher()
 	}
 	r.mu.Unlock()
 	select {
@@ -63,7 +67,8 @@ func (w *wait) await() error {
 // end lets a blocked wait return. Only the first call counts.
 func (w *wait) end(err error) {
 	if !w.hasEnded {
-		w.hasEnded, w.err = true, err
+		w.hasEnded = true
+		w.err = err
 		close(w.ended)
 	}
 }
@@ -125,7 +130,7 @@ func (r *run) afterWork() {
 	r.activity.last = time.Now()
 	r.review()
 	if len(r.blocking.waits) > 0 {
-		r.stir()
+		r.wakeWatcher()
 	}
 }
 
@@ -161,23 +166,23 @@ func (r *run) leaveWaits(err error) {
 	}
 }
 
-func (r *run) stir() {
-	if r.blocking.stirred == nil {
-		r.blocking.stirred = make(chan struct{}, 1)
-		go r.watch(r.blocking.stirred)
+func (r *run) wakeWatcher() {
+	if r.blocking.wakeUp == nil {
+		r.blocking.wakeUp = make(chan struct{}, 1)
+		go r.watch(r.blocking.wakeUp)
 	}
 	select {
-	case r.blocking.stirred <- struct{}{}:
+	case r.blocking.wakeUp <- struct{}{}:
 	default:
 	}
 }
 
 // watch records waits and reads their outcomes, for as long as any is blocked.
-func (r *run) watch(stirred <-chan struct{}) {
+func (r *run) watch(wakeUp <-chan struct{}) {
 	for pause := longestPoll; pause > 0; pause = r.nextPause(pause) {
 		select {
 		case <-time.After(pause):
-		case <-stirred:
+		case <-wakeUp:
 			// Other branches may be about to wait too, and then one request suspends the job.
 			pause = firstPoll
 			sleep(r.ctx, pause)
@@ -201,8 +206,8 @@ func (r *run) nextPause(last time.Duration) time.Duration {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.review()
-	if len(r.blocking.waits) == 0 && len(r.blocking.stirred) == 0 {
-		r.blocking.stirred = nil
+	if len(r.blocking.waits) == 0 && len(r.blocking.wakeUp) == 0 {
+		r.blocking.wakeUp = nil
 		return 0
 	}
 	pause := min(2*last, longestPoll, r.busyFor())
@@ -233,7 +238,7 @@ func (r *run) recordEarly() {
 			continue
 		}
 		body := withSteps(about(r.job, "record"), r.job, batch).String("who", r.loop.session.who).End()
-		if err := r.loop.cluster.share(r.ctx, operation{body: body, isPatient: true}).Err; err != nil {
+		if err := r.loop.cluster.share(r.ctx, operation{body: body, handlesOverload: true}).Err; err != nil {
 			r.loop.warnIfFull(r.job, err)
 			continue
 		}
@@ -256,7 +261,8 @@ func (r *run) notePending(steps []newStep) {
 func (r *run) readSteps() {
 	j := r.journal
 	r.mu.Lock()
-	offset, order := j.firstOpen, j.lastOrder
+	offset := j.firstOpen
+	order := j.lastOrder
 	r.mu.Unlock()
 	for {
 		parameters := query{"limit": "1000", "cursor": strconv.Itoa(offset)}
@@ -278,7 +284,8 @@ func (r *run) readSteps() {
 		}
 		r.mu.Lock()
 		j.learn(found.Steps, offset)
-		offset, order = offset+len(found.Steps), j.lastOrder
+		offset += len(found.Steps)
+		order = j.lastOrder
 		for _, w := range r.blocking.waits {
 			w.update(j)
 		}

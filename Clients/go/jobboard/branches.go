@@ -67,7 +67,9 @@ func (b *branch) mayRunBeside(other *branch) bool {
 // pass notes a step whose name no other branch can use.
 func (b *branch) pass(name string) {
 	if !b.isHandler() && !isInternal(name) {
-		b.anchor, b.isPositional, b.repeats = name, false, nil
+		b.anchor = name
+		b.isPositional = false
+		b.repeats = nil
 	}
 }
 

@@ -117,7 +117,8 @@ func matchChildren(digests []string, recorded []StepInfo) []int {
 	moved := map[string][]int{}
 	for i, step := range recorded {
 		if i < len(digests) && step.Digest == digests[i] {
-			indexes[i], isTaken[i] = i, true
+			indexes[i] = i
+			isTaken[i] = true
 		} else if step.Digest != "" {
 			moved[step.Digest] = append(moved[step.Digest], i)
 		}
@@ -162,7 +163,8 @@ func (r *run) childrenFailed(steps []StepInfo) error {
 	var names []string
 	for _, step := range steps {
 		if step.State == "failed" {
-			failed, names = append(failed, step), append(names, step.Name)
+			failed = append(failed, step)
+			names = append(names, step.Name)
 		}
 	}
 	if len(failed) == 0 {
@@ -190,7 +192,7 @@ func (r *run) resolve(ctx context.Context, steps []StepInfo) error {
 				errors.As(r.loop.cluster.get(ctx, r.job.path()+"/steps", parameters, 0, &found), &problem)
 				return problem
 			}
-			if err := r.keepBusy(func() error { return r.insist(ctx, get) }); err != nil {
+			if err := r.keepBusy(func() error { return r.keepTrying(ctx, get) }); err != nil {
 				return err
 			}
 			for _, each := range found.Steps {

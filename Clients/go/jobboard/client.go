@@ -119,7 +119,7 @@ func (c *Client) post(ctx context.Context, key string, jobs []NewJob) ([]Posted,
 		return nil, newError(ErrBadAnswer, "a post was answered without its jobs").after(true)
 	}
 	for i, each := range op.Posted {
-		// What our own earlier attempt has posted is no duplicate to the caller.
+		// What our own earlier attempt has posted isn't a duplicate to the caller.
 		posted[i] = Posted{each.UUID, board, each.Duplicate && each.UUID != posted[i].UUID}
 		if posted[i].Duplicate && each.State == Trashed {
 			c.Logger().Warn("nothing was posted: a cancelled or failed job has this uuid or key", "job", each.UUID)

@@ -60,7 +60,7 @@ func (c *workerCore) tick(now time.Time) []action {
 			w.isStuck = true
 			c.stuck++
 			c.ask(action{kind: doForget, work: w, cause: w.cause})
-			c.retract(w, w.verdict, now)
+			c.queueEnding(w, w.verdict, now)
 		}
 	}
 	c.retryHeld(now)
@@ -90,7 +90,7 @@ func (c *workerCore) finished(runs []finishedRun, now time.Time) []action {
 		if each.work.isStuck {
 			c.stuck--
 		} else {
-			c.retract(each.work, each.ending, now)
+			c.queueEnding(each.work, each.ending, now)
 		}
 	}
 	return c.advance(now)
@@ -160,14 +160,14 @@ func (c *workerCore) take(works []*work, wasFiltered bool, now time.Time) {
 		switch kept := keptOutcome(w.job); {
 		case c.isStopping || len(c.running) >= c.settings.concurrency:
 			// An overdue claim has given its slots to the next one.
-			c.retract(w, abandon(w.job, boardsDelay, true), now)
+			c.queueEnding(w, abandon(w.job, boardsDelay, true), now)
 		case c.running[w.link()] != nil:
 			// The run that has lost the earlier claim is still cleaning up.
-			c.retract(w, abandon(w.job, time.Second, true), now)
+			c.queueEnding(w, abandon(w.job, time.Second, true), now)
 		case kept != nil:
-			c.retract(w, kept, now)
+			c.queueEnding(w, kept, now)
 		case !w.hasTask:
-			c.retract(w, c.leaveUnknown(w.job, wasFiltered, now), now)
+			c.queueEnding(w, c.leaveUnknown(w.job, wasFiltered, now), now)
 		default:
 			c.running[w.link()] = w
 			c.claims.isIdle = false

@@ -6,8 +6,8 @@ const (
 	// maxOverdue claims stay open beside the current one.
 	maxOverdue = 12
 	// On slow disks a claim needs far more than its slice, so some get more time. All would fill the places of the overdue.
-	maxPatient    = 4
-	claimOvertime = 10 * time.Second
+	maxWithOvertime = 4
+	claimOvertime   = 10 * time.Second
 	// idleWait is how long a claim waits if the worker stops when it is idle.
 	idleWait = 20 * time.Millisecond
 )
@@ -19,8 +19,8 @@ type claimState struct {
 	// isIdle is set if that claim was sent without any job at hand, and none has come since. It sees all follow-ups.
 	isIdle   bool
 	failures int
-	// overdue counts the claims whose node has fallen silent, and patient those that have claimOvertime.
-	overdue, patient int
+	// overdue counts the claims whose node has fallen silent, and withOvertime those that have claimOvertime.
+	overdue, withOvertime int
 	// mayHaveStrays is set from an overdue claim or a lost answer until the next claim.
 	mayHaveStrays bool
 	// The answer times of the claims that have brought jobs, and of the others, which need no disk.
@@ -47,9 +47,9 @@ func (c *workerCore) claimMore(now time.Time) {
 	} else if c.settings.untilIdle {
 		r.wait = idleWait
 	}
-	if r.mayBeOverdue && s.patient < maxPatient {
+	if r.mayBeOverdue && s.withOvertime < maxWithOvertime {
 		r.overtime = claimOvertime
-		s.patient++
+		s.withOvertime++
 	}
 	s.isClaiming = true
 	s.isIdle = c.awaited() == 0 && c.outbox.isEmpty() && s.overdue == 0
@@ -118,7 +118,7 @@ func (c *workerCore) endClaim(r *claimRequest, mayHaveStrays bool) {
 	s := &c.claims
 	s.mayHaveStrays = s.mayHaveStrays || mayHaveStrays
 	if r.overtime > 0 {
-		s.patient--
+		s.withOvertime--
 	}
 	if r.isOverdue {
 		s.overdue--

@@ -11,7 +11,8 @@ const (
 	// filterTime is how long a worker remembers that its boards have jobs of other tasks, or that it can't avoid them.
 	filterTime = time.Minute
 	// These limit the names of one claim, the second as JSON. A claim that waits has at most 16 KiB in all.
-	maxNames, maxNamesBytes = 1024, 12 << 10
+	maxNames      = 1024
+	maxNamesBytes = 12 << 10
 )
 
 // nameFilter says when claims name the worker's tasks. That costs the cluster more, so they do only where it is needed.

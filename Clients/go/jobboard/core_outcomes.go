@@ -4,7 +4,8 @@ import "time"
 
 const (
 	// A held outcome is sent again after a delay that doubles between these.
-	firstHold, longestHold = time.Second, 10 * time.Second
+	firstHold   = time.Second
+	longestHold = 10 * time.Second
 	// maxRefusals of one outcome take about an hour.
 	maxRefusals = 360
 	// holdMargin is left of the claim's max_run, which would make the task run again.
@@ -30,7 +31,7 @@ func (c *workerCore) heldSlots() int {
 
 func (c *workerCore) hold(e *ending, now time.Time) {
 	if !e.canWait(now) {
-		c.retract(e.work, e.intoStep(), now)
+		c.queueEnding(e.work, e.intoStep(), now)
 		return
 	}
 	if e.holds == 1 {
@@ -42,13 +43,13 @@ func (c *workerCore) hold(e *ending, now time.Time) {
 
 // canWait lets a job with few failures left wait less, as it would with an outcome in its checkpoint.
 func (e *ending) canWait(now time.Time) bool {
-	most := maxRefusals
+	maxHolds := maxRefusals
 	if e.job.MaxFailures > 0 {
-		left := min(e.job.MaxFailures-e.job.countedFailures(), most)
-		most = min(left*left, most)
+		left := min(e.job.MaxFailures-e.job.countedFailures(), maxHolds)
+		maxHolds = min(left*left, maxHolds)
 	}
 	hasTime := e.job.MaxRun == 0 || e.job.MaxRun.Duration()-now.Sub(e.work.claimedAt) > holdMargin
-	return !e.isLastTry && e.holds < most && hasTime
+	return !e.isLastTry && e.holds < maxHolds && hasTime
 }
 
 // retryHeld queues the outcomes that are due. A worker that stops tries each once more.
@@ -57,7 +58,7 @@ func (c *workerCore) retryHeld(now time.Time) {
 		if each.ending != nil && (c.isStopping || !now.Before(each.due)) {
 			each.ending.isLastTry = c.isStopping
 			c.held[w] = heldOutcome{}
-			c.retract(w, each.ending, now)
+			c.queueEnding(w, each.ending, now)
 		}
 	}
 }

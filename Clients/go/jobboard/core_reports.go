@@ -28,8 +28,8 @@ type outbox struct {
 // isEmpty ignores the held outcomes, for which nothing waits.
 func (o *outbox) isEmpty() bool { return len(o.waiting) == 0 && o.reports == 0 }
 
-// retract puts an ending into the outbox. There is none if the claim is lost.
-func (c *workerCore) retract(w *work, e *ending, now time.Time) {
+// queueEnding puts an ending into the outbox. There is none if the claim is lost.
+func (c *workerCore) queueEnding(w *work, e *ending, now time.Time) {
 	if e == nil {
 		c.ask(action{kind: doSettle, work: w, wasRefused: true})
 		return

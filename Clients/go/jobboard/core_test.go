@@ -141,14 +141,14 @@ func TestAnOverdueClaimGivesItsSlotsToTheNextWhichRecoversStraysFirst(t *testing
 func TestOnlySomeClaimsMayBeOverdueAndFewerGetOvertime(t *testing.T) {
 	r := newRig(t, workerSettings{concurrency: 1})
 	first := r.lastClaim
-	var overdue, patient int
+	var overdue, withOvertime int
 	for ; r.lastClaim.mayBeOverdue; overdue++ {
 		if r.lastClaim.overtime > 0 {
-			patient++
+			withOvertime++
 		}
 		r.want(r.claimOverdue(r.lastClaim, r.now), "claim 1")
 	}
-	expect(t, []int{overdue, patient}, []int{maxOverdue, maxPatient})
+	expect(t, []int{overdue, withOvertime}, []int{maxOverdue, maxWithOvertime})
 	r.want(r.claimFailed(first, &Error{Code: ErrUnauthorized}, false, true, r.now))
 	r.want(r.bring(), "claim 1")
 	expect(t, []any{r.lastClaim.mayBeOverdue, r.lastClaim.overtime}, []any{true, claimOvertime})

@@ -114,7 +114,8 @@ func suspend(job *JobInfo, steps []newStep, awaited []string, needsAll bool) *en
 	e := recording(job, batches[len(batches)-1], awaited, needsAll)
 	for _, batch := range slices.Backward(batches[:len(batches)-1]) {
 		earlier := recording(job, batch, nil, true)
-		earlier.then, e = e, earlier
+		earlier.then = e
+		e = earlier
 	}
 	return e
 }

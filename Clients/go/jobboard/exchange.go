@@ -12,7 +12,8 @@ import (
 const (
 	exchangePath = "/v1/exchange"
 	// An exchange takes no further operation beyond these. So it stays within the cluster's limits and what proxies accept.
-	maxOperations, maxExchangeBytes = 512, 256 << 10
+	maxOperations    = 512
+	maxExchangeBytes = 256 << 10
 )
 
 // operation is a post, claim, record, signal or ending. The cluster applies an exchange of them once, however often it is sent.
@@ -22,8 +23,8 @@ type operation struct {
 	needsKey bool
 	// prefersKey is set if it can succeed without an effect. The cluster keeps such an answer only under a key.
 	prefersKey bool
-	// isPatient is set if its sender has a better answer to `overloaded` than to send it again at once.
-	isPatient bool
+	// handlesOverload is set if its sender has a better answer to `overloaded` than to send it again at once.
+	handlesOverload bool
 	// mayBeUnsupported is set if it needs a later format than exchanges do.
 	mayBeUnsupported bool
 	// wasRepeated is set if it may have taken effect in a way that the cluster wouldn't recognise.
@@ -49,8 +50,8 @@ type exchange struct {
 	// who is for the operations that name none, and key is the caller's own idempotency key.
 	who, key string
 	end      time.Time
-	// shunsKey is set after `overloaded`, which may mean that the cluster has no room for keys.
-	shunsKey bool
+	// avoidsKey is set after `overloaded`, which may mean that the cluster has no room for keys.
+	avoidsKey bool
 }
 
 // perform settles every operation. Those that are refused for now are sent again until x.end.
@@ -75,12 +76,12 @@ func (x exchange) perform(ctx context.Context, ops []*operation) {
 			refusal := result.Err
 			op.wasRepeated = op.wasRepeated || wasRepeated || (refusal.isTransient() && refusal.mayHaveActed())
 			isLeftOver := refusal != nil && refusal.Reason == "exchange_full"
-			mayPass := err.has(ErrSessionExpired, ErrOverloaded) || (err == nil && refusal.isTransient() && !op.isPatient)
+			mayPass := err.has(ErrSessionExpired, ErrOverloaded) || (err == nil && refusal.isTransient() && !op.handlesOverload)
 			if (isLeftOver || (mayPass && !isLate)) && !(op.needsKey && op.wasRepeated) {
 				again = append(again, op)
 				if !isLeftOver {
 					pause = backoff(round)
-					x.shunsKey = x.shunsKey || refusal.has(ErrOverloaded)
+					x.avoidsKey = x.avoidsKey || refusal.has(ErrOverloaded)
 				}
 				continue
 			}
@@ -108,12 +109,12 @@ func (x exchange) send(ctx context.Context, ops []*operation) (outcomes []outcom
 	answer := exchangeAnswer{make([]outcome, 0, len(ops))}
 	r := &request{method: http.MethodPost, path: exchangePath, key: x.key, answer: &answer, needsFormat4: true}
 	r.limit = min(c.timeout/3, 3*time.Second)
-	r.stopsIfOverloaded = !x.shunsKey
+	r.stopsIfOverloaded = !x.avoidsKey
 	var s *sequence
-	if x.key == "" && (x.shunsKey || !slices.ContainsFunc(ops, func(op *operation) bool { return op.prefersKey })) {
-		s = c.sequence(ctx, x.shunsKey)
+	if x.key == "" && (x.avoidsKey || !slices.ContainsFunc(ops, func(op *operation) bool { return op.prefersKey })) {
+		s = c.sequence(ctx, x.avoidsKey)
 	}
-	if s == nil && x.key == "" && (!x.shunsKey || slices.ContainsFunc(ops, func(op *operation) bool { return op.needsKey })) {
+	if s == nil && x.key == "" && (!x.avoidsKey || slices.ContainsFunc(ops, func(op *operation) bool { return op.needsKey })) {
 		r.key = newKey()
 	}
 	r.makeBody = func(isRepeat bool) []byte {

@@ -11,7 +11,10 @@ import (
 
 // The longest waits at a node, for a worker's claim and for anything else. A silent node is noticed only after that,
 // and a proxy may not wait long.
-const claimSlice, waitSlice = 600 * time.Millisecond, 2 * time.Second
+const (
+	claimSlice = 600 * time.Millisecond
+	waitSlice  = 2 * time.Second
+)
 
 // request is repeated until there is an answer, so it must be safe to repeat or have a key.
 type request struct {
@@ -34,7 +37,7 @@ type request struct {
 	stopsIfOverloaded bool
 	// wasRepeated is set once an attempt may have had an effect without an answer.
 	wasRepeated bool
-	// hasLooseCopy is set if the answer is to an attempt that was no repeat, and a copy was sent after it. The cluster
+	// hasLooseCopy is set if the answer is to an attempt that wasn't a repeat, and a copy was sent after it. The cluster
 	// doesn't keep such an answer if it had no effect, so the request must then be sent once more.
 	hasLooseCopy bool
 	// isClaim requests get no copies, which would claim other jobs. Instead, onOverdue is called if it is set, after a silence

@@ -85,7 +85,8 @@ func checkRace(waits []Wait, ownBoard string) error {
 			return invalid("the wait %d of First needs a pointer for its value, or nil; got a %T", i, each.into)
 		}
 		if other := cmp.Or(each.job.board, ownBoard); each.step.kind == "child" {
-			if board = cmp.Or(board, other); other != board {
+			board = cmp.Or(board, other)
+			if other != board {
 				return invalid("the children of First must be on one board, not on %s and %s", board, other)
 			}
 		}
@@ -94,14 +95,15 @@ func checkRace(waits []Wait, ownBoard string) error {
 }
 
 func (w *wait) addRace(name string, waits []Wait, trace string) error {
-	job, j := w.scope.run.job, w.scope.run.journal
+	job := w.scope.run.job
+	j := w.scope.run.journal
 	if !job.hasFormat5() {
 		return needsFormat5("First")
 	}
 	if err := checkRace(waits, job.Board); err != nil {
 		return Reject(err)
 	}
-	wanted := &wish{name: name, kind: raceKind, fits: func(race StepInfo) bool {
+	wanted := &waitRequest{name: name, kind: raceKind, fits: func(race StepInfo) bool {
 		return slices.EqualFunc(waits, j.members(race.Name), Wait.fits)
 	}}
 	for _, each := range waits {
@@ -126,7 +128,8 @@ func (w *wait) addRace(name string, waits []Wait, trace string) error {
 	}
 	for i, each := range waits {
 		step := each.step
-		step.name, step.race = memberName(name, i), name
+		step.name = memberName(name, i)
+		step.race = name
 		if step.kind == "child" {
 			step.board = cmp.Or(each.job.board, job.Board)
 		}

@@ -71,7 +71,7 @@ func FollowUp(ctx context.Context, jobs ...NewJob) error {
 	before := len(r.followUps)
 	r.followUps = append(r.followUps, traced...)
 	if before <= maxFollowUps && len(r.followUps) > maxFollowUps {
-		// It is no error yet, since the run may still end otherwise and drop them.
+		// It isn't an error yet, since the run may still end otherwise and drop them.
 		r.logger().Warn("a job has too many follow-ups, and will be trashed when its handler returns", "limit", maxFollowUps)
 	}
 	return nil
@@ -88,7 +88,7 @@ func Parents(ctx context.Context) iter.Seq2[*JobInfo, error] {
 		job := s.run.job
 		seen := 0
 		// Failing would use up the job's attempts while the node with its parents is away.
-		err = s.run.insist(ctx, func() (problem *Error) {
+		err = s.run.keepTrying(ctx, func() (problem *Error) {
 			index := 0
 			for parent, err := range s.run.loop.worker.client.WithBoard(job.Board).Parents(ctx, job.UUID) {
 				if errors.As(err, &problem) {

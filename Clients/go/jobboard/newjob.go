@@ -126,7 +126,8 @@ func (j *NewJob) UnmarshalJSON(data []byte) error {
 
 // addTo adds the job's members to an object. It takes the board that the job goes to, if that is known.
 func (j NewJob) addTo(object jsontext.Object, board string, isMarked bool) (jsontext.Object, error) {
-	f, hook := &j.fields, j.fields.OnTrash
+	f := &j.fields
+	hook := j.fields.OnTrash
 	if j.err != nil {
 		return nil, j.err
 	}
@@ -199,7 +200,8 @@ func newUUID() string {
 	if _, err := rand.Read(id[:]); err != nil {
 		panic(err)
 	}
-	id[6], id[8] = id[6]&0x0f|0x40, id[8]&0x3f|0x80
+	id[6] = id[6]&0x0f | 0x40
+	id[8] = id[8]&0x3f | 0x80
 	text := hex.EncodeToString(id[:])
 	return text[:8] + "-" + text[8:12] + "-" + text[12:16] + "-" + text[16:20] + "-" + text[20:]
 }

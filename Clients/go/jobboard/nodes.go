@@ -11,9 +11,10 @@ import (
 
 const (
 	// An address is avoided when it has owed an answer for this long: in flight, and after its caller has given up.
-	silentInFlight, silentGivenUp = 500 * time.Millisecond, 50 * time.Millisecond
-	// leaderRest is how long an address that has failed is not sought out as the leader, and a sick one is avoided.
-	leaderRest = 10 * time.Second
+	silentInFlight = 500 * time.Millisecond
+	silentGivenUp  = 50 * time.Millisecond
+	// cooldown is how long an address that has failed is not sought out as the leader, and a sick one is avoided.
+	cooldown = 10 * time.Second
 	// severalNodes is the id of an address that has answered for several, as a load balancer does.
 	severalNodes = "*"
 )
@@ -29,7 +30,7 @@ func (n *node) isSilent(now time.Time) bool {
 	return !n.silentFrom.IsZero() && !now.Before(n.silentFrom)
 }
 
-func (n *node) isSick(now time.Time) bool { return now.Sub(n.sickAt) <= leaderRest }
+func (n *node) isSick(now time.Time) bool { return now.Sub(n.sickAt) <= cooldown }
 
 // nodes decides which address gets a request. It stays with one until that fails, and does no I/O.
 type nodes struct {
@@ -87,7 +88,7 @@ func (n *nodes) first(prefersLeader bool, now time.Time) (chosen *node, isShortc
 }
 
 func (n *nodes) isFit(each *node, now time.Time) bool {
-	return !each.isSilent(now) && !each.isSick(now) && now.Sub(each.failedAt) > leaderRest && !n.pin.IsStranger(each.url)
+	return !each.isSilent(now) && !each.isSick(now) && now.Sub(each.failedAt) > cooldown && !n.pin.IsStranger(each.url)
 }
 
 // others returns the addresses that follow one, with the fit ones first and itself last. The caller holds the lock.
@@ -142,7 +143,7 @@ func (n *nodes) doubtful(now time.Time) (some []*node) {
 			some = append(some, each)
 		}
 	}
-	n.nextInquiry = now.Add(leaderRest)
+	n.nextInquiry = now.Add(cooldown)
 	return some
 }
 
@@ -226,18 +227,18 @@ func (n *nodes) meet(from *node, r *reply) (isOurs, mayFollow bool) {
 }
 
 // decide takes the answers of a survey, in the order of the addresses.
-func (n *nodes) decide(sightings []history.Sighting) {
+func (n *nodes) decide(observations []history.Observation) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	isFirst := n.pin.History.Text == ""
-	url, hasMoved := n.pin.Decide(sightings)
+	url, hasMoved := n.pin.Decide(observations)
 	if i := slices.IndexFunc(n.all, func(each *node) bool { return each.url == url }); i >= 0 {
 		n.current = n.all[i]
 	}
 	if hasMoved {
 		n.log.Warn("the cluster was restored or re-created; continuing with it", "url", url)
 	}
-	for _, each := range sightings {
+	for _, each := range observations {
 		if isFirst && n.pin.IsStranger(each.URL) {
 			n.warnOf(each.URL, each.History)
 		}

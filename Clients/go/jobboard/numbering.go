@@ -41,7 +41,8 @@ func (n *numbering) take(isUrgent bool, now time.Time) (s *sequence, shouldOpen 
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for len(n.idle) > 0 {
-		s, n.idle = n.idle[len(n.idle)-1], n.idle[:len(n.idle)-1]
+		s = n.idle[len(n.idle)-1]
+		n.idle = n.idle[:len(n.idle)-1]
 		if now.Before(s.usableUntil) {
 			return s, false
 		}

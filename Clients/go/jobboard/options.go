@@ -83,10 +83,11 @@ func Delay(d time.Duration) Option {
 	return set(func(f *jobFields) { f.Delay, f.NotBefore = pointer(milliseconds(max(d, 0))), "" })
 }
 
-// NotBefore sets when the job can first be claimed. The zero time is no delay.
+// NotBefore sets when the job can first be claimed. The zero time means no delay.
 func NotBefore(t time.Time) Option {
 	return set(func(f *jobFields) {
-		f.Delay, f.NotBefore = nil, ""
+		f.Delay = nil
+		f.NotBefore = ""
 		if !t.IsZero() {
 			f.NotBefore = timestamp(t)
 		}
@@ -108,13 +109,13 @@ func MaxRun(d time.Duration) Option {
 	return setLimit("MaxRun", d, func(f *jobFields, ms *int64) { f.MaxRun = ms })
 }
 
-// MaxFailures trashes the job after this many failures; 0 is no limit. Default: 20, which from format 5 count from the
+// MaxFailures trashes the job after this many failures; 0 means no limit. Default: 20, which from format 5 count from the
 // job's last new step.
 func MaxFailures(count int) Option {
 	return Option{func(j *NewJob) { j.fields.MaxFailures, j.hasDefaultLimit = count, false }}
 }
 
-// MaxLostClaims trashes the job after this many expired leases or sessions; 0 is no limit. Default: 16.
+// MaxLostClaims trashes the job after this many expired leases or sessions; 0 means no limit. Default: 16.
 func MaxLostClaims(count int) Option { return set(func(f *jobFields) { f.MaxLostClaims = &count }) }
 
 // Key prevents duplicates, since only one job of a board can hold a key. By default, it holds it until it has ended.

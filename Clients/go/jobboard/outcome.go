@@ -9,7 +9,10 @@ import (
 )
 
 // The sleeps "$retry", "$retry#2" and so on double from a second.
-const retryStep, maxRetryTimers = "$retry", 20
+const (
+	retryStep      = "$retry"
+	maxRetryTimers = 20
+)
 
 // suspension takes the handler's error. It returns nil if the job neither waits nor starts again.
 func (r *run) suspension(err error) *ending {

@@ -6,8 +6,11 @@ const (
 	// A larger body is sent with "Expect: 100-continue". Buffers hide how far an upload has got, so that interim answer
 	// is the only sign of a live node.
 	largeBody = 64 << 10
-	// In bytes per second: an upload is suspect below the first rate, and a transfer is given up below the others.
-	modestUpload, slowestUpload, slowestDownload = 200 << 10, 64 << 10, 8 << 10
+	// In bytes per second. A slower upload is suspect.
+	modestUpload = 200 << 10
+	// In bytes per second. A slower transfer is given up.
+	slowestUpload   = 64 << 10
+	slowestDownload = 8 << 10
 )
 
 func transferTime(bytes, rate int64) time.Duration {

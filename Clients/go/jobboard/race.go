@@ -138,7 +138,8 @@ func (x *race) check() {
 		tried = append(tried, each.to)
 	}
 	a := c.newAttempt(x.ctx, c.nodes.forCopy(tried, now), r, p.limit, true)
-	x.copies, x.open = append(x.copies, a), append(x.open, a)
+	x.copies = append(x.copies, a)
+	x.open = append(x.open, a)
 	x.running.Add(1)
 	go func() {
 		defer x.running.Done()

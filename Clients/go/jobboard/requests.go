@@ -86,13 +86,13 @@ func (l *workerLoop) report(asked *reportRequest) {
 		all := make([]operation, len(asked.endings)+1)
 		ops := make([]*operation, 0, len(all))
 		for i, e := range asked.endings {
-			all[i] = operation{body: e.body, isPatient: e.children() > 0}
+			all[i] = operation{body: e.body, handlesOverload: e.children() > 0}
 			ops = append(ops, &all[i])
 		}
 		claim := &all[len(asked.endings)]
 		if asked.count > 0 {
 			claim.body = l.wanted(jsontext.Object{}.String("action", "claim_next"), claims, asked.count, asked.names).End()
-			claim.isPatient = true
+			claim.handlesOverload = true
 			claim.mayBeUnsupported = asked.names != nil
 			ops = append(ops, claim)
 		}

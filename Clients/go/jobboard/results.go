@@ -8,9 +8,12 @@ import (
 
 const (
 	// maxWaits have a connection each. Further waits for results share one that watches their board's events.
-	maxWaits, maxWatches = 32, 16
-	// A shared wait reads its job this often, in case the events are late; and that often if there are none.
-	recheckTime, pollTime = 10 * time.Second, time.Second
+	maxWaits   = 32
+	maxWatches = 16
+	// A shared wait reads its job this often, in case the events are late.
+	recheckTime = 10 * time.Second
+	// It reads it this often if it can't watch events.
+	pollTime = time.Second
 )
 
 // results tells the waits that have no connection of their own when to read their jobs.

@@ -141,7 +141,7 @@ func (r *run) decide(err, cause error) *ending {
 		r.logVerdict(cause)
 		return r.verdict(cause)
 	}
-	// What a handler or a middleware makes of a wait that has not ended is no result.
+	// What a handler or a middleware makes of a wait that has not ended isn't a result.
 	if e := r.suspension(err); e != nil {
 		if !errors.Is(err, ErrSuspended) {
 			r.logger().Warn("the job is suspended, although its handler has not returned ErrSuspended", "error", err)
@@ -218,8 +218,8 @@ func (r *run) logFailure(text string) {
 	r.logger().Error(message, "failures", r.job.Failures+1, "error", text)
 }
 
-// insist makes a call about the claim, and outlasts an outage for as long as the claim does.
-func (r *run) insist(ctx context.Context, call func() *Error) error {
+// keepTrying makes a call about the claim, and outlasts an outage for as long as the claim does.
+func (r *run) keepTrying(ctx context.Context, call func() *Error) error {
 	for {
 		err := call()
 		if err.isClaimLost() {
@@ -238,7 +238,7 @@ func (r *run) insist(ctx context.Context, call func() *Error) error {
 // perform applies an operation that has begun with `about`. It must be safe to repeat.
 func (r *run) perform(ctx context.Context, body jsontext.Object) error {
 	op := operation{body: body.String("who", r.loop.session.who).End()}
-	return r.insist(ctx, func() *Error {
+	return r.keepTrying(ctx, func() *Error {
 		err := r.loop.cluster.share(ctx, op).Err
 		r.loop.warnIfFull(r.job, err)
 		return err

@@ -77,7 +77,8 @@ func (a *scheduleAnswer) info(err error) (*ScheduleInfo, error) {
 	if err != nil {
 		return nil, err
 	}
-	a.Every, a.Jitter = a.EveryMS.Duration(), a.JitterMS.Duration()
+	a.Every = a.EveryMS.Duration()
+	a.Jitter = a.JitterMS.Duration()
 	return &a.ScheduleInfo, nil
 }
 

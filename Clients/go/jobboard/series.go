@@ -27,8 +27,8 @@ type numberedStep struct {
 	number int
 }
 
-// wish is a sleep, wait or race that a branch asks for.
-type wish struct {
+// waitRequest is a sleep, wait or race that a branch asks for.
+type waitRequest struct {
 	name, kind, signal string
 	// terms has its duration or its members as text, and fits reports whether a recorded one has the same.
 	terms string
@@ -37,7 +37,7 @@ type wish struct {
 	digest string
 }
 
-// likeness is why a recorded wait is taken for a wish. A higher one is a better reason.
+// likeness is why a recorded wait is taken for a request. A higher one is a better reason.
 type likeness int
 
 const (
@@ -104,12 +104,14 @@ func (j *journal) addToSeries(steps []StepInfo) {
 
 func (j *journal) addNumbered(step StepInfo) *numberedStep {
 	base, number := splitNumber(step.Name)
-	s, added := j.seriesOf(base), &numberedStep{step, number}
-	s.unused, s.kinds[number] = append(s.unused, added), step.Kind
+	s := j.seriesOf(base)
+	added := &numberedStep{step, number}
+	s.unused = append(s.unused, added)
+	s.kinds[number] = step.Kind
 	return added
 }
 
-// dropFromSeries takes a name that the handler has chosen. One like "order#17" is then no repeat of "order".
+// dropFromSeries takes a name that the handler has chosen. One like "order#17" then isn't a repeat of "order".
 func (j *journal) dropFromSeries(name string) {
 	base, number := splitNumber(name)
 	if s := j.series[base]; s != nil && number > 1 {
@@ -124,14 +126,14 @@ func (s *series) drop(number int) {
 	}
 }
 
-// mayPrecede reports whether this may be the wish's own step, and the other one a later round of the same loop.
-func (n *numberedStep) mayPrecede(other *numberedStep, w *wish) bool {
+// mayPrecede reports whether this may be the request's own step, and the other one a later round of the same loop.
+func (n *numberedStep) mayPrecede(other *numberedStep, w *waitRequest) bool {
 	mayBeOwn := n.Digest == w.digest || (n.Digest == "" && w.kind == "signal")
 	return mayBeOwn && w.kind != "sleep" && !n.EndedOn.IsZero() && !n.EndedOn.After(other.StartedOn)
 }
 
-// best returns the index of the unused wait that is most like the wish. isSure says that no other branch has a better right.
-func (s *series) best(w *wish, b *branch, isSequential bool) (index int, best likeness, isSure bool) {
+// best returns the index of the unused wait that is most like the request. isSure says that no other branch has a better right.
+func (s *series) best(w *waitRequest, b *branch, isSequential bool) (index int, best likeness, isSure bool) {
 	for i, step := range s.unused {
 		if step.Kind != w.kind || step.Signal != w.signal {
 			continue
@@ -157,14 +159,16 @@ func (s *series) best(w *wish, b *branch, isSequential bool) (index int, best li
 			found = byBranchPosition
 		}
 		if found > best {
-			index, best, isSure = i, found, fits && (isOwn || step.Digest == "")
+			index = i
+			best = found
+			isSure = fits && (isOwn || step.Digest == "")
 		}
 	}
 	return index, best, isSure || best == unlike
 }
 
-// take returns the step's name for a wish, and whether it may have been another branch's in an earlier run.
-func (s *series) take(w *wish, b *branch, isSequential bool) (name string, isAmbiguous bool) {
+// take returns the step's name for a request, and whether it may have been another branch's in an earlier run.
+func (s *series) take(w *waitRequest, b *branch, isSequential bool) (name string, isAmbiguous bool) {
 	index, found, _ := s.best(w, b, isSequential)
 	for s.taken[s.lastFull+1] {
 		s.lastFull++

@@ -11,8 +11,9 @@ const (
 	// promptExchanges may be in flight before calls start to gather.
 	promptExchanges = 1
 	// Calls gather for at most this long, which doubles with each further exchange in flight.
-	shortestGathering, longestGathering = 10 * time.Millisecond, 250 * time.Millisecond
-	maxExchanges                        = 64
+	shortestGathering = 10 * time.Millisecond
+	longestGathering  = 250 * time.Millisecond
+	maxExchanges      = 64
 )
 
 // queue has the calls that wait to share an exchange. A call without company is sent at once.

@@ -129,7 +129,8 @@ func (s *scope) beginStep(ctx context.Context, name string) (step StepInfo, inne
 	if err != nil {
 		return step, nil, Reject(err)
 	}
-	open, b := openStep{began: r.activity.last}, s.branch()
+	open := openStep{began: r.activity.last}
+	b := s.branch()
 	if s.step == "" {
 		open.branch = b
 		b.pass(name)
@@ -164,10 +165,12 @@ func (s *scope) runStep(ctx context.Context, name string, function func(context.
 		r.afterWork()
 	})
 	result, err := function(context.WithValue(ctx, scopeKey{}, inner))
-	kind, state := "value", "done"
+	kind := "value"
+	state := "done"
 	// An error that comes from the end of the run says nothing about the step.
 	if kept := (keptError{}); errors.As(err, &kept) && ctx.Err() == nil {
-		kind, state = "error", "failed"
+		kind = "error"
+		state = "failed"
 		result = StepError{Type: fmt.Sprintf("%T", kept.error), Message: failureText(err.Error())}
 	} else if err != nil {
 		if ctx.Err() == nil && !errors.Is(err, ErrSuspended) {

@@ -49,36 +49,36 @@ func (c *cluster) survey(ctx context.Context, isNeeded func() bool) {
 	asking, cancel := context.WithCancel(ctx)
 	defer cancel()
 	type result struct {
-		index    int
-		sighting history.Sighting
+		index       int
+		observation history.Observation
 	}
 	all := c.nodes.all
 	token := c.credentials.token.get()
 	results := make(chan result)
 	for index, each := range all {
 		go func() {
-			sighting := history.Sighting{URL: each.url}
+			observation := history.Observation{URL: each.url}
 			if answer := c.ask(asking, each, token); answer != nil {
-				sighting.History, _ = history.Parse(answer.history)
-				sighting.HasLeader = answer.leader != ""
+				observation.History, _ = history.Parse(answer.history)
+				observation.HasLeader = answer.leader != ""
 			}
-			results <- result{index, sighting}
+			results <- result{index, observation}
 		}()
 	}
-	byIndex := make([]history.Sighting, len(all))
+	byIndex := make([]history.Observation, len(all))
 	began := time.Now()
 	isSettled := false
-	var sightings []history.Sighting
+	var observations []history.Observation
 	for missing := len(all) - 1; missing >= 0; missing-- {
 		got := <-results
-		byIndex[got.index] = got.sighting
-		sightings = nil
+		byIndex[got.index] = got.observation
+		observations = nil
 		for _, each := range byIndex {
 			if each.History.Text != "" {
-				sightings = append(sightings, each)
+				observations = append(observations, each)
 			}
 		}
-		if !isSettled && history.IsSettled(sightings, missing) {
+		if !isSettled && history.IsSettled(observations, missing) {
 			// The others get as long again, so that a silent node doesn't use up a short deadline.
 			isSettled = true
 			timer := time.AfterFunc(max(time.Since(began), 2*silentGivenUp), cancel)
@@ -86,6 +86,6 @@ func (c *cluster) survey(ctx context.Context, isNeeded func() bool) {
 		}
 	}
 	if ctx.Err() == nil || isSettled {
-		c.nodes.decide(sightings)
+		c.nodes.decide(observations)
 	}
 }

@@ -46,7 +46,8 @@ func (s *scope) lockVersion(ctx context.Context, name string) (unlock func(), er
 	r := s.run
 	r.mu.Lock()
 	if err = s.admit(ctx); err == nil {
-		j, b := r.journal, s.branch()
+		j := r.journal
+		b := s.branch()
 		err = s.letOthersReplay(ctx, b, func() bool { return j.steps[name].isSettled() || !j.hasStepsAhead(b) })
 	}
 	r.mu.Unlock()
@@ -59,7 +60,8 @@ func (s *scope) lockVersion(ctx context.Context, name string) (unlock func(), er
 
 // warnOfNewerCode is called with the run's lock before new work. Only the first call looks.
 func (r *run) warnOfNewerCode() {
-	j, steps := r.journal, r.job.Steps
+	j := r.journal
+	steps := r.job.Steps
 	if j.hasNewWork {
 		return
 	}

@@ -67,8 +67,9 @@ func beginWait(ctx context.Context, kind string, fill func(*wait) error) (*wait,
 }
 
 // choose returns the name of the recorded wait that is meant, or a new one.
-func (w *wait) choose(wanted *wish) (string, error) {
-	r, b := w.scope.run, w.branch
+func (w *wait) choose(wanted *waitRequest) (string, error) {
+	r := w.scope.run
+	b := w.branch
 	wanted.digest = digestOf([]byte(b.next(wanted.name)))
 	s := r.journal.seriesOf(wanted.name)
 	isSequential := b.isHandler() && !r.activity.hasGoroutines
@@ -100,7 +101,8 @@ func (w *wait) add(step newStep, digest string, job *NewJob, trace string) error
 	case "sleep":
 		body = step.deadline.addTo(body, "delay_ms")
 	case "signal":
-		body, err = step.deadline.addTo(body.String("signal", step.signal), "timeout_ms"), checkName(step.signal)
+		body = step.deadline.addTo(body.String("signal", step.signal), "timeout_ms")
+		err = checkName(step.signal)
 	case "child":
 		body, err = withChild(body, *job, step.board, trace, r.job.hasFormat5())
 	}
@@ -219,8 +221,9 @@ func awaitOne(ctx context.Context, step newStep) (StepInfo, error) {
 		if step.kind == "sleep" && w.scope.run.loop.isTest {
 			step.deadline = deadlineAfter(0)
 		}
-		wanted := &wish{name: step.name, kind: step.kind, signal: step.signal}
-		wanted.terms, wanted.fits = step.deadline.terms(), step.deadline.fits
+		wanted := &waitRequest{name: step.name, kind: step.kind, signal: step.signal}
+		wanted.terms = step.deadline.terms()
+		wanted.fits = step.deadline.fits
 		if step.name, err = w.choose(wanted); err != nil {
 			return err
 		}

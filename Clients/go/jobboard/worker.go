@@ -32,7 +32,7 @@ type WorkerConfig struct {
 }
 
 // Middleware runs around a handler, which it calls with next. What it returns counts as the handler's error.
-// A job that has to wait is no failure, but next returns [ErrSuspended] for it. To run a job again, return [Retry]: a second
+// A job that has to wait has not failed, but next returns [ErrSuspended] for it. To run a job again, return [Retry]: a second
 // call of next would find its steps' names used.
 type Middleware func(ctx context.Context, job *JobInfo, next func(context.Context) error) error
 

@@ -25,8 +25,9 @@ const (
 	maxDepth        = 128
 
 	// In milliseconds.
-	shortestLease, longestLease = 100, 604_800_000
-	longestDuration             = 3_155_760_000_000
+	shortestLease   = 100
+	longestLease    = 604_800_000
+	longestDuration = 3_155_760_000_000
 )
 
 var (
@@ -186,13 +187,13 @@ func demand(condition bool, format string, arguments ...any) string {
 	return fmt.Sprintf(format, arguments...)
 }
 
-func checkText(what, text string, least, most int) string {
-	isValid := least <= len(text) && len(text) <= most && !strings.ContainsFunc(text, unicode.IsControl)
-	return demand(isValid, "%s must have %d to %d bytes without control characters", what, least, most)
+func checkText(what, text string, lowest, highest int) string {
+	isValid := lowest <= len(text) && len(text) <= highest && !strings.ContainsFunc(text, unicode.IsControl)
+	return demand(isValid, "%s must have %d to %d bytes without control characters", what, lowest, highest)
 }
 
-func checkRange(what string, value *int64, least, most int64, unit string) string {
-	return demand(value == nil || least <= *value && *value <= most, "%s must be from %d to %d%s", what, least, most, unit)
+func checkRange(what string, value *int64, lowest, highest int64, unit string) string {
+	return demand(value == nil || lowest <= *value && *value <= highest, "%s must be from %d to %d%s", what, lowest, highest, unit)
 }
 
 func checkWord(what, text string, words ...string) string {

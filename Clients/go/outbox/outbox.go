@@ -131,7 +131,7 @@ func (o Outbox) Post(ctx context.Context, tx Execer, jobs ...jobboard.NewJob) er
 	}
 	for _, r := range rows {
 		var err error
-		// The options come first, so that no relay sees the job without them even if tx is no transaction.
+		// The options come first, so that no relay sees the job without them even if tx isn't a transaction.
 		if r.options != defaultOptions {
 			_, err = tx.ExecContext(ctx, o.sql("INSERT INTO @_options (id, options) VALUES (?, ?)"), r.id, r.options)
 		}

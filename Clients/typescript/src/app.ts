@@ -180,7 +180,8 @@ export class App {
   async groupPolicies(options: BoardOptions = {}): Promise<GroupPolicy[]> {
     const { board, signal } = checkKeys(options, ["board", "signal"]);
     // Each page of groups has all policies.
-    const [path, query] = [`${this.#path(board)}/groups`, { limit: 1 }];
+    const path = `${this.#path(board)}/groups`;
+    const query = { limit: 1 };
     return modelOf((await this.link.send<Answers["listGroups"]>({ method: "GET", path, query, signal })).policies);
   }
 

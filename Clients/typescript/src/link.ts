@@ -14,8 +14,9 @@ import { now } from "./values/time.js";
 import { Semaphore } from "./values/waiting.js";
 
 const SIGNAL_BYTES = 64 << 10;
-/** Ordinary requests, and those that wait. Bun queues all beyond 256 in a process, and heartbeats must not be among them. */
-const [MAX_CALLS, MAX_WAITS] = [64, 128];
+// Bun queues all requests beyond 256 in a process, and heartbeats must not be among them.
+const MAX_CALLS = 64;
+const MAX_WAITS = 128;
 /** When many calls wait, they take turns of this length. */
 const CROWDED_SLICE = 250;
 
@@ -84,7 +85,8 @@ export class Link {
   }
 
   send<Answer = unknown>(request: Request): Promise<Answer> {
-    const [since, { signal, wait = 0 }] = [now(), request];
+    const since = now();
+    const { signal, wait = 0 } = request;
     return (wait ? this.#waits : this.#calls).pass(signal, async () => {
       const waited = now() - since;
       // Time in a queue that moves doesn't count towards a timeout.

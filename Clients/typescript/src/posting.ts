@@ -51,7 +51,7 @@ export async function postAll(
 }
 
 function handleOf<Result>(link: Link, board: string, answer: WirePostedJob, uuid: string | undefined): JobHandle<Result> {
-  // A job that our own earlier attempt has posted is no duplicate to the caller.
+  // A job that our own earlier attempt has posted isn't a duplicate to the caller.
   const isDuplicate = answer.duplicate === true && answer.uuid !== uuid;
   if (answer.after_unknown_group && !isDuplicate) {
     link.log.warn(`no job is known in the group ${answer.parent_group}, so job ${answer.uuid} doesn't wait for it`);

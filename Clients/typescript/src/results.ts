@@ -4,9 +4,12 @@ import { after, now } from "./values/time.js";
 import { abortable, ignore, pause } from "./values/waiting.js";
 
 /** This many waits have a connection each. Further ones share one that watches their board's events. */
-const [MAX_WAITS, MAX_WATCHES] = [32, 16];
-/** A shared wait reads its job this often, in case the events are late; and that often if there are none. */
-const [RECHECK_TIME, POLL_TIME] = [10_000, 1000];
+const MAX_WAITS = 32;
+const MAX_WATCHES = 16;
+/** A shared wait reads its job this often, in case the events are late. */
+const RECHECK_TIME = 10_000;
+/** It reads it this often if it can't watch events. */
+const POLL_TIME = 1000;
 
 type Send = <Answer>(request: Request) => Promise<Answer>;
 
@@ -69,7 +72,8 @@ export class Results {
   /** Reads the job whenever it may have ended. */
   async #share(board: string, uuid: string, end: number, signal: AbortSignal | undefined, read: () => Promise<WireJob>) {
     const watch = this.#watch(board);
-    let [isWoken, onWoken] = [false, ignore];
+    let isWoken = false;
+    let onWoken = ignore;
     const wake = () => {
       isWoken = true;
       onWoken();

@@ -22,7 +22,8 @@ function delays(backoff: TaskOptions["backoff"]): Rules["delay"] {
     return () => fixed;
   }
   checkKeys(backoff, ["first", "longest"]);
-  const [first, longest] = [toMilliseconds(backoff.first, "backoff.first"), toMilliseconds(backoff.longest, "backoff.longest")];
+  const first = toMilliseconds(backoff.first, "backoff.first");
+  const longest = toMilliseconds(backoff.longest, "backoff.longest");
   if (longest < first) throw invalid("backoff.longest must be at least backoff.first");
   return (failures) => Math.round(Math.min(first * 2 ** Math.min(failures, 64), longest) * (1 - Math.random() / 4));
 }

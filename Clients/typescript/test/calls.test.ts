@@ -6,7 +6,7 @@ import { test } from "node:test";
 import type { App } from "jobboard";
 import { after, now } from "#internal/values/time.js";
 import { pause } from "#internal/values/waiting.js";
-import type { Wire } from "./mock.js";
+import type { AnyJson } from "./mock.js";
 import { type Answer, posted, refused, withMock } from "./mock.js";
 import { block, hasCode, latch } from "./support.js";
 
@@ -19,8 +19,8 @@ test("time in which the event loop is blocked doesn't count towards a deadline",
 });
 
 test("concurrent posts share a request, and one that is aborted doesn't affect the others", async () => {
-  const [arrived, released, controller] = [latch<Wire>(), latch(), new AbortController()];
-  const answer = async (body: Wire) => {
+  const [arrived, released, controller] = [latch<AnyJson>(), latch(), new AbortController()];
+  const answer = async (body: AnyJson) => {
     arrived.open(body);
     await released;
     return posted(body);
@@ -30,7 +30,7 @@ test("concurrent posts share a request, and one that is aborted doesn't affect t
     const [leaving, staying] = [app.post("a", null, { signal: controller.signal }), app.post("b")];
     const { operations } = await arrived;
     assert.deepEqual(
-      operations.map(({ job }: Wire) => job.name),
+      operations.map(({ job }: AnyJson) => job.name),
       ["a", "b"],
     );
     controller.abort("late");
@@ -41,7 +41,7 @@ test("concurrent posts share a request, and one that is aborted doesn't affect t
 });
 
 test("an operation that spoils a whole exchange fails alone", async () => {
-  const answer = (body: Wire) => (JSON.stringify(body).includes("poison") ? refused(400, "invalid_argument") : posted(body));
+  const answer = (body: AnyJson) => (JSON.stringify(body).includes("poison") ? refused(400, "invalid_argument") : posted(body));
   await withMock(answer, async (app) => {
     const outcomes = await Promise.allSettled([app.post("a"), app.post("poison"), app.post("b")]);
     assert.deepEqual(
@@ -54,9 +54,9 @@ test("an operation that spoils a whole exchange fails alone", async () => {
 // The session has ended, or has had to drop the answer.
 for (const [code, status] of Object.entries({ session_expired: 410, invalid_argument: 400 })) {
   test(`if the retry of a lost answer gets ${code}, a post is sent again but a signal is not`, async () => {
-    const numbered: Wire[] = [];
+    const numbered: AnyJson[] = [];
     let script: Answer[] = [];
-    const answer = (body: Wire, path: string): Answer => {
+    const answer = (body: AnyJson, path: string): Answer => {
       if (path.endsWith("/sessions")) return [201, { session: "token", ttl_ms: 600_000 }];
       if (!body.sequence || script.length === 0) return posted(body);
       numbered.push(body.sequence);
@@ -80,7 +80,7 @@ for (const [code, status] of Object.entries({ session_expired: 410, invalid_argu
 
 test("a post does without a key if the cluster has no room for one, but a signal doesn't", async () => {
   let signals = 0;
-  const answer = (body: Wire) => {
+  const answer = (body: AnyJson) => {
     if (body.operations[0].action === "post") return body.key ? refused(429, "overloaded") : posted(body);
     return body.key && ++signals < 3
       ? refused(429, "overloaded")
@@ -103,7 +103,7 @@ test("in an outage, calls that wait for their turn don't each get a whole timeou
 test("a wait for a result whose time ran out before its turn doesn't wait again", async () => {
   const [crowded, released] = [latch(), latch()];
   const paths: string[] = [];
-  const answer = async (_: Wire, path: string): Promise<Answer> => {
+  const answer = async (_: AnyJson, path: string): Promise<Answer> => {
     if (paths.push(path) === 33) crowded.open();
     await released;
     return [200, { state: "COMPLETE" }];

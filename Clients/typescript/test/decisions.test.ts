@@ -11,7 +11,7 @@ import { Ledger } from "#internal/worker/ledger.js";
 import { batches, newStep } from "#internal/worker/steps.js";
 import { hasCode, quiet } from "./support.js";
 
-const sighting = (url: string, text: string) => ({ url, history: parseHistory(text) as History, hasLeader: false });
+const observation = (url: string, text: string) => ({ url, history: parseHistory(text) as History, hasLeader: false });
 const child = (name: string, board = "own") => ({ ...newStep(name, "child"), board });
 const refusal = (code: ErrorCode) => new JobboardError(code, "no");
 
@@ -53,10 +53,10 @@ test("the next call avoids a node that has missed the survey, or that a caller g
 test("a client follows a restore of its cluster only once the cluster itself is gone", () => {
   const [own, restored, foreign] = ["1.5.77.0.9.3", "1.5.77.4194304.1.3", "2.6.88.0.1.1"];
   const pin = new Pin(quiet);
-  assert.equal(pin.decide([sighting("x", foreign), sighting("a", own), sighting("b", own)], undefined), "a");
-  assert.equal(pin.decide([sighting("a", restored), sighting("b", own), sighting("c", own)], pin.history), "b");
-  assert.equal(pin.decide([sighting("x", foreign)], pin.history), undefined);
-  assert.equal(pin.decide([sighting("a", restored), sighting("b", restored)], pin.history), "a");
+  assert.equal(pin.decide([observation("x", foreign), observation("a", own), observation("b", own)], undefined), "a");
+  assert.equal(pin.decide([observation("a", restored), observation("b", own), observation("c", own)], pin.history), "b");
+  assert.equal(pin.decide([observation("x", foreign)], pin.history), undefined);
+  assert.equal(pin.decide([observation("a", restored), observation("b", restored)], pin.history), "a");
   assert.equal(pin.history?.text, restored);
 });
 
@@ -79,7 +79,7 @@ test("only a busy client opens a session for exchanges, and rests after a refusa
   assert.deepEqual([numbering.shouldOpen(20, false), numbering.shouldOpen(20, false)], [true, false]);
   numbering.notOpened(20, true);
   assert.deepEqual([numbering.shouldOpen(1000, true), numbering.shouldOpen(70_000, true)], [false, true]);
-  numbering.giveBack(numbering.opened("token", 600_000, 70_000));
+  numbering.release(numbering.opened("token", 600_000, 70_000));
   assert.equal(numbering.take(101_000), undefined);
 });
 

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
 import { type JobHandle, Reject, type Run } from "jobboard";
-import { type Answerer, type Wire, withMock } from "./mock.js";
+import { type Answerer, type AnyJson, withMock } from "./mock.js";
 import { setUp, stepsOf } from "./on-node.js";
 import { hasCode } from "./support.js";
 import { refusal, VirtualWorker, work } from "./virtual-worker.js";
@@ -149,7 +149,7 @@ test("the default limit counts from the last new step, and an explicit 20 from t
 for (const idempotencyKey of [undefined, "key"]) {
   const how = idempotencyKey ? "request" : "operation";
   test(`after an older node has refused one ${how}, jobs have no mark of a default, and the same details`, async () => {
-    const [details, sent] = [{ a: 1, max_failures_is_default: true }, [] as Wire[]];
+    const [details, sent] = [{ a: 1, max_failures_is_default: true }, [] as AnyJson[]];
     const error = { code: "invalid_argument", outcome: "not_applied", key: "max_failures_is_default" };
     const older: Answerer = (body) => {
       const job = body.operations?.[0].jobs[0] ?? body[0];

@@ -6,17 +6,22 @@ import { App } from "jobboard";
 import { listen, quiet, shut } from "./support.js";
 
 // biome-ignore lint/suspicious/noExplicitAny: Tests read the bodies of requests freely.
-export type Wire = any;
+export type AnyJson = any;
 
 /** An answer's status, body and headers; undefined drops the connection. */
 export type Answer = [number, object, Record<string, string>?] | undefined;
-export type Answerer = (body: Wire, path: string, request: IncomingMessage, response: ServerResponse) => Answer | Promise<Answer>;
+export type Answerer = (
+  body: AnyJson,
+  path: string,
+  request: IncomingMessage,
+  response: ServerResponse,
+) => Answer | Promise<Answer>;
 
 export const silence = new Promise<never>(() => {});
 
-export const posted = ({ operations }: Wire): Answer => [
+export const posted = ({ operations }: AnyJson): Answer => [
   200,
-  { outcomes: operations.map(({ job }: Wire) => ({ posted: [{ uuid: job?.uuid }] })) },
+  { outcomes: operations.map(({ job }: AnyJson) => ({ posted: [{ uuid: job?.uuid }] })) },
 ];
 
 export function refused(status: number, code: string): Answer {

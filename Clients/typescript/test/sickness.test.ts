@@ -15,7 +15,7 @@ import { Progress } from "#internal/net/progress.js";
 import { pauseAfter } from "#internal/net/race.js";
 import { pause } from "#internal/values/waiting.js";
 import { Ledger } from "#internal/worker/ledger.js";
-import type { Wire } from "./mock.js";
+import type { AnyJson } from "./mock.js";
 import { type Answer, type Answerer, posted, refused, silence, withMock } from "./mock.js";
 import { latch, listen, quiet, shut } from "./support.js";
 
@@ -62,7 +62,7 @@ test("a sick node is avoided for a while, unless the others fail", () => {
   assert.deepEqual([nodes.next("c", 22_000), nodes.usual(22_000)], ["a", "a"]);
 });
 
-test("a claim is no stray while a request that may bring it is in flight", () => {
+test("a claim isn't a stray while a request that may bring it is in flight", () => {
   const [ledger, named] = [new Ledger(), [{ board: "b", uuid: "u", fence: 1 }]];
   const arrived = ledger.expect(0);
   assert.deepEqual([ledger.takeStrays(named, 1, 0), ledger.takeStrays(named, 30_000, 6000)], [[], []]);
@@ -72,7 +72,7 @@ test("a claim is no stray while a request that may bring it is in flight", () =>
 });
 
 test("a silent exchange stays open beside its copies, which are marked as retries", async () => {
-  const [copied, numbers] = [latch(), [] as Wire[]];
+  const [copied, numbers] = [latch(), [] as AnyJson[]];
   const answer: Answerer = async (body, path) => {
     if (path.endsWith("/sessions")) return [201, { session: "token", ttl_ms: 600_000 }];
     if (body.operations[0].job.name !== "slow") return posted(body);
@@ -237,7 +237,7 @@ test("transfers that flow outlast the timeout, and are not sent again", async ()
 test("a large post passes a proxy that refuses Expect", async () => {
   for (const answers of [true, false]) {
     const proxy = createServer(async (request, response) => {
-      response.end(JSON.stringify(posted((await json(request)) as Wire)?.[1]));
+      response.end(JSON.stringify(posted((await json(request)) as AnyJson)?.[1]));
     });
     proxy.on("checkContinue", (_, response) => (answers ? response.writeHead(417).end() : response.destroy()));
     const app = new App({ url: await listen(proxy), timeout: "2m", logger: quiet, tlsCa: "", tokenFile: "" });
@@ -251,7 +251,7 @@ test("a first large post tries one of the pooled connections that fall silent", 
     if (request.method === "GET" && pooled.add(request.socket).size >= 4) full.open();
     await full;
     if (request.method === "POST" && pooled.has(request.socket)) return void tried.add(request.socket);
-    response.end(request.method === "GET" ? "{}" : JSON.stringify(posted((await json(request)) as Wire)?.[1]));
+    response.end(request.method === "GET" ? "{}" : JSON.stringify(posted((await json(request)) as AnyJson)?.[1]));
   });
   proxy.on("checkContinue", (request, response) => proxy.emit("request", request, response));
   const app = new App({ url: await listen(proxy), timeout: "2m", logger: quiet, tlsCa: "", tokenFile: "" });

@@ -176,7 +176,7 @@ describe("on a test node", () => {
     assert.deepEqual([undone, (await job.get()).traceparent], [[{ id: 2n ** 63n }], traceparent]);
   });
 
-  test("what a handler returns after its time limit is no result", async () => {
+  test("what a handler returns after its time limit isn't a result", async () => {
     const { app, board } = setUp();
     const job = await app
       .task("late", { timeout: 1, maxRun: "1h", maxFailures: 1 }, (_, run) => once(run.signal, "abort").then(() => 7))

@@ -7,7 +7,7 @@ import { App, parseJson, stringifyJson, toMilliseconds } from "jobboard";
 import { parseVerbatim } from "#internal/values/json.js";
 import { describe, failureText } from "#internal/values/text.js";
 import { Semaphore } from "#internal/values/waiting.js";
-import type { Wire } from "./mock.js";
+import type { AnyJson } from "./mock.js";
 import { all, hasCode, latch } from "./support.js";
 
 test("JSON that is only passed on keeps every digit", () => {
@@ -70,12 +70,12 @@ test("a misspelled option is refused, since the call might go to the wrong board
 });
 
 test("what a compiler would have caught is refused too", async () => {
-  const app: Wire = new App({ url: "not a URL" });
+  const app: AnyJson = new App({ url: "not a URL" });
   const mistakes: [() => unknown, RegExp][] = [
     [() => app.task("a", () => 1, { maxFailures: 1 }), /before its handler/],
     [() => app.task("a", { backoff: { type: "exponential" } }), /unknown option "type"/],
     [() => app.work({ signal: new AbortController() }), /must be an AbortSignal/],
-    [() => new App({ logger: {} as Wire }).handle(""), /warn and error/],
+    [() => new App({ logger: {} as AnyJson }).handle(""), /warn and error/],
   ];
   for (const [call, text] of mistakes) await assert.rejects(async () => call(), hasCode("invalid_argument", text));
 });

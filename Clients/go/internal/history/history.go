@@ -66,15 +66,15 @@ func (h History) mayReplace(other History) bool {
 	return h.birth() > other.birth() || (other.voters == 1 && areMarked)
 }
 
-// Sighting is what an address has answered.
-type Sighting struct {
+// Observation is what an address has answered.
+type Observation struct {
 	URL       string
 	History   History
 	HasLeader bool
 }
 
 // side has the answers of one cluster.
-type side []Sighting
+type side []Observation
 
 func (s side) latest() History {
 	latest := s[0].History
@@ -89,11 +89,12 @@ func (s side) latest() History {
 func (s side) hasMajority() bool { return uint64(2*len(s)) > s.latest().voters }
 
 func (s side) isAlive() bool {
-	return len(s) > 0 && (s.hasMajority() || slices.ContainsFunc(s, func(each Sighting) bool { return each.HasLeader }))
+	return len(s) > 0 && (s.hasMajority() || slices.ContainsFunc(s, func(each Observation) bool { return each.HasLeader }))
 }
 
 func (s side) rank(rival side) []uint64 {
-	own, other := s.latest(), rival.latest()
+	own := s.latest()
+	other := rival.latest()
 	if own.isRelated(other) && own.generation != other.generation {
 		return []uint64{bit(s.isAlive()), own.voters, own.generation}
 	}
@@ -107,9 +108,9 @@ func bit(is bool) uint64 {
 	return 0
 }
 
-func sides(sightings []Sighting) []side {
+func sides(observations []Observation) []side {
 	var all []side
-	for _, each := range sightings {
+	for _, each := range observations {
 		if i := slices.IndexFunc(all, func(s side) bool { return s.latest().isSame(each.History) }); i >= 0 {
 			all[i] = append(all[i], each)
 		} else {
@@ -120,8 +121,8 @@ func sides(sightings []Sighting) []side {
 }
 
 // choose returns the best cluster. Of equals, the first wins.
-func choose(sightings []Sighting) History {
-	all := sides(sightings)
+func choose(observations []Observation) History {
+	all := sides(observations)
 	best := all[0]
 	for _, each := range all[1:] {
 		if slices.Compare(each.rank(best), best.rank(each)) > 0 {
@@ -132,8 +133,8 @@ func choose(sightings []Sighting) History {
 }
 
 // IsSettled reports whether all answers are of one living cluster with several voters, which the missing ones can't outrank.
-func IsSettled(sightings []Sighting, missing int) bool {
-	all := sides(sightings)
+func IsSettled(observations []Observation, missing int) bool {
+	all := sides(observations)
 	if len(all) != 1 {
 		return false
 	}

@@ -57,15 +57,15 @@ func (p *Pin) MayFollow(url string, h History) bool {
 }
 
 // Decide takes the answers of all addresses. It returns one to use, if any, and whether the pin has moved to another cluster.
-func (p *Pin) Decide(sightings []Sighting) (url string, hasMoved bool) {
+func (p *Pin) Decide(observations []Observation) (url string, hasMoved bool) {
 	before := p.History
 	var left, candidates, own side
-	for _, each := range sightings {
+	for _, each := range observations {
 		if before.Text != "" && before.admits(each.History) {
 			left = append(left, each)
 		}
 	}
-	for _, each := range sightings {
+	for _, each := range observations {
 		// A restore with one voter stops no node, and may well be a rehearsal.
 		outranksRest := len(left) == 0 || (each.History.isRestoreOf(before) && each.History.voters > 1)
 		if p.MayFollow(each.URL, each.History) && outranksRest {
@@ -77,12 +77,12 @@ func (p *Pin) Decide(sightings []Sighting) (url string, hasMoved bool) {
 		hasMoved = before.Text != ""
 		clear(p.members)
 	}
-	for _, each := range sightings {
+	for _, each := range observations {
 		if p.Meet(each.URL, each.History) {
 			own = append(own, each)
 		}
 	}
-	for _, each := range sightings {
+	for _, each := range observations {
 		if own.isAlive() && !p.members[each.URL] {
 			p.rehearsals[each.History.identity()] = true
 		}

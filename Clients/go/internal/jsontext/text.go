@@ -44,6 +44,7 @@ func hasOnlyUTF8(v reflect.Value, depth int) bool {
 }
 
 func encodesItself(v reflect.Value) bool {
-	asJSON, asText := reflect.TypeFor[json.Marshaler](), reflect.TypeFor[encoding.TextMarshaler]()
+	asJSON := reflect.TypeFor[json.Marshaler]()
+	asText := reflect.TypeFor[encoding.TextMarshaler]()
 	return v.IsValid() && (v.Type().Implements(asJSON) || v.Type().Implements(asText))
 }

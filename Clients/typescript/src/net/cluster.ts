@@ -8,7 +8,7 @@ import { after, backoff, now } from "../values/time.js";
 import { abortable, ignore, pause } from "../values/waiting.js";
 import { answerOf, areAllUntrusted, givenUp, isFinal, mayHaveActed, refusal } from "./answers.js";
 import { Credentials } from "./credentials.js";
-import { type History, isSettled, Pin, parseHistory, type Sighting } from "./history.js";
+import { type History, isSettled, type Observation, Pin, parseHistory } from "./history.js";
 import { type Attempt, Connections, isReply, type NoReply, type Reply } from "./http.js";
 import { Nodes, parseUrls } from "./nodes.js";
 import { Progress } from "./progress.js";
@@ -16,8 +16,10 @@ import { type ClaimRules, type Finish, Races } from "./race.js";
 
 /** Long waits are made in slices, so that a silent node is noticed, and no proxy gives up. */
 export const WAIT_SLICE = 2000;
-/** How long the addresses get to say which cluster they belong to, and the least for the rest once that is settled. */
-const [SURVEY_TIME, SURVEY_GRACE] = [1000, 50];
+/** How long the addresses get to say which cluster they belong to. */
+const SURVEY_TIME = 1000;
+/** The least time that the remaining ones get once that is settled. */
+const SURVEY_GRACE = 50;
 const SURVEY_INTERVAL = 15_000;
 /** How long the mark of a default limit is left out after an older node has refused it. */
 const UNMARKED_TIME = 60_000;
@@ -49,8 +51,8 @@ export interface Request {
   url?: string;
   status?: number;
   /**
-   * Set by `send`: the answer is to an attempt that was no repeat, and a copy was sent after it. The cluster doesn't keep such an
-   * answer if it had no effect, so the request must then be sent once more.
+   * Set by `send`: the answer is to an attempt that wasn't a repeat, and a copy was sent after it. The cluster doesn't keep such
+   * an answer if it had no effect, so the request must then be sent once more.
    */
   hasLooseCopy?: boolean;
   /** Set by `send` for every other attempt, in case a proxy refuses the header `Expect` by closing the connection. */
@@ -108,7 +110,8 @@ export class Cluster {
       const allowed = Math.max(Math.min(limit, end - began), 10);
       credentials.reload();
       const mayBeMarked = began >= this.#unmarkedUntil;
-      const [token, pinned] = [credentials.token, this.pin.history];
+      const token = credentials.token;
+      const pinned = this.pin.history;
       const { attempt, reply, isOverdue } = await this.#race(shortcut ?? next ?? nodes.usual(began), request, wait, allowed);
       const { url, progress } = attempt;
       if (signal?.aborted && !isReply(reply)) {
@@ -174,7 +177,8 @@ export class Cluster {
     const isInDoubt = finish.losers.some(([loser, reply]) => mayHaveActed(answerOf(loser.url, reply)));
     request.hasLooseCopy = isInDoubt && !finish.attempt.isCopy && !request.wasRepeated;
     if (isInDoubt) request.wasRepeated = true;
-    [request.url, request.status] = [finish.attempt.url, finish.reply.status];
+    request.url = finish.attempt.url;
+    request.status = finish.reply.status;
     return finish;
   }
 
@@ -217,8 +221,8 @@ export class Cluster {
   #shortcut(time: number): string | undefined {
     const url = this.nodes.shortcut(time);
     if (!url && time - this.#surveyedAt > SURVEY_INTERVAL && this.nodes.mayHideLeader) {
-      void this.#survey(false).then((sightings) => {
-        for (const each of sightings) this.pin.meet(each.url, each.history.text);
+      void this.#survey(false).then((observations) => {
+        for (const each of observations) this.pin.meet(each.url, each.history.text);
       });
     }
     return url;
@@ -226,8 +230,8 @@ export class Cluster {
 
   /** At first contact. Calls that begin together share one survey. */
   #choose(): Promise<void> {
-    this.#choosing ??= this.#survey(true).then((sightings) => {
-      this.nodes.current = this.pin.decide(sightings, undefined) ?? this.nodes.current;
+    this.#choosing ??= this.#survey(true).then((observations) => {
+      this.nodes.current = this.pin.decide(observations, undefined) ?? this.nodes.current;
       this.#choosing = undefined;
     });
     return this.#choosing;
@@ -239,11 +243,13 @@ export class Cluster {
   }
 
   /** Asks all addresses at the same time which cluster they belong to. */
-  async #survey(mayEndEarly: boolean): Promise<Sighting[]> {
+  async #survey(mayEndEarly: boolean): Promise<Observation[]> {
     const { urls } = this.nodes;
-    const [began, over] = [now(), new AbortController()];
-    const found = new Map<string, Sighting>();
-    let [missing, cancelTimer] = [urls.length, ignore];
+    const began = now();
+    const over = new AbortController();
+    const found = new Map<string, Observation>();
+    let missing = urls.length;
+    let cancelTimer = ignore;
     this.#surveyedAt = began;
     this.credentials.reload();
     const ask = async (url: string) => {

@@ -33,7 +33,7 @@ export class Exchange {
   #gathering: ReturnType<typeof setTimeout> | undefined;
   /** When the cluster last answered. Time in a queue that moves doesn't count towards a timeout. */
   #answeredAt = 0;
-  #abortion: JobboardError | undefined;
+  #abortReason: JobboardError | undefined;
 
   constructor(cluster: Cluster, defaults: { board?: string; who?: string }) {
     this.#cluster = cluster;
@@ -87,7 +87,7 @@ export class Exchange {
 
   /** Fails all operations, also later ones. */
   abort(error: JobboardError): void {
-    this.#abortion = error;
+    this.#abortReason = error;
     for (const controller of this.#inFlight) controller.abort(error);
     this.#flush(true);
   }
@@ -112,14 +112,16 @@ export class Exchange {
   #take(): Operation[] {
     const batch: Operation[] = [];
     const time = now();
-    let [taken, length, latest] = [0, 0, Infinity];
+    let taken = 0;
+    let length = 0;
+    let latest = Infinity;
     for (const operation of this.#queue) {
       const deadline = this.#deadline(operation);
       length += operation.text.length;
       const isFull = batch.length === MAX_OPERATIONS || length > MAX_LENGTH || deadline > latest;
       if (batch[0] && (isFull || operation.isAlone || batch[0].isAlone)) break;
       taken++;
-      if (this.#abortion) operation.fail(this.#abortion);
+      if (this.#abortReason) operation.fail(this.#abortReason);
       else if (deadline <= time && !operation.refusals)
         operation.fail(new JobboardError("unavailable", "no node answered in time"));
       else if (operation.receiver && batch.push(operation) === 1) latest = deadline + this.#cluster.timeout / 10;
@@ -131,7 +133,8 @@ export class Exchange {
   async #send(batch: Operation[]): Promise<void> {
     const controller = new AbortController();
     const request: Request = { method: "POST", path: PATH, signal: controller.signal };
-    const [sent, end] = [performance.now(), this.#deadline(batch[0] as Operation)];
+    const sent = performance.now();
+    const end = this.#deadline(batch[0] as Operation);
     let callers = batch.length;
     const onLeave = () => {
       if (request.url) this.#cluster.nodes.abandoned(request.url, now());
@@ -164,7 +167,7 @@ export class Exchange {
       const isDropped = sequence !== undefined && request.wasRepeated === true && hasCode(error, "invalid_argument");
       this.#refused(batch, error, request, isDropped || hasCode(error, "session_expired"));
     }
-    if (sequence) this.#numbering.giveBack(sequence);
+    if (sequence) this.#numbering.release(sequence);
     this.#inFlight.delete(controller);
     // Callers often call again at once, and can then join those that have waited.
     if (this.#queue.length > 0) this.#schedule();
@@ -172,18 +175,19 @@ export class Exchange {
 
   /** Chooses what lets the cluster recognise a repetition: a session's number, or a key. */
   async #identify(batch: Operation[], request: Request): Promise<Sequence | undefined> {
-    const [numbering, time] = [this.#numbering, performance.now()];
+    const numbering = this.#numbering;
+    const time = performance.now();
     const has = (...kinds: Repeat[]) => batch.some((operation) => kinds.includes(operation.repeat));
     // They may have been refused because the cluster has no room for keys.
-    const shunsKey = batch.some((operation) => operation.refusals > 0);
-    if (shunsKey || !has(Repeat.Keyed, Repeat.KeyedHarmful)) {
-      const sequence = numbering.take(time) ?? (numbering.shouldOpen(time, shunsKey) ? await this.#open(request) : undefined);
+    const avoidsKey = batch.some((operation) => operation.refusals > 0);
+    if (avoidsKey || !has(Repeat.Keyed, Repeat.KeyedHarmful)) {
+      const sequence = numbering.take(time) ?? (numbering.shouldOpen(time, avoidsKey) ? await this.#open(request) : undefined);
       if (sequence) return sequence;
     }
     request.isKeyOptional = !has(Repeat.Harmful, Repeat.KeyedHarmful);
     // Many busy workers could use up the cluster's keys.
-    const isFrugal = numbering.isRefused(time) && batch.every((operation) => operation.repeat === Repeat.Fenced);
-    if (!request.isKeyOptional || !(isFrugal || shunsKey)) request.key = automaticKey();
+    const savesKeys = numbering.isRefused(time) && batch.every((operation) => operation.repeat === Repeat.Fenced);
+    if (!request.isKeyOptional || !(savesKeys || avoidsKey)) request.key = automaticKey();
     return undefined;
   }
 
@@ -200,7 +204,8 @@ export class Exchange {
   }
 
   #deliver(batch: Operation[], outcomes: WireOutcome[], wasRepeated: boolean, isRecognised: boolean): void {
-    const [leftOver, refused]: [Operation[], Operation[]] = [[], []];
+    const leftOver: Operation[] = [];
+    const refused: Operation[] = [];
     for (const [index, operation] of batch.entries()) {
       const outcome = outcomes[index] as WireOutcome;
       if (!outcome.error) {

@@ -16,14 +16,14 @@ export interface History {
 }
 
 /** What an address has answered. */
-export interface Sighting {
+export interface Observation {
   url: string;
   history: History;
   hasLeader: boolean;
 }
 
 /** The answers of one cluster. */
-type Side = readonly Sighting[];
+type Side = readonly Observation[];
 
 export function parseHistory(text: string | undefined): History | undefined {
   if (!text || !/^\d{1,20}(\.\d{1,20}){5}(\.[!-~]*)?$/.test(text)) return undefined;
@@ -56,7 +56,8 @@ const hasMajority = (side: Side) => 2 * side.length > latest(side).voters;
 const isAlive = (side: Side) => side.length > 0 && (hasMajority(side) || side.some((each) => each.hasLeader));
 
 function outranks(side: Side, rival: Side): boolean {
-  const [own, other] = [latest(side), latest(rival)];
+  const own = latest(side);
+  const other = latest(rival);
   const isRestore = areRelated(own, other) && own.generation !== other.generation;
   const isStrong = (each: Side) => (isRestore ? isAlive(each) : hasMajority(each) && latest(each).voters > 1);
   if (isStrong(side) !== isStrong(rival)) return isStrong(side);
@@ -64,9 +65,9 @@ function outranks(side: Side, rival: Side): boolean {
 }
 
 /** The best cluster's answers. Of equals, the first wins. */
-function choose(sightings: readonly Sighting[]): Side {
-  const sides: Sighting[][] = [];
-  for (const each of sightings) {
+function choose(observations: readonly Observation[]): Side {
+  const sides: Observation[][] = [];
+  for (const each of observations) {
     const side = sides.find((known) => areSame(latest(known), each.history));
     if (side) side.push(each);
     else sides.push([each]);
@@ -131,10 +132,10 @@ export class Pin {
    * Takes the answers of all addresses, and returns one to use, if there is any.
    * `askedFor`: the pin before they were asked. If another call has changed it since, they are too old to move it.
    */
-  decide(sightings: readonly Sighting[], askedFor: History | undefined): string | undefined {
+  decide(observations: readonly Observation[], askedFor: History | undefined): string | undefined {
     const before = this.history;
-    const left = sightings.filter((each) => before && admits(before, each.history));
-    let candidates = sightings.filter((each) => this.mayFollow(each.url, each.history));
+    const left = observations.filter((each) => before && admits(before, each.history));
+    let candidates = observations.filter((each) => this.mayFollow(each.url, each.history));
     // A restore with one voter stops no node, and may well be a rehearsal.
     if (before && left.length)
       candidates = candidates.filter(({ history }) => isRestoreOf(history, before) && history.voters > 1);
@@ -144,8 +145,8 @@ export class Pin {
       if (before)
         this.#log.warn(`the cluster was ${isRestoreOf(this.history, before) ? "restored" : "re-created"}; following it`);
     }
-    const own = sightings.filter((each) => !this.meet(each.url, each.history.text));
-    for (const each of isAlive(own) ? sightings : []) {
+    const own = observations.filter((each) => !this.meet(each.url, each.history.text));
+    for (const each of isAlive(own) ? observations : []) {
       if (!this.members.has(each.url)) this.#rehearsals.add(identity(each.history));
     }
     return own[0]?.url;

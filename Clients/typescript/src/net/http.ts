@@ -86,7 +86,8 @@ export class Connections {
     let cancel = ignore;
     const reply = new Promise<Reply | NoReply>((resolve) => {
       let request: http.ClientRequest | undefined;
-      let [isOver, isConnecting] = [false, false];
+      let isOver = false;
+      let isConnecting = false;
       const isSecure = url.startsWith("https:");
       const end = (reply: Reply | NoReply) => {
         if (isOver) return;
@@ -123,7 +124,8 @@ export class Connections {
         response.on("error", fail);
         response.on("end", () => {
           if (size < Number(response.headers["content-length"])) return giveUp("the answer was cut off");
-          const [status, text] = [response.statusCode ?? 500, Buffer.concat(chunks).toString()];
+          const status = response.statusCode ?? 500;
+          const text = Buffer.concat(chunks).toString();
           const sender = { history: header("cluster"), node: header("node"), leader: header("leader") };
           end({ status, body: text, ...sender, isSick: header("sick") !== undefined, location: response.headers.location });
         });

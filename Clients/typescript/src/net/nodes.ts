@@ -6,7 +6,7 @@ const DEFAULT_PORT = 7301;
 /** A node that has owed an answer for this long is passed over. */
 const OVERDUE = 500;
 /** Calls take no shortcut to a leader for this long after it has failed, and avoid a sick node. */
-const REST = 10_000;
+const COOLDOWN = 10_000;
 /** The id of an address that has answered for several nodes, as a load balancer does. */
 const SEVERAL = "";
 
@@ -72,13 +72,13 @@ export class Nodes {
   }
 
   #isSound({ url, isSuspect, owesSince, sickAt }: Address, now: number): boolean {
-    return !isSuspect && now - owesSince < OVERDUE && now - sickAt > REST && !this.#pin.strangers.has(url);
+    return !isSuspect && now - owesSince < OVERDUE && now - sickAt > COOLDOWN && !this.#pin.strangers.has(url);
   }
 
   /** The leader's address, if it is known and has served well. */
   shortcut(now: number): string | undefined {
     for (const address of this.#leader ? this.#addresses.values() : []) {
-      if (address.id === this.#leader && this.#isSound(address, now) && now - address.failedAt > REST) return address.url;
+      if (address.id === this.#leader && this.#isSound(address, now) && now - address.failedAt > COOLDOWN) return address.url;
     }
     return undefined;
   }
@@ -98,7 +98,7 @@ export class Nodes {
       if (this.#isSound(each, now)) return -Infinity;
       if (each.isSuspect) return Math.max(each.failedAt, 0);
       // A sick node that answers is better than one that has just failed.
-      return now - each.owesSince < OVERDUE ? now - REST : now;
+      return now - each.owesSince < OVERDUE ? now - COOLDOWN : now;
     };
     if (own.length) this.current = own.reduce((best, each) => (lastMiss(each) < lastMiss(best) ? each : best)).url;
     return this.current;
@@ -107,7 +107,7 @@ export class Nodes {
   /** For a call that has failed at `url`. Strangers get their turn too, since the cluster may have been restored there. */
   next(url: string, now: number): string {
     const next = this.urls[(this.urls.indexOf(url) + 1) % this.urls.length] as string;
-    if (now - this.#at(next).sickAt > REST) return next;
+    if (now - this.#at(next).sickAt > COOLDOWN) return next;
     return this.urls.find((other) => this.#isSound(this.#at(other), now)) ?? next;
   }
 

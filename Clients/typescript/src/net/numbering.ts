@@ -1,9 +1,10 @@
 // The sessions in which a busy client numbers its exchanges. They cost the cluster less than an idempotency key for each.
 
 /** A client is busy after this many exchanges with an effect and without a session, within `WINDOW`. */
-const [BUSY, WINDOW] = [16, 60_000];
+const BUSY = 16;
+const WINDOW = 60_000;
 /** A client that was refused a session asks again after this long. */
-const REST = 60_000;
+const COOLDOWN = 60_000;
 /** How long a new session is used unless it has an effect: half of what the cluster gives it. */
 const TRIAL = 30_000;
 const MAX_SESSIONS = 4;
@@ -33,7 +34,7 @@ export class Numbering {
     return undefined;
   }
 
-  giveBack(sequence: Sequence): void {
+  release(sequence: Sequence): void {
     this.#idle.push(sequence);
   }
 
@@ -44,7 +45,10 @@ export class Numbering {
   hadEffect(sequence: Sequence | undefined, sent: number): void {
     if (sequence) sequence.usableUntil = sent + sequence.ttl / 2;
     else if (sent <= this.#countedSince + WINDOW) this.#count++;
-    else [this.#count, this.#countedSince] = [1, sent];
+    else {
+      this.#count = 1;
+      this.#countedSince = sent;
+    }
   }
 
   isRefused(now: number): boolean {
@@ -66,6 +70,6 @@ export class Numbering {
 
   notOpened(now: number, wasRefused: boolean): void {
     this.drop();
-    if (wasRefused) this.#refusedUntil = now + REST;
+    if (wasRefused) this.#refusedUntil = now + COOLDOWN;
   }
 }

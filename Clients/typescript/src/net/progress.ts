@@ -3,8 +3,11 @@
  * only sign of a live node.
  */
 const LARGE_BODY = 64 << 10;
-/** In bytes per millisecond: an upload is suspect below the first rate, and a transfer is given up below the others. */
-const [MODEST_UPLOAD, SLOWEST_UPLOAD, SLOWEST_DOWNLOAD] = [200, 64, 8];
+/** In bytes per millisecond. A slower upload is suspect. */
+const MODEST_UPLOAD = 200;
+/** In bytes per millisecond. A slower transfer is given up. */
+const SLOWEST_UPLOAD = 64;
+const SLOWEST_DOWNLOAD = 8;
 
 /** Judges an attempt by the bytes that have moved. */
 export class Progress {

@@ -63,9 +63,12 @@ export class Races {
     if (claim) claim.progress = first.progress;
     const pace = rules.isWrite ? this.#writePace : this.#readPace;
     const threshold = Math.max(pace.threshold(now()), claim?.threshold ?? 0);
-    const [attempts, open, endings] = [[first], new Set([first]), [] as Promise<[Attempt, Reply | NoReply]>[]];
+    const attempts = [first];
+    const open = new Set([first]);
+    const endings: Promise<[Attempt, Reply | NoReply]>[] = [];
     let winner: Attempt | undefined;
-    let [isOverdue, cancelTimer] = [false, ignore];
+    let isOverdue = false;
+    let cancelTimer = ignore;
 
     const finish = (attempt: Attempt, reply: Reply | NoReply): [Attempt, Reply | NoReply] => {
       open.delete(attempt);

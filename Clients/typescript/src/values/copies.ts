@@ -16,7 +16,8 @@ export function shareClass(shared: { prototype: object }, name: string): void {
 
 /** The same set in every copy. */
 export function sharedSet(name: string): WeakSet<object> {
-  const [holder, key] = [globalThis as Record<symbol, WeakSet<object> | undefined>, Symbol.for(`jobboard.${name}`)];
+  const holder = globalThis as Record<symbol, WeakSet<object> | undefined>;
+  const key = Symbol.for(`jobboard.${name}`);
   const set = holder[key] ?? new WeakSet();
   // If the global object is frozen, each copy has its own.
   Reflect.defineProperty(holder, key, { value: set });

@@ -27,7 +27,8 @@ export function messageOf(error: unknown): string {
 export function describe(error: unknown, depth = 0): string {
   try {
     if (!isError(error)) return messageOf(error);
-    const [head, stack] = [`${error.name}: ${error.message}`, String(error.stack ?? "")];
+    const head = `${error.name}: ${error.message}`;
+    const stack = String(error.stack ?? "");
     const causes = [...(error instanceof AggregateError ? error.errors.slice(0, 3) : []), error.cause];
     const known = depth < 4 ? causes.filter((cause) => cause !== undefined) : [];
     const own = stack.includes(error.message) && stack ? stack : `${head}\n${stack}`.trim();

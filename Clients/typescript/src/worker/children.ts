@@ -18,7 +18,8 @@ function canonical(value: unknown): string {
 
 /** Every run of a job asks for the digests of all its earlier children again. Only short texts are kept. */
 const recent = new Map<string, string>();
-const [MAX_RECENT, MAX_RECENT_LENGTH] = [10_000, 256];
+const MAX_RECENT = 10_000;
+const MAX_RECENT_LENGTH = 256;
 
 export function digestOf({ name, details }: NewJob): string {
   const key = `${name}\n${details}`;

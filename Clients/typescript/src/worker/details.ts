@@ -74,7 +74,7 @@ async function pinned<Output>(host: DetailsHost, name: string, fresh: Output, { 
     const note = noteOf(output, input, twin);
     if (!isDeepStrictEqual(note, stored?.value)) await host.checkpoints.saveSchemaStep(name, note);
   } catch (error) {
-    if (host.abortion) throw host.abortion;
+    if (host.abortReason) throw host.abortReason;
     host.warn(`may get other values from its schema in another run, since they can't be stored: ${messageOf(error)}`);
   }
   return output;
@@ -94,7 +94,7 @@ async function misfit(host: DetailsHost, problem: string): Promise<Error> {
   try {
     await host.checkpoints.saveMisfit(count, claims);
   } catch (error) {
-    if (!(host.abortion || isTransient(error) || isLoss(error)) && claims >= MAX_DELAYS) return new Reject(problem);
+    if (!(host.abortReason || isTransient(error) || isLoss(error)) && claims >= MAX_DELAYS) return new Reject(problem);
   }
   host.link.log.warn(`${problem}; job ${uuid} is delayed by ${UNKNOWN_DELAY / 1000} s, for a worker with other code`);
   return new Retry(UNKNOWN_DELAY);

@@ -53,7 +53,7 @@ export interface Observer {
 /** One run of a job's handler, up to the choice of its ending. Most jobs use little of it, so its parts are made on demand. */
 export class Execution implements Host {
   readonly claimed: ClaimedJob;
-  abortion: Error | undefined;
+  abortReason: Error | undefined;
   isPastHandler = false;
   readonly #around: Surroundings;
   readonly #rules: Rules;
@@ -67,7 +67,7 @@ export class Execution implements Host {
   #isInMiddleware = false;
   #hasReturned = false;
   #open = 0;
-  #onCalm: (() => void) | undefined;
+  #onIdle: (() => void) | undefined;
   #toMiddleware: ((hasSucceeded: boolean, value: unknown) => void) | undefined;
   #cancelTimeout = ignore;
   #cancelGrace = ignore;
@@ -93,8 +93,8 @@ export class Execution implements Host {
 
   /** Tells the handler to end. */
   abort(reason: Error): void {
-    this.abortion ??= reason;
-    this.#controller?.abort(this.abortion);
+    this.abortReason ??= reason;
+    this.#controller?.abort(this.abortReason);
   }
 
   cancelTimers(): void {
@@ -105,7 +105,7 @@ export class Execution implements Host {
 
   get signal(): AbortSignal {
     this.#controller ??= new AbortController();
-    if (this.abortion) this.#controller.abort(this.abortion);
+    if (this.abortReason) this.#controller.abort(this.abortReason);
     return this.#controller.signal;
   }
 
@@ -147,7 +147,7 @@ export class Execution implements Host {
     const done = () => {
       if (--this.#open > 0) return;
       this.#steps?.consider();
-      this.#onCalm?.();
+      this.#onIdle?.();
     };
     this.#open++;
     return handled(work().finally(done));
@@ -155,13 +155,13 @@ export class Execution implements Host {
 
   write(action: string, members: string, waitsForRoom = true): Promise<unknown> {
     const text = operation(this.claimed, action, members);
-    return this.#insist(() => this.#around.exchange.perform(text, Repeat.Fenced), waitsForRoom);
+    return this.#keepTrying(() => this.#around.exchange.perform(text, Repeat.Fenced), waitsForRoom);
   }
 
   async read<Answer>(route: string, query: Record<string, unknown>): Promise<Answer> {
     const path = `/v1/boards/${this.claimed.board}/jobs/${this.claimed.uuid}/${route}`;
     try {
-      return await this.#insist(() => this.link.send<Answer>({ method: "GET", path, query, signal: this.signal }));
+      return await this.#keepTrying(() => this.link.send<Answer>({ method: "GET", path, query, signal: this.signal }));
     } catch (error) {
       throw error instanceof JobboardError && error.details.reason === "forgotten" ? final(error) : error;
     }
@@ -220,7 +220,7 @@ export class Execution implements Host {
   }
 
   /** Outlasts an outage for as long as the run does. */
-  async #insist<T>(call: () => Promise<T>, waitsForRoom = true): Promise<T> {
+  async #keepTrying<T>(call: () => Promise<T>, waitsForRoom = true): Promise<T> {
     for (;;) {
       try {
         return await call();
@@ -228,7 +228,7 @@ export class Execution implements Host {
         if (isLoss(error)) this.#observer.lose(messageOf(error));
         if (hasCode(error, "read_only", "quota_exceeded")) this.#observer.lacksRoom(error as JobboardError);
         if (!isTransient(error) && !(waitsForRoom && hasCode(error, "read_only"))) throw error;
-        if (this.abortion) throw this.abortion;
+        if (this.abortReason) throw this.abortReason;
         await pause(backoff(5));
       }
     }
@@ -291,8 +291,8 @@ export class Execution implements Host {
       // The next run would do the open steps a second time.
       this.#cancelGrace();
       this.#cancelGrace = afterRealTime(STEP_GRACE, () => this.#giveUp(hasSucceeded, value));
-      this.#onCalm = () => {
-        this.#onCalm = undefined;
+      this.#onIdle = () => {
+        this.#onIdle = undefined;
         this.#cancelGrace();
         // What follows the last step comes first.
         setImmediate(() => this.#conclude(hasSucceeded, value));
@@ -304,7 +304,8 @@ export class Execution implements Host {
     const steps = this.#steps;
     const finish = (ending: Ending) => this.#observer.finished(ending, steps?.journal);
     if (!steps) finish(this.#endingOf(hasSucceeded, value));
-    else if (this.abortion instanceof Suspended || (hasSucceeded && steps.next !== undefined)) void steps.ending().then(finish);
+    else if (this.abortReason instanceof Suspended || (hasSucceeded && steps.next !== undefined))
+      void steps.ending().then(finish);
     else {
       const ending = this.#endingOf(hasSucceeded, value);
       void steps.prepare(ending, hasSucceeded ? undefined : value).then(() => finish(ending));

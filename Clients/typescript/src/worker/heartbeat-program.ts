@@ -4,7 +4,7 @@
 // It doesn't wait for a node that is slow to answer, but asks the next one as well, on a new connection. Nor does it wait for
 // the look-up of a name, since it shares Node's thread pool with the handlers.
 
-// That text is no module, so only types can be imported here.
+// That text isn't a module, so only types can be imported here.
 import type { LookupAddress, LookupOptions } from "node:dns";
 import type { RequestOptions } from "node:https";
 
@@ -55,7 +55,8 @@ async function main(): Promise<void> {
     }
   }
 
-  const [found, pending] = [new Map<string, LookupAddress[]>(), new Set<string>()];
+  const found = new Map<string, LookupAddress[]>();
+  const pending = new Set<string>();
   function lookup(host: string, options: LookupOptions, callback: Callback): void {
     const known = orders?.addresses.get(host) ?? found.get(host);
     let isAnswered = false;
@@ -98,7 +99,8 @@ async function main(): Promise<void> {
     for (const agent of isOwed ? Object.values(agents) : []) {
       for (const socket of Object.values(agent.freeSockets ?? {}).flat()) socket?.destroy();
     }
-    const [asked, isSecure] = [url, url.startsWith("https:")];
+    const asked = url;
+    const isSecure = url.startsWith("https:");
     const options = requestOptions(orders, isSecure);
     isOwed = true;
     let isOver = false;
@@ -108,7 +110,9 @@ async function main(): Promise<void> {
       clearTimeout(limit);
       if (session !== orders?.session) return;
       if (status === 200) {
-        [url, isOwed, confirmed] = [asked, isSick, Math.max(confirmed, sent)];
+        url = asked;
+        isOwed = isSick;
+        confirmed = Math.max(confirmed, sent);
         report({ session, age: performance.now() - sent });
       } else if (status !== "silent" && isOwed && triesLeft > 0) beat(triesLeft - 1);
     };
@@ -133,7 +137,9 @@ async function main(): Promise<void> {
     orders = given;
     if (!isNew) return;
     clearInterval(ticker);
-    [url, isOwed, confirmed] = [undefined, false, performance.now()];
+    url = undefined;
+    isOwed = false;
+    confirmed = performance.now();
     if (orders) ticker = setInterval(beatIfDue, Math.min(orders.ttl / 8, 1000));
     else for (const agent of Object.values(agents)) agent.destroy();
   });

@@ -7,7 +7,7 @@ const report = (message) => parentPort?.postMessage(message);
 const agents = { http: new http.Agent({ keepAlive: true }), https: new https.Agent({ keepAlive: true }) }; let orders = null;
 let ticker; let url; let confirmed = 0; let isOwed = false; function latest(path, pattern, known) { try {
 return (path && fs.readFileSync(path, "utf8").trim().match(pattern)?.join("\\n")) || known; } catch { return known; } }
-const [found, pending] = [new Map(), new Set()]; function lookup(host, options, callback) {
+const found = new Map(); const pending = new Set(); function lookup(host, options, callback) {
 const known = orders?.addresses.get(host) ?? found.get(host); let isAnswered = false; const answer = (error, addresses) => {
 if (isAnswered) return; isAnswered = true; clearTimeout(timer);
 callback(addresses ? null : error, options.all ? addresses : addresses?.[0]?.address, addresses?.[0]?.family); };
@@ -24,10 +24,10 @@ if (!process.versions.bun && !process.versions.deno) options.lookup = lookup; if
 options.agent = false; return options; } function beat(triesLeft) { if (!orders) return; const { urls, session, ttl } = orders;
 const sent = performance.now(); if (isOwed || !url) url = urls[(urls.indexOf(url ?? "") + 1) % urls.length];
 for (const agent of isOwed ? Object.values(agents) : []) { for (const socket of Object.values(agent.freeSockets ?? {}).flat())
-socket?.destroy(); } const [asked, isSecure] = [url, url.startsWith("https:")]; const options = requestOptions(orders, isSecure);
-isOwed = true; let isOver = false; const end = (status, isSick = false) => { if (isOver) return; isOver = true;
-clearTimeout(limit); if (session !== orders?.session) return; if (status === 200) {
-[url, isOwed, confirmed] = [asked, isSick, Math.max(confirmed, sent)]; report({ session, age: performance.now() - sent }); }
+socket?.destroy(); } const asked = url; const isSecure = url.startsWith("https:");
+const options = requestOptions(orders, isSecure); isOwed = true; let isOver = false; const end = (status, isSick = false) => {
+if (isOver) return; isOver = true; clearTimeout(limit); if (session !== orders?.session) return; if (status === 200) {
+url = asked; isOwed = isSick; confirmed = Math.max(confirmed, sent); report({ session, age: performance.now() - sent }); }
 else if (status !== "silent" && isOwed && triesLeft > 0) beat(triesLeft - 1); };
 const request = (isSecure ? https : http).request(\`\${url}/v1/sessions/\${session}\`, options, (response) => {
 response.on("error", () => { }).resume(); end(response.statusCode, "jobboard-sick" in response.headers); });
@@ -35,7 +35,7 @@ const giveUp = () => { end("silent"); request.destroy(); }; const limit = setTim
 request.on("error", () => end("failed")).end(); } function beatIfDue() {
 if (orders && performance.now() - confirmed >= orders.ttl / 4) beat(orders.urls.length - 1); }
 parentPort?.on("message", (given) => { const isNew = given?.session !== orders?.session; orders = given; if (!isNew) return;
-clearInterval(ticker); [url, isOwed, confirmed] = [undefined, false, performance.now()]; if (orders)
+clearInterval(ticker); url = undefined; isOwed = false; confirmed = performance.now(); if (orders)
 ticker = setInterval(beatIfDue, Math.min(orders.ttl / 8, 1000)); else for (const agent of Object.values(agents)) agent.destroy();
 }); report("ready"); } void main();
 `;

@@ -48,7 +48,7 @@ export class HeartbeatThread {
   #log: Logger | undefined;
   #thread: Thread | undefined;
 
-  /** For the caller alone, until it calls `giveBack`. It doesn't keep the process alive. */
+  /** For the caller alone, until it calls `release`. It doesn't keep the process alive. */
   static take(log: Logger): HeartbeatThread {
     const [thread = new HeartbeatThread(log)] = idle;
     idle.delete(thread);
@@ -90,7 +90,8 @@ export class HeartbeatThread {
     const { token, tokenFile, caFile } = credentials;
     const urls = [...new Set([nodes.current, ...nodes.urls])];
     const files = { tokenFile: tokenFile?.lastingPath, caFile: caFile?.lastingPath };
-    const [history, addresses] = [pin.history?.text, cluster.connections.names.known];
+    const history = pin.history?.text;
+    const addresses = cluster.connections.names.known;
     const orders: Orders = {
       session,
       ttl,
@@ -109,7 +110,7 @@ export class HeartbeatThread {
     this.#thread?.postMessage(null);
   }
 
-  giveBack(): void {
+  release(): void {
     this.rest();
     this.onAnswer = ignore;
     this.#log = undefined;

@@ -14,7 +14,7 @@ export interface Host {
   readonly link: Link;
   readonly skipped: Skipped;
   /** Why the run has been told to end, if it has. */
-  readonly abortion: Error | undefined;
+  readonly abortReason: Error | undefined;
   /** The handler has returned, thrown or been left at a wait. */
   readonly isPastHandler: boolean;
   /** Whether steps or requests are open, which the run doesn't end without. */

@@ -132,7 +132,8 @@ export class Journal {
   /** Uses up a name. Returns its step, if that is recorded. */
   take(name: string, kind: string): RecordedStep | undefined {
     if (this.#used.has(name)) throw final(invalid(`the step ${shown(name)} is used twice in one run; give each its own name`));
-    const [own, stored] = [this.steps.get(name), storedStep(this.#job, name)];
+    const own = this.steps.get(name);
+    const stored = storedStep(this.#job, name);
     // Python stores a result in the checkpoint if an error or a mark has taken its name.
     const step = own?.kind === "value" && own.state !== "done" && stored?.state === "done" ? stored : (own ?? stored);
     if (step && step.kind !== kind) {

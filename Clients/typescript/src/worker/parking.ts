@@ -7,8 +7,11 @@ import type { Plan } from "./planner.js";
 import type { Recorder } from "./recorder.js";
 import { batches, MAX_AT_ONCE, type NewStep, recordMembers } from "./steps.js";
 
-/** The pauses between two looks at the pending steps. The last is for sleeps, in case this machine's clock is slow. */
-const [FIRST_PAUSE, MAX_PAUSE, MAX_SLEEP] = [20, 1000, 10_000];
+/** The pauses between two reads of the pending steps. */
+const FIRST_PAUSE = 20;
+const MAX_PAUSE = 1000;
+/** Even sleeps are read this often, in case this machine's clock is slow. */
+const MAX_SLEEP = 10_000;
 
 /** The waits that aren't over. They either end while other branches work, or the job is suspended for them. */
 export class Parking {
@@ -50,7 +53,7 @@ export class Parking {
 
   /** Other work keeps the claim. It records the new waits, so that their clocks and children run, and polls them. */
   attend(): void {
-    if (this.#isAsking || this.#host.abortion) return;
+    if (this.#isAsking || this.#host.abortReason) return;
     if (this.#hasNew) {
       this.#hasNew = false;
       this.#pause = FIRST_PAUSE;
@@ -112,7 +115,7 @@ export class Parking {
   /** The ending has to deal with a refusal that lasts. */
   #ask(): void {
     this.stop();
-    if (this.#host.isPastHandler || this.#host.abortion) return;
+    if (this.#host.isPastHandler || this.#host.abortReason) return;
     const ask = async () => {
       const all = batches(this.#missing);
       for (const batch of all) await this.#recorder.record(batch).catch(ignore);

@@ -89,15 +89,15 @@ export class Planner {
   readonly #journal: Journal;
   readonly #repeats: Repeats;
   /** Whether another branch seems to be active. */
-  readonly #hasCompany: () => boolean;
+  readonly #hasOtherBranches: () => boolean;
   readonly #warned = new Set<string>();
   #races = 0;
 
-  constructor(host: Host, journal: Journal, hasCompany: () => boolean) {
+  constructor(host: Host, journal: Journal, hasOtherBranches: () => boolean) {
     this.#host = host;
     this.#journal = journal;
     this.#repeats = new Repeats(host.claimed.steps ?? []);
-    this.#hasCompany = hasCompany;
+    this.#hasOtherBranches = hasOtherBranches;
   }
 
   /** Undefined if the other branches should have their choice first. */
@@ -172,7 +172,7 @@ export class Planner {
   #isAmbiguous({ own, twin }: Choice): boolean {
     if (!twin || (this.#journal.isOrdered && !(twin.digest && twin.kind !== "child"))) return false;
     const endsAfter = (a: WireStep, b: WireStep) => a.state === "pending" || (a.ended_on ?? "") > b.started_on;
-    return this.#hasCompany() || (own !== undefined && endsAfter(own, twin) && endsAfter(twin, own));
+    return this.#hasOtherBranches() || (own !== undefined && endsAfter(own, twin) && endsAfter(twin, own));
   }
 
   #warnOfStranger(name: string): void {

@@ -84,7 +84,7 @@ export class Recorder {
       if (steps.length > 0) await this.#host.write("record", recordMembers(steps, board), requests[0]?.isKnown);
     } catch (error) {
       if (isLoss(error) || hasCode(error, "claim_lost", "worker_stopped")) await this.#host.recordLate(steps);
-      else if (requests.length > 1 && !this.#host.abortion) {
+      else if (requests.length > 1 && !this.#host.abortReason) {
         // The refusal may be for one of them.
         this.#queue.unshift(...requests.map((request) => ({ ...request, isAlone: true })));
         return;
@@ -109,7 +109,7 @@ export class Recorder {
       for (const step of settled) this.#journal.settle(step);
     } catch (error) {
       this.canRead = false;
-      if (!this.#host.abortion && !isLoss(error))
+      if (!this.#host.abortReason && !isLoss(error))
         this.#host.warn(`can't read its steps, so its waits end only after a suspension: ${messageOf(error)}`);
     }
   }
@@ -128,7 +128,8 @@ export class Recorder {
     const found: WireStep[] = [];
     const sought = new Set(this.#journal.pending);
     const offsets = [...sought].map((name) => this.#journal.offset(name));
-    const [first, last] = [Math.min(...offsets), Math.max(...offsets)];
+    const first = Math.min(...offsets);
+    const last = Math.max(...offsets);
     for (let cursor: string | null = String(first); cursor !== null && sought.size > 0; ) {
       const page: Answers["listSteps"] = await this.#page({ cursor, limit: Math.min(last - first + 1, MAX_AT_ONCE) });
       found.push(...page.steps.filter(({ name, state }) => sought.delete(name) && state !== "pending" && state !== "reopened"));

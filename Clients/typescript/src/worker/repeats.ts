@@ -104,7 +104,7 @@ export class Repeats {
     return { name: numbered(given, number), twin: twin?.steps[0], own: entry?.steps[0] };
   }
 
-  /** If the handler itself has chosen a name like "order#17", that is no repeat of "order". */
+  /** If the handler itself has chosen a name like "order#17", that isn't a repeat of "order". */
   #keepApart(name: string): void {
     const [, given, digits] = NUMBERED.exec(name) ?? [];
     if (!given || digits === "1") return;

@@ -15,7 +15,8 @@ function recorded(error: JobboardError, steps: string[]): JobboardError {
 
 /** The failed steps behind an error, its causes and the members of its groups. */
 export function stepsBehind(thrown: unknown): string[] {
-  const [errors, steps] = [new Set([thrown]), new Set<string>()];
+  const errors = new Set([thrown]);
+  const steps = new Set<string>();
   try {
     for (const error of errors) {
       if (!isError(error) || errors.size > 10_000) continue;

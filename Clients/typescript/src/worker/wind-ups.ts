@@ -3,8 +3,10 @@ import { after } from "../values/time.js";
 import { ignore } from "../values/waiting.js";
 import type { ClaimName } from "./ledger.js";
 
-/** The cluster waits this long for a cancelled run, and a worker that stops waits this long for the cluster. */
-const [BOUND, CLOSING_TIME] = [60_000, 3000];
+/** The cluster waits this long for a cancelled run. */
+const BOUND = 60_000;
+/** A worker that stops waits this long for the cluster. */
+const CLOSING_TIME = 3000;
 
 /** A worker's requests about runs whose jobs may have been cancelled. Their compensation waits for these. */
 export class WindUps {

@@ -75,7 +75,7 @@ export class Worker implements WorkerCallbacks {
       this.exchange.abort(new JobboardError("worker_stopped", "the worker has stopped"));
       closing.push(this.exchange.close());
     }
-    this.#heartbeats.giveBack();
+    this.#heartbeats.release();
     await Promise.all(closing);
     if (failure) throw failure.error;
   }

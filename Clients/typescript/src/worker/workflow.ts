@@ -108,7 +108,7 @@ export class Workflow {
     } catch (error) {
       if (!step.isGivenUp) this.#host.unawaited(`the step ${shown(name)}, which has failed: ${messageOf(error)}`);
       // An error that comes from the end of the run says nothing about the step.
-      if (this.#host.abortion || step.isGivenUp || !options.keepIf?.(error)) {
+      if (this.#host.abortReason || step.isGivenUp || !options.keepIf?.(error)) {
         this.journal.release(name);
         throw error;
       }
@@ -251,7 +251,7 @@ export class Workflow {
 
   /** What `prepare` throws is a mistake that every run would make. */
   #begin<T>(prepare: () => T): T {
-    if (this.#host.abortion) throw this.#host.abortion;
+    if (this.#host.abortReason) throw this.#host.abortReason;
     if (!this.journal.isOrdered) {
       this.#freshCalls++;
       void Promise.resolve().then(() => this.#freshCalls--);

@@ -7,7 +7,7 @@ import { HeartbeatThread } from "#internal/worker/heartbeat-thread.js";
 import { block } from "../support.js";
 
 // The thread must work for a second worker too.
-HeartbeatThread.take(console).giveBack();
+HeartbeatThread.take(console).release();
 const thread = HeartbeatThread.take(console);
 const keptAlive = setInterval(() => {}, 1000);
 void thread.ready.then(() => {
@@ -15,7 +15,7 @@ void thread.ready.then(() => {
   while (!existsSync(process.argv[2] as string)) block(10);
   thread.onAnswer = (session) => {
     console.log(`answered for ${session}`);
-    thread.giveBack();
+    thread.release();
     clearInterval(keptAlive);
   };
 });

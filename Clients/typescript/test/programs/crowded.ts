@@ -14,6 +14,6 @@ await cluster.send({ method: "GET", path: "/during" });
 thread.keep(cluster, "session", 4000);
 thread.onAnswer = (session) => {
   console.log(`answered for ${session}`);
-  thread.giveBack();
+  thread.release();
   closeSync(openSync(pipe, "w"));
 };

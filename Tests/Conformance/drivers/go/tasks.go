@@ -143,7 +143,8 @@ func (i instruction) perform(ctx context.Context, job *job) (any, error) {
 	switch i.Do {
 	case "step":
 		return jobboard.Step(ctx, i.Name, func(context.Context) (any, error) {
-			if emit(object{"event": "step", "uuid": job.UUID, "name": i.Name}); i.Error != "" {
+			emit(object{"event": "step", "uuid": job.UUID, "name": i.Name})
+			if i.Error != "" {
 				return nil, jobboard.Keep(errors.New(i.Error))
 			}
 			return i.Value, nil

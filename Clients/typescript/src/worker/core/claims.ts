@@ -9,10 +9,10 @@ const BUSY_SLICE = 50;
 /** This many overdue claims stay open beside the current one. */
 const MAX_OVERDUE = 12;
 /** On slow disks a claim needs far more than its slice, so some get more time. All would fill the places of the overdue. */
-const MAX_PATIENT = 4;
+const MAX_WITH_OVERTIME = 4;
 const OVERTIME = 10_000;
 /** After this long without an error, the next one counts as the first. */
-const CALM = 20_000;
+const BACKOFF_RESET = 20_000;
 const FIRST_BACKOFF = 20;
 const MAX_BACKOFF = 2000;
 
@@ -46,7 +46,7 @@ export class Claims<W extends Work> {
   #waiting: ClaimRequest | undefined;
   #idleSince: number | undefined;
   #overdue = 0;
-  #patient = 0;
+  #withOvertime = 0;
   /** Waiting claims have no key, so the jobs of a lost answer are found only by a heartbeat. */
   #mayHaveStrays = false;
 
@@ -77,7 +77,7 @@ export class Claims<W extends Work> {
     this.#isConnecting = false;
     if (!this.#mayPass(error)) return false;
     this.#actions.warnOfOutage(`can't claim jobs, retrying: ${messageOf(error)}`, now);
-    this.#failures = now - this.#resumedAt > CALM ? 0 : this.#failures + 1;
+    this.#failures = now - this.#resumedAt > BACKOFF_RESET ? 0 : this.#failures + 1;
     this.resumesAt = now + Math.min(MAX_BACKOFF, FIRST_BACKOFF * 2 ** this.#failures) * (1 - this.#actions.jitter() / 2);
     return true;
   }
@@ -146,8 +146,8 @@ export class Claims<W extends Work> {
     // After a loss it doesn't wait, so that another silent node is noticed sooner.
     const wait = recovers ? 0 : Math.max(Math.min(SLICE, longest), 0);
     const mayBeOverdue = this.#overdue < MAX_OVERDUE;
-    const overtime = mayBeOverdue && this.#patient < MAX_PATIENT ? OVERTIME : 0;
-    if (overtime) this.#patient++;
+    const overtime = mayBeOverdue && this.#withOvertime < MAX_WITH_OVERTIME ? OVERTIME : 0;
+    if (overtime) this.#withOvertime++;
     this.#mayHaveStrays = false;
     this.#waiting = { count, names, wait, recovers, mayBeOverdue, overtime };
     return this.#waiting;
@@ -163,7 +163,7 @@ export class Claims<W extends Work> {
     this.#inFlight.delete(claim);
     if (state.isOverdue) this.#overdue--;
     else this.#release(claim);
-    if (claim.overtime) this.#patient--;
+    if (claim.overtime) this.#withOvertime--;
     this.#mayHaveStrays ||= wasRepeated;
     return state;
   }

@@ -56,7 +56,8 @@ export class Reports<W extends Work> {
   report(work: W, ending: Ending | undefined): void {
     if (ending?.action === "trash") this.#actions.log("error", `${work.title} goes to the trash: ${ending.reason ?? "rejected"}`);
     if (ending?.action === "abandon" && ending.failure) {
-      const [failures, limit] = [work.failures, work.job.max_failures];
+      const failures = work.failures;
+      const limit = work.job.max_failures;
       const fate = limit && failures + 1 >= limit ? "goes to the trash" : "will run again";
       const count = `failure ${failures + 1}${limit ? ` of ${limit}` : ""}`;
       this.#actions.log("error", `${work.title} failed and ${fate} (${count}): ${ending.failure}`);
@@ -151,8 +152,9 @@ export class Reports<W extends Work> {
   #wait(work: W, refusal: JobboardError, now: number): void {
     const { refusals = 0, isLastTry = false } = this.#waiting.get(work) ?? {};
     const { max_failures: limit, max_run_ms: maxRun } = work.job;
-    const most = Math.min(limit ? (limit - work.failures) ** 2 : Infinity, MAX_REFUSALS);
-    if (isLastTry || refusals + 1 >= most || (maxRun && work.claimedAt + maxRun - now <= MARGIN)) this.#keep(work, refusal, true);
+    const maxRefusals = Math.min(limit ? (limit - work.failures) ** 2 : Infinity, MAX_REFUSALS);
+    if (isLastTry || refusals + 1 >= maxRefusals || (maxRun && work.claimedAt + maxRun - now <= MARGIN))
+      this.#keep(work, refusal, true);
     else {
       this.#waiting.set(work, { refusals: refusals + 1, isLastTry });
       work.isEnding = false;
