@@ -61,9 +61,9 @@ func (c *Client) WithBoard(name string) *Client { return &Client{c.cluster, name
 
 // Posted identifies the job that a post has made or met.
 type Posted struct {
-	UUID      string
-	Board     string
-	Duplicate bool // The job was there already, with the same UUID or key.
+	UUID      string // The job's id.
+	Board     string // The job's board.
+	Duplicate bool   // The job was there already, with the same UUID or key.
 }
 
 // Post posts up to 4,096 jobs, or 4 MiB, to one board: all or none. To make a job wait for an earlier one of the same

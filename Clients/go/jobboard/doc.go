@@ -8,7 +8,7 @@
 // [ReportProgress], [SaveCheckpoint], [FollowUp] and [Parents] also take the handler's context.
 //
 // Values travel as JSON, by the rules of [encoding/json], with three exceptions. HTML is not escaped, a string that is not
-// UTF-8 is refused, and a number in an interface is decoded as a [encoding/json.Number], so that it keeps its digits.
+// UTF-8 is refused, and a number in an interface is decoded as an [encoding/json.Number], so that it keeps its digits.
 //
 // The cluster must have format 4. [First] and [ContinueWith] need format 5. An older one gives [ErrUnsupported].
 package jobboard

@@ -62,9 +62,9 @@ const (
 
 // Error is the failure of a call, after any retries.
 type Error struct {
-	Code       Code         `json:"code"`
-	Outcome    Outcome      `json:"outcome"`
-	Message    string       `json:"message"`
+	Code       Code         `json:"code"`                     // What kind of error it is.
+	Outcome    Outcome      `json:"outcome"`                  // Whether the call had an effect.
+	Message    string       `json:"message"`                  // For people. Don't branch on it.
 	Key        string       `json:"key,omitempty"`            // The part of the request that is at fault.
 	Reason     string       `json:"reason,omitempty"`         // A finer cause, such as "other_cluster" or "certificate".
 	Owner      string       `json:"owner,omitempty"`          // The job's actual owner.
@@ -139,7 +139,7 @@ var ErrJobCancelled = errors.New("the job was cancelled")
 
 // JobError says that a job has no result because it is in the trash.
 type JobError struct {
-	UUID    string
+	UUID    string // The id of the job that is in the trash.
 	Step    string // The step that has called it, if it is a child.
 	Failure string // Its last failure; of a child, the last 1 KiB.
 }

@@ -22,21 +22,21 @@ const NoJobs = -1
 
 // GroupPolicy limits each [Group] that matches its pattern.
 type GroupPolicy struct {
-	Pattern string // A group's name, or a prefix followed by *.
-	Running int    // The most claimed jobs, or [NoJobs].
-	Rates   []Rate // Up to three, which must all hold.
-	Weight  int    // The group's share of claims, compared with other busy groups: 1 to 1,000.
-	Order   GroupOrder
-	MaxJobs int // The most unclaimed and claimed jobs, or [NoJobs].
+	Pattern string     // A group's name, or a prefix followed by *.
+	Running int        // The most claimed jobs, or [NoJobs].
+	Rates   []Rate     // Up to three, which must all hold.
+	Weight  int        // The group's share of claims, compared with other busy groups: 1 to 1,000.
+	Order   GroupOrder // Which of its jobs can be claimed. Default: [OrderReady].
+	MaxJobs int        // The most unclaimed and claimed jobs, or [NoJobs].
 	// Reset makes [Client.SetGroup] remove the limits that are not set here. Otherwise they stay as they are.
 	Reset bool
 }
 
 // Rate allows Count claims in each period.
 type Rate struct {
-	Count int
-	Per   time.Duration
-	Burst int // Claims at once after a quiet time. Default: 1, or 50 ms worth if that is more.
+	Count int           // The claims in each period.
+	Per   time.Duration // The period.
+	Burst int           // Claims at once after a quiet time. Default: 1, or 50 ms worth if that is more.
 }
 
 type policyFields struct {

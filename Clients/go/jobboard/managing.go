@@ -39,7 +39,7 @@ func (c *Client) changeAndWarn(ctx context.Context, path string, problem error, 
 
 // CountQuery selects the jobs to count. Its zero value selects those that are unclaimed or claimed.
 type CountQuery struct {
-	State  State
+	State  State  // Only jobs in this state.
 	Filter string // Conditions that must all hold, such as "name^=re failures>=3".
 }
 
@@ -78,7 +78,7 @@ type RestoreOptions struct {
 	WithDependants bool   // Also restores the jobs that were trashed because of it.
 	FromStep       string // Drops this step and all later ones.
 	Afresh         bool   // Drops all steps, the checkpoint and the last progress.
-	KeepSteps      bool
+	KeepSteps      bool   // Keeps all steps, although the OnTrash job may have undone them.
 }
 
 // Restore returns a job from the trash to the board, and resets its count of failures. It fails with [ErrNotTrashed] if the
@@ -107,12 +107,11 @@ func (c *Client) Purge(ctx context.Context, uuid string) error {
 
 // PauseOptions says what to pause. Its zero value pauses all claims until [Client.Resume].
 type PauseOptions struct {
-	Name          string // Only jobs with this name.
-	Posts, Claims bool   // If neither is set, claims are paused.
-	Reason        string
-	// Set Until or For to make the pause end automatically.
-	Until time.Time
-	For   time.Duration
+	Name          string        // Only jobs with this name.
+	Posts, Claims bool          // If neither is set, claims are paused.
+	Reason        string        // For the people who find the pause.
+	Until         time.Time     // When the pause ends. Default: at [Client.Resume].
+	For           time.Duration // How long the pause lasts, instead of Until.
 }
 
 // Pause stops claims or posts on the board, or those of one job name. Running jobs go on.
@@ -130,8 +129,8 @@ func (c *Client) Pause(ctx context.Context, o PauseOptions) error {
 
 // ResumeOptions says which pause to end. Its zero value ends the board's pause, but not the pauses of single names.
 type ResumeOptions struct {
-	Name          string
-	Posts, Claims bool // If neither is set, both are resumed.
+	Name          string // Ends the pause of this job name, instead of the board's.
+	Posts, Claims bool   // If neither is set, both are resumed.
 }
 
 // Resume ends a pause.

@@ -91,7 +91,7 @@ func joined[T ~string](items []T) string {
 	return strings.Join(texts, ",")
 }
 
-// Job reads a job.
+// Job reads a job. It fails with [ErrNotFound] if the job never existed or is no longer kept.
 func (c *Client) Job(ctx context.Context, uuid string) (*JobInfo, error) { return c.job(ctx, uuid, 0) }
 
 func (c *Client) job(ctx context.Context, uuid string, wait time.Duration) (*JobInfo, error) {
@@ -149,13 +149,13 @@ func (j *JobInfo) status() string {
 
 // JobQuery selects jobs. Its zero value selects those that are unclaimed or claimed.
 type JobQuery struct {
-	Filter string // Conditions that must all hold, such as "name^=re failures>=3".
-	States []State
-	Name   string
-	Tag    string
-	Key    string
-	Newest bool // The most recently posted job comes first, not the one with the highest priority.
-	Stored bool // Lists the complete jobs in the archive, the most recently consumed first.
+	Filter string  // Conditions that must all hold, such as "name^=re failures>=3".
+	States []State // Only jobs in these states.
+	Name   string  // Only jobs with this name.
+	Tag    string  // Only jobs with this tag.
+	Key    string  // Only jobs with this key.
+	Newest bool    // The most recently posted job comes first, not the one with the highest priority.
+	Stored bool    // Lists the complete jobs in the archive, the most recently consumed first.
 	// OnLost gets the lost parts of the archive that a Stored list skips. If it is nil, they are logged as a warning.
 	OnLost func([]LostRange)
 }

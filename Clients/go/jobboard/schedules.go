@@ -34,37 +34,37 @@ const (
 // Schedule makes the cluster post a job at regular times. Set either Cron or Every; the other zero values are the cluster's
 // defaults.
 type Schedule struct {
-	Job      NewJob        `json:"job"`
-	Cron     string        `json:"cron"` // Such as "0 2 * * *".
-	TimeZone string        `json:"tz"`   // For Cron, such as "Europe/Berlin".
-	Every    time.Duration `json:"-"`
-	Jitter   time.Duration `json:"-"` // The longest random delay of each job.
-	Overlap  Overlap       `json:"overlap"`
-	CatchUp  CatchUp       `json:"catch_up"`
+	Job      NewJob        `json:"job"`      // What it posts.
+	Cron     string        `json:"cron"`     // Such as "0 2 * * *".
+	TimeZone string        `json:"tz"`       // For Cron, such as "Europe/Berlin". Default: UTC.
+	Every    time.Duration `json:"-"`        // Runs at each multiple of this interval since 1970.
+	Jitter   time.Duration `json:"-"`        // The longest random delay of each job.
+	Overlap  Overlap       `json:"overlap"`  // What to do if an earlier job has not ended. Default: [OverlapAllow].
+	CatchUp  CatchUp       `json:"catch_up"` // What to do about late runs. Default: [CatchUpOnce].
 }
 
 // ScheduleInfo is a schedule with its state.
 type ScheduleInfo struct {
 	Schedule
-	Name        string           `json:"schedule"`
-	Paused      bool             `json:"paused"`
-	Next        time.Time        `json:"next"`
-	LastRun     time.Time        `json:"last_run"`
-	LastSuccess time.Time        `json:"last_success"`
-	LastOutcome *ScheduleOutcome `json:"last_outcome"`
-	Runs        int64            `json:"runs"`
-	Missed      int64            `json:"missed"`
-	Skipped     int64            `json:"skipped"`
-	Live        int64            `json:"live"`    // How many of its jobs have not ended.
-	Problem     string           `json:"problem"` // Why it can't post.
-	Warning     string           `json:"warning"`
+	Name        string           `json:"schedule"`     // Unique within its board.
+	Paused      bool             `json:"paused"`       // Whether its runs are dropped for now.
+	Next        time.Time        `json:"next"`         // When it runs next.
+	LastRun     time.Time        `json:"last_run"`     // When it last ran.
+	LastSuccess time.Time        `json:"last_success"` // When one of its jobs was last consumed.
+	LastOutcome *ScheduleOutcome `json:"last_outcome"` // How an attempt at one of its jobs last ended.
+	Runs        int64            `json:"runs"`         // How many jobs it has posted.
+	Missed      int64            `json:"missed"`       // How many runs were too late or refused.
+	Skipped     int64            `json:"skipped"`      // How many runs were left out because an earlier one had not ended.
+	Live        int64            `json:"live"`         // How many of its jobs have not ended.
+	Problem     string           `json:"problem"`      // Why it can't post.
+	Warning     string           `json:"warning"`      // From [Client.SetSchedule]: Cron may not mean what its author thinks.
 }
 
 // ScheduleOutcome is what last happened to a job of a schedule.
 type ScheduleOutcome struct {
 	Kind string    `json:"kind"` // "complete", "failed" or "trashed".
-	UUID string    `json:"job"`
-	Time time.Time `json:"time"`
+	UUID string    `json:"job"`  // The job's id.
+	Time time.Time `json:"time"` // When it happened.
 }
 
 type scheduleAnswer struct {
@@ -120,7 +120,7 @@ func (s Schedule) body(job []byte) []byte {
 	return body.End()
 }
 
-// Schedule reads a schedule.
+// Schedule reads a schedule, or fails with [ErrNotFound].
 func (c *Client) Schedule(ctx context.Context, name string) (*ScheduleInfo, error) {
 	path, err := c.schedulePath(name)
 	if err != nil {

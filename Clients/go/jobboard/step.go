@@ -21,9 +21,9 @@ var errLeftRunning = errors.New("jobboard: the handler has returned while a step
 // StepError is a step's error that is stored with the job; see [Keep]. It doesn't wrap the original error, which later
 // runs wouldn't have: branch on its Type and Message.
 type StepError struct {
-	Step    string `json:"-"`
-	Type    string `json:"type"` // The original error's type, such as "*fs.PathError".
-	Message string `json:"message"`
+	Step    string `json:"-"`       // The step's name.
+	Type    string `json:"type"`    // The original error's type, such as "*fs.PathError".
+	Message string `json:"message"` // The original error's text.
 }
 
 // Error names the step, and gives the message.
@@ -37,6 +37,8 @@ func (k keptError) Unwrap() error { return k.error }
 
 // Keep wraps the error of a step's function, so that it is stored like a result. This run and all later ones then get a
 // [*StepError] from the step, which trashes the job if the handler returns it. Keep(nil) is nil.
+//
+// Nothing is stored if the context that was given to [Step] has ended. To keep a timeout, set it inside the function.
 func Keep(err error) error {
 	if err == nil {
 		return nil

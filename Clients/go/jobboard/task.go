@@ -57,7 +57,7 @@ func (t Task[D, R]) Call(ctx context.Context, step string, details D, options ..
 // Job is a claimed job with its decoded details.
 type Job[D any] struct {
 	*JobInfo
-	Details D
+	Details D // What the job was posted with.
 }
 
 // Handle makes the worker run the task's jobs with the handler. It panics if the name already has a handler.

@@ -249,7 +249,7 @@ func Sleep(ctx context.Context, name string, d time.Duration) error {
 	return err
 }
 
-// SleepUntil is [Sleep] with a time.
+// SleepUntil suspends the handler's job until a time, as [Sleep] does for a duration. If that is past, it ends at once.
 func SleepUntil(ctx context.Context, name string, t time.Time) error {
 	_, err := awaitOne(ctx, newStep{name: name, kind: "sleep", deadline: deadlineAt(t)})
 	return err

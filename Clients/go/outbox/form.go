@@ -193,7 +193,8 @@ func checkText(what, text string, lowest, highest int) string {
 }
 
 func checkRange(what string, value *int64, lowest, highest int64, unit string) string {
-	return demand(value == nil || lowest <= *value && *value <= highest, "%s must be from %d to %d%s", what, lowest, highest, unit)
+	isValid := value == nil || lowest <= *value && *value <= highest
+	return demand(isValid, "%s must be from %d to %d%s", what, lowest, highest, unit)
 }
 
 func checkWord(what, text string, words ...string) string {

@@ -25,7 +25,7 @@ import (
 // Dialect is a database's kind of SQL.
 type Dialect int
 
-// The dialects.
+// The databases that an [Outbox] can use.
 const (
 	PostgreSQL Dialect = iota + 1 // Its placeholders are $1, $2 and so on.
 	MySQL                         // Also for MariaDB. Its placeholder is a question mark.

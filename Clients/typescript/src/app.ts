@@ -47,6 +47,7 @@ export class App {
   readonly middleware: Middleware[] = [];
   #link: Link | undefined;
 
+  /** Makes an app without tasks. Its files and the environment are first read at its first call. */
   constructor(options: AppOptions = {}) {
     checkKeys(options, ["url", "board", "timeout", "tlsCa", "tokenFile", "token", "logger", "traceparent"]);
     // Not enumerable, so that logging an app doesn't show its token.

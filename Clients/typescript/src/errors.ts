@@ -24,7 +24,7 @@ export class Reject extends Error {
   override readonly name = "Reject";
 }
 
-/** The job waits or continues. Middleware gets this from `next`, and it is the reason of `run.signal`. It is no failure. */
+/** The job waits or continues. This isn't a failure. Middleware gets it from `next`, and it is the reason of `run.signal`. */
 export class Suspended extends Error {
   override readonly name = "Suspended";
 

@@ -9,7 +9,7 @@ import { checkKeys, shown } from "./values/text.js";
 /** Which jobs `App.count` counts. */
 export type CountQuery = Pick<JobQuery, "state" | "filter" | "board" | "signal">;
 
-/** The options of `JobHandle.restore`. Once the job's `onTrash` has fired, it needs one of the last three. */
+/** The options of `JobHandle.restore`. Once the job's `onTrash` has fired, it needs `fromStep`, `afresh` or `keepSteps`. */
 export interface RestoreOptions extends CallOptions {
   /** Also restore the jobs that were trashed because of this one. */
   withDependants?: boolean | undefined;
@@ -25,9 +25,9 @@ export interface RestoreOptions extends CallOptions {
 export interface ResumeOptions extends BoardOptions {
   /** End the pause of this job name, instead of the board's. */
   name?: string | undefined;
-  /** Default: true. */
+  /** Accept posts again. Default: true. */
   posts?: boolean | undefined;
-  /** Default: true. */
+  /** Let jobs be claimed again. Default: true. */
   claims?: boolean | undefined;
 }
 
@@ -73,14 +73,19 @@ export interface GroupOptions extends BoardOptions {
   reset?: boolean | undefined;
 }
 
-/** The limits of the groups that match a pattern. `GroupOptions` describes them. */
+/** The limits of the groups that match a pattern. */
 export interface GroupPolicy {
   /** A group's name, or a prefix followed by `*`. */
   pattern: string;
+  /** How many of a group's jobs can be claimed at once. */
   running?: number;
+  /** How often its jobs can be claimed: `count` times in `perMs` milliseconds. */
   rates?: { count: number; perMs: number; burst?: number }[];
+  /** Its share of claims, compared with other busy groups. */
   weight?: number;
+  /** With `fifo`, only its oldest job can be claimed. */
   order?: "ready" | "fifo";
+  /** How many unclaimed and claimed jobs it can have. */
   maxJobs?: number;
 }
 

@@ -14,7 +14,7 @@ export interface Logger {
 export interface AppOptions {
   /** The addresses of all nodes, as a list or with commas. Default: `JOBBOARD_URL`, or `127.0.0.1:7301`. */
   url?: string | readonly string[] | undefined;
-  /** Default: `JOBBOARD_BOARD`, or `default`. */
+  /** Where the app posts and reads. Default: `JOBBOARD_BOARD`, or `default`. */
   board?: string | undefined;
   /** How long a call tries the nodes before it throws `unavailable`. Default: 10 s. */
   timeout?: Duration | undefined;
@@ -24,7 +24,7 @@ export interface AppOptions {
   tokenFile?: string | undefined;
   /** The token itself, instead of a file. */
   token?: string | undefined;
-  /** Default: standard error. */
+  /** Takes the library's messages. Default: standard error. */
   logger?: Logger | undefined;
   /** Supplies the current W3C trace context whenever a job is posted. */
   traceparent?: (() => string | undefined) | undefined;
@@ -38,7 +38,7 @@ export interface CallOptions {
 
 /** For calls that name a board. */
 export interface BoardOptions extends CallOptions {
-  /** Default: the app's. */
+  /** The board that the call is about. Default: the app's. */
   board?: string | undefined;
 }
 
@@ -50,11 +50,11 @@ export interface RepeatOptions extends CallOptions {
 
 /** The options of a job. `undefined` is the same as omitting one. */
 export interface JobOptions {
-  /** Default: the app's. */
+  /** Where the job is posted. Default: the app's board. */
   board?: string | undefined;
   /** The job's id. Posting the same job with it again has no effect. Default: a random one. */
   uuid?: string | undefined;
-  /** Default: `NORMAL`. */
+  /** Jobs of a higher priority are claimed first. Default: `NORMAL`. */
   priority?: Priority | undefined;
   /** How long after the post the job can first be claimed. */
   delay?: Duration | undefined;
@@ -122,7 +122,7 @@ export interface WorkOptions {
   ttl?: Duration | undefined;
   /**
    * How long running jobs get to finish when it stops. The others return to the board without a failure.
-   * Default: JOBBOARD_WORK_DRAIN, or 30 s.
+   * Default: `JOBBOARD_WORK_DRAIN`, or 30 s.
    */
   grace?: Duration | undefined;
   /** Stop once no job has run or been ready for this long. */
@@ -133,7 +133,7 @@ export interface WorkOptions {
 export interface JobQuery extends BoardOptions {
   /** Conditions such as `name^=re failures>=3`. */
   filter?: string | undefined;
-  /** Default: `UNCLAIMED` and `CLAIMED`. */
+  /** Only jobs in these states. Default: `UNCLAIMED` and `CLAIMED`. */
   state?: JobState | readonly JobState[] | undefined;
   /** Only jobs of this name. */
   name?: string | undefined;
@@ -141,7 +141,7 @@ export interface JobQuery extends BoardOptions {
   tag?: string | undefined;
   /** Only jobs with this key. */
   key?: string | undefined;
-  /** Default: by priority, and then the oldest first. */
+  /** Which jobs come first. Default: by priority, and then the oldest first. */
   order?: "priority" | "newest" | undefined;
   /** List the complete jobs in the archive instead, the last consumed first. */
   stored?: boolean | undefined;

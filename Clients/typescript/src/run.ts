@@ -77,7 +77,7 @@ export interface Run<Input = unknown> {
   /** Suspends the job for a duration, or until a time. If that is past, it ends at once. It can repeat its name. */
   sleep(name: string, time: Duration | Date): Promise<void>;
 
-  /** Suspends the job until a signal comes, and gives its value unchecked. Throws `timeout`. It can repeat its name too. */
+  /** Suspends the job until a signal comes, and gives its value unchecked. Throws `timeout`. It can repeat its name. */
   waitFor<Value = unknown>(name: string, options?: WaitOptions): Promise<Value>;
 
   /** Posts a child, and suspends the job until it has the child's result. Throws `job_failed` if the child is trashed. */

@@ -28,7 +28,7 @@ export interface IdleOptions extends Pick<WorkOptions, "concurrency" | "signal">
   idle?: WorkOptions["untilIdle"];
   /** End the sleeps that begin during this call at once. */
   skipSleeps?: boolean | undefined;
-  /** Likewise, let a `waitFor` with a time limit time out at once, unless its signal was sent before. */
+  /** Let the waits with a time limit that begin during this call time out at once, unless their signal was sent before. */
   skipTimeouts?: boolean | undefined;
 }
 

@@ -23,7 +23,7 @@ const FORMS = [
 ].map((form) => new RegExp(`^${form}$`));
 const HUNDRED_YEARS = 3_155_760_000_000;
 
-/** The whole milliseconds in a duration. Throws `invalid_argument` if it is none; `what` names it in the message. */
+/** The whole milliseconds in a duration. Throws `invalid_argument` if it is malformed, with `what` as its name. */
 export function toMilliseconds(duration: Duration, what = "the duration"): number {
   const refusal = (reason: string) => invalid(`${what} can't be ${shown(duration)}: ${reason}`);
   if (typeof duration !== "string") {

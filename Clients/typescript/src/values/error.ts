@@ -48,6 +48,7 @@ export class JobboardError extends Error {
   /** What else is known, such as `reason`, `key`, `limit` or `failure`. The keys are spelled as in HTTP. */
   readonly details: Readonly<Record<string, unknown>>;
 
+  /** Makes such an error, as a test's mock might throw. The default `outcome` is `not_applied`. */
   constructor(code: ErrorCode, message: string, options: { outcome?: Outcome; details?: object; cause?: unknown } = {}) {
     super(message, "cause" in options ? { cause: options.cause } : undefined);
     this.code = code;
