@@ -32,6 +32,8 @@ type branch struct {
 	// blocked counts the waits and the calls of Parallel that it is in.
 	blocked    int
 	hasYielded bool
+	// failedStep names its last step if that has failed without a record, until its next wait.
+	failedStep string
 	// passed is how far it has got among the steps of earlier runs, or its parent had when it began.
 	passed position
 }

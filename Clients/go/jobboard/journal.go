@@ -24,7 +24,13 @@ var kindNames = map[string]string{
 }
 
 // isInternal reports whether a step is a library's own, and no work of the job.
-func isInternal(name string) bool { return strings.HasPrefix(name, "$") }
+func isInternal(name string) bool {
+	if !strings.HasPrefix(name, "$") {
+		return false
+	}
+	base, _ := splitNumber(name)
+	return base == retryStep || name == outcomeStep || strings.HasPrefix(name, versionPrefix) || strings.HasPrefix(name, "$schema:")
+}
 
 // isSettled is false for the zero value, and for the losers of a race.
 func (s StepInfo) isSettled() bool {
@@ -193,16 +199,6 @@ func (j *journal) isReplayed() bool {
 		j.earlier = j.earlier[1:]
 	}
 	return len(j.earlier) == 0
-}
-
-// hasStepsAhead reports whether the job has work that this run has not asked for, and that may lie ahead of the branch.
-// What lies before the end of its last step was inside another step, or is no longer in the code.
-func (j *journal) hasStepsAhead(b *branch) bool {
-	return !j.isReplayed() && slices.ContainsFunc(j.earlier, func(name string) bool {
-		place, hasPlace := j.places[name]
-		step, _ := j.lookUp(name)
-		return !j.used[name] && !isInternal(name) && !(hasPlace && b.passed.follows(step, place))
-	})
 }
 
 // advance notes that a branch has asked for a step. A version may have been recorded long after the steps that follow it.

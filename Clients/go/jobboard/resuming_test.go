@@ -72,6 +72,36 @@ func TestAnotherBranchsLaterStepDoesNotMakeAJobNew(t *testing.T) {
 	})
 }
 
+func TestOnlyThePausesOfARetryAreNotTheOldPath(t *testing.T) {
+	for name, isNew := range map[string]bool{"retry": true, "$5 fee": false, "added sleep": false} {
+		t.Run(name, func(t *testing.T) {
+			var runs atomic.Int64
+			it := newTrial(t, func(ctx context.Context, _ *job) (any, error) {
+				run := runs.Add(1)
+				charge := func(context.Context) (any, error) { return nil, map[bool]error{true: errBoom}[run < 3] }
+				var err error
+				switch {
+				case name == "retry":
+					for _, failure := jobboard.Step(ctx, "charge", charge); failure != nil && err == nil; {
+						if err = jobboard.Sleep(ctx, "pause", 0); err == nil {
+							_, failure = jobboard.Step(ctx, "charge", charge)
+						}
+					}
+				case run == 1:
+					err = errors.Join(do(ctx, name, nothing), jobboard.Retry(0))
+				case name == "added sleep":
+					err = jobboard.Sleep(ctx, "new", 0)
+				}
+				if err != nil {
+					return nil, err
+				}
+				return jobboard.HasVersion(ctx, "mail")
+			})
+			equal(t, must(it.run(t, nil).Result(it.ctx)), isNew)
+		})
+	}
+}
+
 func TestANameMayLookLikeTheRepeatOfAnother(t *testing.T) {
 	ctx, handle := runOne(t, func(ctx context.Context, _ *job) (any, error) {
 		return nil, errors.Join(jobboard.Sleep(ctx, "order#17", 0), jobboard.Sleep(ctx, "order", 0))

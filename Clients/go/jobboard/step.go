@@ -136,6 +136,7 @@ func (s *scope) beginStep(ctx context.Context, name string) (step StepInfo, inne
 	if s.step == "" {
 		open.branch = b
 		b.pass(name)
+		b.failedStep = ""
 	}
 	// The goroutines of a step share its branch, and one must not advance the others.
 	if isRecorded && (s.step == "" || userGoroutine() == "") {
@@ -160,6 +161,9 @@ func (s *scope) runStep(ctx context.Context, name string, function func(context.
 	r := s.run
 	defer r.leave(func() {
 		r.journal.release(name)
+		if b := r.openSteps[name].branch; b != nil && !r.journal.used[name] {
+			b.failedStep = name
+		}
 		delete(r.openSteps, name)
 		if len(r.openSteps) == 0 && r.stepsEnded != nil {
 			close(r.stepsEnded)

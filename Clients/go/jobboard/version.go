@@ -1,7 +1,9 @@
 package jobboard
 
 import (
+	"cmp"
 	"context"
+	"math"
 	"slices"
 	"strings"
 )
@@ -56,6 +58,30 @@ func (s *scope) lockVersion(ctx context.Context, name string) (unlock func(), er
 	}
 	r.versioning.Lock()
 	return r.versioning.Unlock, nil
+}
+
+// hasStepsAhead reports whether the job has work that this run has not asked for, and that may lie ahead of the branch.
+// Two kinds of step are never asked for again: a result from inside another step, and the pause of a retry that has succeeded.
+func (j *journal) hasStepsAhead(b *branch) bool {
+	if j.isReplayed() {
+		return false
+	}
+	lastResult := 0
+	// The place of each result that this run has asked for, by its name's digest.
+	results := map[string]int{}
+	for name := range j.used {
+		if step, isRecorded := j.steps[name]; !isInternal(name) && (!isRecorded || step.Kind == "value") {
+			lastResult = max(lastResult, j.places[name])
+			results[digestOf([]byte(name))] = cmp.Or(j.places[name], math.MaxInt)
+		}
+	}
+	return slices.ContainsFunc(j.earlier, func(name string) bool {
+		step, _ := j.lookUp(name)
+		place := j.places[name]
+		wasInside := step.Kind == "value" && 0 < place && place < lastResult && b.passed.follows(step, place)
+		wasPause := step.Kind == "sleep" && place < results[step.Digest]
+		return !j.used[name] && !isInternal(name) && !wasInside && !wasPause
+	})
 }
 
 // warnOfNewerCode is called with the run's lock before new work. Only the first call looks.

@@ -71,6 +71,11 @@ func (w *wait) choose(wanted *waitRequest) (string, error) {
 	r := w.scope.run
 	b := w.branch
 	wanted.digest = digestOf([]byte(b.next(wanted.name)))
+	if b.failedStep != "" && wanted.kind == "sleep" {
+		// It is the pause of a retry, which HasVersion must recognise.
+		wanted.digest = digestOf([]byte(b.failedStep))
+	}
+	b.failedStep = ""
 	s := r.journal.seriesOf(wanted.name)
 	isSequential := b.isHandler() && !r.activity.hasGoroutines
 	isSure := func() bool { _, _, isSure := s.best(wanted, b, isSequential); return isSure }

@@ -170,6 +170,23 @@ test("a version isn't misled by another branch's steps, and doesn't change the w
   assert.deepEqual([await fresh.result({ timeout: 0 }), await old.result({ timeout: 0 })], ["new", "old"]);
 });
 
+test("the pauses of a retry don't make a job old, and other steps do, also behind an added sleep", async () => {
+  const { app, board, warnings } = setUp();
+  let tries = 0;
+  const retry = app.task("retry", async (_, run) => {
+    const charge = () => run.step("charge", () => assert.ok(++tries > 3));
+    while (await charge().catch(() => true)) await run.sleep("pause", 0);
+    return await run.version("change");
+  });
+  const added = app.task("added", (_, run) => run.sleep("new", 0).then(() => run.version("change")));
+  const jobs = await app.postAll([retry.job(), added.job(), added.job(), added.job()]);
+  await leftBy(jobs[1], [{ name: "old" }]);
+  await leftBy(jobs[2], [{ name: "$5 fee" }]);
+  await leftBy(jobs[3], [{ name: "old", kind: "sleep", delay_ms: 0 }]);
+  await board.runUntilIdle({ skipSleeps: true });
+  assert.deepEqual([await Promise.all(jobs.map((job) => job.result({ timeout: 0 }))), warnings], [[true, false, false, false], []]);
+});
+
 test("older code that gets a job with a version warns", async () => {
   const { app, board, warnings } = setUp();
   const job = await app.task("ship", (_, run) => run.step("letter", () => {})).post();

@@ -7,6 +7,8 @@ import { parseJson } from "../values/json.js";
 
 const bytes = (text: string) => Buffer.from(text).toString("latin1");
 
+export const digestOfText = (text: string): string => createHash("sha256").update(text).digest("hex").slice(0, 16);
+
 /** The form that all libraries hash. */
 function canonical(value: unknown): string {
   if (typeof value === "bigint" || Number.isInteger(value)) return String(BigInt(value as number));
@@ -25,8 +27,7 @@ export function digestOf({ name, details }: NewJob): string {
   const key = `${name}\n${details}`;
   let digest = recent.get(key);
   if (digest) return digest;
-  const text = `${name}\n${canonical(parseJson(details))}`;
-  digest = createHash("sha256").update(text).digest("hex").slice(0, 16);
+  digest = digestOfText(`${name}\n${canonical(parseJson(details))}`);
   if (recent.size === MAX_RECENT) recent.clear();
   if (key.length <= MAX_RECENT_LENGTH) recent.set(key, digest);
   return digest;

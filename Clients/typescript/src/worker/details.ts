@@ -9,11 +9,12 @@ import { messageOf } from "../values/text.js";
 import { ignore } from "../values/waiting.js";
 import { misfitCount, storedStep } from "./checkpoint.js";
 import type { CheckpointWriter } from "./checkpoint-writer.js";
+import { digestOfText } from "./children.js";
 import type { ClaimedJob } from "./claimed-job.js";
 import { UNKNOWN_DELAY } from "./endings.js";
 import type { Host } from "./host.js";
 import { addedMembers, watched, withAdded } from "./schema-defaults.js";
-import { digest, hasInstance, isDerived, type Note, noteOf, type Place, Restoration } from "./schema-output.js";
+import { hasInstance, isDerived, type Note, noteOf, type Place, Restoration } from "./schema-output.js";
 
 /** A job whose details don't fit is left to other workers for about an hour. */
 const MAX_DELAYS = 360;
@@ -43,7 +44,7 @@ export async function checkedDetails(host: DetailsHost, schema: StandardSchema<u
   }
   if (!checkpoint && !steps && isDerived(output, details)) return output;
   // A post with `replace` may change the details, and the job then starts from those.
-  const step = SCHEMA_STEP + digest(JSON.stringify(details, (_, each) => (typeof each === "bigint" ? `${each}` : each)));
+  const step = SCHEMA_STEP + digestOfText(JSON.stringify(details, (_, each) => (typeof each === "bigint" ? `${each}` : each)));
   const again = (input: unknown) => (async () => await validated(schema, input, name))().catch(ignore);
   if (!isAsync) {
     const needsTwin = hasInstance(output) || findStep(host.claimed, step) !== undefined;

@@ -1,4 +1,5 @@
 import type { WireStep } from "../net/wire.js";
+import { isInternal } from "./steps.js";
 
 /**
  * Orders the steps that were settled before format 5 by their times. Its numbers are below 0, so that they precede the
@@ -18,7 +19,7 @@ export class EstimatedOrder {
     settled.sort((a, b) => Date.parse(a.ended_on ?? "") - Date.parse(b.ended_on ?? ""));
     for (const [index, { name, kind }] of settled.reverse().entries()) {
       this.#orders.set(name, -1 - index);
-      if (kind === "value" && !name.startsWith("$")) this.#results.push(name);
+      if (kind === "value" && !isInternal(name)) this.#results.push(name);
     }
     this.#isUsed = isUsed;
   }

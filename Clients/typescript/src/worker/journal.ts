@@ -44,7 +44,8 @@ export class Journal {
   hasNewWork = false;
   /** The least offset that each step can have in the job's list. */
   readonly #offsets = new Map<string, number>();
-  readonly #used = new Set<string>();
+  /** The names that this run has asked for. */
+  readonly used = new Set<string>();
   /** What the steps and signals take, with those that have only begun. The bytes are counted when the first one begins. */
   #count: number;
   #bytes: number | undefined;
@@ -84,7 +85,7 @@ export class Journal {
   }
 
   isUsed(name: string): boolean {
-    return this.#used.has(name);
+    return this.used.has(name);
   }
 
   /** The waits that have taken a signal which the handler hasn't got, and then those that may still take one. */
@@ -131,7 +132,7 @@ export class Journal {
 
   /** Uses up a name. Returns its step, if that is recorded. */
   take(name: string, kind: string): RecordedStep | undefined {
-    if (this.#used.has(name)) throw final(invalid(`the step ${shown(name)} is used twice in one run; give each its own name`));
+    if (this.used.has(name)) throw final(invalid(`the step ${shown(name)} is used twice in one run; give each its own name`));
     const own = this.steps.get(name);
     const stored = storedStep(this.#job, name);
     // Python stores a result in the checkpoint if an error or a mark has taken its name.
@@ -139,7 +140,7 @@ export class Journal {
     if (step && step.kind !== kind) {
       throw final(invalid(`the step ${shown(name)} was recorded as ${KINDS[step.kind]}, but is now ${KINDS[kind]}; rename it`));
     }
-    this.#used.add(name);
+    this.used.add(name);
     return step;
   }
 
@@ -168,7 +169,7 @@ export class Journal {
 
   /** A reserved step has failed without a record, and may be tried again under its name. */
   release(name: string): void {
-    this.#used.delete(name);
+    this.used.delete(name);
     this.#free(name);
   }
 

@@ -10,7 +10,7 @@ import { invalid } from "../values/error.js";
 import { members } from "../values/json.js";
 import { checkedName, checkKeys, shown } from "../values/text.js";
 import type { Wait } from "../wait.js";
-import { digestOf, positions } from "./children.js";
+import { digestOf, digestOfText, positions } from "./children.js";
 import { encodedFor, hasFormatFive } from "./claimed-job.js";
 import type { Host } from "./host.js";
 import type { Journal } from "./journal.js";
@@ -101,8 +101,9 @@ export class Planner {
   }
 
   /** Undefined if the other branches should have their choice first. */
-  sleep(given: string, time: Duration | Date, mayGuess: boolean): Plan | undefined {
-    const member = sleepOf(time);
+  sleep(given: string, time: Duration | Date, failedStep: string | undefined, mayGuess: boolean): Plan | undefined {
+    // The digest marks the pause of a retry, which `version` must recognise.
+    const member: Member = { ...sleepOf(time), ...(failedStep && { digest: () => digestOfText(failedStep) }) };
     if (!mayGuess && this.#repeats.isGuess(checkedName(given, "a step's name"), member)) return undefined;
     return this.#plan("single", [this.#numbered(given, [member], false)], [member]);
   }
@@ -159,7 +160,8 @@ export class Planner {
 
   #numbered(given: string, wanted: Member[], isRace: boolean): string {
     const choice = this.#repeats.choose(checkedName(given, "a step's name"), wanted, isRace);
-    if (this.#isAmbiguous(choice)) {
+    const isOwnPause = !isRace && choice.twin?.digest && choice.twin.digest === wanted[0]?.digest?.();
+    if (!isOwnPause && this.#isAmbiguous(choice)) {
       this.#warnOnce(
         `#${given}`,
         `has ambiguous waits named ${shown(given)}, which its branches may swap; give each branch its own name`,
@@ -213,11 +215,11 @@ export class Planner {
     return candidates.sort((a, b) => due(a) - due(b))[0];
   }
 
-  #timed(name: string, { kind, signal, end: makeEnd }: Member, isSkipped: boolean): NewStep {
+  #timed(name: string, { kind, signal, digest, end: makeEnd }: Member, isSkipped: boolean): NewStep {
     const end = isSkipped ? { ms: 0 } : (makeEnd?.() as End);
     const fields = { signal, [kind === "sleep" ? "delay_ms" : "timeout_ms"]: end.ms, until: end.until };
     this.#journal.reserve(name, signal);
-    const step = newStep(name, kind, members(fields));
+    const step = newStep(name, kind, members({ ...fields, digest: hasFormatFive(this.#host.claimed) ? digest?.() : undefined }));
     Object.assign(step.known, { signal, due: dueAt(end) });
     return step;
   }

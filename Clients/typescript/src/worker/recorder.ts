@@ -4,7 +4,7 @@ import { byteLength, messageOf, shown } from "../values/text.js";
 import { hasFormatFive } from "./claimed-job.js";
 import type { Host } from "./host.js";
 import type { Journal } from "./journal.js";
-import { isRace, MAX_AT_ONCE, MAX_BYTES, type NewStep, recordMembers } from "./steps.js";
+import { isInternal, isRace, MAX_AT_ONCE, MAX_BYTES, type NewStep, recordMembers } from "./steps.js";
 
 interface Request {
   /** Without any, it only reads. */
@@ -92,7 +92,7 @@ export class Recorder {
       for (const request of requests) request.reject(error);
       return;
     }
-    if (steps.some(({ name }) => !name.startsWith("$"))) this.#host.progressed();
+    if (steps.some(({ name }) => !isInternal(name))) this.#host.progressed();
     this.#journal.add(steps);
     // A wait may have ended before these steps, and must then be seen first.
     if (this.#journal.pending.size > 0 && this.canRead) await this.#read();

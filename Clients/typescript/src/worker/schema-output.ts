@@ -5,9 +5,9 @@
 // takes from that output only what JSON can't hold, such as classes, and what newer code has added.
 
 import { Buffer } from "node:buffer";
-import { createHash } from "node:crypto";
 import { inspect, isDeepStrictEqual, types } from "node:util";
 import { isRecord } from "../values/json.js";
+import { digestOfText } from "./children.js";
 
 type Members = Record<string, unknown>;
 type Notes = { [key: string]: Note };
@@ -42,8 +42,6 @@ const memberOf = (value: unknown, key: string) =>
 const within = ({ input, twin }: Place, key: string): Place => ({ input: memberOf(input, key), twin: memberOf(twin, key) });
 const listed = ({ input, twin }: Place): Place => ({ input, twin: itemsOf(twin) });
 
-export const digest = (text: string): string => createHash("sha256").update(text).digest("hex").slice(0, 16);
-
 /** By name, since Jest has classes of its own. */
 function kindOf(value: unknown): string {
   if (!isObject(value)) return value === null ? "null" : typeof value;
@@ -73,9 +71,9 @@ function canCopy(value: object): boolean {
 function fingerprint(value: object): string {
   const shown = inspect(value, { showHidden: true, getters: true, depth: 4 });
   try {
-    return digest(`${shown} ${JSON.stringify(value)} ${value}`);
+    return digestOfText(`${shown} ${JSON.stringify(value)} ${value}`);
   } catch {
-    return digest(shown);
+    return digestOfText(shown);
   }
 }
 

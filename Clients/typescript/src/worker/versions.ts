@@ -2,27 +2,41 @@
 
 import type { WireStep } from "../net/wire.js";
 import { storedNames } from "./checkpoint.js";
+import { digestOfText } from "./children.js";
 import type { ClaimedJob } from "./claimed-job.js";
 import type { Journal } from "./journal.js";
+import { isInternal } from "./steps.js";
 import type { Turns } from "./turns.js";
 
 export const VERSION_STEP = "$version:";
 
-/** Whether the job has a step that no branch asks for when its turn comes, and that therefore lies beyond this point. */
+/**
+ * Whether the job has a step that no branch asks for when its turn comes, and that therefore lies beyond this point. Two kinds
+ * of step are never asked for again: a result from inside another step, and the pause of a retry that has succeeded.
+ */
 export async function hasPassed(job: ClaimedJob, journal: Journal, turns: Turns): Promise<boolean> {
-  // A result from before this point is never asked for again if its step was inside another.
+  const steps = (job.steps ?? []).filter(({ name }) => !isInternal(name));
   const orderOf = ({ name, order }: WireStep) => order ?? journal.estimates.orderOf(name) ?? Infinity;
-  const isEarlier = (step: WireStep) => step.kind === "value" && orderOf(step) < turns.reached;
+  const results = steps.filter(({ name, kind }) => kind === "value" && journal.isUsed(name));
+  const passed = Math.min(turns.reached, Math.max(...results.map(orderOf)));
   const later = [
-    ...(job.steps ?? []).filter((step) => !isEarlier(step)).map((step) => ({ name: step.name, order: orderOf(step) })),
-    ...storedNames(job).flatMap((name) => (journal.claimed(name) ? [] : [{ name, order: Infinity }])),
+    ...steps.filter((step) => step.kind !== "value" || orderOf(step) >= passed).map((step) => [step.name, orderOf(step)] as const),
+    ...storedNames(job).flatMap((name) => (journal.claimed(name) || isInternal(name) ? [] : [[name, Infinity] as const])),
   ];
-  for (const { name, order } of later.sort((a, b) => a.order - b.order || 0)) {
-    if (name.startsWith("$") || journal.isUsed(name)) continue;
+  for (const [name, order] of later.sort(([, a], [, b]) => a - b || 0)) {
+    if (journal.isUsed(name)) continue;
     await turns.take(order);
-    if (!journal.isUsed(name)) return true;
+    if (!journal.isUsed(name) && !wasPause(name, journal)) return true;
   }
   return false;
+}
+
+/** Whether it is a sleep that followed the failure of a step which this run has asked for. */
+function wasPause(name: string, journal: Journal): boolean {
+  const sleep = journal.claimed(name);
+  if (sleep?.kind !== "sleep" || !sleep.digest) return false;
+  const isLater = (step: string) => !journal.claimed(step) || journal.offset(step) > journal.offset(name);
+  return [...journal.used].some((step) => isLater(step) && digestOfText(step) === sleep.digest);
 }
 
 /** The name of a change that the job has gone through, and that this run's code should have asked for by now. */

@@ -49,6 +49,8 @@ export class Workflow {
   #hasCheckedVersions = false;
   /** The calls whose callers can't have had their outcome yet. */
   #freshCalls = 0;
+  /** The step that has just failed without a record, until the next call. */
+  #failedStep: string | undefined;
 
   constructor(host: Host) {
     this.#host = host;
@@ -96,6 +98,7 @@ export class Workflow {
     } finally {
       // An error that isn't recorded comes after all that is.
       await this.#turns.take(this.journal.steps.get(name)?.order ?? Infinity);
+      if (!this.journal.steps.has(name)) this.#failedStep = name;
     }
   }
 
@@ -122,7 +125,8 @@ export class Workflow {
 
   async sleep(name: string, time: Duration | Date): Promise<void> {
     if (this.#host.isPastHandler) return this.#host.tooLate();
-    const plan = (mayGuess: boolean) => this.#beginWait(() => this.#planner.sleep(name, time, mayGuess));
+    const failedStep = this.#failedStep;
+    const plan = (mayGuess: boolean) => this.#beginWait(() => this.#planner.sleep(name, time, failedStep, mayGuess));
     const over = this.#over(plan(false) ?? ((await this.#turns.take(-Infinity).then(() => plan(true))) as Plan));
     if (over) await over;
   }
@@ -252,6 +256,7 @@ export class Workflow {
   /** What `prepare` throws is a mistake that every run would make. */
   #begin<T>(prepare: () => T): T {
     if (this.#host.abortReason) throw this.#host.abortReason;
+    this.#failedStep = undefined;
     if (!this.journal.isOrdered) {
       this.#freshCalls++;
       void Promise.resolve().then(() => this.#freshCalls--);
