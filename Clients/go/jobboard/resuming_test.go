@@ -150,3 +150,13 @@ func TestAHandlerThatGoesOnWithoutAWaitingBranchIsWarned(t *testing.T) {
 		})
 	}
 }
+
+func TestAWaitThatAJobHasPassedIsFoundAfterItsSignalHasChanged(t *testing.T) {
+	var signal atomic.Value
+	signal.Store("ok")
+	it := newTrial(t, func(ctx context.Context, _ *job) (any, error) {
+		value, err := jobboard.WaitFor[any](ctx, "approval", jobboard.SignalName(signal.Swap("approved").(string)))
+		return value, errors.Join(err, jobboard.Sleep(ctx, "replay", 0))
+	})
+	equal(t, []any{must(it.run(t, []string{"ok", "approved"}).Result(it.ctx)), it.log.count("another signal")}, []any{"ok0", 1})
+}

@@ -167,6 +167,21 @@ func (s *series) best(w *waitRequest, b *branch, isSequential bool) (index int, 
 	return index, best, isSure || best == unlike
 }
 
+// passedWait returns the next recorded wait if the job has gone on after it, and the code has changed its signal since.
+func (s *series) passedWait(w *waitRequest, steps []StepInfo) *numberedStep {
+	hasSignal := func(step *numberedStep) bool { return step.Signal == w.signal }
+	if w.kind != "signal" || len(s.unused) == 0 || slices.ContainsFunc(s.unused, hasSignal) {
+		return nil
+	}
+	next := s.unused[0]
+	place := slices.IndexFunc(steps, func(step StepInfo) bool { return step.Name == next.Name })
+	isLater := func(step StepInfo) bool { return !step.StartedOn.Before(next.EndedOn) }
+	if next.Kind != "signal" || !next.isSettled() || !slices.ContainsFunc(steps[place+1:], isLater) {
+		return nil
+	}
+	return next
+}
+
 // take returns the step's name for a request, and whether it may have been another branch's in an earlier run.
 func (s *series) take(w *waitRequest, b *branch, isSequential bool) (name string, isAmbiguous bool) {
 	index, found, _ := s.best(w, b, isSequential)

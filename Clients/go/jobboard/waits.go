@@ -85,6 +85,10 @@ func (w *wait) choose(wanted *waitRequest) (string, error) {
 		}
 		b.hasYielded = !isSure()
 	}
+	if passed := s.passedWait(wanted, r.job.Steps); isSequential && passed != nil {
+		r.warnOnce("a job has passed this wait with another signal, and keeps that outcome", "step", passed.Name)
+		wanted.signal = passed.Signal
+	}
 	name, isAmbiguous := s.take(wanted, b, isSequential)
 	r.journal.dropFromSeries(wanted.name)
 	if isAmbiguous {

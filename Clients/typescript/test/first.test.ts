@@ -206,3 +206,18 @@ test("a sleep or wait until a time before 1970 ends at once", async () => {
   await board.runUntilIdle();
   assert.equal(await job.result({ timeout: 0 }), 1);
 });
+
+test("a wait that a job has passed is found after its signal has changed", async () => {
+  const { app, board, warnings } = setUp();
+  const signals = ["ok", "approved"];
+  const task = app.task("order", async (_, run) => {
+    const value = await run.waitFor("approval", { signalName: signals.shift() });
+    await run.sleep("replay", 0);
+    return value;
+  });
+  const job = await task.post();
+  await job.signal("ok", "ann");
+  await board.runUntilIdle();
+  assert.equal(await job.result({ timeout: 0 }), "ann");
+  assert.match(warnings.join("\n"), /^.*"approval" with another signal.*$/);
+});

@@ -32,6 +32,8 @@ export interface Choice {
   /** The recorded steps of a wait that can't be told from this one, and of the one that it has got, if any. */
   readonly twin?: WireStep | undefined;
   readonly own?: WireStep | undefined;
+  /** The job has passed that step with another signal. */
+  readonly isRenamed?: boolean;
 }
 
 const NUMBERED = /^(.+)#([1-9]\d*)$/s;
@@ -47,8 +49,10 @@ export class Repeats {
   /** The numbers above 1 that are recorded for each name. */
   readonly #numbers = new Map<string, Set<number>>();
   readonly #series = new Map<string, Series>();
+  readonly #steps: readonly WireStep[];
 
   constructor(steps: readonly WireStep[]) {
+    this.#steps = steps;
     for (const step of steps) {
       const isRace = Boolean(step.race);
       if (!isRace && step.kind !== "sleep" && step.kind !== "signal") continue;
@@ -75,7 +79,7 @@ export class Repeats {
   }
 
   /** Branches may ask in another order than they did, so a wait prefers the step that is most like it. */
-  choose(given: string, wanted: readonly Wanted[], isRace: boolean): Choice {
+  choose(given: string, wanted: readonly Wanted[], isRace: boolean, isAlone = false): Choice {
     const series = this.#seriesOf(given);
     this.#keepApart(given);
     const all = ({ steps }: Entry, test: (one: Wanted, step: WireStep) => boolean) =>
@@ -89,11 +93,11 @@ export class Repeats {
     // A computed timeout may happen to equal a later one, which must not reorder the signals of a loop.
     let entry = same && !(first && precedes(first, same)) ? same : first;
     let number = entry?.number ?? series.lowest;
-    // By position, since a duration may be computed. But another signal's step is never this wait's.
+    // By position, since a duration may be computed. Another signal's step is another branch's, or else from older code.
     for (; !entry; number++) {
       if (taken.has(number)) continue;
       const there = unused.find((each) => each.number === number);
-      if (there && hasKinds(there) && !fits(there)) continue;
+      if (there && hasKinds(there) && !fits(there) && !(isAlone && this.#isPassed(there))) continue;
       entry = there;
       break;
     }
@@ -101,7 +105,15 @@ export class Repeats {
     series.previous = entry ?? previous;
     for (taken.add(number); taken.has(series.lowest); ) series.lowest++;
     const twin = (same && unused.find(isSame)) ?? (previous && isSame(previous) ? previous : undefined);
-    return { name: numbered(given, number), twin: twin?.steps[0], own: entry?.steps[0] };
+    const isRenamed = entry !== undefined && hasKinds(entry) && !fits(entry);
+    return { name: numbered(given, number), twin: twin?.steps[0], own: entry?.steps[0], isRenamed };
+  }
+
+  /** Whether it is a single wait after whose end the job has gone on. */
+  #isPassed({ isRace, steps: [wait] }: Entry): boolean {
+    if (isRace || !wait?.ended_on || wait.state === "reopened") return false;
+    const end = Date.parse(wait.ended_on);
+    return this.#steps.slice(this.#steps.indexOf(wait) + 1).some((step) => Date.parse(step.started_on) >= end);
   }
 
   /** If the handler itself has chosen a name like "order#17", that isn't a repeat of "order". */

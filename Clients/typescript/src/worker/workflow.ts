@@ -59,7 +59,8 @@ export class Workflow {
       this.#parking.review();
       this.consider();
     });
-    this.#planner = new Planner(host, this.journal, () => this.#freshCalls > 1 || this.hasWaits || this.open.size > 0);
+    const hasOtherBranches = () => this.#freshCalls > 1 || this.hasWaits || this.open.size > 0 || !this.#turns.isEmpty;
+    this.#planner = new Planner(host, this.journal, hasOtherBranches);
     this.#parking = new Parking(host, this.journal, this.#recorder);
   }
 
