@@ -176,6 +176,7 @@ func (r *run) childrenFailed(steps []StepInfo) error {
 	failure := &JobError{UUID: cmp.Or(first.Child, &JobLink{}).UUID, Step: first.Name}
 	// The value is null if the child had no failure.
 	_ = json.Unmarshal(first.Value, &failure.Failure)
+	r.noteFailedChildren(names)
 	return r.stepsFailed(failure, names...)
 }
 

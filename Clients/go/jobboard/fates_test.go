@@ -222,3 +222,36 @@ func TestChildrenBeyondAQuotaAreReportedButNotEachTime(t *testing.T) {
 	warnings := it.log.count("memory or quota")
 	equal(t, 0 < warnings && warnings < 3, true)
 }
+
+func TestARestoreCallsAChildAgainIfItsCallerGaveUpAfterPlainSteps(t *testing.T) {
+	for name, want := range map[string]string{"gives up": "label", "a step fails": "none", "waits": "none"} {
+		t.Run(name, func(t *testing.T) {
+			var isRepaired atomic.Bool
+			it := newTrial(t, func(ctx context.Context, job *job) (any, error) {
+				if job.Details != nil {
+					return "label", jobboard.Reject(map[bool]error{false: errBoom}[isRepaired.Load()])
+				}
+				label, err := echo.Call(ctx, "label", "child")
+				if !errors.As(err, new(*jobboard.JobError)) {
+					return label, err
+				}
+				err = do(ctx, "tell", nothing)
+				if name == "waits" {
+					err = jobboard.Sleep(ctx, "nap", 0)
+				}
+				if err != nil || isRepaired.Load() {
+					return "none", err
+				}
+				if name == "a step fails" {
+					_, _ = jobboard.Step(ctx, "invoice", func(context.Context) (any, error) { return nil, errBoom })
+				}
+				return nil, jobboard.Reject(errors.New("no label"))
+			})
+			handle := it.run(t, nil)
+			trashed(it.ctx, t, handle)
+			isRepaired.Store(true)
+			is(t, it.client.Restore(it.ctx, handle.UUID, jobboard.RestoreOptions{}), nil)
+			equal(t, must(handle.Result(it.ctx)), want)
+		})
+	}
+}

@@ -109,18 +109,54 @@ func (r *run) stepsFailed(err error, names ...string) error {
 	return Reject(err)
 }
 
+func (r *run) noteFailedChildren(names []string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.failedChildren = names
+	r.hasStepFailed = false
+}
+
+func (r *run) noteStepEnd(hasFailed bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.hasStepFailed = hasFailed
+}
+
+// childrenGivenUpOn returns the failed children if the handler may have failed for their sake, with an error of its own: the
+// job has since taken only plain steps, and the error is not one of theirs. The caller holds the run's lock.
+func (r *run) childrenGivenUpOn() []string {
+	if len(r.failedChildren) == 0 || r.hasStepFailed || !r.job.hasFormat5() {
+		return nil
+	}
+	j := r.journal
+	last := j.steps[r.failedChildren[0]]
+	for _, name := range r.failedChildren {
+		if j.steps[name].Order > last.Order {
+			last = j.steps[name]
+		}
+	}
+	for _, step := range j.steps {
+		isLater := step.StartedOn.IsZero() || (step.StartedOn.After(last.StartedOn) && !step.StartedOn.Before(last.EndedOn))
+		if step.Kind != "value" && !isInternal(step.Name) && isLater {
+			return nil
+		}
+	}
+	return r.failedChildren
+}
+
 // withUnhandled first tells the cluster which steps the handler's error comes from, so that a restore reopens them.
 func (r *run) withUnhandled(err error, e *ending) *ending {
 	r.mu.Lock()
 	all := slices.Clone(r.failedSteps)
+	names := slices.Clone(r.childrenGivenUpOn())
 	r.mu.Unlock()
-	var names []string
 	for _, each := range all {
 		if r.job.hasFormat5() && errors.Is(err, each.err) {
 			names = append(names, each.names...)
 		}
 	}
-	for part := range slices.Chunk(names, maxStepsAtOnce) {
+	slices.Sort(names)
+	for part := range slices.Chunk(slices.Compact(names), maxStepsAtOnce) {
 		body := about(r.job, "record").Raw("unhandled", jsontext.Must(part)).End()
 		e = &ending{job: r.job, action: "record", body: body, then: e, otherwise: e}
 	}

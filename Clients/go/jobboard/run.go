@@ -40,6 +40,9 @@ type run struct {
 	// continuation has the details with which the job starts again.
 	continuation *json.RawMessage
 	failedSteps  []failedSteps
+	// failedChildren has the steps of the last call that has failed, and hasStepFailed is about the last step since then.
+	failedChildren []string
+	hasStepFailed  bool
 	// stepErrors has the errors of steps' functions, which are not recorded.
 	stepErrors []error
 	// isRunning is set until the handler's ending is known, and isUnreported if the cluster has not taken that.

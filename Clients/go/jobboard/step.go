@@ -56,7 +56,9 @@ func Step[T any](ctx context.Context, name string, function func(ctx context.Con
 	if err != nil {
 		return result, err
 	}
-	step, err := s.runStep(ctx, name, func(ctx context.Context) (any, error) { return function(ctx) })
+	var step StepInfo
+	defer func() { s.run.noteStepEnd(step.State != "done") }()
+	step, err = s.runStep(ctx, name, func(ctx context.Context) (any, error) { return function(ctx) })
 	switch {
 	case err != nil:
 		return result, err

@@ -119,6 +119,25 @@ for (const [how, isReopened, wrap] of WRAPPERS) {
   });
 }
 
+test("a restore calls a child again if its caller gave up after plain steps", async () => {
+  const { app, board } = setUp();
+  let isRepaired = false;
+  const label = app.task("label", () => (isRepaired ? "label" : Promise.reject(new Reject("no paper"))));
+  const ship = app.task("ship", async (how: string, run) => {
+    const result = await run.call("label", label).catch(() => run.step("tell", () => "none"));
+    if (how === "waits") await run.sleep("nap", 0);
+    if (isRepaired) return result;
+    if (how === "a step fails") await run.step("invoice", () => assert.fail()).catch(() => {});
+    throw new Reject("no label");
+  });
+  const jobs = await app.postAll(["gives up", "a step fails", "waits"].map((how) => ship.job(how)));
+  await board.runUntilIdle();
+  isRepaired = true;
+  for (const job of jobs) await job.restore();
+  await board.runUntilIdle();
+  assert.deepEqual(await Promise.all(jobs.map((job) => job.result({ timeout: 0 }))), ["label", "none", "none"]);
+});
+
 test("all failed children of callAll are reopened, even after a step for the clean-up", async () => {
   const { app, board } = setUp();
   const flaky = app.task("flaky", (_, run) => (run.job.claims > 1 ? 7 : Promise.reject(new Reject("boom"))));

@@ -94,6 +94,15 @@ export class Journal {
     return ["done", "pending"].flatMap((state) => waits.filter((step) => step.state === state));
   }
 
+  /** Whether the job has begun a wait or call since the last of these steps ended. */
+  hasWaitedAfter(names: readonly string[]): boolean {
+    const time = (step: object, key: "started_on" | "ended_on") => Date.parse((step as Partial<WireStep>)[key] ?? "");
+    const start = Math.max(...names.map((name) => time(this.recorded(name), "started_on")));
+    const end = Math.max(...names.map((name) => time(this.recorded(name), "ended_on")), start + 1);
+    // One that this run has recorded has no time.
+    return [...this.steps.values()].some((step) => step.kind !== "value" && !(time(step, "started_on") < end));
+  }
+
   /** This run has recorded them. */
   add(steps: readonly NewStep[]): void {
     for (const { name, known } of steps) {

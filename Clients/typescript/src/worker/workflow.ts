@@ -49,6 +49,10 @@ export class Workflow {
   #hasCheckedVersions = false;
   /** The calls whose callers can't have had their outcome yet. */
   #freshCalls = 0;
+  /** The steps of the last call that has failed. */
+  #failedChildren: string[] = [];
+  /** Whether the last step since then has failed too. */
+  #hasStepFailed = false;
   /** The step that has just failed without a record, until the next call. */
   #failedStep: string | undefined;
 
@@ -91,7 +95,10 @@ export class Workflow {
     });
     const order = recorded && (recorded.order ?? this.journal.estimates.turnOf([name], this.#turns.reached));
     if (order) await this.#turns.take(order, true);
-    if (recorded) return resultOf(recorded, this.#host.claimed);
+    if (recorded) {
+      this.#hasStepFailed = recorded.state !== "done";
+      return resultOf(recorded, this.#host.claimed);
+    }
     this.journal.reserve(name);
     this.consider();
     try {
@@ -100,6 +107,7 @@ export class Workflow {
       // An error that isn't recorded comes after all that is.
       await this.#turns.take(this.journal.steps.get(name)?.order ?? Infinity);
       if (!this.journal.steps.has(name)) this.#failedStep = name;
+      this.#hasStepFailed = this.journal.steps.get(name)?.state !== "done";
     }
   }
 
@@ -155,7 +163,7 @@ export class Workflow {
     if (over) await over;
     const steps = plan.names.map((name) => this.journal.recorded(name));
     const failed = steps.filter((step) => step.state === "failed");
-    if (failed.length > 0) throw childFailed(failed);
+    if (failed.length > 0) throw this.#childFailed(failed);
     return steps.map((step) => step.value);
   }
 
@@ -167,7 +175,7 @@ export class Workflow {
     const index = plan.names.findIndex((each) => this.journal.recorded(each).state !== "withdrawn");
     if (!waits[index]) throw final(invalid(`the race ${shown(name)} was won by a wait that it no longer has`));
     const step = this.journal.recorded(plan.names[index] as string);
-    if (step.state === "failed") throw childFailed([step]);
+    if (step.state === "failed") throw this.#childFailed([step]);
     if (step.state !== "done") throw timedOut(step);
     if (step.kind === "signal") return { index, value: await this.#delivered(step, new Receipt()) };
     return { index, value: step.kind === "sleep" ? undefined : step.value };
@@ -249,9 +257,18 @@ export class Workflow {
       // A wait that the handler has left behind may have taken a signal since.
       if (this.journal.unread.some(({ state }) => state === "pending")) await this.#recorder.refresh();
     } else if (hasFormatFive(this.#host.claimed) && (ending.action !== "abandon" || ending.failure)) {
-      const unhandled = stepsBehind(error).slice(0, MAX_AT_ONCE);
+      // The handler may have given up on its children with an error of its own.
+      const children = this.#failedChildren;
+      const isGivenUp = children.length > 0 && !this.#hasStepFailed && !this.journal.hasWaitedAfter(children);
+      const unhandled = [...new Set([...stepsBehind(error), ...(isGivenUp ? children : [])])].slice(0, MAX_AT_ONCE);
       if (unhandled.length > 0) await this.#host.write("record", members({ unhandled }), false).catch(ignore);
     }
+  }
+
+  #childFailed(failed: readonly RecordedStep[]): JobboardError {
+    this.#failedChildren = failed.map(({ name }) => name);
+    this.#hasStepFailed = false;
+    return childFailed(failed);
   }
 
   /** What `prepare` throws is a mistake that every run would make. */
