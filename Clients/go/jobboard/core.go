@@ -52,11 +52,16 @@ func newWorkerCore(settings workerSettings, log *slog.Logger) *workerCore {
 
 // tick is due at the start, and then at each tickInterval.
 func (c *workerCore) tick(now time.Time) []action {
+	isGraceOver := c.isStopping && !now.Before(c.deadline)
 	for _, w := range c.running {
+		limit := cleanUp
+		if w.awaitsStep && !isGraceOver {
+			limit = windUpTime
+		}
 		switch {
-		case w.cause == nil && c.isStopping && !now.Before(c.deadline):
+		case w.cause == nil && isGraceOver:
 			c.tell(w, ErrWorkerStopped, abandon(w.job, boardsDelay, false), now)
-		case w.cause != nil && !w.isStuck && now.Sub(w.toldAt) >= cleanUp:
+		case w.cause != nil && !w.isStuck && now.Sub(w.toldAt) >= limit:
 			w.isStuck = true
 			c.stuck++
 			c.ask(action{kind: doForget, work: w, cause: w.cause})

@@ -200,3 +200,28 @@ func TestAHeldOutcomeIsDroppedWithItsJob(t *testing.T) {
 	r.want(r.answer(&Error{Code: ErrNotFound}), "settle a")
 	expect(t, len(r.held), 0)
 }
+
+func TestATimeoutWaitsForAStepThatCompensationMustSee(t *testing.T) {
+	r := newRig(t, workerSettings{concurrency: 1})
+	w := r.work("a")
+	r.want(r.bring(w), "start a")
+	w.awaitsStep = true
+	r.timedOut(w, fail(w.job, "late", 0), r.now)
+	r.tick(r.after(windUpTime - time.Second))
+	expect(t, w.isStuck, false)
+	r.tick(r.after(time.Second))
+	expect(t, w.isStuck, true)
+}
+
+func TestOnlyTheLastFailureOfAJobWithAnOpenStepIsCompensatedTooEarly(t *testing.T) {
+	var got []bool
+	for _, r := range []*run{
+		{job: &JobInfo{OnTrash: &NewJob{}, MaxFailures: 1}, openSteps: map[string]openStep{"charge": {}}},
+		{job: &JobInfo{OnTrash: &NewJob{}, MaxFailures: 2}, openSteps: map[string]openStep{"charge": {}}},
+		{job: &JobInfo{MaxFailures: 1}, openSteps: map[string]openStep{"charge": {}}},
+		{job: &JobInfo{OnTrash: &NewJob{}, MaxFailures: 1}},
+	} {
+		got = append(got, r.isCompensatedTooEarly())
+	}
+	expect(t, got, []bool{true, false, false, false})
+}

@@ -122,6 +122,7 @@ func (l *workerLoop) noticeEndedContexts() {
 		case ErrClaimLost:
 			l.feed(func(now time.Time) []action { return l.core.lost(w, now) })
 		case ErrTimeLimit:
+			w.awaitsStep = w.run.isCompensatedTooEarly()
 			l.feed(func(now time.Time) []action { return l.core.timedOut(w, w.run.verdict(cause), now) })
 		}
 	}

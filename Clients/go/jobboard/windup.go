@@ -27,12 +27,19 @@ func (r *run) windUp(ctx context.Context, body jsontext.Object) *Error {
 // owesEnd reports whether the cluster may be waiting for this run, which has really ended. It says so only once.
 // The caller holds the run's lock.
 func (r *run) owesEnd() bool {
-	isAwaited := r.job.hasFormat5() && (r.job.OnTrash != nil || len(r.job.Steps) > 0 || r.journal != nil)
+	isAwaited := r.job.hasFormat5() && (r.job.OnTrash != nil || r.job.CalledBy != nil || len(r.job.Steps) > 0 || r.journal != nil)
 	if !isAwaited || !r.isUnreported || r.isRunning || len(r.openSteps) > 0 {
 		return false
 	}
 	r.isUnreported = false
 	return true
+}
+
+// isCompensatedTooEarly reports whether a failure would now post the job's OnTrash job while one of its steps is running.
+func (r *run) isCompensatedTooEarly() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.job.OnTrash != nil && r.job.MaxFailures > 0 && r.failures()+1 >= r.job.MaxFailures && len(r.openSteps) > 0
 }
 
 func (r *run) reportEnd(ctx context.Context) { r.windUp(ctx, jsontext.Object{}.Flag("ended", true)) }

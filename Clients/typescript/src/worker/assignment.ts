@@ -90,8 +90,8 @@ export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Rec
     this.#worker.tell((core, now) => core.lost(this, reason, now));
   }
 
-  timedOut(verdict: Ending, reason: JobboardError): void {
-    this.#worker.tell((core, now) => core.timedOut(this, verdict, reason, now));
+  timedOut(verdict: Ending, reason: JobboardError, hasOpenStep = false): void {
+    this.#worker.tell((core, now) => core.timedOut(this, verdict, reason, now, hasOpenStep));
   }
 
   progressed(): void {
@@ -141,8 +141,8 @@ export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Rec
     this.#doubt = doubt;
     if (this.#execution || this.#isWoundUp || !hasFormatFive(this.job)) return;
     this.#isWoundUp = true;
-    const { on_trash: hook, steps } = this.job;
-    if (hook || steps?.length || this.#journal) this.#worker.windUps.ended(this.job, doubt === "stopped");
+    const { on_trash: hook, called_by: caller, steps } = this.job;
+    if (hook || caller || steps?.length || this.#journal) this.#worker.windUps.ended(this.job, doubt === "stopped");
   }
 
   /** `reported`: how many the cluster has found in the inbox, which it says only in format 5. */

@@ -45,7 +45,7 @@ export interface Observer {
   /** A request has found that the claim is gone. Answered by `abort`, like the next. */
   lose(reason: string): void;
   /** This is the run's ending, whatever its handler does. */
-  timedOut(verdict: Ending, reason: JobboardError): void;
+  timedOut(verdict: Ending, reason: JobboardError, hasOpenStep?: boolean): void;
   /** The handler and its steps are over. */
   finished(ending: Ending, journal?: Journal): void;
 }
@@ -236,7 +236,8 @@ export class Execution implements Host {
 
   #timeOut(timeout: number): void {
     const reason = new JobboardError("timeout", `the task exceeded its timeout of ${timeout / 1000} s`);
-    this.#observer.timedOut(abandon({ failure: reason.message, delay_ms: this.#rules.delay(this.#observer.failures) }), reason);
+    const verdict = abandon({ failure: reason.message, delay_ms: this.#rules.delay(this.#observer.failures) });
+    this.#observer.timedOut(verdict, reason, Boolean(this.#steps?.open.size));
   }
 
   /** An asynchronous schema has refused a follow-up. */

@@ -15,6 +15,8 @@ import { Reports } from "./reports.js";
 export const MAX_CLAIMS = 1000;
 /** A handler that has been told to end gets this long. Then its job is reported without it. */
 const END_TIMEOUT = 5000;
+/** It gets this long instead if the report would start the job's compensation, which must see a step that is still open. */
+const STEP_TIMEOUT = 60_000;
 /** After the grace period, handlers get this long to clean up, and finished work gets this long to be reported. */
 const CLEANUP = 1000;
 const LAST_REPORTS = 5000;
@@ -30,7 +32,7 @@ export class WorkerCore<W extends Work = Work> {
   readonly #reports: Reports<W>;
   /** By their key: the jobs whose handlers have not returned. */
   readonly #running = new Map<string, W>();
-  /** Those among them that have been told to end, and when each counts as stuck. The earliest comes first. */
+  /** Those among them that have been told to end, and when each counts as stuck. */
   readonly #told = new Map<W, number>();
   /** The stuck ones that no longer have a slot. */
   readonly #slotless = new Set<W>();
@@ -56,7 +58,7 @@ export class WorkerCore<W extends Work = Work> {
   get nextTick(): number {
     if (this.#phase === "closed") return Infinity;
     if (this.#changedAt !== Infinity) return this.#changedAt;
-    const [stuckAt = Infinity] = this.#told.values();
+    const stuckAt = this.#told.size > 0 ? Math.min(...this.#told.values()) : Infinity;
     const own = this.#phase === "serving" ? this.#claims.resumesAt : this.#phase === "grace" ? this.#graceEnd : this.#phaseEnd;
     return Math.min(own, stuckAt, this.#reports.nextRetry);
   }
@@ -66,10 +68,7 @@ export class WorkerCore<W extends Work = Work> {
     if (this.#phase === "closed") return [];
     this.#phaseEnd += blocked - this.#blocked;
     this.#blocked = blocked;
-    for (const [work, stuckAt] of this.#told) {
-      if (stuckAt > now) break;
-      this.#giveUp(work);
-    }
+    for (const [work, stuckAt] of this.#told) if (stuckAt <= now) this.#giveUp(work);
     this.#reports.tick(now, this.#phase !== "serving");
     if (this.#reports.hasSent) this.#claims.mayMissFollowUps();
     if (this.#phase !== "serving") this.#drain(now);
@@ -142,8 +141,10 @@ export class WorkerCore<W extends Work = Work> {
   }
 
   /** The run has exceeded its time, or can't succeed for another reason. */
-  timedOut(work: W, verdict: Ending, reason: JobboardError, now: number): Action<W>[] {
-    this.#end(work, verdict, reason, now);
+  timedOut(work: W, verdict: Ending, reason: JobboardError, now: number, hasOpenStep = false): Action<W>[] {
+    const { on_trash: hook, max_failures: limit } = work.job;
+    const isCompensated = hook && limit && work.failures + 1 >= limit;
+    this.#end(work, verdict, reason, now, isCompensated && hasOpenStep ? STEP_TIMEOUT : END_TIMEOUT);
     return this.#changed(now);
   }
 
@@ -219,10 +220,10 @@ export class WorkerCore<W extends Work = Work> {
   }
 
   /** Only the first verdict counts. */
-  #end(work: W, verdict: Ending | undefined, reason: JobboardError, now: number): void {
+  #end(work: W, verdict: Ending | undefined, reason: JobboardError, now: number, timeout = END_TIMEOUT): void {
     if (this.#running.get(work.key) !== work || work.verdict) return;
     work.verdict = { ending: verdict };
-    this.#told.set(work, now + END_TIMEOUT);
+    this.#told.set(work, now + timeout);
     if (reason.code === "claim_lost") this.#actions.log("warn", `${work.title} is told to stop, since ${reason.message}`);
     this.#actions.add({ kind: "end", work, reason });
   }
