@@ -246,7 +246,8 @@ export type EventKind =
   | "WOKEN"
   | "SIGNALLED"
   | "CONTINUED"
-  | "RECORDED_LATE";
+  | "RECORDED_LATE"
+  | "SIGNALS_LOST";
 
 /** A change of a job or a board. */
 export interface BoardEvent {
