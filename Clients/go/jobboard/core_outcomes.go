@@ -34,6 +34,14 @@ func (c *workerCore) hold(e *ending, now time.Time) {
 		c.queueEnding(e.work, e.intoStep(), now)
 		return
 	}
+	if e.holds == 1 && !e.exceedsStep && len(c.held) >= manyHeld-1 {
+		// It would take the last slot, and so keep out the jobs whose end makes room for it.
+		record := e.intoStep()
+		e.exceedsStep = true
+		record.otherwise = e
+		c.queueEnding(e.work, record, now)
+		return
+	}
 	if e.holds == 1 {
 		const text = "the cluster refuses the outcome of a job for now, and it can't be stored; the worker keeps it and retries"
 		c.log.Warn(text, "task", e.job.Name, "job", e.job.UUID)

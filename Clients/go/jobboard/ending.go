@@ -38,6 +38,8 @@ type ending struct {
 	holds int
 	// isStored is set if an earlier attempt has stored it, and isLastTry if it must not wait again.
 	isStored, isLastTry bool
+	// exceedsStep is set if it waits because no step takes it either.
+	exceedsStep bool
 	// refusal is why it waits.
 	refusal *Error
 	// Of an abandon.

@@ -15,6 +15,13 @@ const MARGIN = 30_000;
 /** With this many waiting outcomes, they may also take the worker's last slot. */
 const MANY_WAITING = 64;
 
+interface Keeping {
+  readonly refusal: JobboardError;
+  readonly isInStep: boolean;
+  /** If the step is refused, the outcome can still wait in the worker. */
+  readonly mayWait: boolean;
+}
+
 /** Sends the ending of each claim until the cluster has it, or the claim is lost. */
 export class Reports<W extends Work> {
   /** The claims that are not forgotten. */
@@ -28,7 +35,7 @@ export class Reports<W extends Work> {
   /** When each is sent again. */
   readonly #retries = new Map<W, number>();
   /** The refusals of the outcomes that are on their way into a checkpoint or a step. */
-  readonly #keeping = new Map<W, { refusal: JobboardError; isInStep: boolean }>();
+  readonly #keeping = new Map<W, Keeping>();
   /** The refused outcomes that no checkpoint takes, and how often each has waited. */
   readonly #waiting = new Map<W, { refusals: number; isLastTry: boolean }>();
 
@@ -111,13 +118,13 @@ export class Reports<W extends Work> {
 
   /** If no step takes the outcome either, the task runs again. */
   kept(work: W, error: JobboardError | undefined, now: number): void {
-    const { refusal, isInStep } = this.#keeping.get(work) as { refusal: JobboardError; isInStep: boolean };
+    const { refusal, isInStep, mayWait } = this.#keeping.get(work) as Keeping;
     this.#keeping.delete(work);
     if (!error) this.#fail(work, refusal, true);
     else if (isTransient(error)) this.#retryAfterOutage(work, refusal, now);
     else if (isLoss(error) || hasCode(error, "not_found")) this.#gone(work);
-    else if (isInStep) this.#fail(work, refusal, false);
-    else this.#wait(work, refusal, now);
+    else if (isInStep && !mayWait) this.#fail(work, refusal, false);
+    else this.#wait(work, refusal, now, isInStep);
   }
 
   lost(work: W): void {
@@ -136,8 +143,8 @@ export class Reports<W extends Work> {
     else this.#keep(work, error, false);
   }
 
-  #keep(work: W, refusal: JobboardError, isInStep: boolean): void {
-    this.#keeping.set(work, { refusal, isInStep });
+  #keep(work: W, refusal: JobboardError, isInStep: boolean, mayWait = false): void {
+    this.#keeping.set(work, { refusal, isInStep, mayWait });
     this.#actions.add({ kind: "keep", work, ending: work.ending as Consume, isInStep });
   }
 
@@ -149,12 +156,14 @@ export class Reports<W extends Work> {
   }
 
   /** Keeps the claim and the outcome for a while. A job with few failures left waits less, as it would with a checkpoint. */
-  #wait(work: W, refusal: JobboardError, now: number): void {
+  #wait(work: W, refusal: JobboardError, now: number, exceedsStep = false): void {
     const { refusals = 0, isLastTry = false } = this.#waiting.get(work) ?? {};
     const { max_failures: limit, max_run_ms: maxRun } = work.job;
     const maxRefusals = Math.min(limit ? (limit - work.failures) ** 2 : Infinity, MAX_REFUSALS);
     if (isLastTry || refusals + 1 >= maxRefusals || (maxRun && work.claimedAt + maxRun - now <= MARGIN))
       this.#keep(work, refusal, true);
+    // It would take the last slot, and so keep out the jobs whose end makes room for it.
+    else if (refusals === 0 && !exceedsStep && this.refused >= MANY_WAITING - 1) this.#keep(work, refusal, true, true);
     else {
       this.#waiting.set(work, { refusals: refusals + 1, isLastTry });
       work.isEnding = false;
