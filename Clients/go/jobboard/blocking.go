@@ -192,6 +192,7 @@ func (r *run) watch(wakeUp <-chan struct{}) {
 			return
 		}
 		r.recordEarly()
+		r.breakDeadlock()
 		r.mu.Lock()
 		isNeeded := slices.ContainsFunc(r.blocking.waits, func(w *wait) bool { return !w.isSettled })
 		r.mu.Unlock()

@@ -105,7 +105,11 @@ func userGoroutine() string {
 			return ""
 		}
 	}
-	// It begins with "goroutine 18 [running]:".
+	return goroutineID()
+}
+
+func goroutineID() string {
+	// The stack begins with "goroutine 18 [running]:".
 	header := make([]byte, 40)
 	id, _, _ := bytes.Cut(header[:runtime.Stack(header, false)], []byte("["))
 	return string(id)
@@ -144,6 +148,8 @@ type activity struct {
 	last time.Time
 	// isSuspending is set once a wait has returned ErrSuspended.
 	isSuspending bool
+	// hasUnwound is set once waits were ended to free their locks.
+	hasUnwound bool
 	// hasLeftBranches is set once Parallel has returned a failure while another of its branches had to wait.
 	hasLeftBranches bool
 }

@@ -28,6 +28,9 @@ func (r *run) suspension(err error) *ending {
 		return continuing(r.job, *r.continuation, r.journal.unread(r.blocking.unrecorded))
 	case len(waits) == 0:
 		return nil
+	case r.activity.hasUnwound && !needsRetry:
+		// Other goroutines may have been refused their next step, and must go on at once.
+		return abandon(r.job, boardsDelay, true)
 	case needsRetry:
 		r.logger().Warn("a step has failed while another goroutine waits, and will be tried again", "error", err)
 		waits = slices.Concat(r.journal.retryTimer(), waits)

@@ -3,6 +3,7 @@ package jobboard_test
 import (
 	"context"
 	"errors"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -159,4 +160,30 @@ func TestAWaitThatAJobHasPassedIsFoundAfterItsSignalHasChanged(t *testing.T) {
 		return value, errors.Join(err, jobboard.Sleep(ctx, "replay", 0))
 	})
 	equal(t, []any{must(it.run(t, []string{"ok", "approved"}).Result(it.ctx)), it.log.count("another signal")}, []any{"ok0", 1})
+}
+
+func TestAWaitThatHoldsTheLockOfAStepIsEnded(t *testing.T) {
+	inBothKindsOfBranches(t, func(t *testing.T, together func(context.Context, ...branch) error) {
+		it := newTrial(t, func(ctx context.Context, _ *job) (any, error) {
+			var lock sync.Mutex
+			lock.Lock()
+			hasBegun := make(chan struct{})
+			begin := sync.OnceFunc(func() { close(hasBegun) })
+			return nil, together(ctx, func(ctx context.Context) error {
+				defer lock.Unlock()
+				<-hasBegun
+				return awaitAny(ctx, "approval")
+			}, func(ctx context.Context) error {
+				err := do(ctx, "ask", func() { begin(); lock.Lock() })
+				begin()
+				return errors.Join(err, do(ctx, "note", nothing))
+			})
+		})
+		it.worker.SetStepGrace(100 * time.Millisecond)
+		handle := it.run(t, nil)
+		it.awaitStep(t, handle, "note", "done")
+		is(t, handle.Signal(it.ctx, "approval", nil), nil)
+		must(handle.Result(it.ctx))
+		equal(t, it.log.count("waits for a mutex"), 1)
+	})
 }

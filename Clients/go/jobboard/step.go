@@ -117,8 +117,9 @@ func (s *scope) admit(ctx context.Context) error {
 
 // openStep is a step whose function is running. It has no branch if it is inside another step.
 type openStep struct {
-	branch *branch
-	began  time.Time
+	branch    *branch
+	began     time.Time
+	goroutine string
 }
 
 // beginStep returns the step if it is recorded. Otherwise it counts it as open, and returns the scope for its function.
@@ -145,6 +146,7 @@ func (s *scope) beginStep(ctx context.Context, name string) (step StepInfo, inne
 		r.journal.advance(b, name)
 	}
 	if !isRecorded {
+		open.goroutine = goroutineID()
 		r.openSteps[name] = open
 		inner = &scope{run: r, step: name, own: branch{passed: b.passed}}
 	}
