@@ -20,7 +20,7 @@ export interface StepOptions {
    * Whether to store an error. This run and all later ones then get `step_failed`. By default, a retry repeats the step.
    *
    * Branch on that error's `details.type` and `details.message`. Its `cause` is the original only in the first run; later, it is
-   * a plain `Error` with that name and message.
+   * a plain `Error` with that name and message, and the original's numbers, booleans and `code`.
    */
   keepIf?: ((error: unknown) => boolean) | undefined;
 }

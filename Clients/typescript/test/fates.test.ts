@@ -215,3 +215,16 @@ test("refusals for lack of room are logged now and then, and a job that can't co
   }
   assert.equal(worker.logged.length, 1);
 });
+
+test("a kept error's cause has its numbers, codes and objects in later runs, but no other texts", async () => {
+  const { app, board } = setUp();
+  const error = Object.assign(new Error("no"), { code: "E1", token: "secret", response: { status: 402, headers: { key: "secret" } } });
+  const task = app.task("pay", async (_, run) => {
+    const { cause } = await run.step("card", () => Promise.reject(error), { keepIf: () => true }).catch((failure) => failure);
+    await run.sleep("replay", 0);
+    return { ...cause };
+  });
+  const job = await task.post();
+  await board.runUntilIdle();
+  assert.deepEqual(await job.result({ timeout: 0 }), { name: "Error", code: "E1", response: { status: 402, headers: {} } });
+});

@@ -1,9 +1,11 @@
 // The errors of steps that every run would get.
 
 import { final, isError, JobboardError, jobFailed } from "../values/error.js";
-import { messageOf, shown } from "../values/text.js";
-import type { ClaimedJob } from "./claimed-job.js";
+import { failureText, messageOf, shown } from "../values/text.js";
+import { type ClaimedJob, hasFormatFive } from "./claimed-job.js";
 import type { RecordedStep } from "./steps.js";
+
+const MAX_ATTRIBUTES = 64;
 
 /** The steps whose recorded failure each error stands for. */
 const origins = new WeakMap<Error, string[]>();
@@ -49,14 +51,51 @@ function remedy(step: string, { uuid, board }: ClaimedJob): string {
   return `to repeat it, run: jobboard restore ${uuid} --board ${board} --from-step${word}`;
 }
 
-export function stepFailed(step: string, kept: unknown, options: { cause?: unknown } = {}): JobboardError {
-  // Another program may have kept any value.
-  const fields: { type?: unknown; message?: unknown } = typeof kept === "object" && kept !== null ? kept : { message: kept };
-  const { type = "an error", message = "" } = fields;
+/**
+ * What is stored of a kept error's properties, so that code which reads `cause.response.status` works in later runs. Texts other
+ * than a `code` may be secrets.
+ */
+function attributesOf(error: unknown): object {
+  const attributes = {};
+  const queue: [from: unknown, to: object, depth: number][] = [[isError(error) ? error : {}, attributes, 0]];
+  let room = MAX_ATTRIBUTES;
+  for (const [from, to, depth] of queue) {
+    for (const [key, { value, enumerable }] of Object.entries(Object.getOwnPropertyDescriptors(from))) {
+      const isObject = typeof value === "object" && value !== null && depth < 3 && !ArrayBuffer.isView(value);
+      const isCode = key === "code" && typeof value === "string" && /^[ -~]{0,64}$/.test(value);
+      const isKept = isObject || isCode || typeof value === "boolean" || Number.isFinite(value);
+      if (!enumerable || !isKept || !/^[A-Za-z]\w{0,63}$/.test(key) || room-- <= 0) continue;
+      const kept = isObject ? (Array.isArray(value) ? [] : {}) : value;
+      Object.assign(to, { [key]: kept });
+      if (isObject && !Array.isArray(value)) queue.push([value, kept, depth + 1]);
+    }
+  }
+  return attributes;
+}
+
+/** Before format 5, it always has attributes, since that tells it from an error that 0.4.0 has stored. */
+export function keptError(error: unknown, job: ClaimedJob): object {
+  const attributes = attributesOf(error);
+  const kept = { type: isError(error) ? error.constructor.name : "Error", message: failureText(messageOf(error)) };
+  return Object.keys(attributes).length > 0 || !hasFormatFive(job) ? { ...kept, attributes } : kept;
+}
+
+/** A later run has only what was kept. An error that 0.4.0 may have stored gets no cause, as in that release. */
+function standIn({ value, order }: RecordedStep): { cause?: Error } {
+  const { type = "an error", message = "", attributes } = fieldsOf(value);
+  if (!attributes && !order) return {};
+  return { cause: Object.assign(new Error(messageOf(message)), attributes, { name: messageOf(type) }) };
+}
+
+/** Another program may have kept any value. */
+function fieldsOf(kept: unknown): { type?: unknown; message?: unknown; attributes?: unknown } {
+  return typeof kept === "object" && kept !== null ? kept : { message: kept };
+}
+
+export function stepFailed(step: string, kept: unknown, options: { cause?: unknown }): JobboardError {
+  const { type = "an error", message = "" } = fieldsOf(kept);
   const text = `the step ${shown(step)} has thrown ${messageOf(type)}: ${messageOf(message)}`;
-  // A later run has only what was kept.
-  const cause = "cause" in options ? options.cause : Object.assign(new Error(messageOf(message)), { name: messageOf(type) });
-  return recorded(new JobboardError("step_failed", text, { cause, details: { step, type, message } }), [step]);
+  return recorded(new JobboardError("step_failed", text, { ...options, details: { step, type, message } }), [step]);
 }
 
 export function unstored(step: string, refusal: JobboardError, job: ClaimedJob): JobboardError {
@@ -67,7 +106,7 @@ export function unstored(step: string, refusal: JobboardError, job: ClaimedJob):
 
 export function resultOf(step: RecordedStep, job: ClaimedJob): unknown {
   if (step.state === "done") return step.value;
-  if (step.state === "failed") throw stepFailed(step.name, step.value);
+  if (step.state === "failed") throw stepFailed(step.name, step.value, standIn(step));
   const problem = `an earlier run has done it, but couldn't store its result; ${remedy(step.name, job)}`;
   throw final(new JobboardError("too_large", `the step ${shown(step.name)} was not started: ${problem}`));
 }

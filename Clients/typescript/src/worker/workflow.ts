@@ -8,9 +8,9 @@ import { setImmediate } from "node:timers";
 import type { NewJob } from "../new-job.js";
 import type { StepOptions, WaitOptions } from "../run.js";
 import type { Duration } from "../values/durations.js";
-import { final, hasCode, invalid, isError, JobboardError, withFinalErrors } from "../values/error.js";
+import { final, hasCode, invalid, JobboardError, withFinalErrors } from "../values/error.js";
 import { encode, members, parseJson } from "../values/json.js";
-import { checkedName, checkKeys, failureText, messageOf, shown } from "../values/text.js";
+import { checkedName, checkKeys, messageOf, shown } from "../values/text.js";
 import { handled, ignore } from "../values/waiting.js";
 import type { Wait } from "../wait.js";
 import { demandFormatFive, hasFormatFive } from "./claimed-job.js";
@@ -22,7 +22,7 @@ import { Parking } from "./parking.js";
 import { type Children, type Plan, Planner } from "./planner.js";
 import { Receipt } from "./receipt.js";
 import { Recorder } from "./recorder.js";
-import { childFailed, resultOf, stepFailed, stepsBehind, timedOut, unstored } from "./step-errors.js";
+import { childFailed, keptError, resultOf, stepFailed, stepsBehind, timedOut, unstored } from "./step-errors.js";
 import { MAX_AT_ONCE, newStep, type RecordedStep } from "./steps.js";
 import { Turns } from "./turns.js";
 import { hasPassed, skippedVersion, VERSION_STEP } from "./versions.js";
@@ -124,8 +124,7 @@ export class Workflow {
         this.journal.release(name);
         throw error;
       }
-      const kept = { type: isError(error) ? error.constructor.name : "Error", message: failureText(messageOf(error)) };
-      throw stepFailed(name, await this.#store(name, "error", kept), { cause: error });
+      throw stepFailed(name, await this.#store(name, "error", keptError(error, this.#host.claimed)), { cause: error });
     } finally {
       this.open.delete(step);
     }
