@@ -53,6 +53,25 @@ test("an asynchronous schema's defaults are kept beside its look-ups", async () 
   assert.doesNotMatch(stored, /secret/);
 });
 
+test("a constant is current in every run, and is not stored, also beside a random default", async () => {
+  const alone = await twoRuns({}, (_, run) => ({ token: `secret ${run}`, sizes: [run], options: { size: 10 + run } }));
+  assert.deepEqual(alone.second, { token: "secret 1", sizes: [1], options: { size: 11 } });
+  assert.doesNotMatch(alone.stored, /secret|\$schema/);
+  const { first, second, stored } = await twoRuns({}, (_, run) => ({ token: `secret ${run}`, id: randomUUID() }));
+  assert.equal(JSON.stringify(second), JSON.stringify({ ...first, token: "secret 1" }));
+  assert.doesNotMatch(stored, /secret/);
+});
+
+test("a value that looks like a time is kept, although two validations agree on it", async () => {
+  const start = Date.now();
+  const { first, second } = await twoRuns({}, (_, run) => {
+    const time = new Date(start + run * 90_000_000);
+    const day = time.toISOString().slice(0, 10);
+    return { time, ms: Number(time), seconds: Math.floor(Number(time) / 1000), day, file: [`${day.replaceAll("-", "")}.csv`] };
+  });
+  assert.deepEqual(second, first);
+});
+
 test("newer code gets its new defaults, also where it has dropped or changed a member", async () => {
   const details = { renamed: [{ item: "tea", old: 1 }], changed: [{ price: 2 }], note: null };
   const old = { ...details, options: { a: 1 }, unset: undefined };
@@ -62,8 +81,8 @@ test("newer code gets its new defaults, also where it has dropped or changed a m
     const [renamed, changed] = [[{ item: "tea", count: 1 }], [{ price: 200, unit: "kg" }]];
     return { id, renamed, changed, options: { b: 1 }, note: "none", unset: "set" };
   });
-  const [renamed, changed] = [[{ item: "tea", old: 1, count: 1 }], [{ price: 2, unit: "kg" }]];
-  assert.deepEqual(second, { id: first.id, renamed, changed, options: { a: 1, b: 1 }, note: "none", unset: "set" });
+  const [renamed, changed] = [[{ item: "tea", count: 1 }], [{ price: 200, unit: "kg" }]];
+  assert.deepEqual(second, { id: first.id, renamed, changed, options: { b: 1 }, note: "none", unset: "set" });
 });
 
 test("a program that reads a job sees the task's checkpoint, and nothing of the schema", async () => {

@@ -70,10 +70,11 @@ test("every run gets the first run's defaults and transforms, in their types, fo
 
 test("that holds for a default of the whole details, a schema that changes its argument, and one that shuffles", async () => {
   const items = [{ n: 1, a: 1 }, { n: 2, b: 2 }, { n: 3 }];
+  let shuffles = 0;
   for (const { got } of [
     await threeRuns(null, () => randomUUID()),
     await threeRuns({}, (input) => Object.assign(input, { id: randomUUID() })),
-    await threeRuns(items, ([a, b, c], run) => (run === 0 ? [b, a, c] : [c, b, a])),
+    await threeRuns(items, ([a, b, c], run) => (run === 0 && ++shuffles === 1 ? [b, a, c] : [c, b, a])),
   ])
     assert.deepEqual([got[1], got[2]], [got[0], got[0]]);
 });
@@ -98,7 +99,7 @@ test("newer code gets its new fields and types, and an object that can't be rebu
   const { got, warnings } = await threeRuns({ address: { city: "Ulm" } }, ({ address }, run) => ({
     id: randomUUID(),
     address: run === 0 ? address : { ...address, id: randomUUID() },
-    due: run === 0 ? "soon" : new Date(run),
+    due: run === 0 ? "at 9:30" : new Date(run),
     secret: new Secret(randomUUID()),
   }));
   assert.deepEqual([got[2].id, got[2].address, got[2].due], [got[0].id, got[1].address, new Date(1)]);

@@ -14,7 +14,8 @@ import type { ClaimedJob } from "./claimed-job.js";
 import { UNKNOWN_DELAY } from "./endings.js";
 import type { Host } from "./host.js";
 import { addedMembers, watched, withAdded } from "./schema-defaults.js";
-import { hasInstance, isDerived, type Note, noteOf, type Place, Restoration } from "./schema-output.js";
+import { isDerived, type Note, noteOf, type Place, Restoration } from "./schema-output.js";
+import { isCurrent, varying } from "./schema-variation.js";
 
 /** A job whose details don't fit is left to other workers for about an hour. */
 const MAX_DELAYS = 360;
@@ -30,7 +31,7 @@ function copied(value: unknown): unknown {
   return copy;
 }
 
-/** The schema's output. If an earlier run has got another, it is that one, or has its defaults if the schema is asynchronous. */
+/** The schema's output. Its random and timed parts are those of the job's first run; of an asynchronous schema, only defaults. */
 export async function checkedDetails(host: DetailsHost, schema: StandardSchema<unknown, unknown>): Promise<unknown> {
   const { name, details, checkpoint, steps } = host.claimed;
   let isAsync: boolean;
@@ -47,12 +48,12 @@ export async function checkedDetails(host: DetailsHost, schema: StandardSchema<u
   const step = SCHEMA_STEP + digestOfText(JSON.stringify(details, (_, each) => (typeof each === "bigint" ? `${each}` : each)));
   const again = (input: unknown) => (async () => await validated(schema, input, name))().catch(ignore);
   if (!isAsync) {
-    const needsTwin = hasInstance(output) || findStep(host.claimed, step) !== undefined;
-    return await pinned(host, step, output, { input: details, twin: needsTwin ? await again(copied(details)) : undefined });
+    if (!findStep(host.claimed, step) && isDerived(output, details)) return output;
+    return await pinned(host, step, output, { input: details, twin: await again(copied(details)) });
   }
   if (Object.keys(addedMembers(output, details)).length === 0) return output;
   const sought = new Set<string>();
-  const twin = addedMembers(await again(watched(details, sought)), details);
+  const twin = addedMembers(await again(watched(details, sought)), details, sought);
   const defaults = await pinned(host, `${step}:defaults`, addedMembers(output, details, sought), { input: {}, twin });
   return withAdded(output, details, defaults);
 }
@@ -72,8 +73,9 @@ async function pinned<Output>(host: DetailsHost, name: string, fresh: Output, { 
       output = value as Output;
     }
     if (isRecorded || (!stored && isDerived(output, input, twin))) return output;
-    const note = noteOf(output, input, twin);
-    if (!isDeepStrictEqual(note, stored?.value)) await host.checkpoints.saveSchemaStep(name, note);
+    const earlier = stored?.value as Note | undefined;
+    const note = varying(noteOf(output, input, twin), noteOf(twin, input, fresh), earlier, output, input);
+    if (!isCurrent(note) && !isDeepStrictEqual(note, earlier)) await host.checkpoints.saveSchemaStep(name, note);
   } catch (error) {
     if (host.abortReason) throw host.abortReason;
     host.warn(`may get other values from its schema in another run, since they can't be stored: ${messageOf(error)}`);

@@ -1,8 +1,7 @@
 // What a schema has made of a job's details, as JSON, and how a later run gets that back.
 //
-// A Standard Schema doesn't say what it adds, and two equal outputs don't show that the next will be equal, since it may read
-// the clock. So whatever doesn't plainly follow from the details is noted. A later run validates the same details again, and
-// takes from that output only what JSON can't hold, such as classes, and what newer code has added.
+// A later run validates the same details again. It takes from that output whatever the note leaves open, what JSON can't hold,
+// such as classes, and what newer code has added.
 
 import { Buffer } from "node:buffer";
 import { inspect, isDeepStrictEqual, types } from "node:util";
@@ -35,15 +34,15 @@ const MAX_DEPTH = 60;
 const MAX_VALUES = 500_000;
 
 const isObject = (value: unknown): value is object => typeof value === "object" && value !== null;
-const itemsOf = (value: unknown): unknown[] =>
+export const itemsOf = (value: unknown): unknown[] =>
   Array.isArray(value) || types.isMap(value) || types.isSet(value) ? [...value] : [];
-const memberOf = (value: unknown, key: string) =>
+export const memberOf = (value: unknown, key: string) =>
   isObject(value) && Object.hasOwn(value, key) ? (value as Members)[key] : undefined;
 const within = ({ input, twin }: Place, key: string): Place => ({ input: memberOf(input, key), twin: memberOf(twin, key) });
 const listed = ({ input, twin }: Place): Place => ({ input, twin: itemsOf(twin) });
 
 /** By name, since Jest has classes of its own. */
-function kindOf(value: unknown): string {
+export function kindOf(value: unknown): string {
   if (!isObject(value)) return value === null ? "null" : typeof value;
   if (isRecord(value)) return "Object";
   const name = value.constructor?.name;
@@ -101,16 +100,6 @@ export function isDerived(value: unknown, input: unknown, twin?: unknown): boole
   if (kind === "string")
     return [text, text.trim()].some((each) => [each, each.toLowerCase(), each.toUpperCase()].includes(value as string));
   return kind === "number" ? value === Number(input) : kind !== "instance" && String(value) === text;
-}
-
-/** If so, a note needs a second validation, to tell the instances that the schema makes from those that it refers to. */
-export function hasInstance(value: unknown, seen = new Set<object>()): boolean {
-  if (!isObject(value) || seen.has(value)) return false;
-  seen.add(value);
-  const kind = kindOf(value);
-  return (
-    kind === "instance" || (kind === "Object" ? Object.values(value) : itemsOf(value)).some((each) => hasInstance(each, seen))
-  );
 }
 
 /** Throws if the value is too large. */
@@ -217,7 +206,8 @@ export class Restoration {
   }
 
   #members(notes: Notes, fresh: unknown, place: Place, path: string[], isInList: boolean): Members {
-    const entries = Object.entries(notes).map(([key, note]): [string, unknown] => [
+    const isDropped = ([key, note]: [string, Note]) => isObject(note) && note[0] === "shared" && !Object.hasOwn(Object(fresh), key);
+    const entries = Object.entries(notes).filter((entry) => !isDropped(entry)).map(([key, note]): [string, unknown] => [
       key,
       this.#restore(note, memberOf(fresh, key), within(place, key), [...path, key], isInList),
     ]);
