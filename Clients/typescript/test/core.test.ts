@@ -112,13 +112,19 @@ test("a waiting outcome ends with its claim", () => {
 });
 
 test("a timeout waits for an open step only if it would start the job's compensation", () => {
-  const cases = [[1, true, 60_000], [2, true, 5000], [1, false, 5000]] as const;
+  const cases = [
+    [1, true, 60_000],
+    [2, true, 5000],
+    [1, false, 5000],
+  ] as const;
   for (const [limit, hasOpenStep, time] of cases) {
     const worker = new VirtualWorker();
     const order = work("a");
     Object.assign(order.job, { max_failures: limit, on_trash: { name: "refund" } });
     worker.give(order);
-    worker.tell((core, now) => core.timedOut(order, { action: "abandon", failure: "late" }, refusal("timeout"), now, hasOpenStep));
+    worker.tell((core, now) =>
+      core.timedOut(order, { action: "abandon", failure: "late" }, refusal("timeout"), now, hasOpenStep),
+    );
     assert.deepEqual([worker.pass(time - 1), worker.pass(1)[0]], [[], "abandon failure a"]);
   }
 });

@@ -218,7 +218,11 @@ test("refusals for lack of room are logged now and then, and a job that can't co
 
 test("a kept error's cause has its numbers, codes and objects in later runs, but no other texts", async () => {
   const { app, board } = setUp();
-  const error = Object.assign(new Error("no"), { code: "E1", token: "secret", response: { status: 402, headers: { key: "secret" } } });
+  const error = Object.assign(new Error("no"), {
+    code: "E1",
+    token: "secret",
+    response: { status: 402, headers: { key: "secret" } },
+  });
   const task = app.task("pay", async (_, run) => {
     const { cause } = await run.step("card", () => Promise.reject(error), { keepIf: () => true }).catch((failure) => failure);
     await run.sleep("replay", 0);

@@ -184,7 +184,10 @@ test("the pauses of a retry don't make a job old, and other steps do, also behin
   await leftBy(jobs[2], [{ name: "$5 fee" }]);
   await leftBy(jobs[3], [{ name: "old", kind: "sleep", delay_ms: 0 }]);
   await board.runUntilIdle({ skipSleeps: true });
-  assert.deepEqual([await Promise.all(jobs.map((job) => job.result({ timeout: 0 }))), warnings], [[true, false, false, false], []]);
+  assert.deepEqual(
+    [await Promise.all(jobs.map((job) => job.result({ timeout: 0 }))), warnings],
+    [[true, false, false, false], []],
+  );
 });
 
 test("older code that gets a job with a version warns", async () => {

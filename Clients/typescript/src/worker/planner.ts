@@ -160,7 +160,8 @@ export class Planner {
 
   #numbered(given: string, wanted: Member[], isRace: boolean): string {
     const choice = this.#repeats.choose(checkedName(given, "a step's name"), wanted, isRace, !this.#hasOtherBranches());
-    if (choice.isRenamed) this.#warnOnce("signal", `has passed the wait ${shown(choice.name)} with another signal, and keeps that`);
+    if (choice.isRenamed)
+      this.#warnOnce("signal", `has passed the wait ${shown(choice.name)} with another signal, and keeps that`);
     const isOwnPause = !isRace && choice.twin?.digest && choice.twin.digest === wanted[0]?.digest?.();
     if (!isOwnPause && this.#isAmbiguous(choice)) {
       this.#warnOnce(

@@ -206,11 +206,14 @@ export class Restoration {
   }
 
   #members(notes: Notes, fresh: unknown, place: Place, path: string[], isInList: boolean): Members {
-    const isDropped = ([key, note]: [string, Note]) => isObject(note) && note[0] === "shared" && !Object.hasOwn(Object(fresh), key);
-    const entries = Object.entries(notes).filter((entry) => !isDropped(entry)).map(([key, note]): [string, unknown] => [
-      key,
-      this.#restore(note, memberOf(fresh, key), within(place, key), [...path, key], isInList),
-    ]);
+    const isDropped = ([key, note]: [string, Note]) =>
+      isObject(note) && note[0] === "shared" && !Object.hasOwn(Object(fresh), key);
+    const entries = Object.entries(notes)
+      .filter((entry) => !isDropped(entry))
+      .map(([key, note]): [string, unknown] => [
+        key,
+        this.#restore(note, memberOf(fresh, key), within(place, key), [...path, key], isInList),
+      ]);
     if (!isObject(fresh)) return Object.fromEntries(entries);
     // Further members come from newer code, unless this is another object, as in a list that was shuffled.
     const agrees = ([key, value]: [string, unknown]) =>

@@ -10,7 +10,8 @@ const YEAR = 365 * 86_400_000;
 
 export const isCurrent = (note: Note): boolean => isDeepStrictEqual(note, CURRENT);
 
-const membersOf = (note: Note | undefined) => (Array.isArray(note) && note[0] === "Object" ? (note[1] as Record<string, Note>) : undefined);
+const membersOf = (note: Note | undefined) =>
+  Array.isArray(note) && note[0] === "Object" ? (note[1] as Record<string, Note>) : undefined;
 
 /** In milliseconds or seconds, or as a year, perhaps with its month and day. */
 function isNearNow(number: number): boolean {

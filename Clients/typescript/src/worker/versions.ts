@@ -20,7 +20,9 @@ export async function hasPassed(job: ClaimedJob, journal: Journal, turns: Turns)
   const results = steps.filter(({ name, kind }) => kind === "value" && journal.isUsed(name));
   const passed = Math.min(turns.reached, Math.max(...results.map(orderOf)));
   const later = [
-    ...steps.filter((step) => step.kind !== "value" || orderOf(step) >= passed).map((step) => [step.name, orderOf(step)] as const),
+    ...steps
+      .filter((step) => step.kind !== "value" || orderOf(step) >= passed)
+      .map((step) => [step.name, orderOf(step)] as const),
     ...storedNames(job).flatMap((name) => (journal.claimed(name) || isInternal(name) ? [] : [[name, Infinity] as const])),
   ];
   for (const [name, order] of later.sort(([, a], [, b]) => a - b || 0)) {

@@ -19,8 +19,8 @@ import (
 )
 
 var (
-	// knownCalls says which of "first", "continue" and "version" the interpreter knows.
-	knownCalls = []string{"first", "continue", "version"}
+	// knownCalls says which of "first", "continue", "version" and "added" the interpreter knows.
+	knownCalls = []string{"first", "continue", "version", "added"}
 	gates      sync.Map
 	// Children get their details as they came, so that all languages post the same.
 	programTask = jobboard.NewTask[json.RawMessage, string]("program")

@@ -6,7 +6,7 @@ import { type App, JobboardError, type NewJob, Reject, type Run, type Task, Wait
 import { type Given, say } from "./spelling.js";
 
 /** Which of `first`, `continue` and `version` it knows. */
-export const CALLS = ["first", "continue", "version"];
+export const CALLS = ["first", "continue", "version", "added"];
 const gates = new Map<string, (isRestored: boolean) => void>();
 
 class Declined extends Error {}
