@@ -30,6 +30,7 @@ var (
 type statement struct {
 	Do, At, Name, Signal, Key                string
 	Hold, Keep, Once, Detach, Shuffle, Group bool
+	Added                                    bool
 	Fails                                    int
 	MS                                       ms
 	Timeout                                  *ms `json:"timeout_ms"`
@@ -98,6 +99,10 @@ func runBlock(ctx context.Context, block []statement) error {
 }
 
 func (s statement) run(ctx context.Context) error {
+	isOldCode := os.Getenv("DRIVER_OLD_CODE") == "1"
+	if s.Added && isOldCode {
+		return nil
+	}
 	switch s.Do {
 	case "parallel":
 		var branches []func(context.Context) error
@@ -111,7 +116,7 @@ func (s statement) run(ctx context.Context) error {
 	case "continue":
 		return programTask.ContinueWith(ctx, s.Job)
 	case "version":
-		if os.Getenv("DRIVER_OLD_CODE") == "1" {
+		if isOldCode {
 			s.note(ctx, "passed", "")
 			return runBlock(ctx, s.Sides[0])
 		}

@@ -43,6 +43,7 @@ class Interpreter {
 
   async block(instructions: Given[]): Promise<void> {
     for (const given of instructions) {
+      if (given.added && env.DRIVER_OLD_CODE === "1") continue;
       if (given.do === "parallel") await Promise.all(given.branches.map((branch: Given[]) => this.block(branch)));
       else if (given.do === "continue") await this.#run.continueWith(given.job);
       else if (given.do === "version" && env.DRIVER_OLD_CODE === "1") {
