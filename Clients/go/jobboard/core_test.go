@@ -225,3 +225,10 @@ func TestOnlyTheLastFailureOfAJobWithAnOpenStepIsCompensatedTooEarly(t *testing.
 	}
 	expect(t, got, []bool{true, false, false, false})
 }
+
+func TestALostChildReportsItsEndForItsCallersCompensation(t *testing.T) {
+	for _, caller := range []*JobLink{nil, {}} {
+		r := &run{job: &JobInfo{StepsVersion: 2, CalledBy: caller}, isUnreported: true}
+		expect(t, r.owesEnd(), caller != nil)
+	}
+}

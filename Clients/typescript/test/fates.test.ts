@@ -84,7 +84,7 @@ test("a restore leaves a handled failure alone, and warns of a child whose calle
   let [cards, isBroken] = [0, true];
   const { app, board, order, warnings } = withRefund(async (run) => {
     const paid = await run.call("card", app.job("card")).catch(() => run.step("invoice", () => "invoice"));
-    if (isBroken) throw new Reject("later");
+    await run.step("ship", () => isBroken && Promise.reject(new Reject("later")));
     return paid;
   });
   app.task("card", () => Promise.reject(new Reject(`declined ${++cards}`)));
