@@ -29,7 +29,8 @@ func isInternal(name string) bool {
 		return false
 	}
 	base, _ := splitNumber(name)
-	return base == retryStep || name == outcomeStep || strings.HasPrefix(name, versionPrefix) || strings.HasPrefix(name, "$schema:")
+	hasPrefix := strings.HasPrefix(name, versionPrefix) || strings.HasPrefix(name, "$schema:")
+	return hasPrefix || base == retryStep || name == outcomeStep
 }
 
 // isSettled is false for the zero value, and for the losers of a race.
