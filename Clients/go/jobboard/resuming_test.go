@@ -153,13 +153,21 @@ func TestAHandlerThatGoesOnWithoutAWaitingBranchIsWarned(t *testing.T) {
 }
 
 func TestAWaitThatAJobHasPassedIsFoundAfterItsSignalHasChanged(t *testing.T) {
-	var signal atomic.Value
-	signal.Store("ok")
+	var runs atomic.Int64
 	it := newTrial(t, func(ctx context.Context, _ *job) (any, error) {
-		value, err := jobboard.WaitFor[any](ctx, "approval", jobboard.SignalName(signal.Swap("approved").(string)))
-		return value, errors.Join(err, jobboard.Sleep(ctx, "replay", 0))
+		signal := jobboard.SignalName(map[bool]string{true: "ok", false: "approved"}[runs.Add(1) == 1])
+		var votes []any
+		for range 2 {
+			vote, err := jobboard.WaitFor[any](ctx, "vote", signal)
+			if err = errors.Join(err, jobboard.Sleep(ctx, "replay", 0)); err != nil {
+				return nil, err
+			}
+			votes = append(votes, vote)
+		}
+		return votes, nil
 	})
-	equal(t, []any{must(it.run(t, []string{"ok", "approved"}).Result(it.ctx)), it.log.count("another signal")}, []any{"ok0", 1})
+	equal(t, must(it.run(t, []string{"ok", "approved", "approved"}).Result(it.ctx)), []any{"ok0", "approved1"})
+	equal(t, it.log.count("another signal"), 2)
 }
 
 func TestAWaitThatHoldsTheLockOfAStepIsEnded(t *testing.T) {

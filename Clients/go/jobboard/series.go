@@ -169,11 +169,17 @@ func (s *series) best(w *waitRequest, b *branch, isSequential bool) (index int, 
 
 // passedWait returns the next recorded wait if the job has gone on after it, and the code has changed its signal since.
 func (s *series) passedWait(w *waitRequest, steps []StepInfo) *numberedStep {
-	hasSignal := func(step *numberedStep) bool { return step.Signal == w.signal }
-	if w.kind != "signal" || len(s.unused) == 0 || slices.ContainsFunc(s.unused, hasSignal) {
+	if w.kind != "signal" || len(s.unused) == 0 {
 		return nil
 	}
 	next := s.unused[0]
+	// One with the new signal that began afterwards belongs to a later round of the same loop.
+	isOwn := func(step *numberedStep) bool {
+		return step.Signal == w.signal && (step == next || step.Digest == w.digest || step.StartedOn.Before(next.EndedOn))
+	}
+	if slices.ContainsFunc(s.unused, isOwn) {
+		return nil
+	}
 	place := slices.IndexFunc(steps, func(step StepInfo) bool { return step.Name == next.Name })
 	isLater := func(step StepInfo) bool { return !step.StartedOn.Before(next.EndedOn) }
 	if next.Kind != "signal" || !next.isSettled() || !slices.ContainsFunc(steps[place+1:], isLater) {

@@ -212,15 +212,23 @@ test("a sleep or wait until a time before 1970 ends at once", async () => {
 
 test("a wait that a job has passed is found after its signal has changed", async () => {
   const { app, board, warnings } = setUp();
-  const signals = ["ok", "approved"];
+  let runs = 0;
   const task = app.task("order", async (_, run) => {
-    const value = await run.waitFor("approval", { signalName: signals.shift() });
-    await run.sleep("replay", 0);
-    return value;
+    const signalName = ++runs === 1 ? "ok" : "approved";
+    const votes: unknown[] = [];
+    while (votes.length < 2) {
+      votes.push(await run.waitFor("vote", { signalName }));
+      await run.sleep("replay", 0);
+    }
+    return votes;
   });
   const job = await task.post();
   await job.signal("ok", "ann");
-  await board.runUntilIdle();
-  assert.equal(await job.result({ timeout: 0 }), "ann");
-  assert.match(warnings.join("\n"), /^.*"approval" with another signal.*$/);
+  await job.signal("approved", "bob");
+  await board.runUntilIdle({ skipSleeps: true });
+  assert.deepEqual(await job.result({ timeout: 0 }), ["ann", "bob"]);
+  assert.deepEqual(
+    warnings.map((text) => text.includes('"vote" with another signal')),
+    [true, true],
+  );
 });

@@ -92,12 +92,16 @@ export class Repeats {
     const first = wanted.some((one) => one.signal) ? unused.find(fits) : undefined;
     // A computed timeout may happen to equal a later one, which must not reorder the signals of a loop.
     let entry = same && !(first && precedes(first, same)) ? same : first;
+    // Older code has passed a wait with another signal. Those with this one that began afterwards are a loop's later rounds.
+    const [next] = unused;
+    if (isAlone && next && hasKinds(next) && !fits(next) && this.#isPassed(next) && (!first || precedes(next, first)))
+      entry = next;
     let number = entry?.number ?? series.lowest;
-    // By position, since a duration may be computed. Another signal's step is another branch's, or else from older code.
+    // By position, since a duration may be computed. But another signal's step is never this wait's.
     for (; !entry; number++) {
       if (taken.has(number)) continue;
       const there = unused.find((each) => each.number === number);
-      if (there && hasKinds(there) && !fits(there) && !(isAlone && this.#isPassed(there))) continue;
+      if (there && hasKinds(there) && !fits(there)) continue;
       entry = there;
       break;
     }
