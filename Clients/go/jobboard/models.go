@@ -157,6 +157,7 @@ type StepInfo struct {
 	Digest    string `json:"digest,omitempty"`    // What later runs recognise a wait or a child by.
 	Race      int    `json:"race,omitempty"`      // The same for all steps of one call of First.
 	Unhandled bool   `json:"unhandled,omitempty"` // Its error has ended the job's run.
+	Late      bool   `json:"late,omitempty"`      // It ended after its run was cancelled. The next run repeats it.
 }
 
 // SignalInfo is a signal in a job's inbox.

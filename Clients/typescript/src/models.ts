@@ -70,6 +70,8 @@ export interface Step {
   race?: number;
   /** Its error has ended the job, so a restore reopens it. */
   unhandled?: boolean;
+  /** It ended after its run was cancelled. The next run repeats it. */
+  late?: boolean;
 }
 
 /** A job that the cluster will post: for a schedule, or when another is trashed. `JobOptions` describes the fields. */
