@@ -39,7 +39,6 @@ RELEASED = {
 #: Wrong answers that are not corrected yet. The tests expect them.
 KNOWN_FAULTS = {
     "python": {"takes another branch's nested step for the old path": "it places a wait where it began, not where it ended"},
-    "swift": {"takes another branch's nested step for the old path": "it places a wait where it began, not where it ended"},
 }
 
 #: Where the workers' cores decide differently. The transcripts show each under its name. Swift doesn't run them.
