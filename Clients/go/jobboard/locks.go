@@ -20,7 +20,8 @@ var lockSample struct {
 }
 
 // lockedGoroutines returns a sample from after this time, or nil if it is too soon for another.
-func lockedGoroutines(since time.Time) map[string]bool {
+// The longer a sample takes, the later the next one comes, up to maxPause.
+func lockedGoroutines(since time.Time, maxPause time.Duration) map[string]bool {
 	s := &lockSample
 	s.Lock()
 	defer s.Unlock()
@@ -31,7 +32,7 @@ func lockedGoroutines(since time.Time) map[string]bool {
 			s.goroutines[string(match[1])] = true
 		}
 		s.taken = now
-		s.next = now.Add(min(max(1000*time.Since(now), lockTime), time.Minute))
+		s.next = now.Add(min(max(1000*time.Since(now), lockTime), maxPause))
 	}
 	if s.taken.Before(since) {
 		return nil
@@ -49,7 +50,7 @@ func (r *run) breakDeadlock() {
 	if !isSuspect {
 		return
 	}
-	locked := lockedGoroutines(time.Now().Add(-quiet))
+	locked := lockedGoroutines(time.Now().Add(-quiet), r.loop.worker.stepGrace)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, step := range r.openSteps {

@@ -182,8 +182,8 @@ func TestAWaitThatHoldsTheLockOfAStepIsEnded(t *testing.T) {
 				<-hasBegun
 				return awaitAny(ctx, "approval")
 			}, func(ctx context.Context) error {
+				defer begin()
 				err := do(ctx, "ask", func() { begin(); lock.Lock() })
-				begin()
 				return errors.Join(err, do(ctx, "note", nothing))
 			})
 		})
