@@ -36,11 +36,6 @@ RELEASED = {
     },
 }
 
-#: Wrong answers that are not corrected yet. The tests expect them.
-KNOWN_FAULTS = {
-    "python": {"takes another branch's nested step for the old path": "it places a wait where it began, not where it ended"},
-}
-
 #: Where the workers' cores decide differently. The transcripts show each under its name. Swift doesn't run them.
 DECISIONS = {
     "python": {
@@ -75,6 +70,5 @@ DECISIONS = {
 
 
 def differs(language, behaviour):
-    differing = {name for table in (RELEASED, KNOWN_FAULTS) for name, behaviours in table.items() if behaviour in behaviours}
-    assert differing, f"no library differs in: {behaviour}"
-    return language in differing
+    assert any(behaviour in each for each in RELEASED.values()), f"no library differs in: {behaviour}"
+    return behaviour in RELEASED.get(language, ())

@@ -3,7 +3,7 @@
 import re
 from pathlib import Path
 
-from Conformance.differences import DECISIONS, KNOWN_FAULTS, RELEASED
+from Conformance.differences import DECISIONS, RELEASED
 
 FOLDER = Path(__file__).parent
 
@@ -14,6 +14,6 @@ def test_each_difference_in_the_transcripts_is_listed_and_each_entry_is_shown():
     assert shown == {f"{language}: {name}" for language, entries in DECISIONS.items() for name in entries}
 
 
-def test_each_released_difference_and_known_fault_is_used_by_a_test():
+def test_each_released_difference_is_used_by_a_test():
     used = {name for file in FOLDER.glob("test_*.py") for name in re.findall(r'differs\([\w.]+, "(.+?)"\)', file.read_text())}
-    assert used == {name for entries in (*RELEASED.values(), *KNOWN_FAULTS.values()) for name in entries}
+    assert used == {name for entries in RELEASED.values() for name in entries}

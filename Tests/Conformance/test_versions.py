@@ -2,7 +2,6 @@
 
 import pytest
 from Conformance.board import do, job, wait_for
-from Conformance.differences import differs
 from Conformance.together import together
 
 OUTER, ADDED = (do("step", name, at=name) for name in ("outer", "added"))
@@ -30,10 +29,7 @@ def check_versions(driver):
     for case, uuid in uuids.items():
         board.complete(uuid)
         answers[case] = board.steps(uuid)["$version:change"]["value"]
-    expected = {case: answer for case, (_, _, answer) in CASES.items()}
-    if differs(driver.language, "takes another branch's nested step for the old path"):
-        expected["another branch's nested step during a wait"] = False
-    assert answers == expected
+    assert answers == {case: answer for case, (_, _, answer) in CASES.items()}
 
 
 def end_wait(board, uuid):
