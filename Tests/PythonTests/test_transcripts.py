@@ -119,7 +119,8 @@ class Player:
         elif verb == "reported":
             failed, self.report = dict.fromkeys(self.report, error) if error else {}, None
             core.names.explains(error_of(options, "claim_error"), core.names.in_report, self.now)
-            instead = [outcomes.instead(self, each, error) for each in failed if not core.outbox.sends_again(each, error)]
+            given_up = [each for each in failed if not core.outbox.sends_again(each, error)]
+            instead = [outcomes.instead(self, each, error, has_room=core.outbox.room_for_refused > 0) for each in given_up]
             if isinstance(error, calls.DENIED):
                 self.step(core.fail, error)
             self.step(core.reported, failed, filter(None, instead), self.works(jobs, options))

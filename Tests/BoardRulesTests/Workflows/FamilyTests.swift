@@ -40,6 +40,7 @@ import Testing
         board.start(1, stepSupport: .races)
         board.add(1, .value(next))
         trash(1, unhandled: isHandled ? [] : ["c2"])
+        #expect(board.machine.explain(jobID(1), on: "default")?.restoreWarnings.count == (isHandled ? 0 : 1))
         board.restore(1, nil)
         #expect(board[1]?.steps.first?.state == (isHandled ? .failed : .reopened))
     }

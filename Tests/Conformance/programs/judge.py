@@ -167,11 +167,19 @@ class _Judge:
         return line["value"] in ("failed", "timed_out") or bool(self.given(line).get("errors"))
 
     def was_handled(self, failure: Json) -> bool:
-        """A wait that has timed out is reopened only if its error has ended the job. A child also if no step has followed."""
+        """A wait that has timed out is reopened only if its error has ended the job. A child also if no step has followed,
+        or if the job may have given up because of it."""
         if failure["value"] == "timed_out":
             return "catch" in self.given(failure)
         steps = [at for at, place in self.places.items() if place.given["do"] == "step" and failure["at"] in place.within]
-        return self.is_format_5 and any(not self.is_after_restore(line) for at in steps for line in self.seen.get(at, ()))
+        has_gone_on = any(not self.is_after_restore(line) for at in steps for line in self.seen.get(at, ()))
+        return self.is_format_5 and has_gone_on and not self.may_have_given_up(failure)
+
+    def may_have_given_up(self, failure: Json) -> bool:
+        """Whether it rejected the job after nothing but steps. Only Python can tell whether it was still handling the error."""
+        later = self.record.ledger[self.record.ledger.index(failure) + 1 :]
+        own = [line for line in later if line.get("fence") == failure["fence"] and line["event"] in ("asked", "rejected")]
+        return bool(own) and own[0]["event"] == "rejected"
 
     def is_excused(self, effect: Json) -> bool:
         """Whether it may have gone unrecorded."""

@@ -223,6 +223,14 @@ def test_a_restore_does_not_reopen_a_handled_failure():
     assert story().did("p.0.catch.0").cancel().restore().saw("p.0.j").verdict == {(6, "handled")}
 
 
+@pytest.mark.parametrize(("between", "verdict"), [([], set()), (["asked"], {(6, "handled")})])
+def test_a_job_that_rejects_right_after_its_steps_may_not_have_handled_the_failure(between, verdict):
+    story = Story(call(reject(once=True), catch=[step()]), sleep(1), reject(once=True)).saw("failed").did("p.0.catch.0")
+    for event in between:
+        story.line(event, "p.1")
+    assert story.line("rejected", "p.2").event("TRASHED").restore().saw("p.0.j").verdict == verdict
+
+
 def test_a_restore_repeats_no_child_that_has_succeeded():
     story = Story(call(step())).claim("p.0.j").did("p.0.j.0").event("CONSUMED", "p.0.j").cancel().restore()
     assert story.claim("p.0.j").did("p.0.j.0").verdict == {(6, "repeated")}

@@ -33,23 +33,25 @@ extension BoardMachine {
         return heads.min { slots[$0].turn < slots[$1].turn } ?? first
     }
 
-    /// How many ready jobs without a group come before this one by turn, and whether the number is exact.
+    /// How many ready jobs without a group come before this one, and whether the number is exact.
     func countBefore(_ slot: Slot) -> (count: Int, isExact: Bool) {
-        let (order, turn) = (lanes[lane(of: slot)].ready, slots[slot].turn)
-        var (count, isExact) = (0, true)
-        let hasRanks = boards[slots[slot].board].bytes.ranked > 0
-        for rank in 0...(hasRanks ? JobRecord.highestRank : 0) {
-            let ends = [JobRecord.place(rank: rank, turn: 0), JobRecord.place(rank: rank, turn: turn - 1)].map {
-                order.count(before: order.location(after: $0), pages: limits.pageScan)
-            }
-            (count, isExact) = (count + ends[1].count - ends[0].count, isExact && ends[1].isExact)
+        let (job, order) = (slots[slot], lanes[lane(of: slot)].ready)
+        func count(through place: UInt64) -> (count: Int, isExact: Bool) {
+            order.count(before: order.location(after: place), pages: limits.pageScan)
         }
-        return (count, isExact && !hasRanks)
+        guard boards[job.board].bytes.ranked > 0, !isHalfOfQuotaUsed(on: job.board) else { return count(through: job.place - 1) }
+        var (sum, isExact) = (0, true)
+        for rank in 0...JobRecord.highestRank {
+            let through = count(through: JobRecord.place(rank: rank, turn: job.turn - 1))
+            sum += through.count - count(through: JobRecord.place(rank: rank, turn: 0)).count
+            isExact = isExact && through.isExact
+        }
+        return (sum, isExact)
     }
 
-    /// That is so if the leader asks for it, or if half of the board's quota is used.
-    func goesByRank(_ want: ClaimNext, on board: BoardIndex) -> Bool {
-        guard !want.prefersRanks else { return true }
+    func goesByRank(_ want: ClaimNext, on board: BoardIndex) -> Bool { want.prefersRanks || isHalfOfQuotaUsed(on: board) }
+
+    private func isHalfOfQuotaUsed(on board: BoardIndex) -> Bool {
         guard let settings = boards[board].policy?.settings else { return false }
         let counts = boards[board].counts
         return 2 * (counts.unclaimed + counts.claimed) >= settings.maxJobs ?? .max
