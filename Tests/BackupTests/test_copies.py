@@ -53,6 +53,18 @@ def test_undoing_a_purge_links_the_dependants_again(purged):
         flows.check(board)
 
 
+def test_a_job_that_is_complete_in_the_archive_is_not_copied_again():
+    with Board() as board, Board() as spare:
+        (job,) = board.start().ask("post", "early")
+        board.succeed("backup", "early.backup")
+        board.succeed("post", "later", "--from", "-", stdin="{}\n" * 17_000)
+        board.succeed("work", "--who", "w", "--just-consume", "-n", 256, "--until-idle", "1s")
+        assert board.ask("list", "name=early", "--state", "complete") == []
+        spare.restore(board.folder / "early.backup")
+        assert copy(spare.start(), board, "state=unclaimed")["jobs"] == 0
+        assert board.ask("show", job["uuid"])[0]["state"] == "COMPLETE"
+
+
 def test_a_taken_key_and_a_mistyped_board_are_reported():
     with Board() as old, Board() as new:
         old.start().succeed("post", "a", "--key", "k")

@@ -69,6 +69,9 @@ import WireFormat
         }
         #expect(empty.state == .ok && empty.summary == "the voters keep no finished jobs or events")
         #expect(ArchiveCheck.result(for: [.init(address: "h:1")]).state == .unknown)
+        var leaderless = ArchiveNodes()
+        (leaderless.all[0].role, leaderless.all[0].leader, leaderless.all[1].leader) = (.follower, nil, nil)
+        #expect(ArchiveCheck.result(for: Array(leaderless.reports.prefix(2))).state == .unknown)
     }
 
     @Test func `older nodes tell a loss without its positions, and can't acknowledge it`() {

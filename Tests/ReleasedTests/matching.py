@@ -10,6 +10,8 @@ _TYPES = {str: "<string>", int: "<number>", float: "<number>"}
 _ALWAYS_VARIES = {"message", "detail", "title", "text", "request_id", "silent_ms", "expires_in_ms"}
 # Null until the node has run long enough to measure it.
 _MEASURED_LATER = {"commit_p99_ms"}
+# Omitted until the first finished jobs have reached the disk.
+_STORED_LATER = {"finished_since"}
 
 
 def relative_time(seconds):
@@ -48,7 +50,7 @@ def differences(recorded, actual, path=""):
                 continue
             if key in actual:
                 yield from differences(item, actual[key], f"{path}.{key}")
-            else:
+            elif key not in _STORED_LATER:
                 yield f"{path}.{key} is missing"
     elif isinstance(recorded, list) and isinstance(actual, list) and len(recorded) == len(actual):
         for index, pair in enumerate(zip(recorded, actual, strict=True)):

@@ -4,6 +4,7 @@ extension StoredMessages {
         "max_bytes", "a claim can have % names, with % bytes in all",
         "a claim has either one name, or a list of different names",
         " and % more were", " waits for ", " was", "% can name at most % steps",
+        "' calls its child again, although the job has recorded other steps since that child failed",
         "%' keeps %, so the job will get that again; to repeat the step, restore the job from it", "%, % and % more",
         "%; cancel one of them", ", ", "a cancelled run can only record results and errors",
         "first needs at least one step, and takes only sleeps, signals and children",

@@ -67,13 +67,15 @@ extension Replica {
         guard case .leader(let leadership) = role, let offset = members.offset(of: node) else { return nil }
         guard node != id else { return headroom == .exhausted ? .shortOfDisk : nil }
         let follower = leadership.followers[offset]
+        // Its replies wait for space, so it seems silent.
+        if follower.headroom == .exhausted { return .shortOfDisk }
         guard let headroom = follower.headroom, let clock = follower.clockOffset,
             now.monotonic - follower.lastContact <= settings.electionTimeout
         else { return .silent }
         guard follower.match >= max(leadership.recentCommit.index, leadership.termStart, configuration.index) else {
             return .behind
         }
-        guard !configuration.isVoter(node) else { return headroom == .exhausted ? .shortOfDisk : nil }
+        guard !configuration.isVoter(node) else { return nil }
         guard !headroom.isShort else { return .shortOfDisk }
         guard follower.memory == 0 || follower.memory >= fitness.neededMemory else { return .shortOfMemory }
         let offBy = clock &- leadership.medianClockOffset

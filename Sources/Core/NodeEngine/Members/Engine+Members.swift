@@ -85,8 +85,8 @@ extension Engine {
     mutating func tendMembers() {
         guard state.configuration != nil else { return }
         if !replica.configuration.learners.isEmpty {
-            // Posts are refused at nine tenths of the lowest limit.
-            drive(.neededMemory(UInt64(state.machine.accountedBytes) / 9 * 10))
+            // Posts are refused at nine tenths of the lowest limit. A learner that doesn't lower it changes nothing.
+            drive(.neededMemory(min(UInt64(state.machine.accountedBytes) / 9 * 10, replica.clusterMemory ?? .max)))
         }
         if state.machine.hasArchive, replica.isLeader { drive(.lackingArchive(membersLackingArchive)) }
         let unlisted = replica.peers.filter { routes.directory.addresses[$0] == nil }

@@ -66,6 +66,12 @@ struct BoardCopy {
         let dropped: Set<JobID> = plain.filter { known[$0]?.owner != StepWriter.worker }
         for id in dropped { jobs[id]?.changeWorkflow { $0.steps = StepList() } }
         var draft = CopyPlan(source: Array(jobs.values), selected: filter == nil ? nil : selected, target: known, now: .now)
+        let missing = Set(draft.steps.flatMap { [$0.job.id] + (jobs[$0.job.id]?.after ?? []) }).filter { known[$0] == nil }
+        let finished: [Job] = try await target.archivedRuns(of: missing.compactMap { jobs[$0] })
+        if !finished.isEmpty {
+            for job in finished { known[job.id] = job }
+            draft = CopyPlan(source: Array(jobs.values), selected: filter == nil ? nil : selected, target: known, now: .now)
+        }
         draft.noteDroppedSteps(of: dropped)
         plan = draft
         unfinished = CopyPlan.unfinished(source: jobs, target: known)

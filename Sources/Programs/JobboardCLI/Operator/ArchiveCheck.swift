@@ -45,6 +45,9 @@ struct ArchiveCheck: Check {
         guard isReplicated(view) else {
             return CheckResult(.ok, "the archive is not replicated until 'jobboard upgrade finalize'", figures)
         }
+        guard nodes.contains(where: { $0.role == .leader }) else {
+            return CheckResult(.unknown, "no leader answers, so the copies of the archive can't be counted", figures)
+        }
         guard let kept = view.archive.parts(where: { $0.first > 0 }) else {
             return CheckResult(.ok, "the voters keep no finished jobs or events", figures)
         }
