@@ -4,7 +4,7 @@ import contextvars
 import threading
 
 import pytest
-from jobboard import NewJob, current
+from jobboard import NewJob, Reject, current
 from jobboard._nodes import TIMEOUT, wait_for
 from jobboard._worker import runners, watch
 from support import HOUR, working
@@ -53,16 +53,47 @@ def test_a_step_that_returns_early_because_it_is_lost_runs_again(app, direct, ti
         assert handle.result(TIMEOUT) == "all"
 
 
-@STYLES
-def test_compensation_waits_for_the_step_that_the_last_timeout_has_met(app, direct, style, time_is_up, monkeypatch):
+@pytest.fixture
+def only_hooks_delay_timeouts(monkeypatch):
     for name in "_THREAD_CLEANUP", "_COROUTINE_CLEANUP":
         monkeypatch.setattr(watch, name, 0)
     monkeypatch.setattr(watch, "_WIND_UP", HOUR)
+
+
+@pytest.mark.usefixtures("only_hooks_delay_timeouts")
+@pytest.mark.parametrize("has_hook", [True, False])
+def test_a_child_s_timeout_waits_for_its_thread_only_below_a_compensation(app, direct, time_is_up, has_hook):
+    may_end, children = threading.Event(), []
+    plain = app.task(name="plain", timeout=HOUR, max_failures=1)(lambda: may_end.wait(3 * TIMEOUT))
+
+    @app.task(timeout=HOUR, max_failures=1)
+    def charge():
+        children.append(current().job)
+        time_is_up.set()
+        may_end.wait(3 * TIMEOUT)
+
+    pay = app.task(name="pay")(lambda: current().call("charge", charge.job()))
+    order = app.task(name="order")(lambda: current().call("pay", pay.job()))
+    with working(app):
+        handle = order.using(on_trash=NewJob("refund", delay=HOUR) if has_hook else None).post()
+        assert time_is_up.wait(TIMEOUT)
+        direct.wait(plain.post() if has_hook else handle, TIMEOUT)
+        state = direct.get(children[0]).state
+        may_end.set()
+        assert (state, direct.wait(handle, TIMEOUT).state) == ("CLAIMED" if has_hook else "TRASHED", "TRASHED")
+
+
+@STYLES
+@pytest.mark.usefixtures("only_hooks_delay_timeouts")
+@pytest.mark.parametrize("max_failures", [1, 2])
+def test_compensation_waits_for_the_step_that_a_timeout_has_met(app, direct, style, time_is_up, max_failures):
     may_end = threading.Event()
     plain = app.task(name="plain", timeout=HOUR, max_failures=1)(lambda: may_end.wait(TIMEOUT))
 
-    @task(app, style, timeout=HOUR, max_failures=1, on_trash=NewJob("refund", delay=HOUR))
+    @task(app, style, timeout=HOUR, max_failures=max_failures, on_trash=NewJob("refund", delay=HOUR))
     async def order(calls):
+        if calls.run.job.failures:
+            raise Reject("the charge has exceeded its timeout, and is still in flight")
         await calls.blocking("charge", lambda: time_is_up.set() or may_end.wait(TIMEOUT))
 
     with working(app):
@@ -70,10 +101,10 @@ def test_compensation_waits_for_the_step_that_the_last_timeout_has_met(app, dire
         assert time_is_up.wait(TIMEOUT)
         # It times out later, and is reported while its thread runs.
         direct.wait(plain.post(), TIMEOUT)
-        state = direct.get(handle).state
+        failures = direct.get(handle).failures
         may_end.set()
         job = direct.wait(handle, TIMEOUT)
-    assert (state, job.state, "exceeded its timeout" in job.last_failure) == ("CLAIMED", "TRASHED", True)
+    assert (failures, job.state, "exceeded its timeout" in job.last_failure) == (0, "TRASHED", True)
 
 
 def test_compensation_waits_for_a_child_that_is_cancelled_with_its_caller(app, direct):

@@ -62,6 +62,8 @@ class RunState:
     _rules = DEFAULT
     #: The worker has given up on this run; and that was for its timeout.
     _is_over = _has_timed_out = False
+    #: One of its callers may have `on_trash`. Only set after a timeout.
+    _has_hook_above = False
     #: The task has ended its own claim, which is no reason to stop it.
     _has_ended_job = False
     #: Passes that on to the process that watches this one.

@@ -62,7 +62,7 @@ class Activity(NamedTuple):
     is_in_coroutine: bool
     holds_loop: bool
     waits_for_jobs: bool
-    #: It has timed out for the last time in the middle of a step, which its `on_trash` job is to undo.
+    #: It has timed out in the middle of work that its own or a caller's `on_trash` job may have to undo.
     holds_up_hook: bool = False
 
 

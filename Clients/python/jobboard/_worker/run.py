@@ -219,7 +219,7 @@ class Run:
 
     def timed_out(self, stack: str) -> Ending:
         cause = f"{stack}{outcomes.timeout_text(self.rules.timeout)}"
-        self.context._has_timed_out = True
+        workflows.note_timeout(self.context)
         self.log_failure(cause)
         return Abandon(self.job, failure=cause, delay=self.delay)
 

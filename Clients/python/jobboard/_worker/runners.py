@@ -133,7 +133,7 @@ class Runners:
     def activity(self, work: Work) -> Activity:
         run: Run = work.run
         holds_loop = self.loop is not None and self.loop.is_running(run.task)
-        holds_up_hook = run.context._has_timed_out and workflows.holds_up_hook(run.context)
+        holds_up_hook = workflows.holds_up_hook(run.context)
         return Activity(run.began, run.is_alone, run.task is not None, holds_loop, run.context._waits > 0, holds_up_hook)
 
     def blocked_for(self) -> float:

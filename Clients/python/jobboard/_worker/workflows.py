@@ -53,11 +53,28 @@ def report_unhandled(context: Context, error: BaseException) -> None:
             context._insist(lambda: client._transport.run(workflows.record_unhandled(client._cluster, context.job, names)))
 
 
+def note_timeout(context: Context) -> None:
+    """A child is a step of its callers, whose `on_trash` jobs must wait for it."""
+
+    def read_callers() -> None:
+        link = context.job.called_by
+        # If they can't be read, one may have such a job.
+        with suppress(JobboardError):
+            while link is not None and not (caller := context._client.using(board=link.board).get(link.uuid)).on_trash:
+                link = caller.called_by
+        context._has_hook_above = link is not None
+
+    context._has_timed_out = True
+    if context.job.called_by is not None:
+        context._has_hook_above = True
+        with suppress(RuntimeError):
+            threading.Thread(target=read_callers, name="jobboard-worker", daemon=True).start()
+
+
 def holds_up_hook(context: Context) -> bool:
-    """Whether reporting a failure now would start the job's `on_trash` beside one of its steps."""
-    job = context.job
-    is_last = bool(job.on_trash and job.max_failures and context._failures + 1 >= job.max_failures)
-    return is_last and (bool(context._threads) or any(step.is_open for step in list(context._steps.values())))
+    """Whether reporting a timeout now could start an `on_trash` job beside a step, also through a retry or a cancel."""
+    is_in_step = bool(context._threads) or any(step.is_open for step in list(context._steps.values()))
+    return context._has_timed_out and (context._has_hook_above or (is_in_step and bool(context.job.on_trash)))
 
 
 def may_have_taken_signals(context: Context) -> bool:
