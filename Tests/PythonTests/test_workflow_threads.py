@@ -162,3 +162,33 @@ def test_a_step_gets_the_lock_that_a_waiting_thread_holds(app, direct, kind, mon
 
     with working(app):
         assert (locked.post().result(TIMEOUT), asked) == ("ann", [1])
+
+
+@pytest.mark.parametrize("is_raised", [True, False])
+def test_a_step_that_fails_once_it_has_the_lock_is_not_repeated_forever(app, direct, is_raised, monkeypatch):
+    monkeypatch.setattr(_waiting_threads, "_DEADLOCK", 0.05)
+    tries = []
+
+    @app.task(max_failures=2, backoff=0)
+    def locked():
+        run, lock, is_held, is_asking = current(), threading.Lock(), threading.Event(), threading.Event()
+
+        def wait():
+            with lock:
+                is_held.set()
+                is_asking.wait(TIMEOUT)
+                run.wait_for("approval")
+
+        def charge():
+            is_asking.set()
+            is_held.wait(TIMEOUT)
+            with lock:
+                tries.append(1)
+            raise jobboard.Reject("declined")
+
+        with ThreadPoolExecutor(2) as pool:
+            futures = [pool.submit(wait), pool.submit(run.step, "charge", charge)]
+            futures[is_raised].result()
+
+    with working(app):
+        assert (direct.wait(locked.post(), TIMEOUT).state, len(tries)) == ("TRASHED", 1 if is_raised else 2)

@@ -78,8 +78,8 @@ class RunState:
     _awaits_all = _has_named_steps = False
     #: The task is being unwound, and the job will be suspended; and its coroutine has ended, one way or another.
     _is_suspending = _has_returned = False
-    #: It is unwound although its branches could go on, so the job is not suspended.
-    _runs_again = False
+    #: The steps for whose locks it is unwound. Its branches could go on, so the job is not suspended.
+    _locked_steps: list[StepCall] | None = None
     #: The kinds of waits that a test lets end at once.
     _skipped: frozenset[str] = frozenset()
     #: The thread that has called the task, unless that is a coroutine.
@@ -169,7 +169,12 @@ class RunState:
     def _unwind_for_locks(self) -> None:
         text = "%s %s has steps that wait for locks, which a waiting thread may hold; it is unwound, and runs again"
         calls.log.warning(text, self.job.name, self.job.uuid)
-        self._runs_again = self._is_suspending = True
+        self._locked_steps = [step for step in list(self._steps.values()) if step.is_open]
+        self._is_suspending = True
+
+    def _is_stopped_by(self, errors: list[BaseException]) -> bool:
+        """Whether a run that was unwound for its locks has failed in one of the steps that needed them."""
+        return any(step.has_failed for step in self._locked_steps or ()) and any(isinstance(each, Exception) for each in errors)
 
     def _is_recording(self) -> bool:
         """Whether the result of a coroutine that was cancelled is on its way."""

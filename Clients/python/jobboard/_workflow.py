@@ -194,8 +194,11 @@ class Workflow(Waiting):
 
     def _interruption(self) -> Ending:
         """The ending of a run that `Suspended` has unwound."""
-        if self._runs_again:
-            return Abandon(self.job, unstarted=True)
+        if self._locked_steps is not None:
+            # Otherwise a step that always fails would be repeated without a limit.
+            failed = next((step.name for step in self._locked_steps if step.has_failed), None)
+            failure = None if failed is None else f"the step {failed!r} has failed while the task was unwound for its locks"
+            return Abandon(self.job, failure=failure, unstarted=failure is None)
         if self._successor is None:
             return self._waiting_steps.ending()
         return Continue(self.job, self._successor._details, self._journal.unread())

@@ -306,7 +306,7 @@ class Run:
             return Abandon(job)
         # A TaskGroup wraps what its tasks raise.
         errors = [each for each in with_members(error) if not is_group(each)]
-        if self.context._is_suspending:
+        if self.context._is_suspending and not self.context._is_stopped_by(errors):
             return self._suspension(errors)
         if errors and all(isinstance(each, Retry) for each in errors):
             error = errors[0]
