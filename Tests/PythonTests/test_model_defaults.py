@@ -10,6 +10,7 @@ from datetime import timedelta
 from decimal import Decimal
 from typing import Annotated, Generic, TypeVar
 from unittest import mock
+from uuid import uuid4
 
 import jobboard
 import pytest
@@ -279,3 +280,24 @@ def test_an_imported_literal_and_a_secret_are_left_out(project, monkeypatch):
     )
     monkeypatch.syspath_prepend(project.folder)
     assert details(importlib.import_module("site_models").Site(id=1)) == {"id": 1, "zone": "eu"}
+
+
+@pytest.mark.parametrize("by", ["uuid", "idempotency_key"])
+def test_a_post_that_0_4_0_has_made_can_be_repeated(direct, by):
+    app, name = jobboard.App(convert=True), str(uuid4())
+    options, key = ({"uuid": name}, None) if by == "uuid" else ({}, name)
+
+    @app.task(max_failures=3)
+    def refund(prices: list[Money]): ...
+
+    @app.task(max_failures=3, on_trash=refund)
+    def pay(prices: list[Money]): ...
+
+    old = {"prices": [{"amount": 1}]}
+    first = jobboard.NewJob("pay", old, max_failures=3, on_trash=jobboard.NewJob("refund", old, max_failures=3), **options)
+    (posted,) = direct.post_many([first], idempotency_key=key)
+    (again,) = direct.post_many([pay.using(**options).job([Money(amount=1)])], idempotency_key=key)
+    assert (again.uuid, direct.count()) == (posted.uuid, 1)
+    for other in Money(amount=2), Money(amount=1, currency="JPY"):
+        with pytest.raises(errors.Duplicate if by == "uuid" else errors.IdempotencyKeyReused):
+            direct.post_many([pay.using(**options).job([other])], idempotency_key=key)

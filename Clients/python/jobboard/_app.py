@@ -299,13 +299,14 @@ class Task(Generic[_P, _R]):
         """The job that `post` would post, for `Client.post_many`. It carries the span that is current at this call."""
         if self._replaced:
             raise InvalidArgument(self._replaced[0])
+        old_forms: _convert.OldForms = {}
         try:
             details = by_name(self._signature, self._orders, args, kwargs)
-            plain = details if self._converter is None else self._converter.dump((), details)[1]
+            plain = details if self._converter is None else self._converter.dump((), details, old_forms)[1]
             options = with_hook(self._options, (), details)
         except (InvalidArgument, TypeError) as error:
             raise (TypeError if isinstance(error, TypeError) else InvalidArgument)(f"{self.name}(): {error}") from None
-        return self.app._new_job(self.name, self.board, plain, options, self._rules)
+        return self.app._new_job(self.name, self.board, plain, options, self._rules)._having(old_forms)
 
     @functools.cached_property
     def _orders(self) -> dict[tuple[object, ...], tuple[str, ...]]:

@@ -25,6 +25,8 @@ if TYPE_CHECKING:
     from pydantic import TypeAdapter
 
 Arguments = tuple[list[Any], dict[str, Any]]
+#: The JSON of the arguments whose computed defaults are sent, each with what 0.4.0 sent instead.
+OldForms = dict[bytes, bytes]
 #: In an error's `details`: the value has a name, a member or a tag that this code doesn't know.
 UNKNOWN = "is_unknown"
 _UNKNOWN = {"enum", "literal_error", "union_tag_invalid", "extra_forbidden", "unexpected_keyword_argument"}
@@ -62,15 +64,15 @@ class Type:
         except (TypeError, NameError, RuntimeError) as error:
             raise InvalidArgument(f"{what} can't be converted: {str(error).partition('. ')[0]}") from None
 
-    def dump(self, value: Any) -> Any:
-        """For an argument, which must arrive as it was posted."""
+    def dump(self, value: Any, old_forms: OldForms | None = None) -> Any:
+        """For an argument, which must arrive as it was posted. It adds to `old_forms`."""
         if self._is_missing:
             try:
                 values.encode(value, self._what)
             except InvalidArgument as error:
                 raise InvalidArgument(f"{error}; annotate its parameter to have it converted") from None
             return value
-        return self._compared(*self._plain(value), is_argument=True)
+        return self._compared(*self._plain(value), old_forms={} if old_forms is None else old_forms)
 
     def _dumped(self, value: Any, **options: Any) -> Any:
         return self._adapter.dump_python(value, round_trip=True, by_alias=False, warnings=False, **options)
@@ -85,30 +87,35 @@ class Type:
         _refuse_losses(exact, plain, self._what)
         return value, plain
 
-    def _compared(self, value: Any, plain: Any, omits_unset: bool = True, is_argument: bool = False) -> Any:
-        """Reads it back, since making a dataclass checks nothing, and the writer can do more about a misfit than the reader."""
+    def _compared(self, value: Any, plain: Any, omits_unset: bool = True, old_forms: OldForms | None = None) -> Any:
+        """Reads it back, since making a dataclass checks nothing, and the writer can do more about a misfit than the reader.
+
+        Only an argument has `old_forms`.
+        """
         pairs = list(_pairs(value, arrived := self.load(plain), self._what))
         changes = list(filter(None, itertools.starmap(_change, pairs)))
         if changes and omits_unset:
-            omitted = [(old, new, name) for old, new, _ in pairs for name in _fields(old) if self._omits(old, name)]
-            for _, new, name in omitted:
-                new.model_fields_set.discard(name)
-            # The omitted fields may be what tells the members of a union apart.
-            with suppress(InvalidArgument):
-                if _are_equal(self.load(lean := self._dumped(arrived, mode="json", exclude_unset=True)), arrived) is not False:
-                    lean = self._compared(value, lean, omits_unset=False)
-                    for model, name in dict.fromkeys((type(old), name) for old, _, name in omitted):
-                        _defaults.warn_of_omitted(model, name, is_argument=is_argument)
-                    return lean
+            unset = [(new, name) for old, new, _ in pairs for name in _fields(old) if _has_default(old, name)]
+            omitted = [(model, name) for model, name in unset if _defaults.is_omitted(type(model), name, self.reader)]
+            if (lean := self._without(omitted, value, arrived)) is not None:
+                plain, changes = lean, []
+                for kind, name in dict.fromkeys((type(model), name) for model, name in omitted):
+                    _defaults.warn_of_omitted(kind, name, is_argument=old_forms is not None)
+            if old_forms is not None and len(unset) > len(omitted) and (lean := self._without(unset, value, arrived)):
+                old_forms[values.encode(plain, self._what)] = values.encode(lean, self._what)
         if changes:
             # The last is the innermost.
             warn_once(f"in {self._what}, {changes[-1]}")
         return plain
 
-    def _omits(self, model: Any, name: str) -> bool:
-        if name in model.model_fields_set or not _defaults.is_omitted(type(model), name, self.reader):
-            return False
-        return bool(_are_equal(getattr(model, name, None), _fields(model)[name].get_default(call_default_factory=True)))
+    def _without(self, fields: list[tuple[Any, str]], value: Any, arrived: Any) -> Any:
+        """Unsets these fields within `arrived`, and returns its JSON. None if they tell the members of a union apart."""
+        for model, name in fields:
+            model.model_fields_set.discard(name)
+        with suppress(InvalidArgument):
+            if _are_equal(self.load(lean := self._dumped(arrived, mode="json", exclude_unset=True)), arrived) is not False:
+                return self._compared(value, lean, omits_unset=False)
+        return None
 
     def dump_loosely(self, value: Any, omits_unset: bool = False) -> Any:
         """For the results of work that is done: a wrong annotation must not lose them."""
@@ -156,6 +163,13 @@ def _refuse_losses(exact: Any, plain: Any, path: str) -> None:
 def _fields(value: Any) -> Mapping[str, Any]:
     """Those of a pydantic model."""
     return getattr(type(value), "model_fields", {})
+
+
+def _has_default(model: Any, name: str) -> bool:
+    """Whether the field is unset, and a reader with the same class would fill it in alike."""
+    if name in model.model_fields_set or not _defaults.can_be_omitted(field := _fields(model)[name]):
+        return False
+    return bool(_are_equal(getattr(model, name, None), field.get_default(call_default_factory=True)))
 
 
 def _pairs(sent: Any, arrived: Any, path: str) -> Iterator[tuple[Any, Any, str]]:
@@ -256,9 +270,9 @@ class Converter:
         """Raises an error for an annotation that can't be used."""
         _ = self._types, self.result
 
-    def dump(self, args: Sequence[Any], kwargs: Mapping[str, Any]) -> Arguments:
+    def dump(self, args: Sequence[Any], kwargs: Mapping[str, Any], old_forms: OldForms | None = None) -> Arguments:
         self.check()
-        return self._apply(Type.dump, args, kwargs)
+        return self._apply(functools.partial(Type.dump, old_forms=old_forms), args, kwargs)
 
     def load(self, args: Sequence[Any], kwargs: Mapping[str, Any]) -> Arguments:
         arguments = self._apply(Type.load, args, kwargs)

@@ -38,12 +38,14 @@ def choice(model: type) -> str | None:
     return chosen
 
 
-def is_omitted(model: Any, name: str, task: object) -> bool:
-    """For an unset field that has its default. `task`: the function that gets the model, if any."""
-    field = model.model_fields[name]
+def can_be_omitted(field: Any) -> bool:
+    """Not a union's tag, or a value from a factory such as `uuid4`. 0.4.0 left out all others."""
     is_tag = typing.get_origin(field.annotation) is typing.Literal and len(typing.get_args(field.annotation)) == 1
-    if is_tag or field.default_factory not in (None, list, dict, set):
-        return False
+    return not is_tag and field.default_factory in (None, list, dict, set)
+
+
+def is_omitted(model: Any, name: str, task: object) -> bool:
+    """For an unset field that has its default, and can be omitted. `task`: the function that gets the model, if any."""
     if (chosen := choice(model)) is not None:
         return chosen == "omit"
     # A secret from the poster's environment must not end up in the job.
@@ -66,7 +68,8 @@ def warn_of_omitted(model: Any, name: str, *, is_argument: bool) -> None:
 @functools.lru_cache(maxsize=1024)
 def _literal_defaults(model: Any) -> list[str]:
     """The fields that a reader would miss."""
-    optional = [name for name, each in model.model_fields.items() if not each.is_required() and each.default is not None]
+    fields = model.model_fields.items()
+    optional = [name for name, each in fields if not each.is_required() and each.default is not None and can_be_omitted(each)]
     return [] if _is_update(model) else [name for name in optional if is_omitted(model, name, None)]
 
 

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, Literal, Protocol, TypedDict
 from uuid import UUID, uuid5
 
 from jobboard import _integrations
-from jobboard._core import default_limit, exchange, formats, plain_posts, post_answers, values
+from jobboard._core import default_limit, exchange, formats, old_posts, plain_posts, post_answers, values
 from jobboard._core.calls import Call, Request, T, log, new_key, send
 from jobboard._core.cluster import Cluster
 from jobboard._core.jobs import JobRef, uuid_of
@@ -155,6 +155,8 @@ class NewJob:
     _has_default_trace = False
     #: Its `max_failures` is a task's default; and so is the one of its `on_trash`.
     _has_default_limit = _has_hook_with_default = False
+    #: Parts of its JSON, each with what 0.4.0 sent instead.
+    _old_forms: tuple[tuple[bytes, bytes], ...] = ()
 
     def __init__(self, name: str, details: Any = None, **options: Unpack[JobOptions]) -> None:
         self.fields = {"name": name, **option_fields(options)}
@@ -163,7 +165,7 @@ class NewJob:
         if default_limit.is_default(self.fields.get("max_failures")):
             self.fields["max_failures"], self._has_default_limit = int(default_limit.MAX_FAILURES), True
         if isinstance(hook := options.get("on_trash"), NewJob):
-            self._has_hook_with_default = hook._has_default_limit
+            self._has_hook_with_default, self._old_forms = hook._has_default_limit, hook._old_forms
 
     def encode(self, uuid: str | None = None) -> bytes:
         if uuid and self._details and "uuid" not in self.fields and _SCALARS.issuperset(map(type, self.fields.values())):
@@ -182,6 +184,9 @@ class NewJob:
     def _with(self, **attributes: Any) -> NewJob:
         vars(other := copy.copy(self)).update(attributes)
         return other
+
+    def _having(self, old_forms: Mapping[bytes, bytes]) -> NewJob:
+        return self._with(_old_forms=(*old_forms.items(), *self._old_forms)) if old_forms else self
 
     def _limited(self, has_time_limits: bool) -> NewJob:
         is_limited = self._time_limit_ms is not None and has_time_limits
@@ -287,7 +292,7 @@ def with_traces(jobs: list[NewJob]) -> list[NewJob]:
 def _post(cluster: Cluster, jobs: list[NewJob], idempotency_key: str | None) -> Call[list[Job]]:
     if len(jobs) == 1 and idempotency_key is None and _RELATIONS.isdisjoint(jobs[0].fields):
         return _post_unrelated(cluster, jobs[0])
-    return _post_related(cluster, jobs, idempotency_key)
+    return old_posts.post(jobs, idempotency_key, lambda jobs: _post_related(cluster, jobs, idempotency_key))
 
 
 def _post_unrelated(cluster: Cluster, job: NewJob) -> Call[list[Job]]:

@@ -14,6 +14,7 @@ from django.utils import timezone
 from jobboard._app import App, Middleware
 from jobboard._client import Client
 from jobboard._context import Context
+from jobboard._convert import OldForms
 from jobboard._core import values
 from jobboard._core.default_limit import MAX_FAILURES
 from jobboard._core.posts import NewJob
@@ -108,8 +109,10 @@ class DjangoApp(App):
             # With one attempt, these two would have no effect.
             options["max_failures"] = 1 if rules.backoff is None and rules.retry_on is None else MAX_FAILURES
         args = list(args)
-        details = records.details(task, args, kwargs)
-        return self._new_job(task.module_path, task.queue_name, details, with_hook(options, args, kwargs), rules)
+        old_forms: OldForms = {}
+        details = records.details(task, args, kwargs, old_forms)
+        job = self._new_job(task.module_path, task.queue_name, details, with_hook(options, args, kwargs), rules)
+        return job._having(old_forms)
 
     def _result_of(self, child: NewJob, plain: Any) -> Any:
         if (task := records.find_task(child.fields["name"])) is None or not isinstance(plain, dict):

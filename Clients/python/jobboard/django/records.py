@@ -16,6 +16,7 @@ from django.tasks.exceptions import InvalidTask
 from django.utils import timezone
 from jobboard._client import Client
 from jobboard._context import Reject
+from jobboard._convert import OldForms
 from jobboard._core import values
 from jobboard._worker.outcomes import timeout_text
 from jobboard.django import _arguments
@@ -40,8 +41,8 @@ def priority(number: int) -> str:
     return ("VERY_" if abs(number) > 50 else "") + ("HIGH" if number > 0 else "LOW")
 
 
-def details(task: Task[..., Any], args: Sequence[Any], kwargs: dict[str, Any]) -> dict[str, Any]:
-    plain_args, plain_kwargs = _arguments.dump(task, args, kwargs)
+def details(task: Task[..., Any], args: Sequence[Any], kwargs: dict[str, Any], old_forms: OldForms) -> dict[str, Any]:
+    plain_args, plain_kwargs = _arguments.dump(task, args, kwargs, old_forms)
     return {
         "args": plain_args,
         "kwargs": plain_kwargs,
