@@ -1,11 +1,13 @@
 """Outcomes that the cluster refuses for now, and that don't fit into the checkpoint."""
 
+from urllib.request import urlopen
 from uuid import uuid4
 
 import jobboard
 import pytest
 from jobboard import Abandon, Consume, current, errors
 from jobboard._core import outbox as outboxes
+from jobboard._core import values
 from jobboard._core.outbox import Outbox
 from jobboard._nodes import TIMEOUT, wait_for
 from support import HOUR, working
@@ -127,3 +129,22 @@ def test_refused_outcomes_take_slots_but_only_very_many_take_the_last(count, slo
     outbox = Outbox("report")
     outbox.add([refused(1) for _ in range(count)], 0)
     assert outbox.slots(8) == slots
+
+
+@pytest.mark.parametrize("is_in_step", [False, True])
+def test_another_language_s_stored_outcome_keeps_its_digits(app, direct, is_in_step, monkeypatch):
+    digits, encode = b"[1.000000000000000001,2.50,18446744073709551617]", values.encode
+    outcome = {"result": "DIGITS", "post": [{"name": "later", "details": "DIGITS", "delay_ms": 1000 * HOUR}]}
+    claim = direct.claim(direct.post("foreign"))
+    with monkeypatch.context() as patch:
+        patch.setattr(values, "encode", lambda *arguments: encode(*arguments).replace(b'"DIGITS"', digits))
+        if is_in_step:
+            direct.record(claim, [jobboard.NewStep("$refused outcome", outcome)])
+        else:
+            direct.extend(claim, checkpoint={"$steps": {}, "$outcome": outcome})
+    direct.abandon(claim)
+    with working(app):
+        job = direct.wait(claim.uuid, TIMEOUT)
+    for uuid, key in (job.uuid, b"result"), (job.follow_ups[0], b"details"):
+        with urlopen(f"{direct.urls[0]}/v1/boards/{direct.board}/jobs/{uuid}") as answer:
+            assert b'"%s":%s' % (key, digits) in answer.read()

@@ -7,12 +7,12 @@ import threading
 from typing import Any
 
 from jobboard._client import Client
-from jobboard._core import claims, values
+from jobboard._core import claims, stored_outcomes, values
 from jobboard._rules import warn_once
 from jobboard.models import Job
 
 #: An object with the first key is an envelope. Any other checkpoint is the task's value alone.
-STEPS, VALUE, OUTCOME = "$steps", "$checkpoint", "$outcome"
+STEPS, VALUE, OUTCOME = "$steps", "$checkpoint", stored_outcomes.MEMBER
 #: By a step's name, like `STEPS`: the error that it has kept, and that it has run although its result is missing.
 ERRORS, UNSTORED = "$errors", "$unstored"
 #: How often in a row the job was delayed for values that don't fit, and its `claims` at the last time.

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from typing import Any
 from urllib.parse import urlencode
 
-from jobboard._core import default_limit, values
+from jobboard._core import default_limit, stored_outcomes, values
 from jobboard._core.attempts import Attempt, NoReply, Reply
 from jobboard._core.security import Security, without_tokens
 from jobboard.errors import (
@@ -127,7 +127,7 @@ def read_answer(node: str, request: Request, reply: Reply | NoReply) -> Any:
     if reply.status == 204:
         return None
     try:
-        data = values.decode(reply.body)
+        data = stored_outcomes.decode(reply.body)
     except (ValueError, RecursionError):
         data = None
     if isinstance(data, dict):

@@ -5,14 +5,16 @@ from __future__ import annotations
 import random
 from collections.abc import Callable
 from datetime import datetime, timedelta, timezone
+from typing import Any
 
 from jobboard._checkpoint import OUTCOME, STEPS
 from jobboard._client import Client
 from jobboard._context import Context
-from jobboard._core import calls, default_limit, values, workflows
+from jobboard._core import calls, default_limit, stored_outcomes, values, workflows
 from jobboard._core.endings import Abandon, Consume, Ending, Trash
 from jobboard._core.posts import NewJob
 from jobboard._core.steps import NewStep
+from jobboard._core.stored_outcomes import STEP
 from jobboard._core.workflows import Continue, Suspend
 from jobboard._rules import warn_of_refusal
 from jobboard._worker.logs import log
@@ -26,12 +28,15 @@ _POSTPONEMENT = 5
 _MOST_REFUSALS = 360
 #: It stops this long before the claim's `max_run`, which would make the task run again.
 _MARGIN = timedelta(seconds=30)
-#: The step that then takes the outcome, since it has more room than the checkpoint.
-_STEP = "$refused outcome"
 
 
 class _Stored(Consume):
     """An outcome that an earlier attempt has stored."""
+
+    def __init__(self, job: Job, outcome: dict[str, Any]) -> None:
+        parts = {"result": outcome.get("result"), "post": outcome.get("post") or None}
+        super().__init__(job, post=map(_follow_up, parts["post"] or ()))
+        self._encode({key: None if part is None else stored_outcomes.encode(part) for key, part in parts.items()})
 
 
 def timeout_text(seconds: float | None) -> str:
@@ -105,7 +110,7 @@ def _postponed(client: Client, ending: Consume, error: JobboardError, has_room: 
 
 
 def _save_as_step(client: Client, job: Claim | Job, outcome: dict[str, object]) -> None:
-    client._transport.run(workflows.record_without_answer(client._cluster, job, [NewStep(_STEP, outcome)]))
+    client._transport.run(workflows.record_without_answer(client._cluster, job, [NewStep(STEP, outcome)]))
 
 
 def _succeeds(store: Callable[[], object]) -> bool:
@@ -130,16 +135,17 @@ def _can_wait(ending: Ending) -> bool:
 
 def kept(context: Context) -> Ending | None:
     """The outcome that `_postponed` has stored in an earlier attempt."""
-    in_step = next((step.value for step in context.job.steps if step.name == _STEP and step.state == "done"), None)
+    in_step = next((step.value for step in context.job.steps if step.name == STEP and step.state == "done"), None)
     if not isinstance(outcome := context._checkpoint.members.get(OUTCOME, in_step), dict):
         return None
     try:
-        return _Stored(context.job, outcome.get("result"), post=map(_follow_up, outcome.get("post", ())))
+        return _Stored(context.job, outcome)
     except (JobboardError, TypeError, KeyError, AttributeError) as error:
         return Trash(context.job, f"the outcome in the job's checkpoint is invalid: {error}")
 
 
 def _follow_up(fields: dict[str, object]) -> NewJob:
-    job = NewJob("", fields.pop("details", None))
-    job.fields = fields
+    """Only what tells how a refusal may pass."""
+    job = NewJob("")
+    job.fields = {key: fields.get(key) for key in ("after", "key")}
     return job
