@@ -27,7 +27,7 @@ SETTINGS = """
     threading.Thread(target=time.sleep, args=(3600,), daemon=True).start()
 """
 APP = """
-    import atexit, fcntl, logging.handlers, os, queue, socket, threading, time
+    import atexit, fcntl, logging.handlers, os, queue, socket, threading, time, weakref
     from django.apps import AppConfig
     from django.tasks import task
 
@@ -74,7 +74,8 @@ def test_the_supervisor_keeps_logging_and_runs_atexit_at_its_exit(project, direc
         ("self.server = socket.create_server(('127.0.0.1', PORT))", "a listening socket"),
         ("self.lock = open('lock', 'w'); fcntl.flock(self.lock, fcntl.LOCK_EX)", "a file lock"),
         (THREAD, "a thread"),
-        ("open('pid', 'x').close(); atexit.register(os.remove, 'pid')", "a second process"),
+        ("os.makedirs('leader', exist_ok=True); atexit.register(os.rmdir, 'leader')", "an atexit handler (rmdir)"),
+        ("open('pid', 'x').close(); self.end = weakref.finalize(self, os.remove, 'pid')", "a second process"),
     ],
 )
 def test_the_supervisor_gives_up_what_a_worker_process_needs_and_says_so(project, direct, startup, reason):

@@ -2,18 +2,36 @@
 
 from __future__ import annotations
 
+import atexit
 import logging.handlers
 import os
 import socket
 import threading
 from contextlib import suppress
 from pathlib import Path
+from typing import Any
 
 from jobboard._worker import processes
+
+#: Packages whose exit handlers free nothing that another process needs.
+_HARMLESS = frozenset(("certifi", "colorama", "jobboard", "logging", "multiprocessing", "weakref"))
+
+
+class _ExitHandlers(list[Any]):
+    """`atexit` has no list of them, but `unregister` compares its argument with each."""
+
+    def __init__(self) -> None:
+        atexit.unregister(self)  # type: ignore[arg-type]
+
+    def __eq__(self, handler: object) -> bool:
+        self.append(handler)
+        return False
+
 
 # Django imports this after the settings and `LOGGING`, and before any app's `ready`.
 _GIVEN = processes.inherited()
 _EARLY_THREADS = {thread for thread in threading.enumerate() if thread.daemon}
+_EARLY_HANDLERS = _ExitHandlers()
 
 
 def held_resource() -> str | None:
@@ -26,6 +44,10 @@ def held_resource() -> str | None:
         with suppress(OSError):
             if "\nlock:" in Path(f"/proc/self/fdinfo/{descriptor}").read_text():
                 return "a file lock"
+    # It may free a lock that can't be seen from here, as in a cache.
+    for handler in _ExitHandlers()[len(_EARLY_HANDLERS) :]:
+        if str(getattr(handler, "__module__", "")).partition(".")[0] not in _HARMLESS:
+            return f"an atexit handler ({getattr(handler, '__qualname__', handler)})"
     return None
 
 
