@@ -156,3 +156,11 @@ def test_a_loop_of_revokes_reads_the_backlog_once_and_still_finds_new_tasks(brok
     add_backlog(broker, 2000)
     app.control.revoke([behind.id, earlier[-1].id])
     assert broker.board().count("TRASHED") == 31
+
+
+def test_a_few_ids_are_not_worth_downloading_large_messages(broker, listings, monkeypatch):
+    monkeypatch.setattr(_delayed, "_PAGE", 15)
+    app = broker.app()
+    broker.board().post_many([NewJob("add", "x" * 50_000) for _ in range(60)])
+    app.control.revoke([app.send_task("add", countdown=HOUR).id for _ in range(12)])
+    assert (broker.board().count("TRASHED"), sum(map(len, listings))) == (12, 15 + 12)
