@@ -175,7 +175,7 @@ def test_only_the_default_limit_counts_from_the_last_new_step(app, job_board, di
     @task(app, style, **limit)
     async def flaky(calls):
         for number in range(21):
-            await calls.step(f"step {number}", lambda number=number: 1 / (calls.run.job.failures > number))
+            await calls.step(f"${number} fee", lambda number=number: 1 / (calls.run.job.failures > number))
 
     handle = flaky.post()
     job_board.run_until_idle(app)

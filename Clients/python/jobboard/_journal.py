@@ -23,6 +23,8 @@ from jobboard.models import Job, Step
 
 #: A job's room for steps and signals, and what each takes besides its name and value.
 _MOST_STEPS, _MOST_BYTES, _OVERHEAD = 10_000, 3 << 20, 96
+#: The libraries' own steps, which the cluster doesn't count as progress.
+_INTERNAL = ("$version:", "$schema:", "$refused outcome")
 
 
 def size_of(name: str, value: Any = None, subject: str | None = None) -> int:
@@ -163,7 +165,7 @@ class Journal:
                 order.unplaced.add(new.name)
             elif self.is_format_5:
                 order.place(new.name)
-        self._context._note_step(not new.name.startswith("$"))
+        self._context._note_step(not new.name.startswith(_INTERNAL))
 
     def doubt_place(self, name: str) -> None:
         """Before a step is sent in a request of its own."""
