@@ -5,6 +5,8 @@ Stopping a task:
   later is killed.
 - After a timeout, a thread has 1 s to return and a coroutine 5 s. After a cancel or a lost claim, both have `--grace`, or the
   rest of their time limit if that is shorter. Meanwhile their process doesn't start the same job again.
+- An `on_trash` job must not start beside the work that it undoes. So a timeout in a step of a job that has one, or in a child
+  below such a job, is reported when the task returns, but after 60 s at most. If `max_run` comes first, that is the failure.
 - If the task hasn't returned by then, a new process takes over, and the old one is killed once its other tasks finish.
 - Cancelling a coroutine doesn't end its programs. The worker logs a warning for each one that `asyncio` has started.
 - A task that consumes, abandons or trashes its own job is not stopped for that.

@@ -29,8 +29,8 @@ class Command(BaseCommand):
     supervisor.
 
     That startup may take what a worker process needs: it listens on a socket, holds a file lock (seen only on Linux), starts a
-    thread in an app, or fails the second time. The supervisor then logs a warning, runs the `atexit` handlers, and goes on
-    without Django, so it reports crashes on standard error. `--keep-django` prevents that.
+    thread or registers an `atexit` handler in an app, or fails the second time. The supervisor then logs a warning, runs the
+    `atexit` handlers, and goes on without Django, so it reports crashes on standard error. `--keep-django` prevents that.
     """
 
     help = "Runs the tasks of a jobboard backend. Each queue is a board; the default is all of the backend's QUEUES."
