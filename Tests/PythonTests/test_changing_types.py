@@ -67,7 +67,7 @@ def test_a_value_that_only_new_code_knows_waits_for_a_new_worker(job_board, capl
 
 @pytest.mark.parametrize("details", [{"value": "a", "optional": 1}, {"value": "b"}])
 def test_an_unknown_name_from_any_program_waits_but_not_forever(job_board, direct, monkeypatch, details):
-    monkeypatch.setattr(_context, "_MOST_DELAYS", 2)
+    monkeypatch.setattr(_context, "_MAX_DELAYS", 2)
     app, job = version(Old).app, direct.post("take", details)
     waits(job_board, app, job)
     job_board.run_until_idle(app)

@@ -116,7 +116,7 @@ def test_a_refusal_is_read_although_the_body_was_not():
     ],
 )
 def test_broken_answers(answer, reason, monkeypatch):
-    monkeypatch.setattr(_connections, "_MOST_BYTES", 200_000)
+    monkeypatch.setattr(_connections, "_MAX_BYTES", 200_000)
     with serving(answer, closes=True) as (attempt, _):
         assert reason in (reply := attempt()).reason and reply.was_sent
 

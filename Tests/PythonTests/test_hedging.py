@@ -111,7 +111,7 @@ def test_a_call_without_any_answer_fails_at_its_timeout_and_knows_whether_it_was
     one.play, counts = play, []
     with pytest.raises(errors.Unavailable) as raised:
         one.client.post("x")
-    assert (raised.value.outcome, max(counts)) == (outcome, hedging.MOST_COPIES) and 1009.5 < one.now < 1010.1
+    assert (raised.value.outcome, max(counts)) == (outcome, hedging.MAX_COPIES) and 1009.5 < one.now < 1010.1
 
 
 @pytest.mark.parametrize("seconds", [0.4, 2, 4])

@@ -192,7 +192,7 @@ CHUNKED = b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"
     ],
 )
 def test_an_endless_answer_is_refused_within_bounded_memory(start, repeated, monkeypatch):
-    monkeypatch.setattr(_connections, "_MOST_BYTES", most := 200_000)
+    monkeypatch.setattr(_connections, "_MAX_BYTES", most := 200_000)
     pieces = itertools.chain([start + repeated], itertools.repeat(repeated * (4096 // len(repeated))))
     tracemalloc.start()
     try:

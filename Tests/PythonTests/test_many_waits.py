@@ -14,7 +14,7 @@ from support import HOUR, refusing_url
 
 @pytest.fixture
 def all_share(monkeypatch):
-    monkeypatch.setattr(awaiting, "MOST_ALONE", 0)
+    monkeypatch.setattr(awaiting, "MAX_ALONE", 0)
     monkeypatch.setattr(awaiting, "_RECHECK", 10 * HOUR)
 
 

@@ -12,7 +12,7 @@ DUE = "2020-01-01T00:00:00Z"
 
 @pytest.fixture(autouse=True)
 def three_delays(monkeypatch):
-    monkeypatch.setattr(_context, "_MOST_DELAYS", 3)
+    monkeypatch.setattr(_context, "_MAX_DELAYS", 3)
 
 
 def version(annotation, is_async=False):

@@ -49,7 +49,7 @@ def test_a_worker_keeps_the_claim_and_runs_the_jobs_that_fill_the_quota(direct, 
 
 
 def test_a_worker_that_holds_many_outcomes_saves_further_ones_and_goes_on(direct, monkeypatch):
-    monkeypatch.setattr(outboxes, "_MOST_REFUSED", 3)
+    monkeypatch.setattr(outboxes, "_MAX_REFUSED", 3)
     fan = FanOut(direct)
     for _ in range(4):
         direct.post("parent")

@@ -126,7 +126,7 @@ def test_a_run_with_many_steps_waits_for_its_child_if_that_harms_no_one(app, mon
 
 def test_a_run_with_many_steps_is_suspended_for_a_slow_child(app, job_board, direct, monkeypatch):
     monkeypatch.setattr(_polling, "_MANY_STEPS", 1)
-    monkeypatch.setattr(_polling, "_MOST_LINGERS", 1e9)
+    monkeypatch.setattr(_polling, "_MAX_LINGERS", 1e9)
     slow = jobboard.NewJob("later", delay=HOUR)
     handle = app.task(name="t")(lambda: [current().sleep("resume", 0), current().call("slow", slow)]).post()
     job_board.run_until_idle(app, concurrency=2)

@@ -267,7 +267,7 @@ def test_a_mistake_with_a_wait_trashes_the_job_at_once(app, job_board):
 
 
 def test_a_step_beyond_the_last_that_fits_is_refused_before_its_work(app, job_board, monkeypatch):
-    monkeypatch.setattr(_journal, "_MOST_STEPS", 3)
+    monkeypatch.setattr(_journal, "_MAX_STEPS", 3)
     calls = []
 
     @app.task

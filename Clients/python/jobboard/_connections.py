@@ -21,8 +21,8 @@ from jobboard._core.security import tls_context
 from jobboard._transfers import Transfer
 
 #: Idle connections that are kept per node. More can be in use.
-_MOST_IDLE = 256
-_MOST_HEAD_BYTES, _MOST_BYTES = 64 << 10, 256 << 20
+_MAX_IDLE = 256
+_MAX_HEAD_BYTES, _MAX_BYTES = 64 << 10, 256 << 20
 
 _UNSAFE = re.compile(r'[^!"$-~]')
 _STATUS = re.compile(r"HTTP/1\.([01])[ \t]+([1-9][0-9][0-9])\s")
@@ -107,9 +107,9 @@ class _Reader:
 
     def _through(self, end: re.Pattern[bytes]) -> str:
         start = searched = self._start
-        while not (match := end.search(self._data, searched, start + _MOST_HEAD_BYTES)):
+        while not (match := end.search(self._data, searched, start + _MAX_HEAD_BYTES)):
             searched = max(len(self._data) - 2, start)
-            if len(self._data) - start >= _MOST_HEAD_BYTES:
+            if len(self._data) - start >= _MAX_HEAD_BYTES:
                 raise _NotHTTP("the answer's headers are too large")
             if not self._receive():
                 raise _NotHTTP
@@ -118,7 +118,7 @@ class _Reader:
 
     def _take(self, count: int) -> bytes:
         start, self._start = self._start, self._start + count
-        if self._start > _MOST_BYTES:
+        if self._start > _MAX_BYTES:
             raise _NotHTTP("the answer is too large")
         while len(self._data) < self._start:
             if not self._receive():
@@ -126,7 +126,7 @@ class _Reader:
         return bytes(self._data[start : self._start])
 
     def _receive(self) -> bool:
-        if len(self._data) > _MOST_BYTES:
+        if len(self._data) > _MAX_BYTES:
             raise _NotHTTP("the answer is too large")
         if time.monotonic() > self._end + len(self._data) / SLOWEST:
             raise TimeoutError
@@ -215,7 +215,7 @@ class Connections:
                 connection.settimeout(silence)
             transfer.send(connection)
             reply, stays_open = _Reader(transfer, math.inf).answer()
-            if is_kept := transfer.is_whole and stays_open and not self._is_closed and len(self._idle) < _MOST_IDLE:
+            if is_kept := transfer.is_whole and stays_open and not self._is_closed and len(self._idle) < _MAX_IDLE:
                 self._idle.append(connection)
             return reply
         except OSError as error:

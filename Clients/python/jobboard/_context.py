@@ -22,9 +22,9 @@ from jobboard.errors import ClaimLost, InvalidArgument, JobboardError, TooLarge
 _P = ParamSpec("_P")
 _T = TypeVar("_T")
 #: Seconds until a job that this worker's code doesn't know is offered again, and how often in a row, if it is only the values.
-UNKNOWN_DELAY, _MOST_DELAYS = 10, 360
+UNKNOWN_DELAY, _MAX_DELAYS = 10, 360
 #: Of one consume; and the least that a follow-up takes besides its details.
-_MOST_FOLLOW_UPS, _MOST_BYTES, _JOB_BYTES = 4096, 4 << 20, 12
+_MAX_FOLLOW_UPS, _MAX_BYTES, _JOB_BYTES = 4096, 4 << 20, 12
 
 
 class Postable(Protocol[_P]):
@@ -216,8 +216,8 @@ class Context(Workflow):
             warn_once(f"as a follow-up, {job.fields['name']} runs on the board {self.job.board}, without the limits of {own}")
         self.follow_ups.append(job)
         self._follow_up_bytes += len(job._details or b"") + _JOB_BYTES
-        if not self._has_too_many and (len(self.follow_ups) > _MOST_FOLLOW_UPS or self._follow_up_bytes > _MOST_BYTES):
-            self._has_too_many, limit = True, f"{_MOST_FOLLOW_UPS} follow-ups or {_MOST_BYTES >> 20} MiB of them"
+        if not self._has_too_many and (len(self.follow_ups) > _MAX_FOLLOW_UPS or self._follow_up_bytes > _MAX_BYTES):
+            self._has_too_many, limit = True, f"{_MAX_FOLLOW_UPS} follow-ups or {_MAX_BYTES >> 20} MiB of them"
             advice = "so it will be trashed when it returns; post them in steps, with Client.post_many"
             calls.log.warning("%s %s has over %s, %s", self.job.name, self.job.uuid, limit, advice)
 
@@ -227,7 +227,7 @@ class Context(Workflow):
 
     def _leave_to_another(self, problem: str) -> None:
         """During a deployment, another worker may have the code that the values were written for."""
-        if self._checkpoint.misfits < _MOST_DELAYS:
+        if self._checkpoint.misfits < _MAX_DELAYS:
             self._misfit, uuid = problem, self.job.uuid
             calls.log.warning("%s; job %s is delayed by %d s, for a worker with other code", problem, uuid, UNKNOWN_DELAY)
             raise Retry(UNKNOWN_DELAY)
@@ -237,7 +237,7 @@ class Context(Workflow):
         try:
             self._checkpoint.save_misfits()
         except JobboardError as error:
-            return isinstance(error, (ClaimLost, *calls.TRANSIENT)) or self.job.claims < _MOST_DELAYS
+            return isinstance(error, (ClaimLost, *calls.TRANSIENT)) or self.job.claims < _MAX_DELAYS
         return True
 
 

@@ -22,7 +22,7 @@ from jobboard.errors import ClaimLost, JobboardError, QuotaExceeded, TooLarge, U
 from jobboard.models import Job, Step
 
 #: A job's room for steps and signals, and what each takes besides its name and value.
-_MOST_STEPS, _MOST_BYTES, _OVERHEAD = 10_000, 3 << 20, 96
+_MAX_STEPS, _MAX_BYTES, _OVERHEAD = 10_000, 3 << 20, 96
 #: The libraries' own steps, which the cluster doesn't count as progress.
 _INTERNAL = ("$version:", "$schema:", "$refused outcome")
 
@@ -140,8 +140,8 @@ class Journal:
                     for each in self.job.steps
                     if each.state != "reopened"
                 )
-            if self._count >= _MOST_STEPS or self._bytes + size > _MOST_BYTES:
-                limit = f"a job has room for {_MOST_STEPS} steps and signals, and {_MOST_BYTES >> 20} MiB"
+            if self._count >= _MAX_STEPS or self._bytes + size > _MAX_BYTES:
+                limit = f"a job has room for {_MAX_STEPS} steps and signals, and {_MAX_BYTES >> 20} MiB"
                 raise TooLarge(f"the step {name!r} was not started: {limit}; go on in a child or with continue_with")
             self._reserved[name] = size
             self._count, self._bytes = self._count + 1, self._bytes + size

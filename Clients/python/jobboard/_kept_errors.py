@@ -12,21 +12,21 @@ from jobboard.errors import JobboardError
 
 ATTRIBUTES = "attributes"
 #: How many attributes are stored, and the bytes of JSON for each.
-_MOST_ATTRIBUTES, _MOST_BYTES = 64, 256
+_MAX_ATTRIBUTES, _MAX_BYTES = 64, 256
 
 
 def described(error: BaseException) -> dict[str, Any]:
     """A task may branch on an attribute such as a decline's code, so every run needs it."""
     kept: dict[str, Any] = {"type": type(error).__name__, "message": values.failure_text(str(error))}
     names = (name for name in vars(error) if _small(name) and not name.startswith(("__", "_jobboard")))
-    attributes = {name: _small(vars(error)[name]) for name in itertools.islice(names, _MOST_ATTRIBUTES)}
+    attributes = {name: _small(vars(error)[name]) for name in itertools.islice(names, _MAX_ATTRIBUTES)}
     return kept | {ATTRIBUTES: attributes} if attributes else kept
 
 
 def _small(value: object) -> object:
     """None for anything but a number, a truth value or a short text."""
     with suppress(ValueError, JobboardError):
-        if type(value) in (bool, int, float, str) and len(values.encode(value)) <= _MOST_BYTES:
+        if type(value) in (bool, int, float, str) and len(values.encode(value)) <= _MAX_BYTES:
             return value
     return None
 

@@ -30,7 +30,7 @@ _SHORTEST_PAUSE, _LONGEST_PAUSE = 0.001, 0.02
 #: Seconds until a poll that has failed is repeated.
 _RETRY = 0.1
 #: Turns of the event loop in which the end of one task reaches the next, and after which a task is taken to be spinning.
-_TURNS, _MOST_TURNS = 3, 100
+_TURNS, _MAX_TURNS = 3, 100
 _JOINS = {("asyncio.tasks", name) for name in ("_wait", "_wait_for_one", "wait_for")}
 
 
@@ -194,7 +194,7 @@ class Parking:
         else:
             self._calm = 0 if any(map(_is_runnable, self._others())) else self._calm + 1
             is_calm = self._calm > _TURNS
-        return is_calm or self._turns > _MOST_TURNS
+        return is_calm or self._turns > _MAX_TURNS
 
     def _release(self, now: float) -> bool:
         """Lets the next branch go on, or all that wait for the end of the replay. Returns whether there was one."""

@@ -20,7 +20,7 @@ _MANY_STEPS = 200
 #: That also sends and parses the steps, so it takes several times the replay: at least these seconds a step, and at most these.
 _REPLAYS, _FOR_EACH_STEP, _LONGEST_LINGER = 4, 200e-6, 1
 #: For how many such waits' time a run may go on in that way. Then other jobs get its slot.
-_MOST_LINGERS = 10
+_MAX_LINGERS = 10
 
 
 class Poller:
@@ -61,7 +61,7 @@ class Poller:
         if count < _MANY_STEPS or wait.kind != "child" or len(wait.new) != 1:
             return 0
         seconds = min(max(_REPLAYS * journal.replay_time, count * _FOR_EACH_STEP), _LONGEST_LINGER)
-        return seconds if time.monotonic() - journal.began < _MOST_LINGERS * seconds else 0
+        return seconds if time.monotonic() - journal.began < _MAX_LINGERS * seconds else 0
 
     def linger(self, wait: Wait, seconds: float) -> None:
         with suppress(JobboardError):

@@ -18,14 +18,14 @@ from jobboard._client import Client
 from jobboard._core import workflows
 from jobboard._core.cluster import Nodes
 from jobboard._core.forking import PerProcess
-from jobboard._core.sharing import MOST_ITEMS, MOST_PART_BYTES
+from jobboard._core.sharing import MAX_ITEMS, MAX_PART_BYTES
 from jobboard._core.steps import NewStep
 from jobboard.models import Job
 
 if TYPE_CHECKING:
     import asyncio
 
-_MOST_BYTES = 256 << 10
+_MAX_BYTES = 256 << 10
 #: Seconds until an idle thread ends.
 _LINGER = 1
 
@@ -40,7 +40,7 @@ class _Entry(NamedTuple):
 
 def is_shared(step: NewStep) -> bool:
     """A large one would hold up the others."""
-    return len(step._item) <= MOST_PART_BYTES
+    return len(step._item) <= MAX_PART_BYTES
 
 
 def record(client: Client, job: Job, step: NewStep) -> bool:
@@ -96,7 +96,7 @@ class _Recorder:
     def _take(self) -> list[_Entry]:
         batch: list[_Entry] = []
         size = 0
-        while self.queue and len(batch) < MOST_ITEMS and size < _MOST_BYTES:
+        while self.queue and len(batch) < MAX_ITEMS and size < _MAX_BYTES:
             batch.append(entry := self.queue.popleft())
             size += len(entry.step._item)
         return batch

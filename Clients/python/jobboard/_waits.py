@@ -12,7 +12,7 @@ from datetime import datetime
 from jobboard._askers import Askers
 from jobboard._core import digests, formats, values
 from jobboard._core.posts import NewJob
-from jobboard._core.steps import MOST_AT_ONCE, NewStep, batches, checked_name, child_board, wait_ms
+from jobboard._core.steps import MAX_AT_ONCE, NewStep, batches, checked_name, child_board, wait_ms
 from jobboard._core.values import Duration, Time
 from jobboard._core.workflows import Suspend, SuspendForRace
 from jobboard._matching import AFTER_RENAMING, Asking, Matching, Want, members
@@ -146,8 +146,8 @@ class Waits:
 
     def race(self, asking: Asking, name: str, waits: tuple[Member, ...], board_of: BoardOf) -> Wait | None:
         journal, keys = self._journal, tuple(map(_member_key, waits))
-        if not 0 < len(waits) <= MOST_AT_ONCE:
-            raise InvalidArgument(f"first takes 1 to {MOST_AT_ONCE} waits")
+        if not 0 < len(waits) <= MAX_AT_ONCE:
+            raise InvalidArgument(f"first takes 1 to {MAX_AT_ONCE} waits")
         if not journal.is_format_5:
             raise formats.unsupported("first needs", 5)
         if (numbered := self._numbered(name, Want("race", keys), asking)) is None:
@@ -212,11 +212,11 @@ class Waits:
                 return SuspendForRace(job, names, batch) if is_race else Suspend(job, names[-1:], batch)
         steps = [each.step for each in last]
         if len(waits) == 1 and waits[0].kind != "race":
-            return Suspend(job, (waits[0].pending or waits[0].names)[-MOST_AT_ONCE:], steps)
+            return Suspend(job, (waits[0].pending or waits[0].names)[-MAX_AT_ONCE:], steps)
         # Each can go on alone, but not before its last step is settled. If they are too many, some children are left out.
         waits.sort(key=lambda wait: wait.kind == "child")
         names = [name for wait in waits for name in (wait.names if wait.kind == "race" else (wait.pending or wait.names)[-1:])]
-        names = names[:MOST_AT_ONCE]
+        names = names[:MAX_AT_ONCE]
         return SuspendForRace(job, names, steps) if is_last_race else Suspend(job, names, steps, needs_all=False)
 
 

@@ -9,7 +9,7 @@ from jobboard import Claim, Session
 from jobboard._core.forking import PerProcess
 
 # Lost claims stay, so that their owner doesn't borrow the fence of a newer claim. This bounds them.
-_MOST_CLAIMS = 20_000
+_MAX_CLAIMS = 20_000
 
 
 @dataclass
@@ -36,7 +36,7 @@ class Claims:
         with lock:
             records.pop(key, None)
             records[key] = record
-            if len(records) > _MOST_CLAIMS:
+            if len(records) > _MAX_CLAIMS:
                 del records[next(iter(records))]
 
     def remove(self, record: Record) -> None:

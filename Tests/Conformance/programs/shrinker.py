@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterator
 
 from Conformance.programs.generator import Block, Json
 
-_MOST_CANDIDATES = 60
+_MAX_CANDIDATES = 60
 #: A program is as valid without these.
 _OPTIONAL = ("hook", "after", "copies", "shuffle", "group", "fails")
 
@@ -17,7 +17,7 @@ def size(program: Json) -> int:
 def shrink(program: Json, failing: Callable[[list[Json]], list[Json]], rounds: int = 8) -> Json:
     """`failing` runs candidates side by side, and returns those that have the same fault."""
     for _ in range(rounds):
-        candidates = sorted({json.dumps(each): each for each in _smaller(program)}.values(), key=size)[:_MOST_CANDIDATES]
+        candidates = sorted({json.dumps(each): each for each in _smaller(program)}.values(), key=size)[:_MAX_CANDIDATES]
         if not candidates or not (found := failing(candidates)):
             break
         program = min(found, key=size)

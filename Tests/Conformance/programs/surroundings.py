@@ -12,7 +12,7 @@ from Conformance.programs.record import Record
 #: Rounds of the harness for which a cancelled step stays held, so that a compensation has time to start too early.
 _HELD_AFTER_CANCEL = 8
 #: On a busy machine, those rounds could outlast the minute for which the cluster waits.
-_MOST_SECONDS_HELD = 2
+_MAX_SECONDS_HELD = 2
 #: Even one round can. After this, a step has too little of that minute left.
 _SECONDS_TOO_LATE = 50
 
@@ -69,7 +69,7 @@ class Surroundings:
     def act(self, *, is_changed: bool) -> None:
         """Nothing is cancelled before the change of workers, since a killed worker delays a compensation by a minute."""
         if "cancel" in self._done:
-            is_late = time.monotonic() - self._cancelled_at > _MOST_SECONDS_HELD
+            is_late = time.monotonic() - self._cancelled_at > _MAX_SECONDS_HELD
             self._rounds_since_cancel += _HELD_AFTER_CANCEL if is_late and self._rounds_since_cancel else 1
         if is_changed:
             self._cancel()

@@ -1,6 +1,21 @@
 """Private names that are gone from our packages, but that the tests of a release need only to set themselves up."""
 
+from types import ModuleType
+
+from jobboard import _connections, _context, _journal
 from jobboard._nodes import free_port
+
+
+class _WithOldLimits(ModuleType):
+    """Tests of 0.3.0 and 0.4.0 lower limits under their old names, such as `_MOST_BYTES`."""
+
+    def __setattr__(self, name, value):
+        vars(self).update({name: value, name.replace("_MOST_", "_MAX_"): value})
+
+
+for module in _connections, _context, _journal:
+    vars(module).update({name.replace("_MAX_", "_MOST_"): value for name, value in vars(module).items()})
+    module.__class__ = _WithOldLimits
 
 
 def _free_ports(count):

@@ -21,7 +21,7 @@ from jobboard.errors import JobboardError, Unavailable
 from jobboard.models import Job
 
 #: Of one process or event loop: the waits with a request of their own, the reads for the others, and the boards that are watched.
-MOST_ALONE, _MOST_READS, _MOST_FEEDS = 32, 16, 16
+MAX_ALONE, _MAX_READS, _MAX_FEEDS = 32, 16, 16
 #: Seconds between two reads of a job: while its board is watched, and otherwise.
 _RECHECK, _POLL = 60, 1
 
@@ -36,7 +36,7 @@ def wait(cluster: Cluster, board: str, uuid: str, end: float) -> Call[Job]:
     crowd, waiter = _Crowd.all.get(key) or _Crowd.all.setdefault(key, _Crowd()), Signal()
     crowd.members.add(waiter)
     try:
-        if len(crowd.members) > MOST_ALONE:
+        if len(crowd.members) > MAX_ALONE:
             return (yield from crowd.wait(cluster, board, uuid, path, waiter, end))
         while True:
             job = Job.from_json((yield from calls.send(cluster, Request("GET", path, {}, wait_until=end))))
@@ -80,7 +80,7 @@ class _Crowd:
     def __init__(self) -> None:
         self.members: set[Signal] = set()
         self._feeds: dict[str, _Feed] = {}
-        self._slots = [None] * _MOST_READS
+        self._slots = [None] * _MAX_READS
         self._queue: deque[Signal] = deque()
         #: When a read last found the cluster unavailable for a whole timeout.
         self._outage: tuple[float, JobboardError] | None = None
@@ -111,7 +111,7 @@ class _Crowd:
         for name, each in self._feeds.copy().items():
             if now > each.ended_at + _POLL:
                 self._feeds.pop(name, None)
-        if board not in self._feeds and len(self._feeds) >= _MOST_FEEDS:
+        if board not in self._feeds and len(self._feeds) >= _MAX_FEEDS:
             return None
         feed = self._feeds.setdefault(board, new := _Feed())
         feed.waiters[waiter], waiter.is_set = uuid, False

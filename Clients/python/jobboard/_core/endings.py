@@ -29,8 +29,8 @@ from jobboard.errors import (
 from jobboard.models import Claim, Job
 
 #: In one request, which leaves room for a claim.
-_MOST_ENDINGS = 1023
-_MOST_BYTES = 1 << 20
+_MAX_ENDINGS = 1023
+_MAX_BYTES = 1 << 20
 _REFUSALS = (InvalidArgument, TooLarge, Duplicate, ReadOnly, QuotaExceeded, Unsupported)
 _PASSING_REFUSALS = (ReadOnly, QuotaExceeded, NotFound, Unsupported)
 
@@ -236,7 +236,7 @@ def _batches(endings: list[Ending]) -> list[tuple[str, list[Ending]]]:
     size = 0
     for ending in sorted(endings, key=lambda each: each.who):
         size += len(ending._item)
-        if not batches or batches[-1][0] != ending.who or len(batches[-1][1]) == _MOST_ENDINGS or size > _MOST_BYTES:
+        if not batches or batches[-1][0] != ending.who or len(batches[-1][1]) == _MAX_ENDINGS or size > _MAX_BYTES:
             batches.append((ending.who, []))
             size = len(ending._item)
         batches[-1][1].append(ending)

@@ -18,7 +18,7 @@ from jobboard._core.cluster import Cluster
 from jobboard._core.exchange_sessions import open_session
 from jobboard._core.numbering import Sequence
 from jobboard._core.security import Security
-from jobboard._core.sharing import MOST_ITEMS, Part
+from jobboard._core.sharing import MAX_ITEMS, Part
 from jobboard.errors import (
     Internal,
     InvalidArgument,
@@ -308,8 +308,8 @@ def _give_back(cluster: Cluster, jobs: list[Any]) -> Call[None]:
     """For jobs whose caller was cancelled while another sent its claim."""
     claims = [{"board": job["board"], "uuid": job["uuid"], "who": job["owner"], "fence": job["fence"]} for job in jobs]
     items = [values.encode({"action": "abandon", **claim, "unstarted": True}) for claim in claims]
-    for first in range(0, len(items), MOST_ITEMS):
-        operations = Operations(items[first : first + MOST_ITEMS], claim=None, is_fenced=True)
+    for first in range(0, len(items), MAX_ITEMS):
+        operations = Operations(items[first : first + MAX_ITEMS], claim=None, is_fenced=True)
         yield from operations.perform(cluster, time.monotonic() + cluster.timeout)
 
 

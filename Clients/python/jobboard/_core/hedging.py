@@ -20,7 +20,7 @@ from jobboard._core.requests import DENIED, TRANSIENT, Request, read_answer
 from jobboard.errors import JobboardError
 
 #: Open copies of one request, and requests of one client that have copies.
-MOST_COPIES, MOST_RACES = 3, 32
+MAX_COPIES, MAX_RACES = 3, 32
 #: The pause between the first copies, as a share of the silence before them. Each further one is half as long again.
 _GAP = 2 / 3
 #: Seconds that the first attempt of a claim gets after a copy's answer. If it has taken a job, it is answered at the same time.
@@ -138,7 +138,7 @@ class _Race(Signal):
                 return first
             if now < (due := self._due()):
                 yield Wait(self, min(due - now, 2 * TICK))
-            elif self in self._races or len(self._races) < MOST_RACES:
+            elif self in self._races or len(self._races) < MAX_RACES:
                 self._races.add(self)
                 yield from self._send_copy(now)
             else:
@@ -153,14 +153,14 @@ class _Race(Signal):
 
     def _send_copy(self, now: float) -> Generator[Attempt, Any, None]:
         first, request, count = self._first.step, self._request, len(self._flights)
-        if len(self._open) > MOST_COPIES:
+        if len(self._open) > MAX_COPIES:
             self._open.pop(1).cancel()
         node = self._urls[(count - 1) % len(self._urls)]
         request.was_repeated = True
         step = _again(self._cluster, request, first, node)
         step.prompt, step.is_fresh = 0, any(each.step.node == node for each in self._flights)
         step.on_download = first.on_download
-        self._next_copy = now + _GAP * self._threshold * 1.5 ** min(max(count + 1 - MOST_COPIES, 0), 20)
+        self._next_copy = now + _GAP * self._threshold * 1.5 ** min(max(count + 1 - MAX_COPIES, 0), 20)
         if isinstance(started := (yield step), Flight):
             flight = started
         else:

@@ -9,7 +9,7 @@ from typing import Any
 
 from jobboard.models import Claim, Job
 
-_MOST_DISOWNED = 10_000
+_MAX_DISOWNED = 10_000
 
 
 class Ledger:
@@ -101,7 +101,7 @@ class Ledger:
             strays = [claim for claim in unknown if claim["fence"] > certain_above or claim["fence"] in self._unknown]
             self._unknown = {claim["fence"] for claim in unknown}
             self._disowned.update((claim["fence"], None) for claim in strays)
-            while len(self._disowned) > _MOST_DISOWNED:
+            while len(self._disowned) > _MAX_DISOWNED:
                 del self._disowned[next(iter(self._disowned))]
             return strays
 

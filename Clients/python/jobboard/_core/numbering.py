@@ -11,7 +11,7 @@ from weakref import WeakSet
 
 #: A client is busy after this many exchanges with an effect and without a session, within `_WINDOW` seconds.
 BUSY, _WINDOW = 16, 60
-_MOST_SESSIONS = 4
+_MAX_SESSIONS = 4
 #: Seconds until a client that was refused a session asks again.
 _REST = 60
 #: Seconds for which a new session is used unless it has an effect: half of what the cluster gives it.
@@ -59,7 +59,7 @@ class Numbering:
     def should_open(self, now: float) -> bool:
         """True for only one of several callers."""
         is_busy = self._count >= BUSY and now < self._counted_since + _WINDOW
-        if not is_busy or now < self.refused_until or len(self._open) >= _MOST_SESSIONS:
+        if not is_busy or now < self.refused_until or len(self._open) >= _MAX_SESSIONS:
             return False
         self._count = 0
         return True

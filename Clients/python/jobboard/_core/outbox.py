@@ -9,7 +9,7 @@ from jobboard.errors import JobboardError
 #: Seconds between two tries of a refused ending, at most.
 _LONGEST_PAUSE = 10
 #: With this many refused endings, they may also take a worker's last slot.
-_MOST_REFUSED = 64
+_MAX_REFUSED = 64
 
 
 class Outbox:
@@ -54,12 +54,12 @@ class Outbox:
     def slots(self, concurrency: int) -> int:
         """How many its endings take. Refused ones leave one free, since they may wait for jobs that this worker must run."""
         refused = len(self.refused) + len(self._retried)
-        return len(self.waiting) + (refused if refused >= _MOST_REFUSED else min(refused, concurrency - 1))
+        return len(self.waiting) + (refused if refused >= _MAX_REFUSED else min(refused, concurrency - 1))
 
     @property
     def room_for_refused(self) -> int:
         """How many more it can hold without taking the last slot."""
-        return _MOST_REFUSED - 1 - len(self.refused) - len(self._retried)
+        return _MAX_REFUSED - 1 - len(self.refused) - len(self._retried)
 
     def sends_again(self, ending: Ending, error: JobboardError) -> bool:
         return isinstance(error, self.passing) and not ending._is_postponed_by(error)

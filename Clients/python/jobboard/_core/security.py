@@ -20,7 +20,7 @@ File = str | os.PathLike[str]
 
 CA_VARIABLE, TOKEN_VARIABLE = "JOBBOARD_TLS_CA", "JOBBOARD_TOKEN_FILE"
 _ISSUED_TOKEN = re.compile(r"jbt_[\w-]{16,}")
-_MOST_BYTES = 4 << 20
+_MAX_BYTES = 4 << 20
 # OpenSSL's verify codes for an unknown issuer (2, 20) and for a self-signed certificate (18, 19).
 _UNKNOWN_AUTHORITY = (2, 18, 19, 20)
 
@@ -165,7 +165,7 @@ def _load_token(path: str) -> str:
 def _read(path: str, what: str) -> str:
     try:
         with open(path, "rb") as file:
-            data = file.read(_MOST_BYTES)
+            data = file.read(_MAX_BYTES)
     except (OSError, ValueError) as error:
         reason = (getattr(error, "strerror", None) or "invalid path").lower()
     else:

@@ -15,9 +15,9 @@ from jobboard._core.cluster import Cluster
 #: Seconds that a call waits for the request before it, so that a slow one holds up no other.
 GATHERING = 0.01
 #: A larger part is sent alone, and none waits for it.
-MOST_PART_BYTES = 8 << 10
+MAX_PART_BYTES = 8 << 10
 #: A request takes no further part beyond these. So it stays within the cluster's limits, and the 1 MiB that proxies accept.
-MOST_ITEMS, _MOST_BYTES = 256, 256 << 10
+MAX_ITEMS, _MAX_BYTES = 256, 256 << 10
 
 
 class Part(Signal):
@@ -46,7 +46,7 @@ class Part(Signal):
         waiting, senders = lane = self._lanes.get(key) or self._lanes.setdefault(key, (deque(), []))
         try:
             # A signal handler, or a greenlet whose locks aren't patched, would block the request that it waits for.
-            if caller in senders or self.size > MOST_PART_BYTES:
+            if caller in senders or self.size > MAX_PART_BYTES:
                 yield from self._send_all(cluster, [self])
             elif senders and (yield from self._is_taken(waiting, senders)):
                 return self.is_done or (yield from self._await(time.monotonic() + 2 * cluster.timeout))
@@ -66,7 +66,7 @@ class Part(Signal):
         is_taken = True
         waiting.append(self)
         try:
-            if senders and len(waiting) < MOST_ITEMS:
+            if senders and len(waiting) < MAX_ITEMS:
                 yield Wait(self, GATHERING)
         finally:
             if not self.is_done:
@@ -79,7 +79,7 @@ class Part(Signal):
         parts, count, size = [self], len(self.items), self.size
         senders.append(caller)
         try:
-            while waiting and count < MOST_ITEMS and size < _MOST_BYTES:
+            while waiting and count < MAX_ITEMS and size < _MAX_BYTES:
                 with suppress(IndexError):
                     parts.append(part := waiting.popleft())
                     count, size = count + len(part.items), size + part.size

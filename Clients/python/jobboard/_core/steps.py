@@ -15,9 +15,9 @@ from jobboard._core.values import Duration
 from jobboard.errors import InvalidArgument
 
 #: The steps of one request, and the names that a job can wait for.
-MOST_AT_ONCE = 1000
+MAX_AT_ONCE = 1000
 #: A request takes no further step beyond this, which is what proxies accept.
-_MOST_BYTES = 1 << 20
+_MAX_BYTES = 1 << 20
 _UNFIT = re.compile("[\x00-\x1f\x7f-\x9f\ud800-\udfff]")
 
 
@@ -127,7 +127,7 @@ def batches(steps: list[NewStep], own: str) -> Iterator[list[NewStep]]:
     size, board = 0, own
     for step in sorted(steps, key=lambda step: (not step._is_child, step._board or own)):
         its = (step._board or own) if step._is_child else board
-        if batch and (its != board or len(batch) == MOST_AT_ONCE or size + len(step._item) > _MOST_BYTES):
+        if batch and (its != board or len(batch) == MAX_AT_ONCE or size + len(step._item) > _MAX_BYTES):
             yield batch
             batch, size = [], 0
         batch.append(step)

@@ -11,7 +11,7 @@ from jobboard._core.calls import Call, Request, Stream
 from jobboard._core.claims import credential
 from jobboard._core.cluster import Cluster
 from jobboard._core.endings import Ending
-from jobboard._core.steps import MOST_AT_ONCE, NewStep, child_board, new_steps
+from jobboard._core.steps import MAX_AT_ONCE, NewStep, child_board, new_steps
 from jobboard.errors import Forbidden, InvalidArgument, JobboardError, NotFound, Overloaded, Paused, QuotaExceeded, ReadOnly
 from jobboard.models import Claim, Job, Step
 
@@ -50,7 +50,7 @@ class Suspend(Ending):
         kept = len(self._children) // 2
         dropped = {step.name for step in self._children[kept:]}
         others = [] if self._needs_all else [name for name in self._names if name not in dropped]
-        names = dict.fromkeys([self._children[kept - 1].name, *others][:MOST_AT_ONCE])
+        names = dict.fromkeys([self._children[kept - 1].name, *others][:MAX_AT_ONCE])
         return Suspend(self.claim, names, [step for step in self._steps if step.name not in dropped], needs_all=False)
 
 
@@ -71,7 +71,7 @@ class Continue(Ending):
     _fits_finish = False
 
     def __init__(self, claim: Job, details: bytes | None, unread: list[str]) -> None:
-        super().__init__(claim, "continue", {"unread": unread[:MOST_AT_ONCE] or None}, {"details": details})
+        super().__init__(claim, "continue", {"unread": unread[:MAX_AT_ONCE] or None}, {"details": details})
 
     def _is_postponed_by(self, error: JobboardError) -> bool:
         return isinstance(error, ReadOnly | QuotaExceeded)
@@ -104,7 +104,7 @@ def record_race(cluster: Cluster, claim: Claim | Job, steps: list[NewStep]) -> C
 
 def record_unhandled(cluster: Cluster, job: Job, names: list[str]) -> Call[Any]:
     """Says that the errors of these steps end the run, so that a restore reopens them."""
-    return _record(cluster, job, [], wants_job=False, unhandled=names[:MOST_AT_ONCE])
+    return _record(cluster, job, [], wants_job=False, unhandled=names[:MAX_AT_ONCE])
 
 
 def wind_up(cluster: Cluster, job: Job, steps: list[NewStep], *, has_ended: bool = False) -> Call[Any]:

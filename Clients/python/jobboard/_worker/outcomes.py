@@ -25,7 +25,7 @@ UNSTORED = "the task has run, but its outcome can't be stored"
 #: Seconds until a job tries again to call children that were refused for now.
 _POSTPONEMENT = 5
 #: How often a worker reports an outcome that it has to keep itself, which takes an hour.
-_MOST_REFUSALS = 360
+_MAX_REFUSALS = 360
 #: It stops this long before the claim's `max_run`, which would make the task run again.
 _MARGIN = timedelta(seconds=30)
 
@@ -127,7 +127,7 @@ def _can_wait(ending: Ending) -> bool:
     """A job with few failures left waits less, as it would with an outcome in its checkpoint."""
     if ending._is_last_try or not isinstance(job := ending.claim, Job):
         return False
-    most = _MOST_REFUSALS
+    most = _MAX_REFUSALS
     if job.max_failures:
         most = min((job.max_failures - default_limit.counted_failures(job)) ** 2, most)
     return ending._refusals + 1 < most and (job.run_until is None or job.run_until - datetime.now(timezone.utc) > _MARGIN)
