@@ -83,3 +83,24 @@ def test_a_loop_keeps_its_order_when_its_signal_is_renamed(app, job_board, style
         handle.signal("next")
         job_board.run_until_idle(app)
     assert handle.result(0) == [0, 1, 2]
+
+
+@STYLES
+def test_a_wait_from_an_error_s_handler_is_not_taken_for_a_renamed_one(app, job_board, style):
+    cards = []
+
+    @task(app, style)
+    async def order(calls):
+        try:
+            await calls.step("charge", lambda: cards[0])
+        except IndexError:
+            cards.append(await calls.wait_for("customer", signal="new card"))
+            await calls.step("charge", lambda: cards[0])
+        await calls.wait_for("packed")
+        return await calls.wait_for("customer", signal="confirm")
+
+    handle = order.post()
+    for signal, value in ("new card", "4242"), ("packed", None), ("confirm", "ann"):
+        handle.signal(signal, value)
+        job_board.run_until_idle(app)
+    assert handle.result(0) == "ann"
