@@ -12,7 +12,7 @@ from datetime import datetime
 from jobboard._askers import Askers
 from jobboard._core import digests, formats, values
 from jobboard._core.posts import NewJob
-from jobboard._core.steps import MOST_AT_ONCE, NewStep, batches, checked_name, child_board, wait_ms
+from jobboard._core.steps import MAX_AT_ONCE, NewStep, batches, checked_name, child_board, wait_ms
 from jobboard._core.values import Duration, Time
 from jobboard._core.workflows import Suspend, SuspendForRace
 from jobboard._matching import AFTER_RENAMING, Asking, Matching, Want, members
@@ -36,8 +36,8 @@ class Suspended(BaseException):
     suspended when no branch can go on, and wakes when any can. Keep slow work inside steps: a branch that spends over 2 s
     between them, also behind a lock or a semaphore, is left behind until the job wakes. So is a thread that takes over 0.25 s to
     reach its first step, and a call that finds all threads of its pool waiting. A branch keeps its locks while it waits. If
-    steps in threads do nothing but wait for locks for 5 s, the task is unwound and runs again. A step that needs a coroutine's
-    lock, or one in a database, keeps the job claimed until the wait ends.
+    steps in threads do nothing but wait for locks for 5 s, the task is unwound and runs again; if one of them then fails, so
+    does the run. A step that needs a coroutine's lock, or one in a database, keeps the job claimed until the wait ends.
 
     From format 5 on, coroutines get their steps in the order in which those were settled. So each run has the same winner of
     `asyncio.wait`, and the same error from `gather`. Threads have no such order, and no run has the same timers: use `first`.
@@ -146,8 +146,8 @@ class Waits:
 
     def race(self, asking: Asking, name: str, waits: tuple[Member, ...], board_of: BoardOf) -> Wait | None:
         journal, keys = self._journal, tuple(map(_member_key, waits))
-        if not 0 < len(waits) <= MOST_AT_ONCE:
-            raise InvalidArgument(f"first takes 1 to {MOST_AT_ONCE} waits")
+        if not 0 < len(waits) <= MAX_AT_ONCE:
+            raise InvalidArgument(f"first takes 1 to {MAX_AT_ONCE} waits")
         if not journal.is_format_5:
             raise formats.unsupported("first needs", 5)
         if (numbered := self._numbered(name, Want("race", keys), asking)) is None:
@@ -212,11 +212,11 @@ class Waits:
                 return SuspendForRace(job, names, batch) if is_race else Suspend(job, names[-1:], batch)
         steps = [each.step for each in last]
         if len(waits) == 1 and waits[0].kind != "race":
-            return Suspend(job, (waits[0].pending or waits[0].names)[-MOST_AT_ONCE:], steps)
+            return Suspend(job, (waits[0].pending or waits[0].names)[-MAX_AT_ONCE:], steps)
         # Each can go on alone, but not before its last step is settled. If they are too many, some children are left out.
         waits.sort(key=lambda wait: wait.kind == "child")
         names = [name for wait in waits for name in (wait.names if wait.kind == "race" else (wait.pending or wait.names)[-1:])]
-        names = names[:MOST_AT_ONCE]
+        names = names[:MAX_AT_ONCE]
         return SuspendForRace(job, names, steps) if is_last_race else Suspend(job, names, steps, needs_all=False)
 
 
