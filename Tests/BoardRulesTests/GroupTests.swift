@@ -103,6 +103,16 @@ import Testing
         #expect(board.take().isEmpty)
     }
 
+    @Test(arguments: [true, false]) func `a run that is only postponed counts against a rate`(hasStep: Bool) {
+        var board = BoardFixture()
+        board.setPolicy("*", GroupPolicy(rates: [.init(1, per: .seconds(10))]))
+        board.post(1...2, group: "a")
+        board.start(1)
+        if hasStep { board.add(1, .value("charge")) }
+        #expect(board.runAndCheck(.abandonUnstarted(board.owner(1), delayMilliseconds: hasStep ? nil : 100)).error == nil)
+        #expect(board.resume().isEmpty)
+    }
+
     @Test func `rates hold after a burst, and for a group that was empty in between`() {
         var board = BoardFixture()
         board.setPolicy("*", GroupPolicy(rates: [.init(10, per: .seconds(1), burst: 2), .init(3, per: .seconds(3), burst: 3)]))

@@ -113,7 +113,7 @@ def run(tree, tests, logs, processes, rows=()):
         # As Scripts/check-runbooks of 0.2.0 sets it.
         path += [tree / f"Tests/{name}Tests" for name in ("Released", "Backup", "Member")]
     options = [f"--rootdir={tree}", "--continue-on-collection-errors", "--timeout=900", "--dist=loadscope", f"-n{processes}"]
-    outcomes = run_pytest([*options, "-pshort_waits", *tests], tree, variables, logs, path, seconds=7200)
+    outcomes = run_pytest([*options, "-pshort_waits", "-pstand_ins", *tests], tree, variables, logs, path, seconds=7200)
     return outcomes, check_imports((logs / "imports").read_text())
 
 

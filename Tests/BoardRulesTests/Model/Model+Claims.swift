@@ -122,7 +122,7 @@ extension Model {
             }
             wait = wait ?? backoff(item, after: counted)
         }
-        if !isByOwner, item.run.hook != nil { noteCancelledRun(of: item) }
+        if !isByOwner, item.run.hook != nil || item.run.caller != nil { noteCancelledRun(of: item) }
         if failure == nil, item.turn != nil, format >= .three { item.keepsTurn = true }
         emit(failure == nil ? .abandoned : .failed, item)
         putBack(item, after: wait ?? 0, isRetry: failure != nil)
@@ -131,7 +131,7 @@ extension Model {
 
     /// The claim is taken away from its owner.
     func release(_ item: Item) {
-        if item.run.hook != nil { noteCancelledRun(of: item) }
+        if item.run.hook != nil || item.run.caller != nil { noteCancelledRun(of: item) }
         emit(.abandoned, item)
         putBack(item, after: 0, isRetry: false)
         expireIfOverdue(item)

@@ -32,7 +32,7 @@ extension Model {
     func abandonUnstarted(_ item: Item, delay: UInt64?) {
         note(.unstarted)
         item.claims -= 1
-        if format >= .five { refundClaim(of: item) }
+        if format >= .five, delay ?? 0 == 0, item.run.entries.isEmpty { refundClaim(of: item) }
         abandon(item, delay: delay)
     }
 }

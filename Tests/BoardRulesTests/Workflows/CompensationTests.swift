@@ -75,6 +75,17 @@ import Testing
         #expect(board.resume() == [hook.low])
     }
 
+    @Test mutating func `it waits for a child's run that has passed its time limit`() {
+        board.post(newJob(1) { $0.onTrash = newJob(0, "undo") })
+        board.suspend(1, for: .call(2) { $0.maxRunMilliseconds = 100 })
+        board.start(2, stepSupport: .races)
+        board.wait(100)
+        _ = board.runAndCheck(.cancel(board: "default", job: jobID(1)))
+        #expect(board[2]?.failures == 1 && board.resume().isEmpty)
+        #expect(board.runAndCheck(.workflow(.windUp(board.owner(2), steps: [], hasEnded: true))).error == nil)
+        #expect(board.resume() == [board[1]?.onTrashJob?.low])
+    }
+
     @Test mutating func `it sees a child's result that was too large to be copied`() {
         board.post(newJob(1) { $0.onTrash = newJob(0, "undo") })
         board.suspend(1, for: .call(2))

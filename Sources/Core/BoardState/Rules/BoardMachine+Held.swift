@@ -55,7 +55,8 @@ extension BoardMachine {
     ) -> Job {
         if isUnstarted {
             slots[slot].uncountClaim()
-            refundClaim(of: slot)
+            // Workers also say so of a run that has begun, and that they postpone.
+            if delayMilliseconds ?? 0 == 0, slots[slot].steps.isEmpty { refundClaim(of: slot) }
         }
         let (owner, fence) = (slots.owner(of: slot), slots[slot].fence)
         var delay = delayMilliseconds

@@ -8,9 +8,9 @@ extension BoardMachine {
         changeWorkflow(of: slot) { $0.cancelledRun = run }
     }
 
-    /// Likewise before a claim is taken away, since the job may be trashed before it is claimed again.
+    /// Likewise before a claim is taken away, since the job or a caller may be trashed before it is claimed again.
     mutating func noteDisplacedRun(of slot: Slot) {
-        if slots[slot].workflow?.values.hook != nil { noteCancelledRun(of: slot) }
+        if let values = slots[slot].workflow?.values, values.hook != nil || values.caller != nil { noteCancelledRun(of: slot) }
     }
 
     func unendedRun(of slot: Slot) -> CancelledRun? { slots[slot].cancelledRun.flatMap { $0.until > now ? $0 : nil } }
