@@ -211,14 +211,16 @@ class Replacing(unittest.TestCase):
 
 class Waiting(unittest.TestCase):
     @pytest.mark.long
+    @pytest.mark.proof
     def test_a_node_with_the_same_limit_joins_while_the_memory_is_full(self):
-        with Changing(1, memory_bytes=64 << 20) as cluster:
+        with Changing(1) as cluster:
             cluster.start()
-            # A post on a small board may pass the 90 % at which the others are refused.
-            while cluster.run(["post", "job", "--details", "-"], stdin=f'"{"x" * 1_000_000}"').returncode == 0:
-                pass
-            for board in "abc":
-                cluster.succeed("post", "job", "--board", board, "--details", "-", stdin=f'"{"x" * 400_000}"')
+            for _ in range(26):
+                cluster.post(10, details=lambda _: "x" * 240_000)
+            cluster.kill()
+            cluster.settings["memory_bytes"] = 64 << 20
+            cluster.write_file()
+            cluster.start()
             cluster.prepare(2, 3)
             self.assertEqual(cluster.change("add", 2, 3), [1, 2, 3])
 
