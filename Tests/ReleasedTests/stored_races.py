@@ -116,10 +116,10 @@ def setbacks(board: Board) -> Topic:
 
 
 def ranks(board: Board) -> Topic:
-    """The jobs have four different ranks, which rise in the order of their posts. With the quota half used, a claim goes by them."""
+    """The jobs have four different ranks, which rise in the order of their posts. With a tight quota, a claim goes by them."""
     return Topic(
         filling=[
-            board.post("set", {"max_jobs": 10}),
+            board.post("set", {"max_jobs": 9}),
             board.add("fresh", "begun", "caller"),
             *map(board.claim, ("begun", "caller")),
             board.record("begun", CHARGE),

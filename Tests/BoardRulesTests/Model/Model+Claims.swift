@@ -52,7 +52,7 @@ extension Model {
             $0.priority >= priority && want.asks(for: $0.name)
                 && (want.priorities.isEmpty || want.priorities.contains($0.priority))
         }
-        let byRank = want.prefersRanks || isHalfOfQuotaUsed(on: board(want.board))
+        let byRank = want.prefersRanks || mayFillQuota(on: board(want.board))
         let ranked = fitting.map { item in
             let (turn, line) = (turn(of: item), lineOrder(of: item))
             return (item: item, rank: (item.priority, turn.pass, turn.serial, byRank ? line.0 : 0, line.1))

@@ -116,8 +116,9 @@ extension Model {
     }
 
     /// A board's bytes are not modelled, so these tests set no limit on them.
-    func isHalfOfQuotaUsed(on board: Board) -> Bool {
-        2 * board.items.count(where: \.isOnBoard) >= board.settings.maxJobs ?? .max
+    func mayFillQuota(on board: Board) -> Bool {
+        let awaited = board.items.count { $0.run.fifth.rank >= 2 && ($0.isReady || $0.state == .claimed) }
+        return board.items.count(where: \.isOnBoard) + 2 * awaited >= board.settings.maxJobs ?? .max
     }
 
     func lineOrder(of item: Item) -> (Int, UInt64) { (-item.run.fifth.rank, item.turn ?? item.position) }

@@ -125,7 +125,7 @@ import Testing
         board.suspend(4, for: .call(6) { $0.group = group })
         board.post(newJob(7, "n") { $0.group = group })
         var (settings, want) = (BoardSettings(), ClaimNext(board: "default", who: "w1", count: 9))
-        settings.maxJobs = room == "quota" ? 14 : 15
+        settings.maxJobs = room == "quota" ? 11 : 12
         _ = board.run(.configure(board: "default", settings, resets: false))
         if way == "beside a pause" {
             #expect(board.run(.pause(PauseRequest(board: "default", flow: .claims, name: "other"))).error == nil)

@@ -39,7 +39,7 @@ extension BoardMachine {
         func count(through place: UInt64) -> (count: Int, isExact: Bool) {
             order.count(before: order.location(after: place), pages: limits.pageScan)
         }
-        guard boards[job.board].bytes.ranked > 0, !isHalfOfQuotaUsed(on: job.board) else { return count(through: job.place - 1) }
+        guard boards[job.board].bytes.ranked > 0, !mayFillQuota(on: job.board) else { return count(through: job.place - 1) }
         var (sum, isExact) = (0, true)
         for rank in 0...JobRecord.highestRank {
             let through = count(through: JobRecord.place(rank: rank, turn: job.turn - 1))
@@ -49,13 +49,14 @@ extension BoardMachine {
         return (sum, isExact)
     }
 
-    func goesByRank(_ want: ClaimNext, on board: BoardIndex) -> Bool { want.prefersRanks || isHalfOfQuotaUsed(on: board) }
+    func goesByRank(_ want: ClaimNext, on board: BoardIndex) -> Bool { want.prefersRanks || mayFillQuota(on: board) }
 
-    private func isHalfOfQuotaUsed(on board: BoardIndex) -> Bool {
+    /// Whether the board's quota would be full if its workflows grew to three times their size.
+    private func mayFillQuota(on board: BoardIndex) -> Bool {
         guard let settings = boards[board].policy?.settings else { return false }
-        let counts = boards[board].counts
-        return 2 * (counts.unclaimed + counts.claimed) >= settings.maxJobs ?? .max
-            || 2 * boards[board].bytes.all >= settings.maxBytes ?? .max
+        let (counts, bytes, awaited) = (boards[board].counts, boards[board].bytes, ranked.awaited[board] ?? AwaitedJobs())
+        return counts.unclaimed + counts.claimed + 2 * (awaited.ready + awaited.claimed) >= settings.maxJobs ?? .max
+            || bytes.all + 2 * bytes.ranked >= settings.maxBytes ?? .max
     }
 
     private func readyNames(in index: GroupIndex, _ priority: JobPriority) -> [String] {

@@ -34,13 +34,13 @@ extension Engine {
             }
             guard case .claimNext(var want) = operation else { return }
             let bytes = holds.bytes(ofWorkflowsOn: want.board, in: state.machine)
-            let areHeavy = headroom.memory.isTight && headroom.memory.areHeavy(workflows: bytes)
-            if areHeavy, headroom.memory.isNearlyFull, holds.earlierBytes[want.board] == nil {
+            let prefersRanks = headroom.memory.mayBeFilled(byWorkflowsOf: bytes)
+            if prefersRanks, headroom.memory.isNearlyFull, holds.earlierBytes[want.board] == nil {
                 holds.earlierBytes[want.board] = bytes
             }
             reviewHold(on: want.board)
-            guard want.minRank != holds.minRanks[want.board] ?? 0 || want.prefersRanks != areHeavy else { return }
-            want.prefersRanks = areHeavy
+            guard want.minRank != holds.minRanks[want.board] ?? 0 || want.prefersRanks != prefersRanks else { return }
+            want.prefersRanks = prefersRanks
             operation = .claimNext(holds.applied(to: want))
         }
     }

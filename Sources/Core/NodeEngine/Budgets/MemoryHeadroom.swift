@@ -114,6 +114,12 @@ struct MemoryHeadroom: Sendable {
     /// Whether workflows of this size are enough to be blamed for a shortage.
     func areHeavy(workflows bytes: Int) -> Bool { limit.map { UInt64(bytes) >= max(1, $0 / 100) } ?? false }
 
+    /// Whether posts would be refused if workflows of this size grew to three times it.
+    func mayBeFilled(byWorkflowsOf bytes: Int) -> Bool {
+        guard let limit, isTight, areHeavy(workflows: bytes) else { return false }
+        return used + 2 * UInt64(bytes) >= Self.part(limit, 900)
+    }
+
     /// Whether `minRank` watches how much workflows grow.
     var isNearlyFull: Bool { limit.map { used - min(used, overdraft) >= Self.part($0, 920) } ?? false }
 
