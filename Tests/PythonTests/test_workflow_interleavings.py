@@ -201,11 +201,11 @@ def test_a_kept_error_that_answers_for_unknown_attributes_trashes_its_job_in_a_l
         try:
             await calls.step("fetch", fetch, keep_on=kind)
         except jobboard.errors.StepFailed as error:
-            causes.append((isinstance(error.__cause__, kind), getattr(error.__cause__, "code", None)))
+            causes.append((isinstance(error.__cause__, kind), bool(getattr(error.__cause__, "code", None))))
             await calls.sleep("resume", 0)
             raise
 
     handle = fetching.post()
     job_board.run_until_idle(app)
-    assert (direct.get(handle).state, causes) == ("TRASHED", [(True, None)] * 2)
+    assert (direct.get(handle).state, causes) == ("TRASHED", [(True, False)] * 2)
     assert next(iter(direct.steps(handle))).unhandled

@@ -2,6 +2,7 @@
 
 import asyncio
 import threading
+from types import SimpleNamespace
 
 import jobboard
 import pytest
@@ -238,26 +239,44 @@ def test_the_cause_of_a_kept_error_has_its_class_and_message_in_every_run(app, j
     pay.post()
     job_board.run_until_idle(app)
     first, later = causes
-    assert first is error and isinstance(later, type(error)) and str(later) == str(error) and vars(later) == vars(error)
+    assert first is error and isinstance(later, type(error)) and str(later) == str(error)
+
+
+class Refused(OSError):
+    def __init__(self):
+        self.code, self.is_final, self.hint, self.authorization, self._pin = "expired", True, None, "Bearer sk_1", 1234
+        self.response = SimpleNamespace(status_code=402, text="sk_1", json=lambda: {"error": {"id": "sk_1"}})
+
+    @property
+    def pin(self):
+        return self._pin
 
 
 @pytest.mark.parametrize("is_from_0_4", [False, True])
-def test_an_attribute_that_was_not_kept_with_its_error_is_none(app, job_board, direct, is_from_0_4):
+def test_a_kept_error_stores_no_secret_and_all_its_attributes_can_be_read(app, job_board, direct, is_from_0_4):
+    stored = []
+
     def charge():
-        raise Declined(object(), "x" * 1000)
+        raise Refused
 
     @app.task
     def pay():
         with pytest.raises(errors.StepFailed) as failure:
-            current().step("card", charge, keep_on=Declined)
+            current().step("card", charge, keep_on=Refused)
+        cause = failure.value.__cause__
+        others = [cause.authorization.lower(), cause.pin, cause.response.text[:9], cause.response.json()["error"].get("id")]
         current().sleep("resume", 0)
-        return [failure.value.__cause__.card, failure.value.__cause__.reason, sorted(failure.value.details)]
+        stored.append(current().job.steps[0].value.get("attributes"))
+        return [cause.code, cause.is_final, cause.hint, cause.response.status_code >= 400, others, sorted(failure.value.details)]
 
     handle = pay.post()
     if is_from_0_4:
-        recorded(direct, handle, NewStep.error("card", "Declined", "7: expired"))
+        recorded(direct, handle, NewStep.error("card", "Refused", ""))
     job_board.run_until_idle(app)
-    assert handle.result(0) == [None, None, ["message", "type"]]
+    kept = ["", "", "", False] if is_from_0_4 else ["expired", True, None, True]
+    assert handle.result(0) == [*kept, [""] * 4, ["message", "type"]]
+    attributes = {"code": "expired", "is_final": True, "hint": None, "authorization": {}, "response": {"status_code": 402}}
+    assert stored == [None if is_from_0_4 else attributes]
 
 
 @STYLES

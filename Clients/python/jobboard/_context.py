@@ -117,8 +117,9 @@ class Context(Workflow):
 
         A step that raised can be tried again under its name, unless the error is one of `keep_on`: that is stored, and
         this run and all later ones get `StepFailed`. Branch on its `details`, or test its `__cause__` with `isinstance`. In
-        later runs, that cause has the original's message, and those of its attributes that are numbers, truth values or texts of
-        up to about 250 bytes, which are stored with it. The others are None.
+        later runs, that cause has the original's message, and the public attributes that are stored with it: numbers, truth
+        values, None, and a text of up to 64 bytes named `code`, also one level down, as in `response.status_code`. Any other
+        attribute may hold a secret, and comes back as an empty text, as do its attributes, its items and calls of it.
 
         Unless the task catches the error, the job is trashed after `StepFailed`, or if a name is used twice in one run, `post` is
         called inside a step, or the cluster is not finalized to format 3. A step needs the claim, so it raises `ClaimLost` in the

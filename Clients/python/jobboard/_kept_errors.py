@@ -3,32 +3,71 @@
 from __future__ import annotations
 
 import itertools
+import re
 from contextlib import suppress
 from types import FunctionType
 from typing import Any
 
 from jobboard._core import values
-from jobboard.errors import JobboardError
 
 ATTRIBUTES = "attributes"
-#: How many attributes are stored, and the bytes of JSON for each.
-_MAX_ATTRIBUTES, _MAX_BYTES = 64, 256
+#: How many attributes of an object are stored, and the bytes of JSON for each.
+_MAX_ATTRIBUTES, _MAX_BYTES = 64, 66
+_PUBLIC = re.compile(r"[A-Za-z]\w{0,63}", re.ASCII)
 
 
 def described(error: BaseException) -> dict[str, Any]:
     """A task may branch on an attribute such as a decline's code, so every run needs it."""
     kept: dict[str, Any] = {"type": type(error).__name__, "message": values.failure_text(str(error))}
-    names = (name for name in vars(error) if _small(name) and not name.startswith(("__", "_jobboard")))
-    attributes = {name: _small(vars(error)[name]) for name in itertools.islice(names, _MAX_ATTRIBUTES)}
+    attributes = {
+        name: value if _is_kept(name, value) else dict(each for each in _public(value) if _is_kept(*each))
+        for name, value in _public(error)
+    }
     return kept | {ATTRIBUTES: attributes} if attributes else kept
 
 
-def _small(value: object) -> object:
-    """None for anything but a number, a truth value or a short text."""
-    with suppress(ValueError, JobboardError):
-        if type(value) in (bool, int, float, str) and len(values.encode(value)) <= _MAX_BYTES:
-            return value
-    return None
+def _public(owner: object) -> list[tuple[str, object]]:
+    with suppress(Exception):
+        return list(itertools.islice((each for each in vars(owner).items() if _PUBLIC.fullmatch(each[0])), _MAX_ATTRIBUTES))
+    return []
+
+
+def _is_kept(name: str, value: object) -> bool:
+    """Any other text may be a secret."""
+    with suppress(Exception):
+        if value is None or isinstance(value, int | float) or (name == "code" and isinstance(value, str)):
+            return len(values.encode(value)) <= _MAX_BYTES
+    return False
+
+
+class _Missing(str):
+    """Stands for a value that wasn't stored. Code that logs `error.response.json()["id"]` must get through later runs too."""
+
+    def __getattr__(self, name: str) -> _Missing:
+        if name.startswith("_"):
+            raise AttributeError(name)
+        return _Missing()
+
+    def __call__(self, *_: object, **__: object) -> _Missing:
+        return _Missing()
+
+    def __getitem__(self, _: object) -> _Missing:
+        return _Missing()
+
+    def __bool__(self) -> bool:
+        return bool(vars(self))
+
+    def __lt__(self, _: object) -> bool:
+        return False
+
+    __le__ = __gt__ = __ge__ = __lt__
+
+
+def _restored(value: object) -> object:
+    if not isinstance(value, dict):
+        return value
+    vars(missing := _Missing()).update(value)
+    return missing
 
 
 class _Message(str):
@@ -38,7 +77,8 @@ class _Message(str):
 
 
 def stand_in(keep_on: tuple[type[BaseException], ...], name: str, message: str, attributes: object) -> BaseException:
-    kinds, known = list(keep_on), attributes if isinstance(attributes, dict) else {}
+    kinds = list(keep_on)
+    known = {key: _restored(value) for key, value in attributes.items()} if isinstance(attributes, dict) else {}
     for kind in kinds:
         if kind.__name__ == name:
             with suppress(Exception):
@@ -48,23 +88,26 @@ def stand_in(keep_on: tuple[type[BaseException], ...], name: str, message: str, 
 
 
 def _instance(kind: type[BaseException], message: str, attributes: dict[str, Any]) -> BaseException:
-    # Its `__init__` may take anything. 0.4.0 has stored nothing of what that sets.
-    lacks_attributes = not attributes and isinstance(kind.__init__, FunctionType)
+    # Its `__init__` may take anything, and set private attributes. 0.4.0 has stored none at all.
+    has_init, forwards = isinstance(kind.__init__, FunctionType), hasattr(kind, "__getattr__")
     (error := kind.__new__(kind)).args = (_Message(message),)
     vars(error).update(attributes)
     with suppress(Exception):
-        # A `__getattr__`, as in urllib's `HTTPError`, may need what `__init__` sets.
-        if str(error) == message and not (lacks_attributes or hasattr(kind, "__getattr__")):
+        if not (has_init or forwards) and str(error) == message:
             return error
-    (error := (like := _showing(kind.__name__, kind, message, lacks_attributes)).__new__(like)).args = (_Message(message),)
+    like = _showing(kind.__name__, kind, message, forwards or (has_init and not attributes))
+    (error := like.__new__(like)).args = (_Message(message),)
     vars(error).update(attributes)
     return error
 
 
-def _showing(name: str, base: type[BaseException], message: str, lacks_attributes: bool) -> type[BaseException]:
+def _showing(name: str, base: type[BaseException], message: str, may_have_any: bool) -> type[BaseException]:
     def missing(error: object, attribute: str) -> Any:
-        is_public = not attribute.startswith("_") and attribute != "exceptions"
-        return None if lacks_attributes and is_public else object.__getattribute__(error, attribute)
+        is_reserved = attribute.startswith(("__", "_jobboard")) or attribute == "exceptions"
+        # The class has slots, and properties that may fail.
+        if not is_reserved and (may_have_any or attribute.startswith("_") or hasattr(base, attribute)):
+            return _Missing()
+        return object.__getattribute__(error, attribute)
 
     members = {"__str__": lambda _: message, "__getattr__": missing, "_jobboard_stands_in": True}
     return type(name, (base,), members | {"__module__": base.__module__})
