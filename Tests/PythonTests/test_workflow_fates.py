@@ -80,8 +80,9 @@ def test_a_worker_that_stops_reports_the_end_of_a_cancelled_coroutine(app, proxy
 
 
 @STYLES
-@pytest.mark.parametrize("end", ["after the handler", "in a later step", "after a wait", "in the handler"])
-def test_a_restore_calls_a_failed_child_again_only_if_its_handler_has_given_up(app, job_board, direct, style, end):
+@pytest.mark.parametrize("end", ["in a later step", "in the handler", "after the handler"])
+@pytest.mark.parametrize("waits", [False, True])
+def test_a_restore_calls_a_failed_child_again_only_if_the_task_may_have_given_up(app, job_board, direct, style, end, waits):
     calls_made, is_broken = [], [True]
 
     @app.task(max_failures=1)
@@ -100,7 +101,7 @@ def test_a_restore_calls_a_failed_child_again_only_if_its_handler_has_given_up(a
         except jobboard.JobFailed:
             await calls.step("invoice", lambda: calls_made.append("invoice"))
             await calls.step("reserve", lambda: reject_if(end == "in a later step"))
-            end == "after a wait" and await calls.sleep("due", 0)
+            waits and await calls.sleep("due", 0)
             reject_if(end != "after the handler")
         reject_if(True)
 
@@ -109,7 +110,8 @@ def test_a_restore_calls_a_failed_child_again_only_if_its_handler_has_given_up(a
     is_broken.clear()
     direct.restore(handle)
     job_board.run_until_idle(app)
-    assert (handle.result(0), calls_made) == (None, ["card", "invoice", *["card"] * (end == "in the handler")])
+    is_called_again = end == "in the handler" or (end == "after the handler" and not waits)
+    assert (handle.result(0), calls_made) == (None, ["card", "invoice", *["card"] * is_called_again])
 
 
 def passed_on(error):

@@ -90,6 +90,7 @@ class Wait:
             if step.state == "timed_out":
                 raise of_steps(TimeoutError(f"the signal {step.signal!r} has not come in time"), [step.name])
             if step.state == "failed":
+                self._journal.failed_waits.append(self.names)
                 raise of_steps(_failure(step), [each.name for each in steps if each.state == "failed"])
             if step.kind == "signal":
                 self._journal.received.add(step.name)

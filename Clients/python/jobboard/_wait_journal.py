@@ -33,6 +33,8 @@ class WaitJournal(Journal):
         self.received: set[str] = set()
         #: The new waits for signals. Another thread may send one while the run ends.
         self.planned: list[str] = []
+        #: The steps of each call or race whose failure the task has been given.
+        self.failed_waits: list[list[str]] = []
         self._sent: dict[str, NewWait] = {}
         #: Held during requests, so that a wait is noted before its end is read.
         self._waits_lock = threading.Lock()

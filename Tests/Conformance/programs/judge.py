@@ -176,7 +176,7 @@ class _Judge:
         return self.is_format_5 and has_gone_on and not self.may_have_given_up(failure)
 
     def may_have_given_up(self, failure: Json) -> bool:
-        """Whether it rejected the job after nothing but steps. Only Python can tell whether it was still handling the error."""
+        """Whether it rejected the job after nothing but steps."""
         later = self.record.ledger[self.record.ledger.index(failure) + 1 :]
         own = [line for line in later if line.get("fence") == failure["fence"] and line["event"] in ("asked", "rejected")]
         return bool(own) and own[0]["event"] == "rejected"

@@ -8,6 +8,7 @@ import traceback
 from collections import deque
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
+from datetime import datetime
 
 from jobboard._client import Client
 from jobboard._context import Context
@@ -28,20 +29,25 @@ _STEP_CODE = Context.step.__code__, Context.astep.__code__
 def unhandled_steps(context: Context, error: BaseException) -> list[str]:
     if not context.job.steps_version or "_journal" not in vars(context):
         return []
-    return list(dict.fromkeys(steps_behind(error) + _given_up_children(context, error)))
+    return steps_behind(error) or _given_up_children(context, error)
 
 
 def _given_up_children(context: Context, error: BaseException) -> list[str]:
-    """Those in whose `except` block the task has raised an error of its own, without waiting or calling since."""
+    """For a task's own error: those in whose `except` block it was raised, or with no wait or call since their failure."""
     frames = (frame for each in with_members(error) for frame, _ in traceback.walk_tb(each.__traceback__))
-    if not (names := handled_steps(error)) or any(frame.f_code in _STEP_CODE for frame in frames):
+    if not context._journal.failed_waits or any(frame.f_code in _STEP_CODE for frame in frames):
         return []
-    steps = context._journal.steps.copy()
-    waits = [step for step in steps.values() if step.kind != "value"]
-    # One that this run has recorded has no time, and is the latest.
-    starts = [step.started_on.timestamp() if step.started_on else math.inf for step in waits if step.name not in names]
-    failed = [step for name in names if (step := steps.get(name)) and step.kind == "child"]
-    return [step.name for step in failed if max(starts, default=0) < (step.ended_on.timestamp() if step.ended_on else math.inf)]
+    steps, names = context._journal.steps.copy(), handled_steps(error)
+    last = max((step for step in steps.values() if step.kind != "value"), key=lambda step: _time(step.started_on))
+    for wait in context._journal.failed_waits:
+        is_last = last.name in wait
+        names += [name for name in wait if is_last or (name in steps and _time(steps[name].ended_on) > _time(last.started_on))]
+    return [name for name in dict.fromkeys(names) if (step := steps.get(name)) and (step.kind, step.state) == ("child", "failed")]
+
+
+def _time(moment: datetime | None) -> float:
+    """A step that this run has recorded has no times, and is the latest."""
+    return moment.timestamp() if moment else math.inf
 
 
 def report_unhandled(context: Context, error: BaseException) -> None:
