@@ -1,7 +1,7 @@
 """Steps that are still running when their claim ends."""
 
-import contextvars
 import threading
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from jobboard import NewJob, Reject, current
@@ -23,9 +23,9 @@ def time_is_up(monkeypatch):
     return event
 
 
-@pytest.mark.parametrize("has_context", [True, False])
+@pytest.mark.parametrize("reader", ["step", "new thread", "older pool"])
 @pytest.mark.parametrize("end", ["cancel", "timeout"])
-def test_a_step_that_returns_early_because_it_is_lost_runs_again(app, direct, time_is_up, end, has_context):
+def test_a_step_that_returns_early_because_it_is_lost_runs_again(app, direct, time_is_up, end, reader):
     has_ended = threading.Event()
 
     @app.task(max_failures=1, timeout=HOUR)
@@ -34,18 +34,22 @@ def test_a_step_that_returns_early_because_it_is_lost_runs_again(app, direct, ti
             if has_ended.is_set():
                 return "all"
             direct.cancel(run.job) if end == "cancel" else time_is_up.set()
-            (contextvars.copy_context() if has_context else contextvars.Context()).run(wait_for, lambda: run.lost)
+            if reader == "new thread":
+                (thread := threading.Thread(target=wait_for, args=[lambda: run.lost])).start()
+                thread.join()
+            else:
+                wait_for(lambda: run.lost if reader == "step" else pool.submit(lambda: run.lost).result())
             return "some"
 
         run = current()
-        run.step("load", int)
+        run.step("load", lambda: pool.submit(int).result())
         try:
             return run.step("send", send)
         finally:
             has_ended.set()
 
     handle = mail.post()
-    with working(app):
+    with ThreadPoolExecutor(1) as pool, working(app):
         assert has_ended.wait(TIMEOUT)
         direct.wait(handle, TIMEOUT)
         time_is_up.clear()
@@ -58,6 +62,20 @@ def only_hooks_delay_timeouts(monkeypatch):
     for name in "_THREAD_CLEANUP", "_COROUTINE_CLEANUP":
         monkeypatch.setattr(watch, name, 0)
     monkeypatch.setattr(watch, "_WIND_UP", HOUR)
+
+
+def test_a_step_that_outlasts_its_timeout_is_recorded_although_a_watchdog_has_read_lost(app, direct, time_is_up, monkeypatch):
+    monkeypatch.setattr(watch, "_THREAD_CLEANUP", HOUR)
+
+    @app.task(max_failures=1, timeout=HOUR)
+    def pay():
+        run = current()
+        (watchdog := threading.Thread(target=wait_for, args=[lambda: run.lost])).start()
+        run.step("charge", lambda: time_is_up.set() or watchdog.join())
+
+    with working(app):
+        job = direct.wait(pay.post(), TIMEOUT)
+    assert [(step.name, step.state, step.late) for step in direct.steps(job)] == [("charge", "done", False)]
 
 
 @pytest.mark.usefixtures("only_hooks_delay_timeouts")

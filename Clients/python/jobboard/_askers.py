@@ -47,7 +47,7 @@ def _running_loop() -> Any:
     return find and find()
 
 
-def _pool_call() -> FrameType | None:
+def pool_call() -> FrameType | None:
     """A thread of a pool runs one branch after another."""
     frame: FrameType | None = sys._getframe()
     while frame is not None and not (frame.f_code.co_name == "run" and frame.f_globals.get("__name__") == POOL):
@@ -75,7 +75,7 @@ class Askers:
             key = sys.modules["asyncio"].current_task(loop)
         elif (key := threading.current_thread()) is not self.handler:
             self.threads.add(threading.current_thread())
-            key = _pool_call() or key
+            key = pool_call() or key
         self.active = time.monotonic()
         if (asker := self._known.get(key)) is None:
             is_handler = loop is None and key is self.handler

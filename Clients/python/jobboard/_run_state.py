@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any, ParamSpec, TypeVar
 
-from jobboard._askers import Askers
+from jobboard._askers import Askers, pool_call
 from jobboard._checkpoint import Checkpoint
 from jobboard._client import Client, Session
 from jobboard._core import calls
@@ -133,14 +133,17 @@ class RunState:
     def lost(self) -> bool:
         """True once the claim has ended, as by a cancel or a time limit. A long task should check it and return.
 
-        A step that has seen it true may have stopped early, so the next run does it again.
+        A step that has seen it true may have stopped early, so the next run does it again. A read in a pool's thread, or
+        in one that was started after the step began, counts as the step's.
         """
         if not self._is_over and self._session.holds(self.job):
             return False
         if not str(sys._getframe(1).f_globals.get("__name__")).startswith("jobboard."):
-            # Code outside a step's context may be working for any of them.
-            for step in list(self._steps.values()) if (own := running_step.get()) is None else [own]:
-                step.has_seen_loss = True
+            own, thread = running_step.get(), threading.current_thread()
+            is_in_pool = thread is not self._thread and pool_call() is not None
+            for step in list(self._steps.values()) if own is None else [own]:
+                # A pool's thread, or one that the step may have started, can work for it without its context.
+                step.has_seen_loss |= step is own or is_in_pool or thread not in step.older_threads
         return True
 
     @property

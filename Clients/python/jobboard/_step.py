@@ -6,7 +6,7 @@ import inspect
 import math
 import threading
 import time
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
 from contextvars import ContextVar
 from typing import Any, Protocol
@@ -61,6 +61,8 @@ class StepCall:
     is_forgotten = False
     #: Its function has found `lost` true.
     has_seen_loss = False
+    #: While it is open, the threads that were running when it began.
+    older_threads: Sequence[threading.Thread] = ()
     #: Its result is recorded as a step, and not in the checkpoint.
     _is_own = False
     task: Any = None
@@ -90,6 +92,7 @@ class StepCall:
 
     def __enter__(self) -> StepCall:
         context, self.is_nested = self._context, running_step.get() is not None
+        self.older_threads = threading.enumerate()
         if context._is_suspending and not self.is_nested:
             raise Suspended
         recorded, waits = self._recorded, vars(context).get("_waiting_steps")
@@ -110,7 +113,7 @@ class StepCall:
 
     def __exit__(self, *_: object) -> None:
         running_step.reset(self._outer)
-        self.has_failed, self._has_ended = self._recorded is None, True
+        self.has_failed, self._has_ended, self.older_threads = self._recorded is None, True, ()
         self._context._askers.active = time.monotonic()
         if not self.is_nested:
             self.asker.failed = self.name if self.has_failed else None
