@@ -86,7 +86,8 @@ def test_a_loop_keeps_its_order_when_its_signal_is_renamed(app, job_board, style
 
 
 @STYLES
-def test_a_wait_from_an_error_s_handler_is_not_taken_for_a_renamed_one(app, job_board, style):
+@pytest.mark.parametrize("is_next", [False, True])
+def test_a_wait_from_an_error_s_handler_is_not_taken_for_a_renamed_one(app, job_board, style, is_next):
     cards = []
 
     @task(app, style)
@@ -95,8 +96,9 @@ def test_a_wait_from_an_error_s_handler_is_not_taken_for_a_renamed_one(app, job_
             await calls.step("charge", lambda: cards[0])
         except IndexError:
             cards.append(await calls.wait_for("customer", signal="new card"))
+            is_next and await calls.wait_for("packed")
             await calls.step("charge", lambda: cards[0])
-        await calls.wait_for("packed")
+        is_next or await calls.wait_for("packed")
         return await calls.wait_for("customer", signal="confirm")
 
     handle = order.post()

@@ -194,7 +194,8 @@ class Matching:
         if wait is None or wait.fits(want) or not want.kind == wait.wants[0].kind == "signal":
             return False
         # With another digest it is from elsewhere in the code, as from the handler of an error that no longer occurs.
-        if wait.step.state not in ("done", "timed_out") or wait.digest not in (None, AFTER_RENAMING, asker.digest):
+        own = asker.digest if asker.is_after_failure else None
+        if wait.step.state not in ("done", "timed_out") or wait.digest not in (None, AFTER_RENAMING, own):
             return False
         later = itertools.takewhile(lambda step: step is not wait.step, reversed(self._job.steps))
         return any(step.started_on >= (wait.step.ended_on or step.started_on) for step in later)
