@@ -276,10 +276,17 @@ def test_an_imported_literal_and_a_secret_are_left_out(project, monkeypatch):
             port: int = PORT
             zone: str = ZONE
             api_key: str = os.environ.get("NO_SUCH_KEY", "hidden")
+            stripe_key: str = ZONE
+            dsn: str = ZONE
+            authorization: str = ZONE
+            author: str = ZONE
+            database_url: str = os.environ.get("NO_SUCH_URL", "postgres://app:hidden@db/shop")
+            site_url: str = os.environ.get("NO_SUCH_URL", "http://db:80/")
         """,
     )
     monkeypatch.syspath_prepend(project.folder)
-    assert details(importlib.import_module("site_models").Site(id=1)) == {"id": 1, "zone": "eu"}
+    sent = details(importlib.import_module("site_models").Site(id=1))
+    assert sent == {"id": 1, "zone": "eu", "author": "eu", "site_url": "http://db:80/"}
 
 
 @pytest.mark.parametrize("by", ["uuid", "idempotency_key"])

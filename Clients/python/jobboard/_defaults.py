@@ -28,7 +28,8 @@ from jobboard.errors import InvalidArgument
 _Constants = dict[str, ast.expr | tuple[str, str]]
 _OPTION = "__jobboard_defaults__"
 _ADVICE = f'set {_OPTION} = "send" in the class to send all defaults, or "omit" to keep its fields unset'
-_SECRET = re.compile(r"secret|passw|token|credential|(api|access|private)_?key", re.IGNORECASE)
+_SECRET = re.compile(r"secret|passw|token|credential|(api|access|private)_?key|_keys?$|dsn|cookie|auth(?!or)|authoriz", re.I)
+_URL_WITH_PASSWORD = re.compile(r"://[^/:\s]*:[^/\s]+@")
 _SIGNS_OF_UPDATES = frozenset(("exclude_unset", "model_fields_set", "__fields_set__", "__pydantic_fields_set__"))
 
 
@@ -48,8 +49,10 @@ def is_omitted(model: Any, name: str, task: object) -> bool:
     """For an unset field that has its default, and can be omitted. `task`: the function that gets the model, if any."""
     if (chosen := choice(model)) is not None:
         return chosen == "omit"
+    if not _is_computed(model, name) or _is_update(model):
+        return True
     # A secret from the poster's environment must not end up in the job.
-    if not _is_computed(model, name) or _is_update(model) or _SECRET.search(name):
+    if _SECRET.search(name) or _URL_WITH_PASSWORD.search(repr(model.model_fields[name].default)):
         return True
     return _reads_unset(task if isinstance(task, Hashable) else type(task), model)
 

@@ -82,9 +82,9 @@ class TaskOptions(JobOptions, RunOptions, total=False):
     Defaults of models:
     - An unset field is left out of arguments and of steps' results, so that a partial update arrives as one. The worker fills in
       its own default, which a worker in another language lacks. A post warns once of that, unless the default is None.
-    - A default is sent if the class's source computes it, as with `os.environ["CURRENCY"]`, unless it is named like a secret.
-      So are a union's tag, a value from a factory such as `uuid4`, and all fields of a task's result. They arrive as set, with a
-      warning.
+    - A default is sent if the class's source computes it, as with `os.environ["CURRENCY"]`, unless it is named like a secret
+      or has a URL with a password. So are a union's tag, a value from a factory such as `uuid4`, and all fields of a task's
+      result. They arrive as set, with a warning.
     - In what seems to be a partial update, a computed default is left out too, with a warning. That is a model with Update,
       Patch or Partial in its name, one with a default of None and no required field, or any model if the task, or your code that
       it names, uses `exclude_unset` or `model_fields_set`.
