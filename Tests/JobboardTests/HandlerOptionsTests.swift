@@ -77,8 +77,9 @@ import Testing
         #expect(delay >= 750_000 && delay <= 1_000_000)
     }
 
-    @Test func `a timeout that starts the compensation waits for the running step`() async throws {
-        var new = try NewJob("a", details: 1, maxFailures: 1)
+    @Test(arguments: [1, 2])
+    func `a timeout that may lead to the compensation waits for the running step`(maxFailures: Int) async throws {
+        var new = try NewJob("a", details: 1, maxFailures: maxFailures)
         new.onTrash = NewJob("refund")
         let id = try await board.post(new).job.id
         let (gate, open) = AsyncStream.makeStream(of: Void.self)
@@ -93,15 +94,51 @@ import Testing
         }
         let working = start()
         try await job(id) { _ in !notes.all.isEmpty }
-        let limit = try await clock.waitForSleep(of: Duration.seconds(64)...Duration.seconds(120))
-        #expect(clock.now.duration(to: limit) == .seconds(120))
-        try await clock.endSleep(of: Duration.seconds(59)...Duration.seconds(60))
-        clock.advance(by: .seconds(30))
+        try await outlastGrace()
         open.finish()
-        let trashed = try await job(id) { $0.state == .trashed }
+        let failed = try await job(id) { $0.failures == 1 }
         working.cancel()
         try await working.value
-        #expect(trashed.steps.map(\.name) == ["charge"] && trashed.lastFailure?.hasPrefix("ran longer") == true)
+        #expect(failed.steps.map(\.name) == ["charge"] && failed.lastFailure?.hasPrefix("ran longer") == true)
+    }
+
+    @Test(arguments: [false, true])
+    func `a child's timeout waits for its handler only below a compensation`(hasHook: Bool) async throws {
+        var new = try NewJob("order", details: 1)
+        if hasHook { new.onTrash = NewJob("refund") }
+        let id = try await board.post(new).job.id
+        let (gate, open) = AsyncStream.makeStream(of: Void.self)
+        worker.register("order") { (context: JobboardWorker.Context) in
+            try await context.call("pay", NewJob("charge", details: 1))
+            return .consume()
+        }
+        worker.register("charge", options: .init(timeout: .seconds(60))) { [notes] (_: JobboardWorker.Context) in
+            notes.add("begun")
+            let stuck = Task { for await _ in gate {} }
+            await stuck.value
+            return .consume()
+        }
+        let working = start()
+        let child = try #require(try await job(id) { !$0.steps.isEmpty && !notes.all.isEmpty }.steps[0].child).id
+        if hasHook {
+            try await outlastGrace()
+            #expect(try await board.job(child).failures == 0)
+            open.finish()
+        } else {
+            try await clock.endSleep(of: Duration.seconds(64)...Duration.seconds(65))
+        }
+        try await job(child) { $0.failures > 0 }
+        open.finish()
+        working.cancel()
+        try await working.value
+    }
+
+    /// Passes a timeout of 60 s, its grace, and half of the time for which a compensation is then held up.
+    private func outlastGrace() async throws {
+        try await clock.waitForSleep(of: Duration.seconds(59)...Duration.seconds(60))
+        try await clock.endSleep(of: Duration.seconds(64)...Duration.seconds(65))
+        try await clock.waitForSleep(of: Duration.seconds(54)...Duration.seconds(55))
+        clock.advance(by: .seconds(30))
     }
 
     @Test func `outcomes that are too large to save don't keep other jobs from running`() async throws {

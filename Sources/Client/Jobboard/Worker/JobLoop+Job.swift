@@ -1,5 +1,6 @@
 import BoardRules
 import Logging
+import NIOConcurrencyHelpers
 
 extension JobLoop {
     /// The result of one of a job's tasks: the handler, a timer, the task that reports the outcome, or the one that waits for the
@@ -22,11 +23,7 @@ extension JobLoop {
     }
 
     /// How long a handler has to return after its timeout has cancelled it.
-    private static func grace(for job: Job) -> Duration {
-        // The last failure starts the job's `onTrash`, which must not overtake the work that it undoes.
-        let startsHook = job.onTrash != nil && job.countedFailures + 1 >= job.maxFailures ?? .max
-        return startsHook ? .milliseconds(StepStore.limits.windUpMilliseconds) : .seconds(5)
-    }
+    private static let grace = Duration.seconds(5)
 
     /// Runs the handler and carries out its verdict, as long as the session lives that owns the claim. If the cluster can't carry
     /// out the verdict at present, it is sent again for as long as the claim lasts.
@@ -37,7 +34,7 @@ extension JobLoop {
             group.addTask { await runHandler(claim) }
             group.addTask { await awaitEnd(ofClaimOn: job, session) }
             if let timeout = options.timeout {
-                group.addTask { await wait(timeout + Self.grace(for: job), then: .overdue(timeout)) }
+                group.addTask { await awaitGrace(after: timeout, claim) }
             }
             var trouble: JobboardWorker.CannotRun?
             var lost: (end: HeldSession.End, job: Job?)?
@@ -115,6 +112,28 @@ extension JobLoop {
         guard let end = await session.end(of: job.fence ?? 0) else { return .released }
         guard end.isUnexplained, let now = await (board as? any ReadableJobBoard)?.current(job) else { return .lost(end, nil) }
         return now.state == .complete && now.fence == job.fence ? .consumed(now) : .lost(end, now)
+    }
+
+    private func awaitGrace(after timeout: Duration, _ claim: JobboardWorker.Context) async -> Part {
+        let part = await wait(timeout + Self.grace, then: .overdue(timeout))
+        guard case .overdue = part, await holdsUpHook(claim) else { return part }
+        return await wait(.milliseconds(StepStore.limits.windUpMilliseconds) - Self.grace, then: part)
+    }
+
+    /// Whether a failure could now start an `onTrash` job beside the work that it undoes, also through a retry or a cancel.
+    private func holdsUpHook(_ claim: JobboardWorker.Context) async -> Bool {
+        let job = claim.steps.jobWithProgress
+        let isLast = job.countedFailures + 1 >= job.maxFailures ?? .max
+        if job.onTrash != nil, isLast || claim.steps.state.withLockedValue({ $0.working > 0 }) { return true }
+        // A child is a step of its callers.
+        var next = job.calledBy
+        while let link = next {
+            // One that can't be read may have such a job.
+            let caller: Job? = try? await (board as? any ReadableJobBoard)?.job(link.id, board: link.board)
+            guard let caller, caller.onTrash == nil else { return true }
+            next = caller.calledBy
+        }
+        return false
     }
 
     /// Runs the handler, cancels it at its timeout, and waits until it has returned.
