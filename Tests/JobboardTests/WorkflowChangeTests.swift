@@ -32,6 +32,23 @@ import Testing
         #expect(!bench.warnings(with: "passed it with another").isEmpty)
     }
 
+    @Test func `a wait from an error's handler is not taken for a renamed one`() async throws {
+        board.skipSleeps()
+        let id = try await bench.post { (context: Context) -> String in
+            do {
+                try await context.step("charge") { () -> Void in if context.job.steps.isEmpty { throw Declined() } }
+            } catch is Declined {
+                _ = try await context.waitFor("customer", as: String.self, signal: "new card")
+                try await context.step("charge") {}
+            }
+            try await context.sleep("pack", for: .seconds(1))
+            return try await context.waitFor("customer", as: String.self, signal: "confirm")
+        }
+        try await board.signal(.job(id), "new card", value: "4242")
+        try await board.signal(.job(id), "confirm", value: "ann")
+        #expect(try await bench.finish(id).result(as: String.self) == "ann")
+    }
+
     @Test func `a version is false behind a call and a step that were added with it`() async throws {
         board.skipSleeps()
         let id = try await bench.post { (context: Context) -> Bool in

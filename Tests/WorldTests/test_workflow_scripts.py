@@ -53,6 +53,24 @@ def test_a_passed_wait_keeps_its_outcome_after_its_signal_is_renamed(client, wor
     assert steps["all"]["value"] == "1 2"
 
 
+def test_a_wait_from_an_error_s_handler_is_not_taken_for_a_renamed_one(client, work):
+    script = """
+        set -e
+        if ! jobboard step run charge -- false; then
+            jobboard step wait customer --signal card
+            jobboard step run charge -- true
+        fi
+        jobboard step wait packed
+        jobboard step wait customer --signal confirm
+        jobboard step wait end
+    """
+    client.signal(job := client.post("order"), "card", "4242")
+    work(job, script)
+    client.signal(job, "packed")
+    client.signal(job, "confirm", "ann")
+    assert work(job, script)["customer#2"]["value"] == "ann"
+
+
 @pytest.mark.parametrize(
     ("old", "new", "answer"),
     [

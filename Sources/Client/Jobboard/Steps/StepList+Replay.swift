@@ -129,7 +129,7 @@ extension JobStep {
 }
 
 extension NewStep {
-    /// For a sleep that follows a failed try of that step. A run in which the step succeeds skips it.
+    /// For a sleep or wait that follows a failed try of that step. A run in which the step succeeds skips it.
     package mutating func markAsPause(after step: String) { digest = Branches.digest(after: step) }
 
     package func named(_ name: String) -> NewStep {

@@ -5,6 +5,9 @@ import NIOConcurrencyHelpers
 extension StepStore {
     /// Returns a sleep or a wait for a signal if it is settled, and otherwise unwinds the handler.
     func settle(_ wait: NewStep) async throws -> JobStep {
+        var wait = wait
+        let failed: String? = state.withLockedValue { $0.branches.root == Branches.current ? $0.branches.failedStep : nil }
+        if let failed { wait.markAsPause(after: failed) }
         let isAlone = try await yieldBeforeRenaming(wait)
         let (choice, digest) = choose(wait.name, for: [wait], isRace: false, isAlone: isAlone)
         if choice.ground == .renamed { warn(wait.warningOfRenamedSignal) }
@@ -80,10 +83,9 @@ extension StepStore {
                 name, for: wanted, isRace: isRace, branch: digest, isConcurrent: state.branches.isConcurrent, isAlone: isAlone)
             state.waitNames = names
             if task == state.branches.root, !isRace {
-                if names.renamed.contains(Array(name.utf8)) { digest = WaitNames.digestAfterRenaming }
-                if let failed = state.branches.failedStep.take(), wanted[0].stepKind == .sleep {
-                    digest = Branches.digest(after: failed)
-                }
+                let isAfterRenaming = wanted[0].signal != nil && names.renamed.contains(Array(name.utf8))
+                digest = isAfterRenaming ? WaitNames.digestAfterRenaming : wanted[0].digest
+                state.branches.failedStep = nil
             }
             return (choice, digest, state.branches.isAmbiguous(name, wanted, choice.ground, in: task))
         }

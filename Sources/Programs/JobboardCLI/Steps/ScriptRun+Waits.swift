@@ -7,13 +7,14 @@ extension ScriptRun {
     /// A sleep or a wait for a signal. In a loop, its step is `NAME#2` and so on.
     func settled(wait: NewStep) async throws -> JobStep {
         var wait = wait
-        if folder?.lines(of: .renamed).contains(wait.name) == true { wait.digest = WaitNames.digestAfterRenaming }
-        if wait.stepKind == .sleep, let failed = folder?.lines(of: .unhandled).last { wait.markAsPause(after: failed) }
+        if let failed = folder?.lines(of: .unhandled).last { wait.markAsPause(after: failed) }
+        let isAfterRenaming = wait.signal != nil && folder?.lines(of: .renamed).contains(wait.name) == true
         var job = try await beginWaiting(wait.name, using: [])
         while true {
             var names = WaitNames(job.stepList, passed: passed)
             // Without the worker, there is no telling which of the steps the run has passed.
-            let new = folder == nil ? wait : wait.named(names.take(wait.name, for: [wait], isAlone: true).name)
+            var new = folder == nil ? wait : wait.named(names.take(wait.name, for: [wait], isAlone: true).name)
+            if isAfterRenaming { new.digest = WaitNames.digestAfterRenaming }
             let isMissing = try step(new.name, kind: new.stepKind, of: job) == nil
             if isMissing {
                 try prepare([new], in: job)
