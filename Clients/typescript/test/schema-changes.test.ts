@@ -97,3 +97,8 @@ test("a program that reads a job sees the task's checkpoint, and nothing of the 
   await board.runUntilIdle();
   assert.deepEqual(await job.result({ timeout: 0 }), ["none", { row: 7 }]);
 });
+
+test("an address with a port is not taken for a time of day", async () => {
+  const { second, stored } = await twoRuns({}, (_, run) => ({ url: `ftp://ann:hunter${run}@10.0.0.1:21/`, at: `9:0${run}` }));
+  assert.deepEqual([second, stored.includes("hunter")], [{ url: "ftp://ann:hunter1@10.0.0.1:21/", at: "9:00" }, false]);
+});

@@ -26,7 +26,8 @@ function mayBeTime(value: unknown, input: unknown, seen: Set<unknown>): boolean 
   if (kind === "number" || kind === "bigint") return isNearNow(Number(value));
   if (kind === "string" || kind === "URL") {
     const numbers = String(value).match(/(?<![a-z\d])\d{4,13}(?![a-z\d])/gi) ?? [];
-    return /\b\d\d?:\d\d\b/.test(String(value)) || numbers.map(Number).some(isNearNow);
+    // Not the end of an address and its port.
+    return /(?<![\w.])[0-2]?\d:[0-5]\d\b/.test(String(value)) || numbers.map(Number).some(isNearNow);
   }
   if (typeof value !== "object" || value === null) return false;
   seen.add(value);
