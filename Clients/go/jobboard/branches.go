@@ -148,8 +148,8 @@ type activity struct {
 	last time.Time
 	// isSuspending is set once a wait has returned ErrSuspended.
 	isSuspending bool
-	// hasUnwound is set once waits were ended to free their locks.
-	hasUnwound bool
+	// hasUnwound is set once waits were ended to free their locks, and hasFailedSince if a step has then failed.
+	hasUnwound, hasFailedSince bool
 	// hasLeftBranches is set once Parallel has returned a failure while another of its branches had to wait.
 	hasLeftBranches bool
 }

@@ -18,9 +18,14 @@ const (
 func (r *run) suspension(err error) *ending {
 	r.mu.Lock()
 	waits := r.root.awaited
+	hasFailedSince := r.activity.hasFailedSince
 	r.mu.Unlock()
 	isHandlers := func(w *wait) bool { return !w.branch.isGoroutine }
 	needsRetry := len(waits) > 0 && !slices.ContainsFunc(waits, isHandlers) && r.isStepsError(err) && !r.isFinal(err)
+	if hasFailedSince {
+		// The handler may have returned only the error of the wait, which came first.
+		needsRetry = !r.isStepsError(err) || !r.isFinal(err)
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch {
@@ -28,7 +33,7 @@ func (r *run) suspension(err error) *ending {
 		return continuing(r.job, *r.continuation, r.journal.unread(r.blocking.unrecorded))
 	case len(waits) == 0:
 		return nil
-	case r.activity.hasUnwound && !needsRetry:
+	case r.activity.hasUnwound && !hasFailedSince && !needsRetry:
 		// Other goroutines may have been refused their next step, and must go on at once.
 		return abandon(r.job, boardsDelay, true)
 	case needsRetry:

@@ -195,3 +195,65 @@ func TestAWaitThatHoldsTheLockOfAStepIsEnded(t *testing.T) {
 		equal(t, it.log.count("waits for a mutex"), 1)
 	})
 }
+
+func TestAStepThatFailsOnceItHasTheLockIsNotRepeatedAtOnce(t *testing.T) {
+	for name, failure := range map[string]error{"fails": errBoom, "rejects": jobboard.Reject(errBoom)} {
+		t.Run(name, func(t *testing.T) {
+			var runs atomic.Int64
+			it := newTrial(t, func(ctx context.Context, _ *job) (any, error) {
+				if runs.Add(1) > 1 {
+					return nil, nil
+				}
+				var lock sync.Mutex
+				lock.Lock()
+				hasBegun, ended := make(chan struct{}), make(chan error)
+				go func() {
+					_, err := jobboard.Step(ctx, "ask", func(context.Context) (any, error) {
+						close(hasBegun)
+						lock.Lock()
+						return nil, failure
+					})
+					ended <- err
+				}()
+				<-hasBegun
+				err := awaitAny(ctx, "approval")
+				lock.Unlock()
+				return nil, errors.Join(err, <-ended)
+			})
+			it.worker.SetStepGrace(100 * time.Millisecond)
+			handle := it.run(t, nil)
+			if name == "rejects" {
+				suspended(it.ctx, t, handle)
+				return
+			}
+			must(handle.Result(it.ctx))
+			equal(t, it.log.count("will be tried again"), 1)
+		})
+	}
+}
+
+func TestAWaitIsFoundUnderAnotherSignalEvenIfNoStepFollowsIt(t *testing.T) {
+	it := newTrial(t, func(ctx context.Context, job *job) (any, error) {
+		signal := jobboard.SignalName(map[bool]string{true: "ok", false: "approved"}[job.Failures == 0])
+		vote, err := jobboard.WaitFor[any](ctx, "vote", signal)
+		return vote, errors.Join(err, map[bool]error{true: errBoom}[job.Failures == 0])
+	})
+	equal(t, must(it.run(t, []string{"ok", "approved"}).Result(it.ctx)), "ok0")
+}
+
+func TestAWaitAfterAFailureThatIsOverIsNotTakenForARenamedOne(t *testing.T) {
+	var card any
+	it := newTrial(t, func(ctx context.Context, _ *job) (any, error) {
+		charge := func(context.Context) (any, error) { return nil, map[bool]error{true: errBoom}[card == nil] }
+		_, err := jobboard.Step(ctx, "charge", charge)
+		if err != nil {
+			card = must(jobboard.WaitFor[any](ctx, "customer", jobboard.SignalName("card")))
+			_, err = jobboard.Step(ctx, "charge", charge)
+		}
+		if err = errors.Join(err, jobboard.Sleep(ctx, "replay", 0)); err != nil {
+			return nil, err
+		}
+		return jobboard.WaitFor[any](ctx, "customer", jobboard.SignalName("confirm"))
+	})
+	equal(t, must(it.run(t, []string{"card", "confirm"}).Result(it.ctx)), "confirm1")
+}

@@ -167,8 +167,8 @@ func (s *series) best(w *waitRequest, b *branch, isSequential bool) (index int, 
 	return index, best, isSure || best == unlike
 }
 
-// passedWait returns the next recorded wait if the job has gone on after it, and the code has changed its signal since.
-func (s *series) passedWait(w *waitRequest, steps []StepInfo) *numberedStep {
+// passedWait returns the next recorded wait if it is settled, and the code has changed its signal since.
+func (s *series) passedWait(w *waitRequest) *numberedStep {
 	if w.kind != "signal" || len(s.unused) == 0 {
 		return nil
 	}
@@ -177,12 +177,9 @@ func (s *series) passedWait(w *waitRequest, steps []StepInfo) *numberedStep {
 	isOwn := func(step *numberedStep) bool {
 		return step.Signal == w.signal && (step == next || step.Digest == w.digest || step.StartedOn.Before(next.EndedOn))
 	}
-	if slices.ContainsFunc(s.unused, isOwn) {
-		return nil
-	}
-	place := slices.IndexFunc(steps, func(step StepInfo) bool { return step.Name == next.Name })
-	isLater := func(step StepInfo) bool { return !step.StartedOn.Before(next.EndedOn) }
-	if next.Kind != "signal" || !next.isSettled() || !slices.ContainsFunc(steps[place+1:], isLater) {
+	// As from another branch, or from the handling of an error that no longer occurs.
+	isFromElsewhere := next.Digest != "" && next.Digest != w.digest
+	if next.Kind != "signal" || !next.isSettled() || isFromElsewhere || slices.ContainsFunc(s.unused, isOwn) {
 		return nil
 	}
 	return next

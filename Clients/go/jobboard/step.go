@@ -167,6 +167,7 @@ func (s *scope) runStep(ctx context.Context, name string, function func(context.
 		r.journal.release(name)
 		if b := r.openSteps[name].branch; b != nil && !r.journal.used[name] {
 			b.failedStep = name
+			r.activity.hasFailedSince = r.activity.hasUnwound
 		}
 		delete(r.openSteps, name)
 		if len(r.openSteps) == 0 && r.stepsEnded != nil {
@@ -189,6 +190,10 @@ func (s *scope) runStep(ctx context.Context, name string, function func(context.
 			r.stepErrors = append(r.stepErrors, err)
 		}
 		return step, err
+	}
+	if cause := context.Cause(ctx); cause == ErrTimeLimit || cause == ErrWorkerStopped {
+		const text = "a step has returned a result after its context ended, and counts as done; if it stops early, return an error"
+		r.logger().Warn(text, "step", name, "cause", cause)
 	}
 	// The work is done, so the end of a context must not keep it from being recorded.
 	recording := context.WithoutCancel(ctx)

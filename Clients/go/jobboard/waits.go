@@ -71,8 +71,8 @@ func (w *wait) choose(wanted *waitRequest) (string, error) {
 	r := w.scope.run
 	b := w.branch
 	wanted.digest = digestOf([]byte(b.next(wanted.name)))
-	if b.failedStep != "" && wanted.kind == "sleep" {
-		// It is the pause of a retry, which HasVersion must recognise.
+	if b.failedStep != "" && (wanted.kind == "sleep" || (wanted.kind == "signal" && b.isHandler())) {
+		// A run in which that step succeeds may skip it, which HasVersion and passedWait must recognise.
 		wanted.digest = digestOf([]byte(b.failedStep))
 	}
 	b.failedStep = ""
@@ -85,7 +85,7 @@ func (w *wait) choose(wanted *waitRequest) (string, error) {
 		}
 		b.hasYielded = !isSure()
 	}
-	if passed := s.passedWait(wanted, r.job.Steps); isSequential && passed != nil {
+	if passed := s.passedWait(wanted); isSequential && passed != nil {
 		r.warnOnce("a job has passed this wait with another signal, and keeps that outcome", "step", passed.Name)
 		wanted.signal = passed.Signal
 	}

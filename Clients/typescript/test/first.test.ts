@@ -232,3 +232,37 @@ test("a wait that a job has passed is found after its signal has changed", async
     [true, true],
   );
 });
+
+test("a wait is found under another signal even if no step follows it, but another branch's is not", async () => {
+  const { app, board } = setUp();
+  const task = app.task("order", (signals: string[], run) =>
+    Promise.all(signals.map((signalName) => run.waitFor("vote", { signalName }))),
+  );
+  const jobs = await app.postAll([task.job(["approved"]), task.job(["approved", "ok"])]);
+  for (const job of jobs) {
+    await job.signal("ok", "ann");
+    await leftBy(job, [{ name: "vote", kind: "signal", signal: "ok" }]);
+    await job.signal("approved", "bob");
+  }
+  await board.runUntilIdle();
+  assert.deepEqual(await Promise.all(jobs.map((job) => job.result({ timeout: 0 }))), [["ann"], ["bob", "ann"]]);
+});
+
+test("a wait after a failure that is over is not taken for a renamed one", async () => {
+  const { app, board } = setUp();
+  let card: unknown;
+  const task = app.task("order", async (_, run) => {
+    const charge = () => run.step("charge", () => assert.ok(card));
+    await charge().catch(async () => {
+      card = await run.waitFor("customer", { signalName: "card" });
+      await charge();
+    });
+    await run.sleep("replay", 0);
+    return await run.waitFor("customer", { signalName: "confirm" });
+  });
+  const job = await task.post();
+  await job.signal("card", "4242");
+  await job.signal("confirm", "ann");
+  await board.runUntilIdle({ skipSleeps: true });
+  assert.equal(await job.result({ timeout: 0 }), "ann");
+});

@@ -38,7 +38,6 @@ interface Member extends Wanted {
   readonly end?: () => End;
   readonly job?: NewJob;
   readonly detach?: boolean | undefined;
-  readonly digest?: () => string;
 }
 
 function once<T>(make: () => T): () => T {
@@ -72,6 +71,10 @@ function timed(kind: string, makeEnd: () => End, signal?: string): Member {
 const sleepOf = (time: Duration | Date) =>
   timed("sleep", () => (types.isDate(time) ? { until: endTime(time, "the time") } : { ms: milliseconds(time) }));
 
+/** Marks a wait that a run may skip once the step succeeds, so that `version` and other waits of its name can tell. */
+const afterFailure = (member: Member, step: string | undefined): Member =>
+  step === undefined ? member : { ...member, digest: () => digestOfText(step) };
+
 function childOf(job: NewJob, detach: boolean | undefined): Member {
   const digest = once(() => digestOf(job));
   return { kind: "child", job, detach, digest, isLike: (step) => step.digest === digest() };
@@ -102,14 +105,13 @@ export class Planner {
 
   /** Undefined if the other branches should have their choice first. */
   sleep(given: string, time: Duration | Date, failedStep: string | undefined, mayGuess: boolean): Plan | undefined {
-    // The digest marks the pause of a retry, which `version` must recognise.
-    const member: Member = { ...sleepOf(time), ...(failedStep && { digest: () => digestOfText(failedStep) }) };
+    const member = afterFailure(sleepOf(time), failedStep);
     if (!mayGuess && this.#repeats.isGuess(checkedName(given, "a step's name"), member)) return undefined;
     return this.#plan("single", [this.#numbered(given, [member], false)], [member]);
   }
 
   /** Undefined if the other branches should have their choice first. */
-  waitFor(given: string, options: WaitOptions, mayGuess: boolean): Plan | undefined {
+  waitFor(given: string, options: WaitOptions, failedStep: string | undefined, mayGuess: boolean): Plan | undefined {
     const { timeout, until, signalName = given } = checkKeys(options, ["timeout", "until", "signalName"]);
     if (timeout !== undefined && until !== undefined) throw invalid("pass either timeout or until");
     checkedName(given, "a step's name");
@@ -117,7 +119,7 @@ export class Planner {
       if (until !== undefined) return { until: endTime(until, "until") };
       return timeout === undefined ? {} : { ms: milliseconds(timeout, "timeout") };
     };
-    const member = timed("signal", end, checkedName(signalName, "a signal's name"));
+    const member = afterFailure(timed("signal", end, checkedName(signalName, "a signal's name")), failedStep);
     if (!mayGuess && this.#repeats.isGuess(given, member)) return undefined;
     return this.#plan("single", [this.#numbered(given, [member], false)], [member]);
   }

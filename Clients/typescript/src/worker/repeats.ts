@@ -8,6 +8,7 @@ export interface Wanted {
   readonly signal?: string;
   /** Whether the step has its duration, time or digest. */
   isLike(step: WireStep): boolean;
+  readonly digest?: () => string;
 }
 
 /** The steps of one recorded wait or race. */
@@ -44,15 +45,23 @@ function precedes(one: Entry, other: Entry): boolean {
   return one.steps.some(({ ended_on: end }) => Date.parse(end ?? "") <= start);
 }
 
+/** Whether older code has passed this wait as `next`, with another signal. `first` is the first one with the wanted signal. */
+function isRenamed(next: Entry | undefined, first: Entry | undefined, wanted: Wanted): boolean {
+  const wait = next?.steps[0];
+  if (!next || next.isRace || !wanted.signal || !wait?.signal || wait.signal === wanted.signal) return false;
+  // It is from elsewhere in the code, such as the handling of an error that no longer occurs.
+  if (wait.digest && wait.digest !== wanted.digest?.()) return false;
+  // Those with the new signal that began afterwards are a loop's later rounds.
+  return (wait.state === "done" || wait.state === "timed_out") && (!first || precedes(next, first));
+}
+
 export class Repeats {
   readonly #recorded = new Map<string, Entry>();
   /** The numbers above 1 that are recorded for each name. */
   readonly #numbers = new Map<string, Set<number>>();
   readonly #series = new Map<string, Series>();
-  readonly #steps: readonly WireStep[];
 
   constructor(steps: readonly WireStep[]) {
-    this.#steps = steps;
     for (const step of steps) {
       const isRace = Boolean(step.race);
       if (!isRace && step.kind !== "sleep" && step.kind !== "signal") continue;
@@ -72,7 +81,7 @@ export class Repeats {
       const [first, ...others] = unused.filter(({ isRace, steps }) => !isRace && steps[0]?.signal === wanted.signal);
       const isSame = ({ steps }: Entry) => wanted.isLike(steps[0] as WireStep);
       const same = first && !isSame(first) && others.find(isSame);
-      return Boolean(same && precedes(first, same));
+      return Boolean(same && precedes(first, same)) || isRenamed(unused[0], first, wanted);
     }
     const isLike = ({ steps }: Entry) => steps.some((step) => step.kind === wanted.kind && wanted.isLike(step));
     return unused[0]?.steps[0]?.state === "pending" && !unused.some(isLike);
@@ -92,10 +101,8 @@ export class Repeats {
     const first = wanted.some((one) => one.signal) ? unused.find(fits) : undefined;
     // A computed timeout may happen to equal a later one, which must not reorder the signals of a loop.
     let entry = same && !(first && precedes(first, same)) ? same : first;
-    // Older code has passed a wait with another signal. Those with this one that began afterwards are a loop's later rounds.
-    const [next] = unused;
-    if (isAlone && next && hasKinds(next) && !fits(next) && this.#isPassed(next) && (!first || precedes(next, first)))
-      entry = next;
+    const hasOldSignal = isAlone && !isRace && isRenamed(unused[0], first, wanted[0] as Wanted);
+    if (hasOldSignal) entry = unused[0];
     let number = entry?.number ?? series.lowest;
     // By position, since a duration may be computed. But another signal's step is never this wait's.
     for (; !entry; number++) {
@@ -109,15 +116,7 @@ export class Repeats {
     series.previous = entry ?? previous;
     for (taken.add(number); taken.has(series.lowest); ) series.lowest++;
     const twin = (same && unused.find(isSame)) ?? (previous && isSame(previous) ? previous : undefined);
-    const isRenamed = entry !== undefined && hasKinds(entry) && !fits(entry);
-    return { name: numbered(given, number), twin: twin?.steps[0], own: entry?.steps[0], isRenamed };
-  }
-
-  /** Whether it is a single wait after whose end the job has gone on. */
-  #isPassed({ isRace, steps: [wait] }: Entry): boolean {
-    if (isRace || !wait?.ended_on || wait.state === "reopened") return false;
-    const end = Date.parse(wait.ended_on);
-    return this.#steps.slice(this.#steps.indexOf(wait) + 1).some((step) => Date.parse(step.started_on) >= end);
+    return { name: numbered(given, number), twin: twin?.steps[0], own: entry?.steps[0], isRenamed: hasOldSignal };
   }
 
   /** If the handler itself has chosen a name like "order#17", that isn't a repeat of "order". */

@@ -128,6 +128,8 @@ export class Workflow {
     } finally {
       this.open.delete(step);
     }
+    if (hasCode(this.#host.abortReason, "timeout", "worker_stopped"))
+      this.#host.warn(`keeps the step ${shown(name)}, which has returned after run.signal was aborted; if it stops early, throw`);
     return await this.#store(name, "value", result);
   }
 
@@ -146,7 +148,8 @@ export class Workflow {
 
   async #waitFor(name: string, options: WaitOptions, receipt: Receipt): Promise<unknown> {
     if (this.#host.isPastHandler) return this.#host.tooLate();
-    const choose = (mayGuess: boolean) => this.#beginWait(() => this.#planner.waitFor(name, options, mayGuess));
+    const failedStep = this.#failedStep;
+    const choose = (mayGuess: boolean) => this.#beginWait(() => this.#planner.waitFor(name, options, failedStep, mayGuess));
     const plan = choose(false) ?? ((await this.#turns.take(-Infinity).then(() => choose(true))) as Plan);
     const over = this.#over(plan);
     if (over) await over;
