@@ -25,8 +25,8 @@ type work struct {
 	cause   error
 	toldAt  time.Time
 	verdict *ending
-	// awaitsStep is set if the verdict would start its compensation, which must see a step that is still running.
-	awaitsStep bool
+	// holdsUpCompensation is set if the verdict could start an OnTrash job, which must see the work that is still going on.
+	holdsUpCompensation bool
 	// isStuck is set if it was reported although its handler has not returned.
 	isStuck bool
 }

@@ -205,7 +205,7 @@ func TestATimeoutWaitsForAStepThatCompensationMustSee(t *testing.T) {
 	r := newRig(t, workerSettings{concurrency: 1})
 	w := r.work("a")
 	r.want(r.bring(w), "start a")
-	w.awaitsStep = true
+	w.holdsUpCompensation = true
 	r.timedOut(w, fail(w.job, "late", 0), r.now)
 	r.tick(r.after(windUpTime - time.Second))
 	expect(t, w.isStuck, false)
@@ -213,17 +213,16 @@ func TestATimeoutWaitsForAStepThatCompensationMustSee(t *testing.T) {
 	expect(t, w.isStuck, true)
 }
 
-func TestOnlyTheLastFailureOfAJobWithAnOpenStepIsCompensatedTooEarly(t *testing.T) {
+func TestOnlyAnOpenStepOfAJobWithOnTrashHoldsUpItsCompensation(t *testing.T) {
 	var got []bool
 	for _, r := range []*run{
-		{job: &JobInfo{OnTrash: &NewJob{}, MaxFailures: 1}, openSteps: map[string]openStep{"charge": {}}},
 		{job: &JobInfo{OnTrash: &NewJob{}, MaxFailures: 2}, openSteps: map[string]openStep{"charge": {}}},
 		{job: &JobInfo{MaxFailures: 1}, openSteps: map[string]openStep{"charge": {}}},
 		{job: &JobInfo{OnTrash: &NewJob{}, MaxFailures: 1}},
 	} {
-		got = append(got, r.isCompensatedTooEarly())
+		got = append(got, r.holdsUpCompensation())
 	}
-	expect(t, got, []bool{true, false, false, false})
+	expect(t, got, []bool{true, false, false})
 }
 
 func TestALostChildReportsItsEndForItsCallersCompensation(t *testing.T) {

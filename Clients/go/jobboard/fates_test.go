@@ -255,3 +255,38 @@ func TestARestoreCallsAChildAgainIfItsCallerGaveUpAfterPlainSteps(t *testing.T) 
 		})
 	}
 }
+
+func TestAChildsTimeLimitWaitsForItsHandlerOnlyBelowACompensation(t *testing.T) {
+	charge := jobboard.NewTask[any, any]("charge", jobboard.MaxFailures(1))
+	it := newTrial(t, func(ctx context.Context, job *job) (any, error) {
+		if job.CalledBy == nil {
+			return echo.Call(ctx, "pay", nil)
+		}
+		return charge.Call(ctx, "charge", nil)
+	})
+	begun, mayEnd := make(chan string, 2), make(chan struct{})
+	defer close(mayEnd)
+	charge.Handle(it.worker, func(ctx context.Context, job *job) (any, error) {
+		<-ctx.Done()
+		begun <- job.UUID
+		<-mayEnd
+		return nil, nil
+	}, jobboard.TimeLimit(time.Millisecond))
+	it.run(t, nil, jobboard.OnTrash(refund.Job(nil, jobboard.Delay(time.Hour))))
+	child := <-begun
+	// It times out later, and is reported while its handler runs.
+	trashed(it.ctx, t, must(echo.Post(it.ctx, it.client, nil)))
+	equal(t, must(it.client.Job(it.ctx, child)).State, jobboard.Claimed)
+}
+
+func TestAStepThatSucceedsAfterTheTimeLimitIsKeptWithAWarning(t *testing.T) {
+	var charges atomic.Int64
+	it := newTrial(t, func(context.Context, *job) (any, error) { return nil, nil })
+	slow := jobboard.NewTask[any, any]("slow")
+	slow.Handle(it.worker, func(ctx context.Context, _ *job) (any, error) {
+		return nil, do(ctx, "charge", func() { charges.Add(1); <-ctx.Done() })
+	}, jobboard.TimeLimit(200*time.Millisecond), jobboard.Backoff(0, 0))
+	start(t, it.worker)
+	must(must(slow.Post(it.ctx, it.client, nil)).Result(it.ctx))
+	equal(t, []any{charges.Load(), it.log.count("counts as done")}, []any{int64(1), 1})
+}

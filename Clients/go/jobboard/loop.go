@@ -116,13 +116,14 @@ func (l *workerLoop) serve(ctx context.Context) {
 func (l *workerLoop) noticeEndedContexts() {
 	for _, w := range l.core.running {
 		if w.cause != nil {
+			w.holdsUpCompensation = w.cause == ErrTimeLimit && (w.holdsUpCompensation || w.run.holdsUpCompensation())
 			continue
 		}
 		switch cause := context.Cause(w.run.ctx); cause {
 		case ErrClaimLost:
 			l.feed(func(now time.Time) []action { return l.core.lost(w, now) })
 		case ErrTimeLimit:
-			w.awaitsStep = w.run.isCompensatedTooEarly()
+			l.startRequest(func() event { w.run.readCallers(l.io); return nil })
 			l.feed(func(now time.Time) []action { return l.core.timedOut(w, w.run.verdict(cause), now) })
 		}
 	}

@@ -35,11 +35,25 @@ func (r *run) owesEnd() bool {
 	return true
 }
 
-// isCompensatedTooEarly reports whether a failure would now post the job's OnTrash job while one of its steps is running.
-func (r *run) isCompensatedTooEarly() bool {
+// holdsUpCompensation reports whether a failure could start an OnTrash job beside this run's work, also through a retry or
+// a cancel. A child counts as a step of its callers.
+func (r *run) holdsUpCompensation() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.job.OnTrash != nil && r.job.MaxFailures > 0 && r.failures()+1 >= r.job.MaxFailures && len(r.openSteps) > 0
+	return r.hasHookAbove.Load() || (r.job.OnTrash != nil && len(r.openSteps) > 0)
+}
+
+// readCallers sets hasHookAbove.
+func (r *run) readCallers(ctx context.Context) {
+	for link := r.job.CalledBy; link != nil; {
+		caller := &JobInfo{Board: link.Board, UUID: link.UUID}
+		// One that can't be read may have such a job.
+		if r.loop.cluster.get(ctx, caller.path(), nil, 0, caller) != nil || caller.OnTrash != nil {
+			r.hasHookAbove.Store(true)
+			return
+		}
+		link = caller.CalledBy
+	}
 }
 
 func (r *run) reportEnd(ctx context.Context) { r.windUp(ctx, jsontext.Object{}.Flag("ended", true)) }

@@ -111,20 +111,13 @@ test("a waiting outcome ends with its claim", () => {
   same(worker.tell((core, now) => core.lost(a, "cancelled", now)).concat(worker.pass(60_000)), ["forget a"]);
 });
 
-test("a timeout waits for an open step only if it would start the job's compensation", () => {
-  const cases = [
-    [1, true, 60_000],
-    [2, true, 5000],
-    [1, false, 5000],
-  ] as const;
-  for (const [limit, hasOpenStep, time] of cases) {
+test("a timeout waits longer for a run that holds up a compensation", () => {
+  for (const time of [5000, 60_000]) {
     const worker = new VirtualWorker();
     const order = work("a");
-    Object.assign(order.job, { max_failures: limit, on_trash: { name: "refund" } });
     worker.give(order);
-    worker.tell((core, now) =>
-      core.timedOut(order, { action: "abandon", failure: "late" }, refusal("timeout"), now, hasOpenStep),
-    );
+    worker.tell((core, now) => core.timedOut(order, { action: "abandon", failure: "late" }, refusal("timeout"), now));
+    if (time > 5000) worker.tell((core, now) => core.holdsUpCompensation(order, now));
     assert.deepEqual([worker.pass(time - 1), worker.pass(1)[0]], [[], "abandon failure a"]);
   }
 });

@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { type JobHandle, Reject, type Run } from "jobboard";
 import { type Answerer, type AnyJson, withMock } from "./mock.js";
 import { setUp, stepsOf } from "./on-node.js";
-import { hasCode } from "./support.js";
+import { hasCode, latch } from "./support.js";
 import { refusal, VirtualWorker, work } from "./virtual-worker.js";
 
 /** An order whose compensation returns the names of the steps that it sees. */
@@ -62,6 +62,48 @@ test("compensation starts when a cancelled run ends with its worker", async () =
   const job = await order.post();
   await app.work({ signal: stop.signal, grace: 0 });
   assert.equal((await (await refundOf(job)).get()).notBefore, undefined);
+});
+
+test("compensation starts when a child without steps ends, which was cancelled with its caller", async () => {
+  const { app, board, order, refundOf } = withRefund((run) => run.call("card", app.job("card")));
+  app.task("card", () => job.cancel());
+  const job: JobHandle = await order.post();
+  await board.runUntilIdle();
+  assert.equal((await (await refundOf(job)).get()).notBefore, undefined);
+});
+
+test("a timeout waits for a step or child only if a compensation could overtake it", async () => {
+  const { app } = setUp();
+  const [stop, mayEnd, slow] = [new AbortController(), latch(), [] as string[]];
+  const [onTrash, timedOut] = [app.task("refund", () => {}), latch()];
+  const hang = async (run: Run) => {
+    await once(run.signal, "abort");
+    if (slow.push(run.job.uuid) === 2) timedOut.open();
+    await mayEnd;
+  };
+  const charge = app.task("charge", { timeout: 1, maxFailures: 1 }, (_, run) => hang(run));
+  const pay = app.task("pay", (_, run) => run.call("charge", charge));
+  await app.task("order", { onTrash }, (_, run) => run.call("pay", pay)).post();
+  await app.task("direct", { onTrash, timeout: 1 }, (_, run) => run.step("charge", () => hang(run))).post();
+  const working = app.work({ signal: stop.signal, concurrency: 4 });
+  await timedOut;
+  // It times out later, and is reported while its handler runs.
+  await assert.rejects((await pay.post()).result(), hasCode("job_failed"));
+  const jobs = await Promise.all(slow.slice(0, 2).map((uuid) => app.handle(uuid).get()));
+  mayEnd.open();
+  stop.abort();
+  await working;
+  assert.deepEqual([jobs[0]?.failures, jobs[1]?.failures], [0, 0]);
+});
+
+test("a step that returns after the timeout is kept, with a warning", async () => {
+  const { app, board, warnings } = setUp();
+  const task = app.task("slow", { timeout: 200, backoff: 0 }, (_, run) =>
+    run.step("charge", () => once(run.signal, "abort").then(() => run.job.failures)),
+  );
+  const job = await task.post();
+  await board.runUntilIdle();
+  assert.deepEqual([await job.result({ timeout: 0 }), warnings.filter((text) => text.includes("stops early")).length], [0, 1]);
 });
 
 test("a cancelled run doesn't handle the failure of the child that was cancelled with it", async () => {

@@ -90,8 +90,12 @@ export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Rec
     this.#worker.tell((core, now) => core.lost(this, reason, now));
   }
 
-  timedOut(verdict: Ending, reason: JobboardError, hasOpenStep = false): void {
-    this.#worker.tell((core, now) => core.timedOut(this, verdict, reason, now, hasOpenStep));
+  timedOut(verdict: Ending, reason: JobboardError): void {
+    this.#worker.tell((core, now) => core.timedOut(this, verdict, reason, now));
+  }
+
+  holdsUpCompensation(): void {
+    this.#worker.tell((core, now) => core.holdsUpCompensation(this, now));
   }
 
   progressed(): void {

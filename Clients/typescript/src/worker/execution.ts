@@ -20,6 +20,7 @@ import type { Host, Skipped } from "./host.js";
 import type { Journal } from "./journal.js";
 import { throughMiddleware } from "./middleware.js";
 import type { NewStep } from "./steps.js";
+import { mayBeCompensated } from "./wind-ups.js";
 import { Workflow } from "./workflow.js";
 
 const MAX_FOLLOW_UPS = 4096;
@@ -45,7 +46,8 @@ export interface Observer {
   /** A request has found that the claim is gone. Answered by `abort`, like the next. */
   lose(reason: string): void;
   /** This is the run's ending, whatever its handler does. */
-  timedOut(verdict: Ending, reason: JobboardError, hasOpenStep?: boolean): void;
+  timedOut(verdict: Ending, reason: JobboardError): void;
+  holdsUpCompensation(): void;
   /** The handler and its steps are over. */
   finished(ending: Ending, journal?: Journal): void;
 }
@@ -237,7 +239,8 @@ export class Execution implements Host {
   #timeOut(timeout: number): void {
     const reason = new JobboardError("timeout", `the task exceeded its timeout of ${timeout / 1000} s`);
     const verdict = abandon({ failure: reason.message, delay_ms: this.#rules.delay(this.#observer.failures) });
-    this.#observer.timedOut(verdict, reason, Boolean(this.#steps?.open.size));
+    this.#observer.timedOut(verdict, reason);
+    void mayBeCompensated(this, Boolean(this.#steps?.open.size)).then((may) => may && this.#observer.holdsUpCompensation());
   }
 
   /** An asynchronous schema has refused a follow-up. */

@@ -1,12 +1,26 @@
 import type { Cluster } from "../net/cluster.js";
+import type { WireJob } from "../net/wire.js";
 import { after } from "../values/time.js";
 import { ignore } from "../values/waiting.js";
+import type { Host } from "./host.js";
 import type { ClaimName } from "./ledger.js";
 
 /** The cluster waits this long for a cancelled run. */
 const BOUND = 60_000;
 /** A worker that stops waits this long for the cluster. */
 const CLOSING_TIME = 3000;
+
+/** Whether an `onTrash` job may have to undo what the run is doing. A child counts as a step of its callers. */
+export async function mayBeCompensated({ claimed, link }: Host, hasOpenStep: boolean): Promise<boolean> {
+  if (claimed.on_trash && hasOpenStep) return true;
+  for (let next = claimed.called_by; next; ) {
+    const caller = await link.send<WireJob>({ method: "GET", path: `/v1/boards/${next.board}/jobs/${next.uuid}` }).catch(ignore);
+    // One that can't be read may have such a job.
+    if (!caller || caller.on_trash) return true;
+    next = caller.called_by;
+  }
+  return false;
+}
 
 /** A worker's requests about runs whose jobs may have been cancelled. Their compensation waits for these. */
 export class WindUps {

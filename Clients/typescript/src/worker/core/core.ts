@@ -15,7 +15,7 @@ import { Reports } from "./reports.js";
 export const MAX_CLAIMS = 1000;
 /** A handler that has been told to end gets this long. Then its job is reported without it. */
 const END_TIMEOUT = 5000;
-/** It gets this long instead if the report would start the job's compensation, which must see a step that is still open. */
+/** It gets this long instead if the report could start a compensation, also through a retry or a cancel. */
 const STEP_TIMEOUT = 60_000;
 /** After the grace period, handlers get this long to clean up, and finished work gets this long to be reported. */
 const CLEANUP = 1000;
@@ -141,10 +141,15 @@ export class WorkerCore<W extends Work = Work> {
   }
 
   /** The run has exceeded its time, or can't succeed for another reason. */
-  timedOut(work: W, verdict: Ending, reason: JobboardError, now: number, hasOpenStep = false): Action<W>[] {
-    const { on_trash: hook, max_failures: limit } = work.job;
-    const isCompensated = hook && limit && work.failures + 1 >= limit;
-    this.#end(work, verdict, reason, now, isCompensated && hasOpenStep ? STEP_TIMEOUT : END_TIMEOUT);
+  timedOut(work: W, verdict: Ending, reason: JobboardError, now: number): Action<W>[] {
+    this.#end(work, verdict, reason, now);
+    return this.#changed(now);
+  }
+
+  /** The run has timed out in the middle of work that its own or a caller's compensation must see. */
+  holdsUpCompensation(work: W, now: number): Action<W>[] {
+    const stuckAt = this.#told.get(work);
+    if (stuckAt !== undefined && work.verdict?.ending) this.#told.set(work, stuckAt - END_TIMEOUT + STEP_TIMEOUT);
     return this.#changed(now);
   }
 
@@ -220,10 +225,10 @@ export class WorkerCore<W extends Work = Work> {
   }
 
   /** Only the first verdict counts. */
-  #end(work: W, verdict: Ending | undefined, reason: JobboardError, now: number, timeout = END_TIMEOUT): void {
+  #end(work: W, verdict: Ending | undefined, reason: JobboardError, now: number): void {
     if (this.#running.get(work.key) !== work || work.verdict) return;
     work.verdict = { ending: verdict };
-    this.#told.set(work, now + timeout);
+    this.#told.set(work, now + END_TIMEOUT);
     if (reason.code === "claim_lost") this.#actions.log("warn", `${work.title} is told to stop, since ${reason.message}`);
     this.#actions.add({ kind: "end", work, reason });
   }
