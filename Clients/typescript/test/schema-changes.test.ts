@@ -44,7 +44,7 @@ test("what an asynchronous schema looks up is current in every run, and is not s
 test("an asynchronous schema's defaults are kept beside its look-ups", async () => {
   const details: { day?: Date; lines: { id?: string }[] } = { lines: [{}, { id: "given" }] };
   const { first, second, stored } = await twoRuns(details, async ({ day, lines }, run) => ({
-    day: day ?? new Date(run),
+    day: day ?? new Date(Date.now() + run * 1000),
     lines: lines.map((line) => ("id" in line ? line : Object.freeze({ id: randomUUID() }))),
     token: `secret ${run}`,
   }));
@@ -62,14 +62,36 @@ test("a constant is current in every run, and is not stored, also beside a rando
   assert.doesNotMatch(stored, /secret/);
 });
 
-test("a value that looks like a time is kept, although two validations agree on it", async () => {
+test("a default that looks like a time is kept, with the times that come from it, although two validations agree", async () => {
   const start = Date.now();
-  const { first, second } = await twoRuns({}, (_, run) => {
-    const time = new Date(start + run * 90_000_000);
-    const day = time.toISOString().slice(0, 10);
-    return { time, ms: Number(time), seconds: Math.floor(Number(time) / 1000), day, file: [`${day.replaceAll("-", "")}.csv`] };
-  });
-  assert.deepEqual(second, first);
+  const day = (time: Date) => time.toISOString().slice(0, 10);
+  const forms = [(time: Date) => time, Number, String, day, (time: Date) => Math.floor(Number(time) / 1000)];
+  for (const form of forms) {
+    const { first, second } = await twoRuns({} as { at?: unknown }, ({ at }, run) => {
+      const time = new Date(start + run * 90_000_000);
+      return { at: at ?? form(time), iso: time.toISOString(), files: [`${day(time).replaceAll("-", "")}.csv`] };
+    });
+    assert.deepEqual(second, first);
+  }
+});
+
+test("a transform's time is current, also beside a random default, and even if the clock has moved meanwhile", async () => {
+  let ticks = Date.now();
+  const { first, second, stored } = await twoRuns({ file: "a" } as { file: string; id?: string }, ({ file, id }) => ({
+    id: id ?? randomUUID(),
+    url: `https://example.com/${file}?expires=${++ticks}&signature=hunter2`,
+    deadline: new Date(ticks),
+  }));
+  assert.ok(second.id === first.id && second.url > first.url && second.deadline > first.deadline);
+  assert.doesNotMatch(stored, /hunter2/);
+});
+
+test("a constant default that resembles a time can be corrected", async () => {
+  const version = new Date(Date.now() - 90 * 86_400_000).toISOString().slice(0, 10);
+  for (const constant of [version, "09:00", "http://10.0.0.12:80/", 2 ** 30, new Date(0)]) {
+    const { stored } = await twoRuns({} as { value?: unknown }, ({ value }) => ({ value: value ?? constant }));
+    assert.doesNotMatch(stored, /\$schema/);
+  }
 });
 
 test("newer code gets its new defaults, also where it has dropped or changed a member", async () => {
@@ -96,9 +118,4 @@ test("a program that reads a job sees the task's checkpoint, and nothing of the 
   const job = await task.post(null);
   await board.runUntilIdle();
   assert.deepEqual(await job.result({ timeout: 0 }), ["none", { row: 7 }]);
-});
-
-test("an address with a port is not taken for a time of day", async () => {
-  const { second, stored } = await twoRuns({}, (_, run) => ({ url: `ftp://ann:hunter${run}@10.0.0.1:21/`, at: `9:0${run}` }));
-  assert.deepEqual([second, stored.includes("hunter")], [{ url: "ftp://ann:hunter1@10.0.0.1:21/", at: "9:00" }, false]);
 });

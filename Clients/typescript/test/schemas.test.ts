@@ -99,7 +99,7 @@ test("newer code gets its new fields and types, and an object that can't be rebu
   const { got, warnings } = await threeRuns({ address: { city: "Ulm" } }, ({ address }, run) => ({
     id: randomUUID(),
     address: run === 0 ? address : { ...address, id: randomUUID() },
-    due: run === 0 ? "at 9:30" : new Date(run),
+    due: run === 0 ? randomUUID() : new Date(run),
     secret: new Secret(randomUUID()),
   }));
   assert.deepEqual([got[2].id, got[2].address, got[2].due], [got[0].id, got[1].address, new Date(1)]);

@@ -15,7 +15,7 @@ import { UNKNOWN_DELAY } from "./endings.js";
 import type { Host } from "./host.js";
 import { addedMembers, watched, withAdded } from "./schema-defaults.js";
 import { isDerived, type Note, noteOf, type Place, Restoration } from "./schema-output.js";
-import { isCurrent, varying } from "./schema-variation.js";
+import { isCurrent, mayBeTime, varying } from "./schema-variation.js";
 
 /** A job whose details don't fit is left to other workers for about an hour. */
 const MAX_DELAYS = 360;
@@ -31,7 +31,7 @@ function copied(value: unknown): unknown {
   return copy;
 }
 
-/** The schema's output. Its random and timed parts are those of the job's first run; of an asynchronous schema, only defaults. */
+/** The schema's output. Its random parts and timed defaults are the first run's; of an asynchronous schema, only defaults. */
 export async function checkedDetails(host: DetailsHost, schema: StandardSchema<unknown, unknown>): Promise<unknown> {
   const { name, details, checkpoint, steps } = host.claimed;
   let isAsync: boolean;
@@ -47,12 +47,16 @@ export async function checkedDetails(host: DetailsHost, schema: StandardSchema<u
   // A post with `replace` may change the details, and the job then starts from those.
   const step = SCHEMA_STEP + digestOfText(JSON.stringify(details, (_, each) => (typeof each === "bigint" ? `${each}` : each)));
   const again = (input: unknown) => (async () => await validated(schema, input, name))().catch(ignore);
+  const sought = new Set<string>();
   if (!isAsync) {
     if (!findStep(host.claimed, step) && isDerived(output, details)) return output;
-    return await pinned(host, step, output, { input: details, twin: await again(copied(details)) });
+    const twin = await again(copied(details));
+    // Only a default may be kept for its time. If there is one, other times may be derived from it, and must match it.
+    if (mayBeTime(output, details)) await again(watched(details, sought));
+    const keepsTimes = details === null || mayBeTime(addedMembers(output, details, sought), {});
+    return await pinned(host, step, output, { input: details, twin }, keepsTimes);
   }
   if (Object.keys(addedMembers(output, details)).length === 0) return output;
-  const sought = new Set<string>();
   const twin = addedMembers(await again(watched(details, sought)), details, sought);
   const defaults = await pinned(host, `${step}:defaults`, addedMembers(output, details, sought), { input: {}, twin });
   return withAdded(output, details, defaults);
@@ -61,7 +65,8 @@ export async function checkedDetails(host: DetailsHost, schema: StandardSchema<u
 const findStep = (job: ClaimedJob, name: string) => job.steps?.find((step) => step.name === name) ?? storedStep(job, name);
 
 /** Returns what the first run has got. It stores that before the handler can act on it. */
-async function pinned<Output>(host: DetailsHost, name: string, fresh: Output, { input, twin }: Place): Promise<Output> {
+async function pinned<Output>(host: DetailsHost, name: string, fresh: Output, place: Place, keepsTimes = true): Promise<Output> {
+  const { input, twin } = place;
   const { claimed } = host;
   const stored = findStep(claimed, name);
   const isRecorded = claimed.steps?.some((step) => step.name === name);
@@ -74,7 +79,7 @@ async function pinned<Output>(host: DetailsHost, name: string, fresh: Output, { 
     }
     if (isRecorded || (!stored && isDerived(output, input, twin))) return output;
     const earlier = stored?.value as Note | undefined;
-    const note = varying(noteOf(output, input, twin), noteOf(twin, input, fresh), earlier, output, input);
+    const note = varying([noteOf(output, input, twin), noteOf(twin, input, fresh), earlier], output, input, keepsTimes);
     if (!isCurrent(note) && !isDeepStrictEqual(note, earlier)) await host.checkpoints.saveSchemaStep(name, note);
   } catch (error) {
     if (host.abortReason) throw host.abortReason;

@@ -6,50 +6,62 @@ import { isDerived, itemsOf, kindOf, memberOf, type Note } from "./schema-output
 
 /** The note for a value that each run takes from its own output. */
 const CURRENT: Note = ["shared"];
-const YEAR = 365 * 86_400_000;
+const DAY = 86_400_000;
 
 export const isCurrent = (note: Note): boolean => isDeepStrictEqual(note, CURRENT);
 
 const membersOf = (note: Note | undefined) =>
   Array.isArray(note) && note[0] === "Object" ? (note[1] as Record<string, Note>) : undefined;
 
-/** In milliseconds or seconds, or as a year, perhaps with its month and day. */
-function isNearNow(number: number): boolean {
-  const isTime = [number, number * 1000].some((time) => Math.abs(time - Date.now()) < 10 * YEAR);
-  return isTime || [1, 100, 10_000].some((scale) => Math.abs(Math.floor(number / scale) - new Date().getFullYear()) <= 1);
+/** In milliseconds or seconds. */
+const isNearNow = (number: number): boolean => [number, number * 1000].some((time) => Math.abs(time - Date.now()) < 400 * DAY);
+
+function hasTimestamp(value: unknown): boolean {
+  const kind = kindOf(value);
+  if (kind === "number" || kind === "bigint" || kind === "Date") return isNearNow(Number(value));
+  if (kind !== "string" && kind !== "URL") return false;
+  const numbers = (String(value).match(/(?<![a-z\d])\d{4,13}(?![a-z\d])/gi) ?? []).map(Number);
+  const hasYear = numbers.some((number) => Math.abs(number - new Date().getFullYear()) <= 1);
+  return numbers.some(isNearNow) || (hasYear && /\d:\d\d:\d\d/.test(String(value)));
+}
+
+/** The current year, month or day of any time zone, as in "2027-01" or 20270105. */
+function hasToday(value: unknown): boolean {
+  if (typeof value !== "string" && typeof value !== "number") return false;
+  const days = [-DAY, 0, DAY].map((offset) => new Date(Date.now() + offset).toISOString().replaceAll("-", ""));
+  const dates = String(value).match(/(?<![a-z\d])\d{4}(-?\d\d){0,2}(?![a-z\d])/gi) ?? [];
+  return dates.some((date) => days.some((day) => day.startsWith(date.replaceAll("-", ""))));
 }
 
 /** Two validations read nearly the same time, so they don't show that a value comes from the clock. */
-function mayBeTime(value: unknown, input: unknown, seen: Set<unknown>): boolean {
+export function mayBeTime(value: unknown, input: unknown, seen = new Set<unknown>()): boolean {
   if (isDerived(value, input) || seen.has(value)) return false;
-  const kind = kindOf(value);
-  if (kind === "number" || kind === "bigint") return isNearNow(Number(value));
-  if (kind === "string" || kind === "URL") {
-    const numbers = String(value).match(/(?<![a-z\d])\d{4,13}(?![a-z\d])/gi) ?? [];
-    // Not the end of an address and its port.
-    return /(?<![\w.])[0-2]?\d:[0-5]\d\b/.test(String(value)) || numbers.map(Number).some(isNearNow);
-  }
+  if (hasTimestamp(value) || hasToday(value)) return true;
   if (typeof value !== "object" || value === null) return false;
   seen.add(value);
+  const kind = kindOf(value);
   const members = kind === "Object" || kind === "instance" ? Object.entries(value) : itemsOf(value).entries();
-  return kind === "Date" || [...members].some(([key, member]) => mayBeTime(member, memberOf(input, String(key)), seen));
+  return [...members].some(([key, member]) => mayBeTime(member, memberOf(input, String(key)), seen));
 }
 
+/** The notes of an output, of a second validation, and of an earlier run, whose parts stay. */
+type Notes = [note: Note, twin: Note | undefined, stored: Note | undefined];
+
 /**
- * The note of an output, with only its varying parts. `twin` is the note of a second validation, and `stored` that of an earlier
- * run, whose parts stay. A list is stored whole if at all, since its order may vary.
+ * The note of an output, with only its varying parts. A list is stored whole if at all, since its order may vary.
+ * Without `keepsTimes`, what looks like a time stays current: it may be a deadline or a signed URL, which a retry needs afresh.
  */
-export function varying(note: Note, twin: Note | undefined, stored: Note | undefined, output: unknown, input: unknown): Note {
+export function varying([note, twin, stored]: Notes, output: unknown, input: unknown, keepsTimes: boolean): Note {
   const members = membersOf(note);
   const others = membersOf(twin);
   if (members && others && isDeepStrictEqual(Object.keys(members), Object.keys(others))) {
     const parts = Object.entries(members).map(([key, member]): [string, Note] => {
       const earlier = memberOf(membersOf(stored), key) as Note | undefined;
-      return [key, varying(member, others[key], earlier, memberOf(output, key), memberOf(input, key))];
+      return [key, varying([member, others[key], earlier], memberOf(output, key), memberOf(input, key), keepsTimes)];
     });
     return parts.every(([, part]) => isCurrent(part)) ? CURRENT : ["Object", Object.fromEntries(parts)];
   }
-  if (isCurrent(note)) return note;
-  const isStored = stored !== undefined && !isCurrent(stored);
-  return isStored || !isDeepStrictEqual(note, twin) || mayBeTime(output, input, new Set()) ? note : CURRENT;
+  if (isCurrent(note) || (stored !== undefined && !isCurrent(stored))) return note;
+  const isRandom = !isDeepStrictEqual(note, twin) && !hasTimestamp(output);
+  return isRandom || (keepsTimes && mayBeTime(output, input)) ? note : CURRENT;
 }
