@@ -48,3 +48,16 @@ def test_a_version_is_false_only_if_the_job_has_steps_beyond_it(start, node):
 @together
 def test_a_version_needs_no_format_5(start, format_4):
     check_versions(start(format_4))
+
+
+@together
+def test_a_wait_keeps_the_signal_that_it_has_taken_under_an_older_name(start, node):
+    """No step follows it, as when the next one has failed."""
+    driver = start(node)
+    board = driver.board
+    flow = job("flow", program=[do("wait", "vote", signal="approved")])
+    uuid = board.post_after(flow, {"action": "record", "steps": [{"name": "vote", "kind": "signal", "signal": "ok"}]})
+    board.signal(uuid, "ok", "ann")
+    board.signal(uuid, "approved", "bob")
+    driver.work()
+    assert board.result(uuid) == ["ann"]
