@@ -170,7 +170,8 @@ class Matching:
         alike = [] if keeps_gap else series.alike(want)
         # Before format 5, waits have no digests.
         has_own = bool(alike) and alike[0].digest != AFTER_RENAMING and (self._job.steps_version or 0) >= 2
-        if not (has_own or asking.has_company) and self._is_passed(series.recorded.get(series.position), want, asker):
+        is_alone = not (has_own or asking.has_company)
+        if is_alone and self._is_passed(series.recorded.get(series.position), want, asker, has_alike=bool(alike)):
             self.renamed.add(name)
             problem = f"the wait {name!r} is now for the signal {want.key!r}, but the job has passed it with another"
             self._warn(name, f"{problem}, and keeps that outcome")
@@ -189,8 +190,8 @@ class Matching:
                 series.guessed[want] = asker
         return number
 
-    def _is_passed(self, wait: _Recorded | None, want: Want, asker: Asker) -> bool:
-        """Whether only its signal differs, and the job has gone on from it."""
+    def _is_passed(self, wait: _Recorded | None, want: Want, asker: Asker, *, has_alike: bool) -> bool:
+        """Whether only its signal differs. If another wait fits, the job must also have gone on from this one."""
         if wait is None or wait.fits(want) or not want.kind == wait.wants[0].kind == "signal":
             return False
         # With another digest it is from elsewhere in the code, as from the handler of an error that no longer occurs.
@@ -198,7 +199,7 @@ class Matching:
         if wait.step.state not in ("done", "timed_out") or wait.digest not in (None, AFTER_RENAMING, own):
             return False
         later = itertools.takewhile(lambda step: step is not wait.step, reversed(self._job.steps))
-        return any(step.started_on >= (wait.step.ended_on or step.started_on) for step in later)
+        return not has_alike or any(step.started_on >= (wait.step.ended_on or step.started_on) for step in later)
 
     def check_child(self, name: str, job: NewJob, step: Step | None) -> None:
         if step is not None and step.kind == "child" and not _is_of(job, step):

@@ -101,13 +101,14 @@ package struct WaitNames: Sendable {
 
     /// Whether the job has passed the next step of this name with another signal, and no later step is meant for this wait.
     func isRenamed(_ name: String, _ wait: NewStep) -> Bool {
-        guard wait.signal != nil, let family = families[Array(name.utf8)], let first = family.unused.first, first.isPassed,
+        guard wait.signal != nil, let family = families[Array(name.utf8)], let first = family.unused.first,
+            !first.isRace, first.steps[0].kind == .signal, first.steps[0].isSettled,
             first.number == 1 || family.numbers.contains(first.number - 1), !first.fits([wait], isRace: false)
         else { return false }
         // With another digest it is from elsewhere in the code, as from the handler of an error that no longer occurs.
         guard first.branch == 0 || first.branch == Self.digestAfterRenaming || first.branch == wait.digest else { return false }
         guard let own = family.unused.first(where: { $0.fits([wait], isRace: false) }) else { return true }
-        return own.branch == Self.digestAfterRenaming && first.precedes(own)
+        return first.isPassed && own.branch == Self.digestAfterRenaming && first.precedes(own)
     }
 
     /// - Parameters:
