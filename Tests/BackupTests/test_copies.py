@@ -3,6 +3,7 @@
 import pytest
 from Harness import flows
 from Harness.backups import Board
+from jobboard._nodes import wait_for
 
 pytestmark = pytest.mark.long
 
@@ -63,6 +64,35 @@ def test_a_job_that_is_complete_in_the_archive_is_not_copied_again():
         spare.restore(board.folder / "early.backup")
         assert copy(spare.start(), board, "state=unclaimed")["jobs"] == 0
         assert board.ask("show", job["uuid"])[0]["state"] == "COMPLETE"
+
+
+def test_the_compensation_of_a_job_that_is_skipped_is_not_copied():
+    with Board() as board, Board() as spare:
+        (job,) = board.start().ask("post", "order", "--on-trash", "refund")
+        board.succeed("backup", "early.backup")
+        board.succeed("work", "--who", "w", "--just-consume", "--until-idle", "100ms")
+        spare.restore(board.folder / "early.backup")
+        spare.start().succeed("cancel", job["uuid"])
+        assert [each["name"] for each in spare.ask("list", "state=unclaimed")] == ["refund"]
+        assert copy(spare, board, "state=unclaimed,claimed,trashed")["jobs"] == 0
+        assert board.ask("list", "state=unclaimed") == []
+
+
+def test_a_purged_workflow_comes_back_beside_its_complete_child():
+    with Board() as board, Board() as spare:
+        (job,) = board.start().ask("post", "order")
+        script = """[ "$JOBBOARD_NAME" = label ] || { "$0" step call print label --details 7 && "$0" step wait packed; }"""
+        board.succeed("work", "--who", "w", "--until-idle", "1s", "--", "sh", "-c", script, board.program)
+        (step, _) = wait_for(lambda: len(steps := board.ask("steps", job["uuid"])) == 2 and steps, "the wait")
+        child = board.ask("show", step["child"]["uuid"])
+        board.succeed("cancel", job["uuid"])
+        board.succeed("backup", "early.backup")
+        board.succeed("purge", job["uuid"], "--yes")
+        spare.restore(board.folder / "early.backup")
+        assert copy(spare.start(), board, "state=trashed")["jobs"] == 1
+        assert board.ask("show", job["uuid"])[0]["state"] == "TRASHED"
+        assert [each["state"] for each in board.ask("steps", job["uuid"])] == ["done", "pending"]
+        assert board.ask("show", step["child"]["uuid"]) == child
 
 
 def test_a_taken_key_and_a_mistyped_board_are_reported():

@@ -66,7 +66,9 @@ struct BoardCopy {
         let dropped: Set<JobID> = plain.filter { known[$0]?.owner != StepWriter.worker }
         for id in dropped { jobs[id]?.changeWorkflow { $0.steps = StepList() } }
         var draft = CopyPlan(source: Array(jobs.values), selected: filter == nil ? nil : selected, target: known, now: .now)
-        let missing = Set(draft.steps.flatMap { [$0.job.id] + (jobs[$0.job.id]?.after ?? []) }).filter { known[$0] == nil }
+        let planned: [Job] = draft.steps.compactMap { jobs[$0.job.id] }
+        let related: [JobID] = planned.flatMap(\.after) + planned.compactMap(\.postedBy)
+        let missing = Set(planned.map(\.id) + related).filter { known[$0] == nil }
         let finished: [Job] = try await target.archivedRuns(of: missing.compactMap { jobs[$0] })
         if !finished.isEmpty {
             for job in finished { known[job.id] = job }
@@ -129,6 +131,7 @@ struct BoardCopy {
         where step.state == .done {
             guard let link = step.child, writer.completeChildren[link.id] == nil else { continue }
             writer.completeChildren[link.id] = try await source.jobIfKnown(link.id, board: link.board)?.name
+            if try await target.hasCompleted(link.id, board: board) { writer.takenIDs.insert(link.id) }
         }
         try await writer.requireQuietBoard(for: (plan.steps + resumed).filter { $0.steps?.steps.isEmpty == false }.map(\.job))
     }

@@ -58,6 +58,13 @@ struct CopyPlan {
         var (posted, postedGroups, replacedGroups) = (Set<JobID>(), Set<String?>(), Set<String?>())
         for offset in PostingOrder.of(jobs.map { NewJob(repeating: $0) }) {
             let job = jobs[offset]
+            // The target has its own outcome for the parent, which this compensation would undo.
+            if let id = Self.trashedParent(of: job, in: hooked), let parent = target[id], !posted.contains(id),
+                parent.onTrashJob != job.id
+            {
+                present += 1
+                continue
+            }
             if let old = target[job.id] {
                 let lostGroup = job.afterGroup != nil && old.afterGroup == nil && postedGroups.contains(job.afterGroup)
                 let isCutOff = old.state == .trashed && (lostGroup || job.after.contains(where: posted.contains))

@@ -24,9 +24,19 @@ extension JobboardClient {
         return found
     }
 
-    /// An older job with the same id is an earlier run, which says nothing about this one.
+    /// Whether a worker has completed this job here, as far as can be told.
+    func hasCompleted(_ id: JobID, board: String) async throws(JobboardError) -> Bool {
+        do {
+            return try await jobIfKnown(id, board: board).map { $0.state == .complete && $0.owner != StepWriter.worker } ?? false
+        } catch {
+            guard error.reason == .archive else { throw error }
+            return false
+        }
+    }
+
+    /// A job with the same id that ended before the original was posted is an earlier run, which says nothing about this one.
     private func archivedRun(of original: Job) async throws -> Job? {
-        guard var job = try await jobIfKnown(original.id, board: original.board), job.createdOn >= original.createdOn else {
+        guard var job = try await jobIfKnown(original.id, board: original.board), job.lastModified >= original.createdOn else {
             return nil
         }
         job.details = []

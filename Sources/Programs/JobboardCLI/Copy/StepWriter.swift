@@ -17,6 +17,8 @@ struct StepWriter {
     var children: [JobID: CopyPlan.Step] = [:]
     /// The names of complete children, as far as they are known.
     var completeChildren: [JobID: String] = [:]
+    /// Those of them that the target has too.
+    var takenIDs: Set<JobID> = []
 
     /// Whether a job of the target may be a copy that still lacks steps or signals.
     static func mayBeUnfinished(_ job: Job) -> Bool {
@@ -132,10 +134,15 @@ struct StepWriter {
         if step.kind == .child, step.state == .withdrawn { return .child(NewJob(name: "withdrawn child")) }
         if let link = step.child {
             if let child = children[link.id] { return .child(child.job, isDetached: child.isDetached) }
-            return .child(NewJob(id: link.id, name: completeChildren[link.id] ?? "forgotten child"))
+            return .child(NewJob(id: standIn(for: link.id), name: completeChildren[link.id] ?? "forgotten child"))
         }
         if step.kind == .sleep { return .sleep(end ?? Self.atOnce) }
         return step.state == .unstored ? .unstored : step.state == .failed ? .error(step.value) : .value(step.value)
+    }
+
+    /// The id of the job that is posted and consumed in place of a complete child. It must not replace the real one.
+    private func standIn(for id: JobID) -> JobID {
+        takenIDs.contains(id) ? JobID(derivedFrom: ContentDigest(of: Array("copy of \(id)".utf8))) : id
     }
 
     /// Only a child's end settles its step, so a complete child is consumed again, with its result.
@@ -146,6 +153,7 @@ struct StepWriter {
                 guard child.steps != nil || child.isTrashed else { continue }
                 try await write(child.steps, to: id, trash: (child.isTrashed, child.reason))
             } else if step.state == .done {
+                let id = standIn(for: id)
                 var child = try await client.job(id, board: board)
                 guard Self.mayBeUnfinished(child) else { continue }
                 if child.state == .unclaimed { child = try await client.claim(id, worker: Self.worker, board: board) }
