@@ -1,5 +1,8 @@
 """Which recorded step a wait gets if its name is repeated."""
 
+from concurrent.futures import ThreadPoolExecutor
+
+import jobboard
 import pytest
 from jobboard._nodes import TIMEOUT, wait_for
 from support import HOUR, working
@@ -106,3 +109,27 @@ def test_a_wait_from_an_error_s_handler_is_not_taken_for_a_renamed_one(app, job_
         handle.signal(signal, value)
         job_board.run_until_idle(app)
     assert handle.result(0) == "ann"
+
+
+def test_a_thread_s_wait_is_not_taken_for_a_renamed_one(app, job_board):
+    is_first_run = True
+
+    @app.task
+    def payout():
+        run = jobboard.current()
+        with ThreadPoolExecutor() as pool:
+
+            def ask_finance():
+                return pool.submit(run.wait_for, "approval", signal="finance").result()
+
+            # In later runs, the thread is too slow to ask first.
+            is_first_run and ask_finance()
+            return [run.wait_for("approval", signal="boss"), ask_finance()]
+
+    handle = payout.post()
+    job_board.run_until_idle(app)
+    is_first_run = False
+    for signal, value in ("finance", "fay"), ("boss", "bob"):
+        handle.signal(signal, value)
+        job_board.run_until_idle(app)
+    assert handle.result(0) == ["bob", "fay"]

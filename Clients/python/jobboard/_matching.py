@@ -21,6 +21,8 @@ _NUMBERED = re.compile(r"(.+)#([2-9]|[1-9][0-9]+)")
 _MILLISECOND = timedelta(milliseconds=1)
 #: The digest of a loop's waits after one whose signal was renamed. Otherwise that one would take them for their signal.
 AFTER_RENAMING = digest_after("$renamed")
+#: The digest of a wait that a thread begins with. Otherwise the task's own thread could take it for its own, renamed.
+NEW_THREAD = digest_after("$thread")
 
 
 class Want(NamedTuple):
@@ -129,7 +131,7 @@ class Matching:
     def _recorded(self) -> dict[str, list[_Recorded]]:
         found: dict[str, list[_Recorded]] = defaultdict(list)
         for step in self._job.steps:
-            name, digest = step.name, step.digest
+            name, digest = step.name, None if step.digest == NEW_THREAD else step.digest
             if step.race and name.endswith("[0]"):
                 race = list(members(self.steps, name := name[:-3]))
                 wants = [Want("race", tuple(map(member_key, race)))]
@@ -196,7 +198,7 @@ class Matching:
             return False
         # With another digest it is from elsewhere in the code, as from the handler of an error that no longer occurs.
         own = asker.digest if asker.is_after_failure else None
-        if wait.step.state not in ("done", "timed_out") or wait.digest not in (None, AFTER_RENAMING, own):
+        if wait.step.state not in ("done", "timed_out") or wait.step.digest not in (None, AFTER_RENAMING, own):
             return False
         later = itertools.takewhile(lambda step: step is not wait.step, reversed(self._job.steps))
         return not has_alike or any(step.started_on >= (wait.step.ended_on or step.started_on) for step in later)

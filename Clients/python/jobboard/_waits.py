@@ -15,7 +15,7 @@ from jobboard._core.posts import NewJob
 from jobboard._core.steps import MAX_AT_ONCE, NewStep, batches, checked_name, child_board, wait_ms
 from jobboard._core.values import Duration, Time
 from jobboard._core.workflows import Suspend, SuspendForRace
-from jobboard._matching import AFTER_RENAMING, Asking, Matching, Want, members
+from jobboard._matching import AFTER_RENAMING, NEW_THREAD, Asking, Matching, Want, members
 from jobboard._members import Call, Member, Sleep, WaitFor
 from jobboard._model import _time
 from jobboard._wait import Race, Wait, check_kind, used_twice
@@ -94,6 +94,8 @@ class Waits:
         if (numbered := self._numbered(name, want, asking)) is None:
             return None
         digest = AFTER_RENAMING if name in self._matching.renamed and self._journal.is_format_5 else self._digest(asking)
+        if want.kind == "signal" and self._journal.is_format_5 and not (asking.asker.is_handler or asking.asker.loop):
+            digest = digest or NEW_THREAD
         self._take([numbered], asking)
         check_kind(recorded := self._journal.find(numbered), want.kind)
         new = [make(numbered)] if recorded is None else []
