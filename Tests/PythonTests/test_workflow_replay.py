@@ -68,12 +68,12 @@ def test_a_sleep_with_a_computed_duration_is_found_by_its_position(app, job_boar
     assert (handle.result(0), list(states(direct, handle))) == (None, ["until due"])
 
 
-def test_a_wait_never_gets_the_value_of_another_signal(app, job_board, direct):
+def test_a_wait_whose_signal_is_renamed_keeps_its_value_even_if_no_step_follows(app, job_board, direct):
     handle = app.task(name="t")(lambda: current().wait_for("answer", signal="approved")).post()
-    handle.signal("refused", "no")
-    recorded(direct, handle, NewStep.wait("answer", signal="refused"))
+    handle.signal("ok", "ann")
+    recorded(direct, handle, NewStep.wait("answer", signal="ok"))
     job_board.run_until_idle(app)
-    assert states(direct, handle) == {"answer": "done", "answer#2": "pending"}
+    assert (handle.result(0), states(direct, handle)) == ("ann", {"answer": "done"})
 
 
 def test_threads_warn_of_waits_that_they_can_not_tell_apart(app, job_board, direct, caplog):
