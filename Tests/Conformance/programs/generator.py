@@ -63,6 +63,7 @@ class _Generator:
         fates = {self.plain: 10, self.cancelled: 5, self.failing: 3, self.orphaned: 1, self.looping: "continue" in self.features}
         fates |= {self.shared: self.is_format_5, self.persevering: 0.3 * self.is_format_5}
         fates |= {self.deployed: 3 * ("version" in self.features), self.sleeping_apart: "branches" in self.features}
+        fates |= {self.remedied: 2 * ("remedy" in self.features)}
         return self.random.choices(list(fates), list(fates.values()))[0]()
 
     # Whole programs
@@ -116,6 +117,12 @@ class _Generator:
             # A job that has passed the version records these after the old path's steps.
             body.insert(body.index(change), self.random.choice([sleep(0, added=True), call(added=True)]))
         return {"body": body}
+
+    def remedied(self) -> Json:
+        """Once its step has succeeded, runs skip the first wait, and come to another of the same name."""
+        first, second = (wait(self.random.choice(["early", "asked"]), name="customer") for _ in range(2))
+        between = self.random.choice([[step(fails=True)], [step(fails=True)], [wait("changed")], [sleep(60)], []])
+        return {"body": [*self.block(0, least=0), step(remedy=[first]), *between, second, *self.block(0)]}
 
     def looping(self) -> Json:
         body: Block = []

@@ -72,8 +72,9 @@ class Plan:
 
         if "waits" in given:
             given["waits"] = inner(given["waits"], "w", member_of=at)
-        if "catch" in given:
-            given["catch"] = inner(given["catch"], "catch")
+        for key in ("catch", "remedy"):
+            if key in given:
+                given[key] = inner(given[key], key)
         for key in ("branches", "sides"):
             if key in given:
                 given[key] = [inner(block, f"{key[0]}{index}") for index, block in enumerate(given[key])]

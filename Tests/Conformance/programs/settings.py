@@ -49,7 +49,7 @@ class Setting:
         if not self.second:
             found -= {"version"}
         if self.format < 5:
-            return found - {"race", "first", "continue"}
+            return found - {"race", "first", "continue", "remedy"}
         # A runtime that keeps the order can't know that the one before it didn't.
         return found | {"format 5"} | ({"identical waits"} if len(self.runtimes) == 1 else set())
 

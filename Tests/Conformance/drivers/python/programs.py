@@ -19,6 +19,10 @@ class Declined(Exception):
     pass
 
 
+def refuse():
+    raise ConnectionError("a passing error")
+
+
 def open_gate(name, is_restored):
     _gates.pop(name).set_result(is_restored)
 
@@ -34,8 +38,8 @@ def rotated(items, turn):
 class Run:
     """What both interpreters share."""
 
-    #: Which of `first`, `continue`, `version` and `added` it knows.
-    calls = ("first", "continue", "version", "added")
+    #: Which of `first`, `continue`, `version`, `added` and `remedy` it knows.
+    calls = ("first", "continue", "version", "added", "remedy")
 
     def __init__(self, task, say):
         self.task, self.say, self.run = task, say, jobboard.current()
@@ -134,6 +138,11 @@ class Threads(Run):
     def perform(self, given):
         run, name = self.run, given["name"]
         if given["do"] == "step":
+            if "remedy" in given:
+                try:
+                    return run.step(name, refuse)
+                except ConnectionError:
+                    self.block(given["remedy"])
             return run.step(name, lambda: self.work(given), keep_on=Declined)
         if given["do"] == "version":
             return str(int(run.version(name)))
@@ -203,6 +212,11 @@ class Coroutines(Run):
     async def perform(self, given):
         run, name = self.run, given["name"]
         if given["do"] == "step":
+            if "remedy" in given:
+                try:
+                    return await run.astep(name, refuse)
+                except ConnectionError:
+                    await self.block(given["remedy"])
             return await run.astep(name, lambda: self.work(given), keep_on=Declined)
         if given["do"] == "version":
             return str(int(await run.aversion(name)))
