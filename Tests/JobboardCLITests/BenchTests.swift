@@ -89,7 +89,7 @@ import WireFormat
         #expect(ListeningProcess.pid(at: "192.0.2.1:7201") == nil && ListeningProcess.pid(at: "localhost") == nil)
 
         // More than fit into one read of the table.
-        let files = (0..<40).map { _ in socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0) }
+        let files = (0..<40).map { _ in socket(AF_INET, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0) }
         defer { for file in files { close(file) } }
         try #require(files.allSatisfy { listen($0, 1) == 0 })
         for file in files {
@@ -99,7 +99,9 @@ import WireFormat
                 pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) { getsockname(file, $0, &length) }
             }
             try #require(code == 0)
-            #expect(ListeningProcess.pid(at: "127.0.0.1:\(UInt16(bigEndian: address.sin_port))") == getpid())
+            // A process that another test is just starting has the socket too, for a moment.
+            let port = UInt16(bigEndian: address.sin_port)
+            #expect((0..<3).contains { _ in ListeningProcess.pid(at: "127.0.0.1:\(port)") == getpid() })
         }
     }
 

@@ -41,8 +41,10 @@ def priority(number: int) -> str:
     return ("VERY_" if abs(number) > 50 else "") + ("HIGH" if number > 0 else "LOW")
 
 
-def details(task: Task[..., Any], args: Sequence[Any], kwargs: dict[str, Any], old_forms: OldForms) -> dict[str, Any]:
-    plain_args, plain_kwargs = _arguments.dump(task, args, kwargs, old_forms)
+def details(
+    task: Task[..., Any], args: Sequence[Any], kwargs: dict[str, Any], _old_forms: OldForms | None = None
+) -> dict[str, Any]:
+    plain_args, plain_kwargs = _arguments.dump(task, args, kwargs, {} if _old_forms is None else _old_forms)
     return {
         "args": plain_args,
         "kwargs": plain_kwargs,
