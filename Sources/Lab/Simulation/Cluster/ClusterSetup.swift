@@ -22,7 +22,6 @@ struct ClusterSetup {
         settings.rememberedEvents = random.below(2) == 0 ? 64 : 100_000
         if workload.hasJournals { settings.rememberedEvents = SimulatedJournal.rememberedEvents }
         settings.snapshotBytes = (1 << 10) << random.below(5)
-        if random.below(2) == 0 { (settings.backlog.bytes, settings.backlog.minBlockBytes) = (2 << 10, 0) }
         (settings.archiveInterval, settings.erasurePause) = (100, 3000)
         if workload.hasJournals, random.below(2) == 0 { settings.archiveQueueBytes = 256 << Int(random.below(8)) }
         // In format 3, a floor would take the place of a tombstone, and delete other jobs too.
@@ -36,6 +35,8 @@ struct ClusterSetup {
         settings.limits.sessions = 200
         settings.limits.namesAtOnce = Int(random.below(4))
         settings.nameRecords = 1 + Int(random.below(3))
+        // A third of the runs put off snapshots. A draw of its own would change the run of every seed.
+        if settings.nameRecords == 1 { (settings.backlog.bytes, settings.backlog.minBlockBytes) = (2 << 10, 0) }
         // No key gets old enough in a run to be forgotten.
         settings.limits.idempotencyKeys = 8 << Int(random.below(7))
         settings.limits.bulkChanges = 1 + Int(random.below(4))
