@@ -145,6 +145,8 @@ extension SimulatedCluster {
             else { continue }
             var only = try nodes[node].journal.durable().finished.subtracting(RangeSet(0..<first))
             only.subtract(checker.discards.taken.finished)
+            // A file that it has just discarded is durable until the next sync. Discards have a check of their own.
+            if let held = nodes[node].journal.service?.held(.finished) { only.formIntersection(held) }
             for other in staying {
                 let known = checker.discards.nodes[other] ?? .init()
                 only.subtract(known.everDurable.finished.union(nodes[other].journal.service?.held(.finished) ?? RangeSet()))

@@ -153,6 +153,9 @@ struct SimulatedNode {
 
     /// Ends all current and planned faults.
     mutating func endFaults() {
+        // A sync that has failed during a scrub shows only at the next write.
+        let hasFailedSync = faults.failingCall == .sync && !disk.isToFail(.sync)
+        defer { if hasFailedSync { faults.failingCall = .sync } }
         disk.forgetFailures()
         // Only damage that peers can't repair is undone here.
         if folder.isRefused { disk.restore() }
