@@ -5,7 +5,6 @@ import re
 import shutil
 import subprocess
 from contextlib import ExitStack, contextmanager
-from itertools import takewhile
 from pathlib import Path
 
 import pytest
@@ -115,8 +114,14 @@ def test_a_full_disk_takes_posts_again_after_its_few_large_jobs_are_done():
             return cluster.request(1, "/v1/boards/default/jobs", jobs)[0] == 201
 
         details = {}
-        for jobs in takewhile(post, map(batch, range(1000))):
-            details |= {job["name"]: job["details"] for job in jobs}
-        assert len(details) > 1000 and cluster.statuses()[1]["cluster_headroom"] == "reserve"
+        for jobs in map(batch, range(1000)):
+            if post(jobs):
+                details |= {job["name"]: job["details"] for job in jobs}
+            # A snapshot that was being written may have freed space since the refusal.
+            elif cluster.statuses()[1]["cluster_headroom"] == "reserve":
+                break
+        else:
+            pytest.fail("the disk never stayed full")
+        assert len(details) > 1000
         drain(cluster, details)
         wait_for(lambda: post(batch(0)), "a post")
