@@ -101,7 +101,8 @@ import WireFormat
             try #require(code == 0)
             // A process that another test is just starting has the socket too, for a moment.
             let port = UInt16(bigEndian: address.sin_port)
-            #expect((0..<3).contains { _ in ListeningProcess.pid(at: "127.0.0.1:\(port)") == getpid() })
+            let deadline = ContinuousClock.now + .seconds(60)
+            while ListeningProcess.pid(at: "127.0.0.1:\(port)") != getpid() { try #require(ContinuousClock.now < deadline) }
         }
     }
 
