@@ -111,7 +111,7 @@ import Testing
         #expect(board[1]?.failures == 2 && board[1]?.state == (isDefault ? .unclaimed : .trashed))
         guard isDefault else { return }
         board.start(1)
-        board.add(1, .value("progress"), .value("$version:not progress"))
+        board.add(1, .value("progress"), .value("$version:not progress"), .value("$retry"), .value("$retry#2"))
         fail(1)
         #expect(board[1]?.state == .trashed)
     }

@@ -102,8 +102,9 @@ public struct JobStep: Sendable, Equatable {
 
     /// Whether a library has recorded it for its own purposes.
     package var isInternal: Bool {
-        name.utf8.first == UInt8(ascii: "$")
-            && [Self.versionPrefix, "$schema:", "$refused outcome"].contains { name.utf8.starts(with: $0.utf8) }
+        guard name.utf8.first == UInt8(ascii: "$") else { return false }
+        let prefixes: [String] = [Self.versionPrefix, "$schema:", "$refused outcome", "$retry#"]
+        return name.utf8.elementsEqual("$retry".utf8) || prefixes.contains { name.utf8.starts(with: $0.utf8) }
     }
 
     /// Begins the names of the steps that `version` records.
