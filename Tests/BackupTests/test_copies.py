@@ -95,6 +95,19 @@ def test_a_purged_workflow_comes_back_beside_its_complete_child():
         assert board.ask("show", step["child"]["uuid"]) == child
 
 
+def test_the_copy_of_a_job_that_has_got_over_a_failed_child_does_not_call_it_again():
+    with Board() as old, Board() as new:
+        (job,) = old.start().ask("post", "order")
+        script = """[ "$JOBBOARD_NAME" = order ] || exit 1
+            "$0" step call print label --max-failures 1; code=$?; [ $code = 10 ] || exit $code
+            "$0" step run fallback -- true && "$0" cancel "$JOBBOARD_JOB" """
+        old.succeed("work", "--who", "w", "--until-idle", "1s", "--", "sh", "-c", script, old.program)
+        assert copy(old, new.start(), "state=trashed")["jobs"] == 2
+        for board in (old, new):
+            board.succeed("restore", job["uuid"])
+            assert [step["state"] for step in board.ask("steps", job["uuid"])] == ["failed", "done"]
+
+
 def test_a_taken_key_and_a_mistyped_board_are_reported():
     with Board() as old, Board() as new:
         old.start().succeed("post", "a", "--key", "k")

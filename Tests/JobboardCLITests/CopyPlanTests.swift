@@ -1,4 +1,5 @@
 import BoardRules
+import Jobboard
 import Testing
 
 @testable import JobboardCLI
@@ -39,6 +40,26 @@ import Testing
     @Test func `a job whose dependency is nowhere goes to the trash instead of running`() {
         let steps = Self.plan([Self.job(1), Self.job(2, after: [1])], selected: [2]).steps
         #expect(steps.map(\.reason) == [CopyPlan.missingDependency] && steps[0].isTrashed && steps[0].job.after.isEmpty)
+    }
+
+    @Test func `a step that ended after the cancel is copied only for a compensation that is still to run`() {
+        var (order, refund) = (Self.job(1, .trashed), Self.job(2))
+        var charge = JobStep("charge", .value, startedOn: Self.now)
+        (charge.state, charge.isLate) = (.done, true)
+        order.changeWorkflow { ($0.steps, $0.hookJob) = (StepList([charge]), refund.id) }
+        var parents = JobParents()
+        parents.poster = .init(id: order.id)
+        refund.changeRare { $0.extras = JobExtras.changing($0.extras) { $0.parents = parents } }
+        #expect(Self.plan([order, refund]).steps[0].steps?.steps.map(\.name) == ["charge"])
+        #expect(Self.plan([order]).steps[0].steps?.steps == [])
+    }
+
+    @Test func `lookups go on beside a part of the archive that is out of reach`() async throws {
+        let found = try await JobboardClient.lookUp((1...1000).map { Self.job($0) }) { job in
+            if job.id.low % 3 == 0 { throw JobboardError(.unavailable, "out of reach", reason: .archive) }
+            return job.id.low % 3 == 1 ? job : nil
+        }
+        #expect(found.map(\.id.low).sorted() == Array(stride(from: 1, through: 1000, by: 3)))
     }
 
     @Test func `only dependants that a purge has cut off are replaced`() {

@@ -55,6 +55,7 @@ struct CopyPlan {
         let jobs = source.filter { wanted?.contains($0.id) ?? true }
         let callers = Self.callers(in: source)
         let hooked = Dictionary(source.filter { $0.onTrashJob != nil }.map { ($0.id, $0) }) { first, _ in first }
+        let toCompensate: Set<JobID> = Set(jobs.compactMap { Self.trashedParent(of: $0, in: hooked) })
         var (posted, postedGroups, replacedGroups) = (Set<JobID>(), Set<String?>(), Set<String?>())
         for offset in PostingOrder.of(jobs.map { NewJob(repeating: $0) }) {
             let job = jobs[offset]
@@ -78,7 +79,9 @@ struct CopyPlan {
                 replaced.append(old)
                 replacedGroups.insert(old.group)
             }
-            var step = Self.step(job, now: now) { posted.contains($0) || target[$0] != nil }
+            let awaitsCompensation: Bool = job.state == .trashed && toCompensate.contains(job.id)
+            let copy: StepCopy? = StepCopy(job, awaitsCompensation: awaitsCompensation)
+            var step = Self.step(job, with: copy, now: now) { posted.contains($0) || target[$0] != nil }
             (step.caller, step.isDetached) = (callers[job.id], job.workflow?.values.caller?.isDetached ?? false)
             if job.calledBy != nil, step.caller == nil { step.losses.append(.caller) }
             posted.insert(job.id)
@@ -147,7 +150,7 @@ struct CopyPlan {
         return wanted
     }
 
-    private static func step(_ job: Job, now: JobTimestamp, isKnown: (JobID) -> Bool) -> Step {
+    private static func step(_ job: Job, with steps: StepCopy?, now: JobTimestamp, isKnown: (JobID) -> Bool) -> Step {
         var step = Step(job: NewJob(repeating: job), isTrashed: job.state == .trashed, reason: job.lastFailure)
         if !job.after.allSatisfy(isKnown) {
             step.job.after = job.after.filter(isKnown)
@@ -156,7 +159,7 @@ struct CopyPlan {
             step.losses.append(.dependency)
         }
         if step.job.dropReleasedKey(isOver: step.isTrashed, wasClaimed: job.claims > 0, now: now) { step.losses.append(.key) }
-        step.steps = StepCopy(job)
+        step.steps = steps
         if job.checkpoint != nil, job.steps.isEmpty { step.losses.append(.checkpoint) }
         if job.parentGroup != nil || job.extras?.values.parents?.listed.count ?? 0 > job.after.count {
             step.losses.append(.parents)

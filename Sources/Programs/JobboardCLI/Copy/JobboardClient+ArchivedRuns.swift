@@ -4,20 +4,28 @@ import Jobboard
 
 extension JobboardClient {
     /// Those of another cluster's jobs that this one has completed. A list leaves them out once they have left its memory.
-    ///
-    /// A copy is often made after a disaster, so it goes on without the archive if that is out of reach.
     func archivedRuns(of originals: [Job]) async throws -> [Job] {
-        var (found, rest): ([Job], ArraySlice<Job>) = ([], originals[...])
+        try await Self.lookUp(originals) { try await self.archivedRun(of: $0) }
+    }
+
+    /// A copy is often made after a disaster, so it goes on with the parts of the archive that are in reach.
+    static func lookUp(_ originals: [Job], by find: @escaping @Sendable (Job) async throws -> Job?) async throws -> [Job] {
+        var found: [Job] = []
+        var rest: ArraySlice<Job> = originals[...]
+        var isInReach: Bool = true
         while !rest.isEmpty {
-            let some: ArraySlice<Job> = rest.prefix(64)
-            do {
-                try await withThrowingTaskGroup(of: Job?.self) { group in
-                    for original in some { group.addTask { try await self.archivedRun(of: original) } }
-                    for try await case let job? in group { found.append(job) }
+            // A lookup that is out of reach only waits, for about a second.
+            let some: ArraySlice<Job> = rest.prefix(isInReach ? 64 : 512)
+            try await withThrowingTaskGroup(of: Job?.self) { group in
+                for original in some { group.addTask { try await find(original) } }
+                while let result = await group.nextResult() {
+                    do {
+                        if let job = try result.get() { found.append(job) }
+                    } catch let error as JobboardError where error.reason == .archive {
+                        if isInReach { Console.note("a part of the archive is out of reach; jobs that ended there run again") }
+                        isInReach = false
+                    }
                 }
-            } catch let error as JobboardError where error.reason == .archive {
-                Console.note("a part of the archive is out of reach, so jobs that are complete there are copied, and run again")
-                break
             }
             rest = rest.dropFirst(some.count)
         }

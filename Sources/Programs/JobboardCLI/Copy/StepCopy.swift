@@ -56,11 +56,12 @@ struct StepCopy: Sendable {
 }
 
 extension StepCopy {
-    /// Nil if the job has neither steps nor signals.
-    init?(_ job: Job) {
+    /// Nil if the job has neither steps nor signals. A copy can't mark a step as late, so it gets such steps only if its
+    /// compensation still has to see them.
+    init?(_ job: Job, awaitsCompensation: Bool) {
         guard !job.steps.isEmpty || !job.signals.isEmpty else { return nil }
-        self.init(
-            steps: job.steps.filter { !$0.isLate }, signals: job.signals, checkpoint: job.checkpoint, suspension: job.suspension)
+        let steps: [JobStep] = job.steps.filter { !$0.isLate || awaitsCompensation }
+        self.init(steps: steps, signals: job.signals, checkpoint: job.checkpoint, suspension: job.suspension)
     }
 
     /// Reads a printed job; nil if it shows neither steps nor signals.

@@ -51,7 +51,12 @@ struct StepWriter {
         var job = try await client.job(id, board: board)
         guard Self.mayBeUnfinished(job) else { return }
         if let copy, !copy.steps.isEmpty {
-            if job.state == .unclaimed { job = try await client.claim(id, worker: Self.worker, lease: Self.lease, board: board) }
+            // Steps with an order come with their marks of unhandled errors, so the cluster must not guess at those.
+            let support: StepSupport = copy.steps.contains { $0.order > 0 } ? .races : .steps
+            if job.state == .unclaimed {
+                job = try await JobboardClient(sharing: client, stepSupport: support)
+                    .claim(id, worker: Self.worker, lease: Self.lease, board: board)
+            }
             try await record(copy, of: job)
             if let checkpoint = copy.checkpoint {
                 _ = try await client.extend(
