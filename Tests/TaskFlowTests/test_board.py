@@ -46,9 +46,10 @@ def test_jobs_are_listed_by_priority_then_age_in_two_requests(board):
     low, normal, high = (board.post("x", priority=priority) for priority in ("low", "normal", base.JobPriority.VERY_HIGH))
     board._client.post_many([jobboard.NewJob("x")] * 1996)
     transport = board._client._transport
-    with mock.patch.object(transport, "_perform", wraps=transport._perform) as perform:
+    with mock.patch.object(transport, "_attempt", wraps=transport._attempt) as attempt:
         jobs = list(board.iterjobs(only_unclaimed=True))
-    assert perform.call_count == 2
+    # A slow answer makes the client probe the nodes, and repeat its request.
+    assert len({call.args[0].target for call in attempt.call_args_list if "/boards/" in call.args[0].target}) == 2
     assert (jobs[:2], jobs[-1], len(jobs), board.job_count) == ([high, normal], low, 1999, 1999)
     assert sorted(set(jobs)) == jobs
     board.claim(high, "w")
