@@ -1,8 +1,10 @@
 """Every run sees what the first one saw, whatever the order of its branches."""
 
 import asyncio
+import errno
 import threading
 from types import SimpleNamespace
+from urllib.error import URLError
 
 import jobboard
 import pytest
@@ -277,6 +279,26 @@ def test_a_kept_error_stores_no_secret_and_all_its_attributes_can_be_read(app, j
     assert handle.result(0) == [*kept, [""] * 4, ["message", "type"]]
     attributes = {"code": "expired", "is_final": True, "hint": None, "authorization": {}, "response": {"status_code": 402}}
     assert stored == [None if is_from_0_4 else attributes]
+
+
+@pytest.mark.parametrize("is_wrapped", [False, True])
+def test_a_kept_error_has_its_errno_in_every_run(app, job_board, is_wrapped):
+    seen, full = [], OSError(errno.ENOSPC, "the disk is full")
+
+    def save():
+        raise URLError(full) if is_wrapped else full
+
+    @app.task
+    def store():
+        with pytest.raises(errors.StepFailed) as failure:
+            current().step("save", save, keep_on=OSError)
+        cause = failure.value.__cause__
+        seen.append(((cause.reason if is_wrapped else cause).errno, str(cause)))
+        current().sleep("resume", 0)
+
+    store.post()
+    job_board.run_until_idle(app)
+    assert seen == [(errno.ENOSPC, seen[0][1])] * 2
 
 
 @STYLES

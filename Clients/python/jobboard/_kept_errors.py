@@ -27,9 +27,13 @@ def described(error: BaseException) -> dict[str, Any]:
 
 
 def _public(owner: object) -> list[tuple[str, object]]:
+    found: list[tuple[str, object]] = []
     with suppress(Exception):
-        return list(itertools.islice((each for each in vars(owner).items() if _PUBLIC.fullmatch(each[0])), _MAX_ATTRIBUTES))
-    return []
+        found += itertools.islice((each for each in vars(owner).items() if _PUBLIC.fullmatch(each[0])), _MAX_ATTRIBUTES)
+        # It is in a slot, which `vars` leaves out.
+        if isinstance(owner, OSError) and isinstance(owner.errno, int):
+            found.append(("errno", owner.errno))
+    return found
 
 
 def _is_kept(name: str, value: object) -> bool:
@@ -90,14 +94,20 @@ def stand_in(keep_on: tuple[type[BaseException], ...], name: str, message: str, 
 def _instance(kind: type[BaseException], message: str, attributes: dict[str, Any]) -> BaseException:
     # Its `__init__` may take anything, and set private attributes. 0.4.0 has stored none at all.
     has_init, forwards = isinstance(kind.__init__, FunctionType), hasattr(kind, "__getattr__")
-    (error := kind.__new__(kind)).args = (_Message(message),)
-    vars(error).update(attributes)
+    error = _filled(kind, message, attributes)
     with suppress(Exception):
         if not (has_init or forwards) and str(error) == message:
             return error
-    like = _showing(kind.__name__, kind, message, forwards or (has_init and not attributes))
-    (error := like.__new__(like)).args = (_Message(message),)
+    return _filled(_showing(kind.__name__, kind, message, forwards or (has_init and not attributes)), message, attributes)
+
+
+def _filled(kind: type[BaseException], message: str, attributes: dict[str, Any]) -> BaseException:
+    (error := kind.__new__(kind)).args = (_Message(message),)
     vars(error).update(attributes)
+    if isinstance(error, OSError) and "errno" in attributes:
+        # A subclass may have made it a property.
+        with suppress(AttributeError):
+            error.errno = attributes["errno"]
     return error
 
 
