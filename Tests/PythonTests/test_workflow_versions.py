@@ -1,8 +1,11 @@
 """What `version` answers beside other changes of the code, and beside steps that no run asks for again."""
 
+import threading
+
 import jobboard
 import pytest
 from jobboard import NewStep, current
+from jobboard._nodes import TIMEOUT
 from support import HOUR
 from workflow_support import STYLES, task, warnings
 
@@ -93,13 +96,21 @@ def test_a_step_and_a_version_do_not_take_each_other_s_answers(app, job_board, o
 
 @STYLES
 def test_a_step_inside_another_branch_s_step_does_not_make_a_new_job_old(app, job_board, direct, style):
+    is_replayed = threading.Event()
+
     @task(app, style)
     async def order(calls):
+        async def nesting():
+            await calls.step("outer", lambda: calls.run.step("inner", int))
+            is_replayed.set()
+
         async def asking():
             await calls.wait_for("go")
+            # The steps of a thread that is slow to replay would count.
+            style == "threads" and is_replayed.wait(TIMEOUT)
             return await calls.version("v")
 
-        return (await calls.together(calls.step("outer", lambda: calls.run.step("inner", int)), asking()))[1]
+        return (await calls.together(nesting(), asking()))[1]
 
     handle = order.post()
     direct.record(job := direct.claim(handle), [NewStep.wait("go"), NewStep("inner", 0), NewStep("outer", 0)])
