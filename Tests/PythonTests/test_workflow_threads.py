@@ -134,6 +134,7 @@ def test_a_run_with_many_steps_is_suspended_for_a_slow_child(app, job_board, dir
 
 
 @pytest.mark.parametrize("kind", [threading.Lock, threading.Semaphore])
+@pytest.mark.usefixtures("without_timeouts")
 def test_a_step_gets_the_lock_that_a_waiting_thread_holds(app, direct, kind, monkeypatch):
     monkeypatch.setattr(_waiting_threads, "_DEADLOCK", 0.05)
     asked = []
@@ -192,3 +193,26 @@ def test_a_step_that_fails_once_it_has_the_lock_is_not_repeated_forever(app, dir
 
     with working(app):
         assert (direct.wait(locked.post(), TIMEOUT).state, len(tries)) == ("TRASHED", 1 if is_raised else 2)
+
+
+def test_a_step_that_waits_for_an_event_does_not_unwind_the_thread_that_will_set_it(app, direct, monkeypatch):
+    stop, looks, are_locking = threading.Event(), [], _waiting_threads.WaitingThreads._are_steps_locking
+    monkeypatch.setattr(_waiting_threads, "_DEADLOCK", 0.05)
+    monkeypatch.setattr(_waiting_threads.WaitingThreads, "_are_steps_locking", lambda it: looks.append(are_locking(it)))
+
+    @app.task
+    def serve():
+        def until_stopped():
+            wait_for(lambda: stop._cond._waiters)
+            run.wait_for("stop")
+            stop.set()
+
+        run = current()
+        in_pool(until_stopped, lambda: run.step("serve", lambda: stop.wait(TIMEOUT)))
+
+    with working(app):
+        handle = serve.post()
+        wait_for(lambda: looks)
+        handle.signal("stop")
+        handle.result(TIMEOUT)
+    assert not any(looks)

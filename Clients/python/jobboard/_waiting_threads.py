@@ -5,6 +5,7 @@ A task doesn't tell the worker of its threads, so they are found in the local va
 
 from __future__ import annotations
 
+import itertools
 import linecache
 import re
 import sys
@@ -28,6 +29,7 @@ _CALM, _PAUSE = 0.02, 0.01
 #: Seconds after which steps that all wait for locks are taken to need those of the waiting threads.
 _DEADLOCK = 5
 _LOCKING = re.compile(r"^\s*with\b|\.acquire\(")
+_EVENT_WAIT = threading.Event.wait.__code__
 _JOINS = ("concurrent.futures._base", POOL, "multiprocessing.pool")
 
 
@@ -70,8 +72,12 @@ def _is_idle(top: FrameType | None) -> bool:
 
 
 def _is_locking(top: FrameType | None) -> bool:
-    """Whether it waits for a lock or a semaphore. A plain lock has no frame of its own, so the line has to tell."""
+    """Whether it waits for a lock, a semaphore, a queue or a future. A plain lock has no frame, so the line has to tell."""
     frames = list(_callers(top))
+    for frame, caller in itertools.pairwise(frames):
+        # A waiting thread may be the one that sets an event, which it can't once it is unwound.
+        if frame.f_code is _EVENT_WAIT and caller.f_globals.get("__name__") not in _JOINS:
+            return False
     if any(frame.f_code.co_name == "acquire" for frame in frames):
         return True
     return top is not None and bool(_LOCKING.search(linecache.getline(top.f_code.co_filename, top.f_lineno or 0)))

@@ -36,8 +36,9 @@ class Suspended(BaseException):
     suspended when no branch can go on, and wakes when any can. Keep slow work inside steps: a branch that spends over 2 s
     between them, also behind a lock or a semaphore, is left behind until the job wakes. So is a thread that takes over 0.25 s to
     reach its first step, and a call that finds all threads of its pool waiting. A branch keeps its locks while it waits. If
-    steps in threads do nothing but wait for locks for 5 s, the task is unwound and runs again; if one of them then fails, so
-    does the run. A step that needs a coroutine's lock, or one in a database, keeps the job claimed until the wait ends.
+    steps in threads do nothing but wait for locks, queues or futures for 5 s, the task is unwound and runs again; if one of them
+    then fails, so does the run. A step that needs a coroutine's lock, or one in a database, keeps the job claimed until the wait
+    ends.
 
     From format 5 on, coroutines get their steps in the order in which those were settled. So each run has the same winner of
     `asyncio.wait`, and the same error from `gather`. Threads have no such order, and no run has the same timers: use `first`.
