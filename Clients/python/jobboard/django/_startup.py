@@ -7,6 +7,7 @@ import logging.handlers
 import os
 import socket
 import threading
+from collections import Counter
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
@@ -45,8 +46,11 @@ def held_resource() -> str | None:
             if "\nlock:" in Path(f"/proc/self/fdinfo/{descriptor}").read_text():
                 return "a file lock"
     # It may free a lock that can't be seen from here, as in a cache.
-    for handler in _ExitHandlers()[len(_EARLY_HANDLERS) :]:
-        if str(getattr(handler, "__module__", "")).partition(".")[0] not in _HARMLESS:
+    handlers = _ExitHandlers()
+    # Python 3.14.0 goes through them newest first.
+    added = Counter(map(id, handlers)) - Counter(map(id, _EARLY_HANDLERS))
+    for handler in handlers:
+        if id(handler) in added and str(getattr(handler, "__module__", "")).partition(".")[0] not in _HARMLESS:
             return f"an atexit handler ({getattr(handler, '__qualname__', handler)})"
     return None
 
