@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+import re
 import shlex
 import threading
 import time
@@ -24,7 +25,7 @@ from jobboard.models import Job, Step
 #: A job's room for steps and signals, and what each takes besides its name and value.
 _MAX_STEPS, _MAX_BYTES, _OVERHEAD = 10_000, 3 << 20, 96
 #: The libraries' own steps, which the cluster doesn't count as progress.
-_INTERNAL = ("$version:", "$schema:", "$refused outcome")
+_INTERNAL = re.compile(r"\$(version:|schema:|refused outcome|retry#|retry\Z)")
 
 
 def size_of(name: str, value: Any = None, subject: str | None = None) -> int:
@@ -165,7 +166,7 @@ class Journal:
                 order.unplaced.add(new.name)
             elif self.is_format_5:
                 order.place(new.name)
-        self._context._note_step(not new.name.startswith(_INTERNAL))
+        self._context._note_step(not _INTERNAL.match(new.name))
 
     def doubt_place(self, name: str) -> None:
         """Before a step is sent in a request of its own."""
