@@ -248,6 +248,7 @@ class Refused(OSError):
     def __init__(self):
         self.code, self.is_final, self.hint, self.authorization, self._pin = "expired", True, None, "Bearer sk_1", 1234
         self.response = SimpleNamespace(status_code=402, text="sk_1", json=lambda: {"error": {"id": "sk_1"}})
+        self.response.headers = {"Retry-After": "0"}
 
     @property
     def pin(self):
@@ -267,7 +268,7 @@ def test_a_kept_error_stores_no_secret_and_all_its_attributes_can_be_read(app, j
             current().step("card", charge, keep_on=Refused)
         cause = failure.value.__cause__
         others = [cause.authorization.lower(), cause.pin, cause.response.text[:9], cause.response.json()["error"].get("id")]
-        current().sleep("resume", 0)
+        current().sleep("resume", int(cause.response.headers["Retry-After"]) * float(cause.pin))
         stored.append(current().job.steps[0].value.get("attributes"))
         return [cause.code, cause.is_final, cause.hint, cause.response.status_code >= 400, others, sorted(failure.value.details)]
 

@@ -61,6 +61,13 @@ class _Missing(str):
     def __bool__(self) -> bool:
         return bool(vars(self))
 
+    # Programs for 0.4.0 parse a header such as Retry-After whenever there is a cause.
+    def __int__(self) -> int:
+        return 0
+
+    def __float__(self) -> float:
+        return 0.0
+
     def __lt__(self, _: object) -> bool:
         return False
 
