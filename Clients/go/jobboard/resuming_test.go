@@ -208,17 +208,21 @@ func TestAStepThatFailsOnceItHasTheLockIsNotRepeatedAtOnce(t *testing.T) {
 				lock.Lock()
 				hasBegun, ended := make(chan struct{}), make(chan error)
 				go func() {
-					_, err := jobboard.Step(ctx, "ask", func(context.Context) (any, error) {
-						close(hasBegun)
-						lock.Lock()
-						return nil, failure
-					})
+					<-hasBegun
+					err := awaitAny(ctx, "approval")
+					lock.Unlock()
 					ended <- err
 				}()
-				<-hasBegun
-				err := awaitAny(ctx, "approval")
-				lock.Unlock()
-				return nil, errors.Join(err, <-ended)
+				// A goroutine's step would be given up after the grace, which could end the wait before the lock is noticed.
+				_, err := jobboard.Step(ctx, "ask", func(context.Context) (any, error) {
+					close(hasBegun)
+					lock.Lock()
+					return nil, failure
+				})
+				if name == "fails" {
+					return nil, <-ended
+				}
+				return nil, errors.Join(<-ended, err)
 			})
 			it.worker.SetStepGrace(100 * time.Millisecond)
 			handle := it.run(t, nil)

@@ -65,11 +65,19 @@ test("compensation starts when a cancelled run ends with its worker", async () =
 });
 
 test("compensation starts when a child without steps ends, which was cancelled with its caller", async () => {
-  const { app, board, order, refundOf } = withRefund((run) => run.call("card", app.job("card")));
+  const { app, order, refundOf } = withRefund((run) => run.call("card", app.job("card")));
   app.task("card", () => job.cancel());
   const job: JobHandle = await order.post();
-  await board.runUntilIdle();
-  assert.equal((await (await refundOf(job)).get()).notBefore, undefined);
+  const stop = new AbortController();
+  const working = app.work({ signal: stop.signal, ttl: "2m" });
+  try {
+    await assert.rejects(job.result(), hasCode("job_failed"));
+    // Without the child's report, the cluster would wait for 60 s.
+    await (await refundOf(job)).result({ timeout: "50s" });
+  } finally {
+    stop.abort();
+    await working;
+  }
 });
 
 test("a timeout waits for a step or child only if a compensation could overtake it", async () => {
@@ -81,11 +89,13 @@ test("a timeout waits for a step or child only if a compensation could overtake 
     if (slow.push(run.job.uuid) === 2) timedOut.open();
     await mayEnd;
   };
-  const charge = app.task("charge", { timeout: 1, maxFailures: 1 }, (_, run) => hang(run));
+  // By default, the cluster would end their claims after 15 s.
+  const limits = { timeout: 1, maxRun: "1h" };
+  const charge = app.task("charge", { ...limits, maxFailures: 1 }, (_, run) => hang(run));
   const pay = app.task("pay", (_, run) => run.call("charge", charge));
   await app.task("order", { onTrash }, (_, run) => run.call("pay", pay)).post();
-  await app.task("direct", { onTrash, timeout: 1 }, (_, run) => run.step("charge", () => hang(run))).post();
-  const working = app.work({ signal: stop.signal, concurrency: 4 });
+  await app.task("direct", { ...limits, onTrash }, (_, run) => run.step("charge", () => hang(run))).post();
+  const working = app.work({ signal: stop.signal, concurrency: 4, ttl: "2m" });
   await timedOut;
   // It times out later, and is reported while its handler runs.
   await assert.rejects((await pay.post()).result(), hasCode("job_failed"));
