@@ -86,6 +86,29 @@ test("a transform's time is current, also beside a random default, and even if t
   assert.doesNotMatch(stored, /hunter2/);
 });
 
+test("a default id with the current year in it isn't a time", async () => {
+  const year = new Date().getFullYear();
+  const { second, stored } = await twoRuns({} as { id?: string }, ({ id }, run) => ({
+    id: id ?? randomUUID().replace(/-\w+/, `-${year}`),
+    url: `https://example.com/?expires=${Date.now()}&signature=secret${run}`,
+  }));
+  assert.match(second.url, /secret1/);
+  assert.doesNotMatch(stored, /secret/);
+});
+
+test("an instance that all jobs share is passed on unread", async () => {
+  class Cache {
+    readonly next: Cache | undefined;
+    constructor(next?: Cache) {
+      this.next = next;
+    }
+  }
+  let cache = new Cache();
+  for (let count = 0; count < 20_000; count++) cache = new Cache(cache);
+  const { second } = await twoRuns({} as { cache?: Cache }, (details) => ({ cache: details.cache ?? cache, now: Date.now() }));
+  assert.ok(second.cache === cache);
+});
+
 test("a constant default that resembles a time can be corrected", async () => {
   const version = new Date(Date.now() - 90 * 86_400_000).toISOString().slice(0, 10);
   for (const constant of [version, "09:00", "http://10.0.0.12:80/", 2 ** 30, new Date(0)]) {

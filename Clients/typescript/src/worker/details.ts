@@ -31,7 +31,7 @@ function copied(value: unknown): unknown {
   return copy;
 }
 
-/** The schema's output. Its random parts and timed defaults are the first run's; of an asynchronous schema, only defaults. */
+/** The schema's output, with the first run's random values and default times. An asynchronous schema keeps only defaults. */
 export async function checkedDetails(host: DetailsHost, schema: StandardSchema<unknown, unknown>): Promise<unknown> {
   const { name, details, checkpoint, steps } = host.claimed;
   let isAsync: boolean;
@@ -52,8 +52,8 @@ export async function checkedDetails(host: DetailsHost, schema: StandardSchema<u
     if (!findStep(host.claimed, step) && isDerived(output, details)) return output;
     const twin = await again(copied(details));
     // Only a default may be kept for its time. If there is one, other times may be derived from it, and must match it.
-    if (mayBeTime(output, details)) await again(watched(details, sought));
-    const keepsTimes = details === null || mayBeTime(addedMembers(output, details, sought), {});
+    if (mayBeTime(output, details, twin)) await again(watched(details, sought));
+    const keepsTimes = details === null || mayBeTime(addedMembers(output, details, sought), {}, addedMembers(twin, details));
     return await pinned(host, step, output, { input: details, twin }, keepsTimes);
   }
   if (Object.keys(addedMembers(output, details)).length === 0) return output;

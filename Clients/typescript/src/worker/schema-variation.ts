@@ -7,6 +7,8 @@ import { isDerived, itemsOf, kindOf, memberOf, type Note } from "./schema-output
 /** The note for a value that each run takes from its own output. */
 const CURRENT: Note = ["shared"];
 const DAY = 86_400_000;
+/** One of its groups may happen to be the year. */
+const UUID = /[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}/gi;
 
 export const isCurrent = (note: Note): boolean => isDeepStrictEqual(note, CURRENT);
 
@@ -29,19 +31,20 @@ function hasTimestamp(value: unknown): boolean {
 function hasToday(value: unknown): boolean {
   if (typeof value !== "string" && typeof value !== "number") return false;
   const days = [-DAY, 0, DAY].map((offset) => new Date(Date.now() + offset).toISOString().replaceAll("-", ""));
-  const dates = String(value).match(/(?<![a-z\d])\d{4}(-?\d\d){0,2}(?![a-z\d])/gi) ?? [];
+  const text = String(value).replace(UUID, "");
+  const dates = text.match(/(?<![a-z\d])\d{4}(-?\d\d){0,2}(?![a-z\d])/gi) ?? [];
   return dates.some((date) => days.some((day) => day.startsWith(date.replaceAll("-", ""))));
 }
 
 /** Two validations read nearly the same time, so they don't show that a value comes from the clock. */
-export function mayBeTime(value: unknown, input: unknown, seen = new Set<unknown>()): boolean {
-  if (isDerived(value, input) || seen.has(value)) return false;
+export function mayBeTime(value: unknown, input: unknown, twin?: unknown, seen = new Set<unknown>()): boolean {
+  if (isDerived(value, input, twin) || seen.has(value)) return false;
   if (hasTimestamp(value) || hasToday(value)) return true;
   if (typeof value !== "object" || value === null) return false;
   seen.add(value);
   const kind = kindOf(value);
   const members = kind === "Object" || kind === "instance" ? Object.entries(value) : itemsOf(value).entries();
-  return [...members].some(([key, member]) => mayBeTime(member, memberOf(input, String(key)), seen));
+  return [...members].some(([key, member]) => mayBeTime(member, memberOf(input, `${key}`), memberOf(twin, `${key}`), seen));
 }
 
 /** The notes of an output, of a second validation, and of an earlier run, whose parts stay. */
