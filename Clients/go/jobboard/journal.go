@@ -23,7 +23,7 @@ var kindNames = map[string]string{
 	"value": "a result", "sleep": "a sleep", "signal": "a wait for a signal", "child": "a call", raceKind: "First",
 }
 
-// isInternal reports whether a step is a library's own, and no work of the job.
+// isInternal reports whether a step is a library's own, and not the job's work.
 func isInternal(name string) bool {
 	if !strings.HasPrefix(name, "$") {
 		return false

@@ -130,8 +130,8 @@ func (r *run) noteStepEnd(hasFailed bool) {
 	r.hasStepFailed = hasFailed
 }
 
-// childrenGivenUpOn returns the failed children if the handler may have failed for their sake, with an error of its own: the
-// job has since taken only plain steps, and the error is not one of theirs. The caller holds the run's lock.
+// childrenGivenUpOn returns the failed children if they may be why the handler has returned an error of its own: the job
+// has since taken only plain steps, and the last of those has succeeded. The caller holds the run's lock.
 func (r *run) childrenGivenUpOn() []string {
 	if len(r.failedChildren) == 0 || r.hasStepFailed || !r.job.hasFormat5() {
 		return nil

@@ -42,7 +42,7 @@ type run struct {
 	// continuation has the details with which the job starts again.
 	continuation *json.RawMessage
 	failedSteps  []failedSteps
-	// failedChildren has the steps of the last call that has failed, and hasStepFailed is about the last step since then.
+	// failedChildren has the steps of the last call that has failed. hasStepFailed is set if the latest step since has too.
 	failedChildren []string
 	hasStepFailed  bool
 	// stepErrors has the errors of steps' functions, which are not recorded.

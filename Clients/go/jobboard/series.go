@@ -177,7 +177,7 @@ func (s *series) passedWait(w *waitRequest) *numberedStep {
 	isOwn := func(step *numberedStep) bool {
 		return step.Signal == w.signal && (step == next || step.Digest == w.digest || step.StartedOn.Before(next.EndedOn))
 	}
-	// As from another branch, or from the handling of an error that no longer occurs.
+	// It may be from another branch, or from the handling of an error that no longer occurs.
 	isFromElsewhere := next.Digest != "" && next.Digest != w.digest
 	if next.Kind != "signal" || !next.isSettled() || isFromElsewhere || slices.ContainsFunc(s.unused, isOwn) {
 		return nil

@@ -43,7 +43,7 @@ func (r *run) holdsUpCompensation() bool {
 	return r.hasHookAbove.Load() || (r.job.OnTrash != nil && len(r.openSteps) > 0)
 }
 
-// readCallers sets hasHookAbove.
+// readCallers sets hasHookAbove if any job above this one has an OnTrash job.
 func (r *run) readCallers(ctx context.Context) {
 	for link := r.job.CalledBy; link != nil; {
 		caller := &JobInfo{Board: link.Board, UUID: link.UUID}

@@ -5,7 +5,7 @@ import { setTimeout } from "node:timers/promises";
 import { type App, JobboardError, type NewJob, Reject, type Run, type Task, Wait } from "jobboard";
 import { type Given, say } from "./spelling.js";
 
-/** Which of `first`, `continue` and `version` it knows. */
+/** Which of `first`, `continue`, `version` and `added` it knows. */
 export const CALLS = ["first", "continue", "version", "added"];
 const gates = new Map<string, (isRestored: boolean) => void>();
 
