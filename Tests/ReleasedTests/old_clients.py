@@ -23,14 +23,23 @@ REPORTER = Path(__file__).resolve().parent / "Injected/report_outcomes.mjs"
 UNFINISHED = "unfinished"
 BAD = {"failed", UNFINISHED}
 GO_ACTIONS = {"run": UNFINISHED, "pass": "passed", "fail": "failed", "skip": "skipped"}
-#: For files of the releases' tests, patterns and what replaces them. No assertion is changed.
+#: The fields of answers that 0.4.0 lacks.
+NEWER_FIELDS: set[str] = {
+    "Job.max_failures_is_default", "Job.steps_version", "Job.overcome_failures", "Job.lost_signals", "Job.warnings",
+    "Job.may_be_outdated", "Step.order", "Step.digest", "Step.race", "Step.unhandled", "Step.late", "Event.step",
+}
+#: For files of the releases' tests, patterns and what replaces them. What the release had is checked as before.
 SUBSTITUTIONS = {
+    f"{GO}/internal/history/history_test.go": {"Sighting": "Observation"},
     f"{GO}/jobboard/decisions_test.go": {"giveBack": "release", "mostStepsAtOnce": "maxStepsAtOnce"},
     f"{TYPESCRIPT}/test/*.ts": {r"import type \{ Wire \} from .*": "type Wire = any;"},
+    f"{TYPESCRIPT}/test/**/*.ts": {r"\.giveBack\(": ".release("},
+    f"{TYPESCRIPT}/test/decisions.test.ts": {r'(`s\$\{index\}`, state: "done" \})': r"\1 as any"},
     f"{TYPESCRIPT}/test/values.test.ts": {r"\bGate\b": "Semaphore"},
     f"{TYPESCRIPT}/test/programs/blocked.ts": {r"\bPulse\b": "HeartbeatThread", r"/pulse\.js": "/heartbeat-thread.js"},
-    # The test of fields reads them from the server, but has no samples of newer ones.
-    "Tests/Conformance/differences.py": {r"UNSEEN = \{\n": 'UNSEEN = {"Job.may_be_outdated": "it is newer",\n'},
+    # These tests read the fields from the server, but have no samples of newer ones.
+    "Tests/Conformance/test_fields.py": {r"(?m)^(    fields = .*)": rf"\1 - {NEWER_FIELDS}"},
+    "Tests/Conformance/test_posts.py": {r'(OPTIONS.keys\(\) == .*)': r'\1 - {"max_failures_is_default"}'},
 }
 
 
