@@ -72,7 +72,7 @@ class StuckTests(WorkflowCase):
         self.find(".why", "never received 1 signal")
         self.look("history")
         self.show("events?board=loop&show=Claimed,Missed")
-        for text in ["CONTINUED", "SIGNALS_LOST"]:
+        for text in ["CONTINUED", "SIGNALS LOST"]:
             self.find("tbody .what", text)
 
 
