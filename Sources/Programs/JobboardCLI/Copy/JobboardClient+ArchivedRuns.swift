@@ -8,7 +8,7 @@ extension JobboardClient {
         try await Self.lookUp(originals) { try await self.archivedRun(of: $0) }
     }
 
-    /// A copy is often made after a disaster, so it goes on with the parts of the archive that are in reach.
+    /// A copy is often made after a disaster, so it still searches the parts of the archive that are in reach.
     static func lookUp(_ originals: [Job], by find: @escaping @Sendable (Job) async throws -> Job?) async throws -> [Job] {
         var found: [Job] = []
         var rest: ArraySlice<Job> = originals[...]
