@@ -4,10 +4,27 @@ import base64
 import json
 import os
 import time
+from uuid import uuid4
 
 from celery import Celery
+from celery.backends.filesystem import FilesystemBackend
 from kombu import Queue
 from kombu.common import Broadcast
+
+
+class AtomicFiles(FilesystemBackend):
+    """Celery's own backend writes in place, so a reader can see half a result."""
+
+    def set(self, key, value):
+        temporary = f".{uuid4()}".encode()
+        super().set(temporary, value)
+        os.replace(os.path.join(self.path, temporary), os.path.join(self.path, key))
+
+
+def results_in(folder):
+    """Returns the settings that keep results in a new folder."""
+    folder.mkdir()
+    return {"result_backend": f"{__name__}:AtomicFiles+file://{folder}"}
 
 
 def note(task, key):

@@ -6,6 +6,7 @@ import pytest
 from celery.exceptions import TaskRevokedError
 from celery.result import GroupResult
 from celery_processes import Shop
+from celery_worker_app import results_in
 from jobboard import NewJob
 from jobboard._core import calls
 from jobboard._core.forking import PerProcess
@@ -88,8 +89,7 @@ def test_a_token_that_cannot_cancel_warns(secure_broker, grant, caplog, queues, 
 
 @pytest.mark.long
 def test_a_worker_that_never_heard_the_command_reports_the_task_as_revoked(tmp_path):
-    (tmp_path / "results").mkdir()
-    with LocalCluster() as cluster, Shop(cluster, tmp_path, {"result_backend": f"file://{tmp_path}/results"}) as shop:
+    with LocalCluster() as cluster, Shop(cluster, tmp_path, results_in(tmp_path / "results")) as shop:
         mark = shop.app.tasks["mark"]
         whole = celery.chord([mark.si("part").set(countdown=HOUR), mark.si("other")], mark.si("body"), app=shop.app)()
         task = shop.send("mark", countdown=HOUR)

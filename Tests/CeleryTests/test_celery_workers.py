@@ -9,7 +9,7 @@ import celery
 import pytest
 from celery.exceptions import TaskRevokedError
 from celery_processes import IS_OLD, Shop
-from celery_worker_app import make_app
+from celery_worker_app import make_app, results_in
 from jobboard._nodes import TIMEOUT, wait_for
 from jobboard.testing import LocalCluster
 
@@ -195,8 +195,7 @@ def test_an_entry_fires_once_with_two_beats_and_with_none(shop):
 
 
 def test_chords_and_chains_pass_on_results_of_400_kb(cluster, tmp_path):
-    (results := tmp_path / "results").mkdir()
-    with Shop(cluster, tmp_path, {"result_backend": f"file://{results}"}) as shop:
+    with Shop(cluster, tmp_path, results_in(tmp_path / "results")) as shop:
         noise, measure = shop.app.tasks["noise"], shop.app.tasks["measure"]
         chord = celery.chord([noise.s(20_000) for _ in range(20)], measure.s(), app=shop.app).delay()
         chain = (noise.s(400_000) | measure.s()).delay()
