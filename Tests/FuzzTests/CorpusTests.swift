@@ -1,3 +1,4 @@
+import BoardRules
 import BoardState
 import FuzzTargets
 import Testing
@@ -99,6 +100,7 @@ import WireFormat
             #expect(try Corpus.holds(SnapshotMaker.resultState, as: "results", of: target))
             #expect(try Corpus.holds(SnapshotMaker.exchangeState, as: "exchange", of: target))
             #expect(try Corpus.holds(SnapshotMaker.workflowState, as: "workflows", of: target))
+            #expect(try Corpus.holds(SnapshotMaker.raceState, as: "races", of: target))
         }
     }
 
@@ -121,10 +123,20 @@ import WireFormat
         #expect(machine.explain(SnapshotMaker.id(2), on: "b")?.reasons.map(\.kind) == [.needsNewerWorker])
     }
 
+    @Test func `the seed of format 5 has what that format adds`() throws {
+        var decoder = SnapshotDecoder(limits: BoardLimits(), rememberedEvents: 1)
+        try decoder.take(SnapshotMaker.raceState)
+        let machine = try decoder.finish().machine
+        let workflows = (1...3).map { machine.job(SnapshotMaker.id($0), on: "b")?.workflow?.values }
+        #expect(workflows[0]?.cancelledRun?.hookJob != nil && workflows[0]?.steps.map(\.isLate) == [false, true])
+        #expect(workflows[1]?.steps.map(\.state) == [.withdrawn, .done] && workflows[2]?.lostSignals == 1)
+        #expect(machine.purges.start > 0 && machine.purges.has(before: .max))
+    }
+
     /// Otherwise the fuzzer would never get past the fingerprint.
     @Test(arguments: [
         SnapshotMaker.state, SnapshotMaker.flowState, SnapshotMaker.resultState, SnapshotMaker.exchangeState,
-        SnapshotMaker.workflowState,
+        SnapshotMaker.workflowState, SnapshotMaker.raceState,
     ])
     func `a state's last record is corrected`(state: [UInt8]) {
         #expect(StateSealer.sealed(state.dropLast(8) + [UInt8](repeating: 0, count: 8)) == state)

@@ -1,3 +1,4 @@
+import BoardRules
 import Consensus
 import FuzzTargets
 import PeerProtocol
@@ -27,6 +28,32 @@ struct FuzzSeedTests {
             for sample in samples {
                 #expect(try Corpus.holds(body(of: sample.bytes), as: sample.testDescription, of: target))
             }
+        }
+    }
+
+    @Test func `answers with the fields of format 5 are fuzz seeds`() throws {
+        var step = JobStep("a", .sleep, startedOn: GoldenSamples.moment)
+        step.withdraw(at: GoldenSamples.moment)
+        (step.order, step.digest, step.race) = (1, 2, 1)
+        var job = GoldenSamples.bareJob
+        job.changeRare { rare in
+            rare.extras = JobExtras.changing(nil) { extras in
+                extras.workflow = JobWorkflow.changing(nil) { values in
+                    (values.steps, values.undone, values.rank, values.lostSignals) = (StepList([step]), [step], 1, 2)
+                    values.overcome = Setbacks(failures: 3, lostClaims: 4)
+                    values.cancelledRun = CancelledRun(owner: "w", fence: 5, until: GoldenSamples.moment)
+                }
+            }
+        }
+        var page = JobsPage(jobs: [job], cursor: nil, position: 9)
+        page.lostRanges = [LostRange(6..<8)]
+        var status = GoldenSamples.status
+        status.health = HealthStatus(sick: [.init(node: 2, sickness: .slowDisk)])
+        status.archive[.finished].details = ArchiveStatus.Details()
+        for (name, response) in [("jobs-with-races", Response.jobs(page)), ("status-with-health", .status(status))] {
+            let bytes = body(of: response, number: 1)
+            #expect(try bytes.withUnsafeBytes { try ClientCodec.decodeResponse($0) } == (1, response))
+            #expect(try Corpus.holds(bytes, as: name, of: "responses"))
         }
     }
 

@@ -22,6 +22,9 @@ package enum SnapshotMaker {
     /// A state with steps of each kind, a signal, a suspension, children, a hook that has fired and a job that is set aside.
     package static let workflowState = applying(workflowBlocks, in: .four, events: 1)
 
+    /// A state with a race, a cancelled run, a late step, a lost signal, listed purges and an automatic key.
+    package static let raceState = applying(raceBlocks, in: .five, events: 1)
+
     private static func applying(_ blocks: [[SessionCommand]], in format: DataFormat, events: Int = rememberedEvents) -> [UInt8] {
         var state = AppliedState(rememberedEvents: events)
         var configuration = Configuration(voters: [NodeID(1), NodeID(2), NodeID(3)])
@@ -142,6 +145,38 @@ package enum SnapshotMaker {
             record(2, [NewStep("a", .unstored)], wait: ["a"]), .cancel(board: "b", job: id(5)), next,
             .workflow(.signal(board: "b", to: .job(id(1)), name: "t", value: Array("2".utf8))),
         ])
+    }()
+
+    private static let raceBlocks: [[SessionCommand]] = {
+        var jobs = (1...5).map { NewJob(id: id($0), name: "n") }
+        jobs[0].onTrash = NewJob(id: id(0), name: "undo")
+        func owner(_ number: UInt64) -> ClaimCredential { ClaimCredential(board: "b", job: id(number), who: "w") }
+        func signal(_ number: UInt64) -> Command { .workflow(.signal(board: "b", to: .job(id(number)), name: "s", value: [])) }
+        func consume(_ number: UInt64) -> Command { .consume(owner(number), result: nil, followUps: []) }
+        var (next, settings, plan) = (ClaimNext(board: "b", who: "w", count: 5), BoardSettings(), ArchivePlan())
+        next.stepSupport = .races
+        settings.maxBytes = 1 << 20
+        (plan.limits, plan.erased) = ([.init(node: 1, bytes: 9000, age: 9000)], 1)
+        let rivals = [NewStep("a", .sleep(.after(milliseconds: 9000))), NewStep("b", .signal("s"))]
+        var race = StepRequest(owner(2), steps: rivals, wait: StepWait(["a", "b"], needsAll: false))
+        (race.isRace, race.steps[0].digest) = (true, 7)
+        var blocks = inTurn([
+            .configure(board: "b", settings, resets: false), .post(board: "b", jobs: jobs), .claimNext(next),
+            signal(3), consume(3), consume(4), consume(5), .purge(board: "b", job: id(4)),
+            .workflow(.continueWith(owner(2), details: Array("1".utf8), unread: [])), .claimNext(next),
+            .workflow(.record(race)), signal(2),
+            .workflow(.record(StepRequest(owner(1), steps: [NewStep("a", .unstored)]))), .cancel(board: "b", job: id(1)),
+            .workflow(.windUp(owner(1), steps: [NewStep("b", .unstored)], hasEnded: false)),
+        ])
+        let sequence = UInt64(blocks.count)
+        var purge = call(sequence, .purge(board: "b", job: id(5)))
+        purge.acknowledgedBelow = sequence
+        purge.key = IdempotencyKey(
+            name: .init(text: ContentDigest(high: 1, low: 2)), content: ContentDigest(high: 3, low: 4), isAutomatic: true)
+        blocks.append([
+            SessionCommand(session: 0, sequence: 0, acknowledgedBelow: 0, command: .planArchive(.finished, plan)), purge,
+        ])
+        return blocks
     }()
 
     /// Each call acknowledges the answers before it, so that the session retains only one.
