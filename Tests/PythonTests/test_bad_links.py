@@ -86,7 +86,7 @@ def test_transfers_that_outlast_the_timeout_are_made_once_and_keep_their_claims(
         assert slow.sent(b'"action":"post"') == 1
 
 
-def test_a_node_that_says_that_it_is_sick_is_left(connect, monkeypatch):
+def test_a_node_that_says_that_it_is_sick_is_left(connect, monkeypatch, no_copies):
     monkeypatch.setattr("test_sockets.ANSWER", ANSWER.replace(b"\r\n", b"\r\nJobboard-Sick: slow_disk\r\n", 1))
     with serving() as (first, sick), serving() as (second, other):
         client = connect([f"127.0.0.1:{first}", f"127.0.0.1:{second}"], timeout=TIMEOUT)

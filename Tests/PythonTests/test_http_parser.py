@@ -140,7 +140,7 @@ def test_a_damaged_answer_is_refused_or_read_alike():
     assert min(outcomes["refused"], outcomes["read"]) > len(SEEDS) / 10, outcomes
 
 
-def test_a_nodes_answer_has_the_usual_head_and_is_read_as_any_other(direct, monkeypatch):
+def test_a_nodes_answer_has_the_usual_head_and_is_read_as_any_other(direct, monkeypatch, no_copies):
     def reader(connection, timeout, read=_connections._Reader):
         return read(SimpleNamespace(recv=lambda most: pieces.append(connection.recv(most)) or pieces[-1]), timeout)
 

@@ -90,14 +90,14 @@ def test_ipv6(connect):
     ("url", "name", "host"),
     [("http://Nodes.Test./a{b", "nodes.test.", "nodes.test"), ("http://[FE80::1%25Eth0]:7/a%7Bb", "fe80::1%Eth0", "[fe80::1]:7")],
 )
-def test_each_address_of_a_name_is_tried(monkeypatch, url, name, host):
+def test_each_address_of_a_name_is_tried(monkeypatch, no_copies, url, name, host):
     with refusing_url() as down, serving() as (port, requests), monkeypatch.context() as patch:
         names = resolve(patch, int(down.rpartition(":")[2]), port)
         assert jobboard.Client(url, timeout=TIMEOUT).count() == 7 and names == [name]
         assert requests[0].startswith(b"GET /a%7Bb/v1/") and f"\r\nHost: {host}\r\n".encode() in requests[0]
 
 
-def test_the_certificate_must_have_the_name_of_the_url(monkeypatch, secure, tls):
+def test_the_certificate_must_have_the_name_of_the_url(monkeypatch, no_copies, secure, tls):
     tls.sni_callback = lambda _, name, __: asked.append(name)
     asked = []
     with serving(tls=tls) as (port, requests), monkeypatch.context() as patch:

@@ -147,7 +147,7 @@ def test_coroutines_share_one_loop_and_can_post(app):
 
 
 @pytest.mark.parametrize("prefetch", [0, 3])
-def test_only_free_slots_are_claimed_and_stopping_lets_running_jobs_finish(app, direct, prefetch):
+def test_only_free_slots_are_claimed_and_stopping_lets_running_jobs_finish(app, direct, no_copies, prefetch):
     release, started = threading.Event(), []
 
     @app.task
