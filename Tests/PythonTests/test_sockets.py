@@ -9,6 +9,7 @@ from importlib.util import find_spec
 import jobboard
 import pytest
 from jobboard import errors
+from jobboard._core import calls
 from jobboard._nodes import TIMEOUT
 from jobboard.testing import LocalCluster
 from support import refusing_url
@@ -107,12 +108,14 @@ def test_the_certificate_must_have_the_name_of_the_url(monkeypatch, no_copies, s
         assert (asked, requests) == (["nodes.test"], [])
 
 
-def test_failures_to_connect_say_why():
+def test_failures_to_connect_say_why(monkeypatch):
+    # The first pause uses up the timeout. A later attempt may get only 10 ms, and time out whatever the cause.
+    monkeypatch.setattr(calls, "backoff", lambda _: 2 * TIMEOUT)
     with refusing_url() as down, socket.create_server(("127.0.0.1", 0)) as silent:
         reasons = {down: "connection refused", f"https://127.0.0.1:{silent.getsockname()[1]}": "timed out", "a..b": "idna"}
         for url, reason in reasons.items():
             with pytest.raises(errors.Unavailable, match=reason) as raised:
-                jobboard.Client(url, timeout=0.1).post("x")
+                jobboard.Client(url, timeout=0.1 if reason == "timed out" else TIMEOUT).post("x")
             assert raised.value.outcome == "not_applied"
 
 
