@@ -19,7 +19,7 @@ SETTINGS = """
     }
 """
 IMPORTS = """
-import asyncio, contextlib, dataclasses, datetime, decimal, functools, logging, os, threading
+import asyncio, contextlib, dataclasses, datetime, decimal, functools, logging, math, os, threading
 import django, jobboard, pytest
 django.setup()
 from asgiref.sync import sync_to_async
@@ -28,6 +28,7 @@ from django.db import connection, connections, transaction
 from django.tasks import default_task_backend, signals
 from django.tasks.exceptions import InvalidTask, TaskResultDoesNotExist
 from django.utils import translation
+from jobboard._worker.runners import Runners
 from jobboard.django import task
 """
 HELPERS = """
@@ -244,15 +245,23 @@ def test_hooks_coroutines_and_what_runs_share(check):
         assert {result.status for result in run(reads.enqueue(), reads.enqueue(), hidden.enqueue())} == {"SUCCESSFUL"}
         assert len(loops) == 1 and [each.connection for each in used] == [None] * 3
 
+        # The timeout must not strike before Django has called the task.
+        def activity(runners, work, real=Runners.activity):
+            found = real(runners, work)
+            return found._replace(began=math.inf) if work.timeout == 0.1 and not entered.is_set() else found
+
+        entered, Runners.activity = threading.Event(), activity
+
         @task(timeout=0.1)
         async def slow():
+            entered.set()
             await hangs.func(False)
 
         @task
         async def hangs(cancel):
-            if cancel:
-                await asyncio.to_thread(hangs.client.cancel, jobboard.current().job.uuid)
             try:
+                if cancel:
+                    await asyncio.to_thread(hangs.client.cancel, jobboard.current().job.uuid)
                 await asyncio.Event().wait()
             except asyncio.CancelledError:
                 seen.append("cancelled")
