@@ -11,6 +11,7 @@ import jobboard
 import pytest
 from jobboard import Backoff, Reject, Retry, errors
 from jobboard._nodes import TIMEOUT, wait_for
+from jobboard._worker.runners import Runners
 from support import HOUR, working
 
 
@@ -116,16 +117,24 @@ def test_an_outage_does_not_trash_a_task_that_retries_only_other_errors(job_boar
     assert direct.get(handle).state == "UNCLAIMED"
 
 
-def test_a_timeout_in_a_worker_is_a_failure_with_the_stack(direct):
-    app, release, ended = jobboard.App(), threading.Event(), []
+def test_a_timeout_in_a_worker_is_a_failure_with_the_stack(direct, monkeypatch):
+    def activity(runners, work, real=Runners.activity):
+        """No run times out before its function is on the stack."""
+        found = real(runners, work)
+        return found if work.job.name in entered else found._replace(began=math.inf)
+
+    app, release, entered, ended = jobboard.App(), threading.Event(), set(), []
+    monkeypatch.setattr(Runners, "activity", activity)
 
     @app.task(timeout=0.05, backoff=HOUR)
     def thread():
+        entered.add("thread")
         wait_for(lambda: jobboard.current().lost)
         return "too late"
 
     @app.task(timeout=0.05, backoff=HOUR)
     async def coroutine():
+        entered.add("coroutine")
         try:
             await asyncio.Event().wait()
         finally:
@@ -133,6 +142,7 @@ def test_a_timeout_in_a_worker_is_a_failure_with_the_stack(direct):
 
     @app.task(timeout=0.05, backoff=HOUR)
     def deaf():
+        entered.add("deaf")
         release.wait(TIMEOUT)
 
     handles = [thread.post(), coroutine.post(), deaf.post()]
