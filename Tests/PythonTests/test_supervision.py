@@ -108,7 +108,9 @@ def test_a_hung_thread_costs_its_process_but_not_the_jobs_beside_it(site):
 
 
 def test_a_coroutine_is_cancelled_in_its_process(site):
-    site.start()
+    # After a stall of a second, a job that times out would run again in another process.
+    site.project.write("patient.py", "from jobboard._worker import watch\nfrom unruly import app\nwatch._BLOCKED = 3600")
+    site.start(app="patient")
     site.assert_trashed(timed := site.post("ahang.timed"), "timeout of 1 s", "in ahang")
     site.client.cancel(cancelled := site.running("ahang"))
     wait_for(lambda: site.pids(cancelled, "cleaned"))

@@ -10,6 +10,7 @@ pytestmark = pytest.mark.long
 TASKS = """
     import asyncio, json, logging, os, signal, threading
     import jobboard, sentry_sdk
+    from jobboard._worker import watch
     from opentelemetry import trace
     from opentelemetry.sdk.trace import TracerProvider
     from opentelemetry.sdk.trace.export import BatchSpanProcessor, SpanExporter
@@ -43,6 +44,8 @@ TASKS = """
         disabled_integrations=[DedupeIntegration()],
     )
     sentry_sdk.set_tag("region", "eu")
+    # After a stall of a second, a job that times out would run again in another process.
+    watch._BLOCKED = 3600
     app = jobboard.App()
 
     def act(what):
