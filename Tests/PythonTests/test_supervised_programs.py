@@ -6,6 +6,7 @@ import shlex
 import signal
 import subprocess
 import sys
+import time
 
 import pytest
 import unruly
@@ -234,9 +235,10 @@ def test_a_task_that_has_consumed_its_job_runs_to_its_end_in_isolation_or_with_t
 @long
 def test_a_cancelled_task_that_holds_the_gil_has_the_grace_period(site):
     site.start("--grace", "5")
-    site.client.cancel(job := site.running("hold_gil"))
-    site.let_pass(4)
-    assert site.pid(job) in site.processes()
+    job, before = site.running("hold_gil"), time.monotonic()
+    site.client.cancel(job)
+    site.wait_for_end(site.pid(job))
+    assert time.monotonic() - before >= 5
     site.wait_for_log("unresponsive when a job was cancelled")
 
 
