@@ -128,7 +128,7 @@ def test_the_shop_charges_once_despite_kill_9_and_refunds_what_is_not_approved(p
     shutil.copytree(ROOT / "Examples/Shop", project.folder, dirs_exist_ok=True, ignore=shutil.ignore_patterns("charges.txt"))
     commands, curl, approve = blocks((project.folder / "README.md").read_text())
     web, worker = (shlex.split(line) for line in commands.splitlines())
-    work = ("-m", "jobboard", *worker[1:], "--ttl", "2s")
+    work = ("-m", "jobboard", *worker[1:], "--ttl", "10s")
     order, port = json.loads(shlex.split(curl)[-1]), free_port()
     project.start("-m", *web, "--port", str(port))
     doomed = project.start(*work, CARRIER_SECONDS="3600")
