@@ -118,9 +118,15 @@ describe("although answers are lost", () => {
     const { app, worker } = setUp();
     const [task, stop] = [worker.task("a", () => "ran"), new AbortController()];
     const working = worker.work({ signal: stop.signal });
+    // The node refuses a time that has passed when the request arrives.
+    const untilSoon = (lead: number): Promise<unknown> =>
+      app.pause({ until: new Date(Date.now() + lead) }).catch((error) => {
+        if (error.code !== "invalid_argument" || lead > 30_000) throw error;
+        return untilSoon(4 * lead);
+      });
     try {
-      for (const end of [() => ({ duration: 50 }), () => ({ until: new Date(Date.now() + 50) })]) {
-        await app.pause(end());
+      for (const pause of [() => app.pause({ duration: 50 }), () => untilSoon(50)]) {
+        await pause();
         assert.equal(await (await task.post()).result({ timeout: "2m" }), "ran");
       }
     } finally {
