@@ -32,6 +32,7 @@ func refuse(w http.ResponseWriter, status int, code jobboard.Code) {
 }
 
 // losingFirst applies the first write, loses its answer, and gives the second a refusal.
+// Any refusal but an overload lasts, since the second may be a copy that was sent while the first was slow.
 func losingFirst(t *testing.T, status int, code jobboard.Code) func(*jobboard.Config) {
 	var writes atomic.Int64
 	return through(t, func(w http.ResponseWriter, r *http.Request, node http.Handler) {
@@ -39,11 +40,11 @@ func losingFirst(t *testing.T, status int, code jobboard.Code) func(*jobboard.Co
 			node.ServeHTTP(w, r)
 			return
 		}
-		switch writes.Add(1) {
-		case 1:
+		switch write := writes.Add(1); {
+		case write == 1:
 			node.ServeHTTP(httptest.NewRecorder(), r)
 			panic(http.ErrAbortHandler)
-		case 2:
+		case write == 2 || code != jobboard.ErrOverloaded:
 			refuse(w, status, code)
 		default:
 			node.ServeHTTP(w, r)
