@@ -80,8 +80,9 @@ def test_a_blocked_handler_keeps_its_claim_beyond_the_ttl(start, node):
     for ttl_ms in (1500, 4000, 12_000, 36_000):
         worker = start(node).work(ttl_ms=ttl_ms)
         uuid = worker.post(job("block", {"max_lost_claims": 1}, ms=2 * ttl_ms))
-        found = worker.board.until(uuid, lambda found: found["lost_claims"] or found["result"], "the end")
-        if not found["lost_claims"]:
+        worker.board.until(uuid, lambda found: found["lost_claims"] or found["result"], "the end")
+        # A worker that gives up its session before the node does abandons the job.
+        if worker.board.kinds(uuid) == ["POSTED", "CLAIMED", "CONSUMED"]:
             break
         worker.process.kill()
     assert worker.board.kinds(uuid) == ["POSTED", "CLAIMED", "CONSUMED"]
