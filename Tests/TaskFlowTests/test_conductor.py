@@ -84,6 +84,8 @@ def test_a_job_that_arrives_after_stop_is_not_left_claimed(board):
     with conducting(board):
         wait_for(lambda: board._client.explain_claim().waiting_claims)
     job = post(board)
+    # The node also shows no waiting claim while that is being committed, and between its slices.
+    wait_for(lambda: all(thread.name != "jobboard-claim" for thread in threading.enumerate()))
     wait_for(lambda: board._client.explain_claim().waiting_claims == 0 and job.state == "UNCLAIMED")
     assert steps == [] and board._client.get(job.uuid).claims == 0
 
