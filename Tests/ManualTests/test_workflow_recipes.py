@@ -51,7 +51,8 @@ def test_a_workflow_ends_before_its_deadline(page, job_board):
 
 
 def test_a_workflow_is_compensated_at_its_deadline(page, job_board, monkeypatch):
-    monkeypatch.setitem(page.deposit.__globals__, "Sleep", lambda _: jobboard.Sleep("2s"))
+    # The child must charge before the deadline, also on a busy machine.
+    monkeypatch.setitem(page.deposit.__globals__, "Sleep", lambda _: jobboard.Sleep("10s"))
     job = page.order_within_a_week.post(7)
     while len(page.effects) < 2:
         job_board.run_until_idle(page.app, idle=0.2)
