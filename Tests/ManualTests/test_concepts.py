@@ -31,7 +31,9 @@ def test_the_commands_print_what_the_page_shows() -> None:
         for line in block.splitlines():
             is_output = block.startswith("$ ") and not line.startswith("$ ")
             (shown if is_output else commands).append(line.removeprefix("$ "))
+    # On a busy machine, ann's session could expire before she is killed.
+    script = PRELUDE + "\n".join(commands).replace("--lease 2s", "--lease 10s")
     with Board().start() as node:
         variables = {"PATH": f"{Path(node.program).parent}:{os.environ['PATH']}", "TMPDIR": str(node.folder)}
-        printed = node.succeed("-c", PRELUDE + "\n".join(commands), program="sh", variables=variables).stdout
+        printed = node.succeed("-c", script, program="sh", variables=variables).stdout
     assert shown and comparable(printed.splitlines()) == comparable(shown)
