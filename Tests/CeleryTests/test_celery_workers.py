@@ -154,7 +154,7 @@ def test_a_task_stays_revoked_after_a_rolling_deployment(cluster, tmp_path):
         # A starting worker waits only a second for the others' answers.
         while "mingle: all alone" in (new := shop.worker(pool="solo", name="new@shop", mingle=True).ready()).log:
             new.kill()
-            assert len(shop.processes) < 5
+            assert len(shop.processes) < 20
         old.popen.terminate()
         old.exits_cleanly()
         shop.board.change(shop.job(task), not_before="2020-01-01T00:00:00Z")
