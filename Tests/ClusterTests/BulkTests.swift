@@ -14,7 +14,8 @@ import WireFormat
             try await client.post((0..<count / 10).map { _ in NewJob("invoice") }, timeout: .seconds(60))
         }
         let options = ["--nodes", cluster.addresses.joined(separator: ","), "--timeout", "60s"]
-        let begun = try TestCluster.run(["bulk", "trash", "name=invoice", "--yes", "-o", "id"] + options)
+        // At full speed it would end within about a second, perhaps before the kill.
+        let begun = try TestCluster.run(["bulk", "trash", "name=invoice", "--rate", "4000", "--yes", "-o", "id"] + options)
         let id = try #require(UInt64(begun.output.dropLast()), "\(begun.errors)")
         try await eventually("the operation has begun to change jobs") { try await client.bulkOperation(id).changed > 0 }
         let leader = Int(try await client.status().leader ?? 0)
