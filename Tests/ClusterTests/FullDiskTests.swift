@@ -95,6 +95,7 @@ import WireFormat
         defer { withExtendedLifetime(cluster) { disks.forEach { $0.remove() } } }
         let client = try JobboardClient(nodes: cluster.addresses)
         for number in 0..<100 { _ = try await client.post(NewJob(name: "job-\(number)"), timeout: .seconds(30)) }
+        try await client.awaitNode(cluster.addresses[2], withJobs: 100)
         try await eventually("the spares are made") { disks.allSatisfy { $0.spares == 2 } }
         #expect(cluster.stop(3) == 0)
         let segment = try FileHandle(forUpdating: cluster.dataFolder(3).appending(path: "segment-00000001"))

@@ -10,6 +10,7 @@ import WireFormat
         let cluster = try await TestCluster(nodes: 3)
         let client = try JobboardClient(nodes: cluster.addresses)
         for number in 0..<50 { _ = try await client.post(NewJob(name: "job-\(number)"), timeout: .seconds(30)) }
+        try await client.awaitNode(cluster.addresses[0], withJobs: 50)
         // One of the other nodes is down, and the repair needs its answer.
         cluster.kill(2)
         cluster.kill(3)
@@ -27,8 +28,7 @@ import WireFormat
         let table = try TestCluster.run(["status", "--nodes", cluster.addresses[2], "-o", "table"])
         #expect(table.output.contains("repairing") && table.output.contains("waiting for node 2"), "\(table.output)")
         let other = try JobboardClient(nodes: [cluster.addresses[2], cluster.addresses[0]])
-        // Node 1 may not know of the last commits yet.
-        #expect(try await other.count(consistency: .stale, timeout: .seconds(10)) > 0)
+        #expect(try await other.count(consistency: .stale, timeout: .seconds(10)) == 50)
         await other.shutdown()
         try cluster.start(2)
         try await client.awaitNode(cluster.addresses[2], withJobs: 50)
@@ -51,6 +51,7 @@ import WireFormat
         let cluster = try await TestCluster(nodes: 3)
         let client = try JobboardClient(nodes: cluster.addresses)
         for number in 0..<20 { _ = try await client.post(NewJob(name: "job-\(number)"), timeout: .seconds(30)) }
+        try await client.awaitNode(cluster.addresses[0], withJobs: 20)
         cluster.kill(2)
         cluster.kill(3)
         try FileManager.default.removeItem(at: cluster.dataFolder(3))
@@ -74,6 +75,7 @@ import WireFormat
         let cluster = try await TestCluster(nodes: 3)
         let client = try JobboardClient(nodes: cluster.addresses)
         for number in 0..<10 { _ = try await client.post(NewJob(name: "job-\(number)"), timeout: .seconds(30)) }
+        try await client.awaitNode(cluster.addresses[2], withJobs: 10)
         #expect(cluster.stop(3) == 0)
         let copy = cluster.folder.appending(path: "copy")
         try FileManager.default.copyItem(at: cluster.dataFolder(3), to: copy)

@@ -40,6 +40,7 @@ import WireFormat
         let cluster = try await Self.finalized()
         let client = try JobboardClient(nodes: cluster.addresses)
         for number in 0..<20 { _ = try await client.post(NewJob(name: "job-\(number)"), timeout: .seconds(30)) }
+        try await client.awaitNode(cluster.addresses[2], withJobs: 20)
         #expect(cluster.stop(3) == 0)
         try cluster.start(3, file: try Self.file(cluster, ids: [3]))
         try await eventually("node 3 misses its peers") { cluster.words(of: 3).contains("the cluster file lacks members") }
@@ -72,6 +73,7 @@ import WireFormat
         let cluster = try await TestCluster(nodes: 3)
         let client = try JobboardClient(nodes: cluster.addresses)
         _ = try await client.post(NewJob(name: "one"), timeout: .seconds(30))
+        try await client.awaitNode(cluster.addresses[1], withJobs: 1)
         let folder = cluster.dataFolder(2)
         try FileManager.default.moveItem(at: folder, to: cluster.folder.appending(path: "moved"))
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
@@ -90,6 +92,7 @@ import WireFormat
         let cluster = try await Self.finalized()
         let client = try JobboardClient(nodes: cluster.addresses)
         _ = try await client.post(NewJob(name: "one"), timeout: .seconds(30))
+        for address in cluster.addresses { try await client.awaitNode(address, withJobs: 1) }
         let right = cluster.folder.appending(path: "cluster.json").path
         let before = try await client.status(of: cluster.addresses[0], timeout: .seconds(10)).term
         // Streams broke at the start of the cluster and were dialled again, so only new disconnections count.
