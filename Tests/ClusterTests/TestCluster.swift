@@ -19,14 +19,19 @@ final class TestCluster {
     private var files: [Int: String] = [:]
 
     /// `starting`: the nodes to start; nil for all. `descriptors`: a limit for each node. `prepare` is called with each data
-    /// folder before its node starts.
+    /// folder before its node starts. `keepsLeader`: a busy machine causes no election; not together with `peers`.
     init(
-        nodes: Int, starting: [Int]? = nil, peers: ProxiedPeers? = nil, descriptors: Int? = nil,
+        nodes: Int, starting: [Int]? = nil, peers: ProxiedPeers? = nil, descriptors: Int? = nil, keepsLeader: Bool = false,
         prepare: (URL) throws -> Void = { _ in }
     ) async throws {
         var description = try ClusterDescription(name: "test", nodesOnLoopback: nodes)
         description.segmentBytes = 8 << 20
         cluster = try TemporaryCluster(description, in: try TemporaryFolder(for: "test"))
+        if keepsLeader {
+            var text = Data(#"{"election_timeout_ms":3000,"#.utf8)
+            text.append(contentsOf: description.file.dropFirst())
+            try text.write(to: URL(filePath: cluster.clusterFile))
+        }
         if let peers {
             for node in 1...nodes {
                 var seen = description

@@ -7,7 +7,7 @@ import WireFormat
 /// `jobboard transfer-leader` with real nodes.
 @Suite(.alone, .timeLimit(.minutes(3))) struct TransferLeaderTests {
     @Test func `the wanted node becomes the leader, and a node that can't is refused`() async throws {
-        let cluster = try await TestCluster(nodes: 3)
+        let cluster = try await TestCluster(nodes: 3, keepsLeader: true)
         let client = try JobboardClient(nodes: cluster.addresses)
         func transfer(_ words: String...) throws -> (status: Int32, output: String, errors: String) {
             try TestCluster.run(["transfer-leader", "--nodes", cluster.addresses[0], "--timeout", "30s"] + words)

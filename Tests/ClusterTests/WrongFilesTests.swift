@@ -21,7 +21,7 @@ import WireFormat
 
     /// Three nodes in format 2, in which the log names the members.
     private static func finalized() async throws -> TestCluster {
-        let cluster = try await TestCluster(nodes: 3)
+        let cluster = try await TestCluster(nodes: 3, keepsLeader: true)
         let file = cluster.folder.appending(path: "cluster.json").path
         try await eventually("format 2") { try TestCluster.run(["upgrade", "finalize", "--yes", "--config", file]).status == 0 }
         return cluster
