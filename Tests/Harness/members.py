@@ -52,7 +52,9 @@ class Changing(Board):
 
     def await_agreement(self):
         def agreed():
-            reports = self.ask("status", "--digest")
+            done = self.run(["status", "--digest", "-o", "jsonl"])
+            # It fails during an election.
+            reports = [] if done.returncode else [json.loads(line) for line in done.stdout.splitlines()]
             states = {(report.get("state_digest_index"), report.get("state_digest")) for report in reports}
             return len(reports) == len(self.nodes) and len(states) == 1 and (None, None) not in states
 
