@@ -1,11 +1,15 @@
 package import CommandSupport
 import FoundationEssentials
 import Glibc
+import Synchronization
 
 /// Finds unused ports on loopback.
 package enum FreePorts {
     private static let lowest = 10_000
     private static let tries = 10_000
+    /// The sockets that reserve the latest ports. Older ports belong to clusters that have ended.
+    private static let reservations = Mutex<[Int32]>([])
+    private static let maxReservations = 64
 
     /// Finds `count` ports that are free for both TCP and UDP. They are outside the range from which the system picks ports for
     /// outgoing connections: a port from there could be taken while its node is being restarted.
@@ -14,7 +18,7 @@ package enum FreePorts {
         var ports: [Int] = []
         for _ in 0..<tries where ports.count < count {
             let port = Int.random(in: lowest..<end)
-            if !ports.contains(port), !isReserved(port), isFree(port, SOCK_STREAM), isFree(port, SOCK_DGRAM) {
+            if !ports.contains(port), isFree(port, SOCK_STREAM), isFree(port, SOCK_DGRAM), reserve(port) {
                 ports.append(port)
             }
         }
@@ -27,20 +31,29 @@ package enum FreePorts {
         return text?.split(whereSeparator: \.isWhitespace).first.flatMap { Int($0) } ?? 32_768
     }
 
-    /// Python's test clusters hold an abstract socket for each of their ports, also while its node is down.
-    private static func isReserved(_ port: Int) -> Bool {
-        let file = socket(AF_UNIX, Int32(SOCK_STREAM.rawValue), 0)
-        guard file >= 0 else { return false }
-        defer { close(file) }
+    /// An abstract socket keeps other processes, Python's test clusters too, from choosing the port while its node is down.
+    /// False if one of them has it.
+    private static func reserve(_ port: Int) -> Bool {
+        let file = socket(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
+        guard file >= 0 else { return true }
         let name = Array("\0jobboard-port-\(port)".utf8)
         var address = sockaddr_un()
         address.sun_family = sa_family_t(AF_UNIX)
         withUnsafeMutableBytes(of: &address.sun_path) { $0.copyBytes(from: name) }
-        return withUnsafePointer(to: &address) { pointer in
+        let isTaken = withUnsafePointer(to: &address) { pointer in
             pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
                 bind(file, $0, socklen_t(MemoryLayout<sa_family_t>.size + name.count)) != 0 && errno == EADDRINUSE
             }
         }
+        guard !isTaken else {
+            close(file)
+            return false
+        }
+        reservations.withLock { files in
+            files.append(file)
+            if files.count > maxReservations { close(files.removeFirst()) }
+        }
+        return true
     }
 
     private static func isFree(_ port: Int, _ kind: __socket_type) -> Bool {
