@@ -57,7 +57,7 @@ def test_jobs_are_listed_by_priority_then_age_in_two_requests(board):
 
 
 @pytest.fixture
-def patience(monkeypatch):
+def no_copies(monkeypatch):
     """The client neither repeats nor copies a request that is merely slow."""
 
     def attempt(request, node, security, wait, _, make=calls.Request.attempt):
@@ -66,7 +66,7 @@ def patience(monkeypatch):
     monkeypatch.setattr(calls.Request, "attempt", attempt)
 
 
-def test_consumes_that_share_a_request_have_their_own_outcomes(board, patience, monkeypatch):
+def test_consumes_that_share_a_request_have_their_own_outcomes(board, no_copies, monkeypatch):
     def attempt(step, send=board._client._transport._attempt):
         # Heartbeats and probes come at any time.
         if step.method != "POST":
@@ -236,7 +236,7 @@ def test_notifications_continue_after_their_events_are_discarded(board, open_boa
     assert notification()[:2] == (base.POSTED, "last")
 
 
-def test_the_post_after_an_interrupted_one_avoids_the_frozen_node(cluster, open_board, patience):
+def test_the_post_after_an_interrupted_one_avoids_the_frozen_node(cluster, open_board, no_copies):
     leader = cluster.leader()
     board = open_board(hosts=sorted(cluster.urls, key=lambda url: url != cluster.urls[leader - 1]), timeout=TIMEOUT)
     with frozen(cluster, leader):
