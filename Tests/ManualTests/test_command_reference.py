@@ -25,6 +25,10 @@ def pages(docs):
     return {page.name: page.read_text(encoding="utf-8") for page in [docs / "CommandReference.md", *docs.glob("Commands/*.md")]}
 
 
+def described():
+    return json.loads(subprocess.check_output([os.environ["JOBBOARD"], "--experimental-dump-help"]))["command"]
+
+
 def commands(command):
     yield command
     for each in command.get("subcommands", []):
@@ -62,9 +66,8 @@ def test_neither_a_dead_link_in_the_help_nor_the_loss_of_notes_goes_unnoticed(co
 
 
 def test_help_is_short():
-    root = json.loads(subprocess.check_output([os.environ["JOBBOARD"], "--experimental-dump-help"]))["command"]
     too_long = []
-    for command in commands(root):
+    for command in commands(described()):
         name = " ".join([*command.get("superCommands", []), command["commandName"]])
         if height(f"{command['abstract']}\n\n{command.get('discussion', '')}", 80) > DESCRIPTION_LINES:
             too_long.append(name)
@@ -72,3 +75,9 @@ def test_help_is_short():
         options = [each for each in command.get("arguments", []) if height(each.get("abstract", ""), 54) > OPTION_LINES]
         too_long += [f"{name}: {each['valueName']}" for each in options]
     assert too_long == [], "move the details into the manual"
+
+
+def test_examples_fit_the_terminal():
+    """A longer one is wrapped like prose, and can't be pasted."""
+    lines = [line for command in commands(described()) for line in command.get("discussion", "").splitlines()]
+    assert [line for line in lines if line.startswith("  ") and len(line) >= 80] == []

@@ -74,10 +74,10 @@ export interface Run<Input = unknown> {
   /** Calls `work` and stores its result with the job. A later run gets that result without the call. */
   step<Result>(name: string, work: () => Result, options?: StepOptions): Promise<Stored<Awaited<Result>>>;
 
-  /** Suspends the job for a duration, or until a time. If that is past, it ends at once. It can repeat its name. */
+  /** Suspends the job for a duration, or until a time. If that is past, it ends at once. A loop may reuse the name. */
   sleep(name: string, time: Duration | Date): Promise<void>;
 
-  /** Suspends the job until a signal comes, and gives its value unchecked. Throws `timeout`. It can repeat its name. */
+  /** Suspends the job until a signal comes, and gives its value unchecked. Throws `timeout`. A loop may reuse the name. */
   waitFor<Value = unknown>(name: string, options?: WaitOptions): Promise<Value>;
 
   /** Posts a child, and suspends the job until it has the child's result. Throws `job_failed` if the child is trashed. */
@@ -97,7 +97,7 @@ export interface Run<Input = unknown> {
 
   /**
    * Waits for the first of some signals, sleeps and children, as the steps `NAME[0]`, `NAME[1]`…. The other waits take no signal,
-   * and the other children are cancelled. Throws `job_failed` if a trashed child wins. It can repeat its name. Needs format 5.
+   * and the other children are cancelled. Throws `job_failed` if a trashed child wins. A loop may reuse the name. Needs format 5.
    */
   first<Waits extends readonly Wait[]>(name: string, ...waits: Waits): Promise<Winner<Waits>>;
 

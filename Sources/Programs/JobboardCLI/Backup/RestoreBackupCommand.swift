@@ -20,7 +20,8 @@ struct RestoreBackupCommand: AsyncParsableCommand {
 
             Examples:
               jobboard restore-backup jobs.backup --config new.json --node 1
-              jobboard restore-backup jobs.backup --config new.json --node 2 --generation 1885660012345678
+              jobboard restore-backup jobs.backup --config new.json --node 2 \\
+                --generation 1885660012345678
 
             Manual: Docs/Backups.md#restoring-a-cluster, Docs/Commands/Backups.md#jobboard-restore-backup
             """)

@@ -13,7 +13,8 @@ struct ExtendCommand: AsyncParsableCommand, JobCommand {
 
             Examples:
               jobboard extend 0b8a7a3e --who me --fence 812 --lease 5m
-              jobboard extend "$JOBBOARD_JOB" --fence "$JOBBOARD_FENCE" --checkpoint '{"next_row":5000}'
+              jobboard extend "$JOBBOARD_JOB" --fence "$JOBBOARD_FENCE" \\
+                --checkpoint '{"next_row":5000}'
 
             Manual: Docs/Recipes.md#progress-and-checkpoints
             """)

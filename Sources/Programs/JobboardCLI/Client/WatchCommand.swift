@@ -14,7 +14,8 @@ struct WatchCommand: AsyncParsableCommand {
 
             Examples:
               jobboard watch -o table
-              jobboard watch --all-boards --from 0 | jq -r 'select(.event == "FAILED") | .failure'
+              jobboard watch --all-boards --from 0 |
+                jq -r 'select(.event == "FAILED") | .failure'
 
             Manual: Docs/Jobs.md#events, Docs/Values.md#filters
             """)

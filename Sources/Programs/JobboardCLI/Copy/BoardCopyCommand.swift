@@ -16,7 +16,8 @@ struct BoardCopyCommand: AsyncParsableCommand {
 
             Examples:
               jobboard board copy --all-boards --from-config old.json --config new.json
-              jobboard board copy 'name=resize state=trashed' --board images --from-nodes 127.0.0.1:7209
+              jobboard board copy 'name=resize state=trashed' --board images \\
+                --from-nodes 127.0.0.1:7209
 
             Manual: Docs/Operating.md#moving-jobs-to-another-cluster, Docs/Commands/Boards.md#jobboard-board-copy
             """)

@@ -13,8 +13,10 @@ struct ScheduleSetCommand: AsyncParsableCommand {
             that work against each other get a warning.
 
             Examples:
-              jobboard schedule set nightly --cron '0 2 * * *' --tz Europe/Berlin --name backup --overlap skip
-              jobboard schedule set poll --every 90s --max-run 1m --details '{"feed":"news"}'
+              jobboard schedule set nightly --cron '0 2 * * *' --tz Europe/Berlin \\
+                --name backup --overlap skip
+              jobboard schedule set poll --every 90s --max-run 1m \\
+                --details '{"feed":"news"}'
 
             Manual: Docs/Flow.md#schedules, Docs/JobRules.md#schedules
             """)

@@ -20,7 +20,8 @@ struct GatewayCommand: AsyncParsableCommand {
 
             Examples:
               jobboard gateway --nodes 127.0.0.1:7201,127.0.0.1:7202 --port 8080
-              jobboard gateway --config cluster.json --token-file gw.token --host :: --tls-cert gw.pem --tls-key gw.key
+              jobboard gateway --config cluster.json --token-file gw.token --host :: \\
+                --tls-cert gw.pem --tls-key gw.key
 
             Manual: Docs/HTTP.md#the-gateway
             """)

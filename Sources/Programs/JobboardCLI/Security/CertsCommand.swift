@@ -53,7 +53,8 @@ struct CertsCommand: AsyncParsableCommand {
 
                 Examples:
                   jobboard certs node --dir pki --config cluster.json
-                  jobboard certs node --dir pki --config cluster.json --node 2 --host localhost --out renewed
+                  jobboard certs node --dir pki --config cluster.json --node 2 \\
+                    --host localhost --out renewed
 
                 Manual: Docs/Security.md#renewing-certificates
                 """)

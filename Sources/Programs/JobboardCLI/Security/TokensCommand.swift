@@ -25,7 +25,8 @@ struct TokensCommand: AsyncParsableCommand {
 
                 Examples:
                   jobboard tokens add shop --roles post --boards mail --access-file access.json
-                  jobboard tokens add mailers --roles work --who-prefix mailer- --access-file access.json --file mailers.token
+                  jobboard tokens add mailers --roles work --who-prefix mailer- \\
+                    --access-file access.json --file mailers.token
 
                 Manual: Docs/Security.md#roles, Docs/Security.md#replacing-a-token
                 """)

@@ -147,7 +147,8 @@ struct StepCommand: AsyncParsableCommand {
                 trashed, none is printed.
 
                 Example:
-                  jq -c '.items[] | {name: "pack", details: .}' | jobboard step call-all pack --from -
+                  jq -c '.items[] | {name: "pack", details: .}' |
+                    jobboard step call-all pack --from -
 
                 Manual: Docs/Workflows.md#children, Docs/Values.md#job-files
                 """)

@@ -14,7 +14,8 @@ struct StepVersionCommand: AsyncParsableCommand {
 
             Example:
               by_mail=$(jobboard step version by-mail)
-              if $by_mail; then jobboard step run mail -- ./mail.sh; else jobboard step run fax -- ./fax.sh; fi
+              if $by_mail; then jobboard step run mail -- ./mail.sh
+              else jobboard step run fax -- ./fax.sh; fi
 
             Manual: Docs/WorkflowRecipes.md#changing-code
             """)

@@ -19,7 +19,8 @@ struct WorkCommand: AsyncParsableCommand {
 
             Examples:
               jobboard work --who worker-1 -- ./resize.sh
-              jobboard work --who worker-2 -n 8 --name send-email -- sh -c 'jq -r .to | xargs ./send'
+              jobboard work --who worker-2 -n 8 --name send-email -- \\
+                sh -c 'jq -r .to | xargs ./send'
 
             Manual: Docs/CommandLine.md#work, Docs/Commands/Workers.md#jobboard-work
             """)
