@@ -6,7 +6,7 @@ import EventLog
 package enum LogFolderMaker {
     static let identity = LogIdentity(cluster: Digests.cluster, node: 1)
     static let options = EventLogOptions(segmentBytes: 8 << 10)
-    private static let pageBytes = 4096
+    static let pageBytes = 4096
 
     /// The superblock of a new log, which constrains the segments least.
     package static let superblock: [UInt8] = {

@@ -10,7 +10,7 @@ enum LogRecovery {
         var identity = report?.identity ?? LogFolderMaker.identity
         // Segments without a superblock don't contain the cluster's name.
         if report?.isSuperblockWhole == false, identity.cluster != Digests.cluster { identity.cluster = Digests.cluster }
-        let writes = disk.counters.writes
+        let (writes, input) = (disk.counters.writes, disk.copy())
         guard let (log, recovery) = try? EventLog.open(on: disk, identity: identity, options: LogFolderMaker.options) else {
             hold(disk.counters.writes == writes, "a refused folder was changed")
             hold(report == nil || report?.identity != identity, "a folder that can be read was refused")
@@ -23,7 +23,7 @@ enum LogRecovery {
         let isWhole = recovery.missing == nil && !recovery.isEndLost && !recovery.isHardStateLost
         hold((recovery.damage == nil) == isWhole, "damage is not reported, or reported without a reason")
         checkEntries(log, recovery)
-        carryOn(log, recovery, on: disk, identity: identity)
+        carryOn(log, recovery, on: disk, identity: identity, input: input)
     }
 
     /// Every entry can be read or is reported as missing.
@@ -51,7 +51,7 @@ enum LogRecovery {
     }
 
     private static func carryOn(
-        _ log: EventLog, _ recovery: EventLog.Recovery, on disk: SimulatedDisk, identity: LogIdentity
+        _ log: EventLog, _ recovery: EventLog.Recovery, on disk: SimulatedDisk, identity: LogIdentity, input: SimulatedDisk
     ) {
         let last = recovery.last
         let entry = BlockCodec.seal(
@@ -61,7 +61,7 @@ enum LogRecovery {
         let write = LogWrite(number: 1, hardState: nil, truncateFrom: nil, entries: [entry], commit: recovery.commit)
         hold((try? log.append([write])) != nil, "an opened log accepts no entry")
         log.close()
-        guard let second = reopened(disk, identity, releasing: recovery.commit) else { return }
+        guard let second = reopened(disk, identity, input: input, releasing: recovery.commit) else { return }
         // Entries below a missing one are only assumed, so the second opening may correct them.
         if recovery.missing == nil {
             hold(second.entries == recovery.entries + [entry.summary], "the second opening finds other entries")
@@ -72,16 +72,17 @@ enum LogRecovery {
             second.isEndLost == recovery.isEndLost && second.isHardStateLost == recovery.isHardStateLost,
             "lost data is no longer reported")
         hold(second.incarnation == recovery.incarnation + 1, "the second opening has a wrong incarnation")
-        guard let third = reopened(disk, identity) else { return }
+        guard let third = reopened(disk, identity, input: input) else { return }
         let released = max(recovery.commit, recovery.base.index)
         hold(third.last == second.last && third.base.index <= released, "too much was released")
     }
 
-    /// Opens the log again and releases segments up to `index`. nil if the log has reached the largest possible index.
+    /// Opens the log again and releases segments up to `index`. nil if the log has reached the largest possible index, or a
+    /// newer version's frame that `input` had beyond its end.
     ///
     /// Ignores torn tails: the remains of an old frame in a reused segment may look like one.
     private static func reopened(
-        _ disk: SimulatedDisk, _ identity: LogIdentity, releasing index: LogIndex = 0
+        _ disk: SimulatedDisk, _ identity: LogIdentity, input: SimulatedDisk, releasing index: LogIndex = 0
     ) -> EventLog.Recovery? {
         do {
             let (log, recovery) = try EventLog.open(on: disk, identity: identity, options: LogFolderMaker.options)
@@ -90,8 +91,25 @@ enum LogRecovery {
             try log.release(through: index)
             return recovery
         } catch {
+            if error.code == .newer, hasNewerFrame(input) { return nil }
             hold(error.code == .damaged && error.description.hasSuffix("which no valid log allows"), "not opened again: \(error)")
             return nil
         }
+    }
+
+    /// Whether one starts on any page. A scan looks only where the log may continue, so each page gets a folder of its own.
+    private static func hasNewerFrame(_ disk: SimulatedDisk) -> Bool {
+        let segments = ((try? disk.list()) ?? []).filter { $0.hasPrefix("segment-") }.compactMap(disk.contents)
+        for segment in segments {
+            for start in stride(from: 0, to: segment.count, by: LogFolderMaker.pageBytes) {
+                let folder = LogFolderMaker.folder(superblock: LogFolderMaker.superblock, segments: Array(segment[start...]))
+                do {
+                    _ = try EventLog.scan(folder) { _ in true }
+                } catch {
+                    if error.code == .newer { return true }
+                }
+            }
+        }
+        return false
     }
 }
