@@ -6,6 +6,7 @@ import shutil
 import subprocess
 import sys
 import textwrap
+from functools import cache
 from pathlib import Path
 
 import pytest
@@ -25,6 +26,7 @@ def pages(docs):
     return {page.name: page.read_text(encoding="utf-8") for page in [docs / "CommandReference.md", *docs.glob("Commands/*.md")]}
 
 
+@cache
 def described():
     return json.loads(subprocess.check_output([os.environ["JOBBOARD"], "--experimental-dump-help"]))["command"]
 
