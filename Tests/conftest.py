@@ -6,6 +6,7 @@ import pytest
 from Harness import inherited
 from Harness.cluster import SETTINGS
 from jobboard._core import calls, sessions
+from jobboard._nodes import TIMEOUT
 
 inherited.reset()
 _BUILT = Path(__file__).parents[1] / ".build/debug/jobboard"
@@ -48,3 +49,13 @@ def heartbeats(monkeypatch):
     monkeypatch.setattr(sessions, "Pause", lambda _: calls.Pause(0.1))
     monkeypatch.setattr(sessions, "_beat", lambda *arguments: beat(*arguments) if are_due.is_set() else ())
     return are_due
+
+
+@pytest.fixture
+def no_copies(monkeypatch):
+    """The client neither repeats nor copies a request that is merely slow."""
+
+    def attempt(request, node, security, wait, _, make=calls.Request.attempt):
+        return make(request, node, security, wait, TIMEOUT)
+
+    monkeypatch.setattr(calls.Request, "attempt", attempt)

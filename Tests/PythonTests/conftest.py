@@ -8,7 +8,6 @@ import threading
 
 import jobboard
 import pytest
-from jobboard._core.calls import Request
 from jobboard._nodes import TIMEOUT
 from jobboard._worker.prefetch import AdaptivePrefetch
 from support import Blocking, Proxy
@@ -52,16 +51,6 @@ def app(direct):
     """Its failed jobs are retried at once."""
     direct.configure(first_backoff=0)
     return jobboard.App()
-
-
-@pytest.fixture
-def no_copies(monkeypatch):
-    """A request that is merely slow is not sent again."""
-
-    def patiently(request, node, security, wait, _, attempt=Request.attempt):
-        return attempt(request, node, security, wait, TIMEOUT)
-
-    monkeypatch.setattr(Request, "attempt", patiently)
 
 
 @pytest.fixture

@@ -9,7 +9,7 @@ from unittest import mock
 
 import jobboard
 import pytest
-from jobboard._core import calls, sharing
+from jobboard._core import sharing
 from jobboard._nodes import TIMEOUT, wait_for
 from PythonTests.support import Interrupted, deadline, frozen
 from taskflow import exceptions, states
@@ -54,16 +54,6 @@ def test_jobs_are_listed_by_priority_then_age_in_two_requests(board):
     assert sorted(set(jobs)) == jobs
     board.claim(high, "w")
     assert jobs[0].state == states.CLAIMED
-
-
-@pytest.fixture
-def no_copies(monkeypatch):
-    """The client neither repeats nor copies a request that is merely slow."""
-
-    def attempt(request, node, security, wait, _, make=calls.Request.attempt):
-        return make(request, node, security, wait, TIMEOUT)
-
-    monkeypatch.setattr(calls.Request, "attempt", attempt)
 
 
 def test_consumes_that_share_a_request_have_their_own_outcomes(board, no_copies, monkeypatch):
