@@ -17,12 +17,18 @@ SETTINGS["election_timeout_ms"] = 3000
 
 def pytest_addoption(parser):
     parser.addoption("--slice", default="1/1", metavar="K/N", help="of the selected tests, every Nth, starting with the Kth")
+    parser.addoption("--half", choices=["1", "2"], help="leave out the long tests of every second file that has some")
 
 
 @pytest.hookimpl(trylast=True)
 def pytest_collection_modifyitems(config, items):
     number, count = map(int, config.getoption("slice").split("/"))
     items[:] = items[number - 1 :: count]
+    if half := config.getoption("half"):
+        # By files, since their tests share nodes. Every change must keep the compatibility promises.
+        long = {item for item in items if item.get_closest_marker("long") and "ReleasedTests" not in item.path.parts}
+        chosen = sorted({item.path for item in long})[int(half) - 1 :: 2]
+        items[:] = [item for item in items if item not in long or item.path in chosen]
 
 
 def pytest_ignore_collect(collection_path, config):

@@ -1,4 +1,4 @@
-"""How Scripts/sweeps chooses what to run."""
+"""How Scripts/sweeps and CI choose what to run."""
 
 import re
 import runpy
@@ -13,12 +13,25 @@ ROOT = Path(__file__).parents[2]
 sweeps = SimpleNamespace(**runpy.run_path(str(ROOT / "Scripts/sweeps")))
 
 
+def collected(*options):
+    command = [sys.executable, "-m", "pytest", "--collect-only", *options]
+    return re.findall(r".*::.*", subprocess.check_output(command, cwd=ROOT, text=True))
+
+
+@pytest.mark.long
+def test_the_halves_have_each_long_test_once_and_all_the_others():
+    def tests(markers, *options):
+        return set(collected("-m", markers, *options, "Tests/FlowTests", "Tests/ReleasedTests", "Tests/SecurityTests"))
+
+    whole, long = tests("not proof"), tests("long and not proof")
+    rotated = {test for test in long if not test.startswith("Tests/ReleasedTests/")}
+    first, second = (tests("not proof", f"--half={half}") for half in (1, 2))
+    assert first | second == whole and first & second == whole - rotated
+    assert min(len(first & rotated), len(second & rotated)) > len(rotated) / 5
+
+
 @pytest.mark.long
 def test_the_slices_have_each_python_sweep_once():
-    def collected(*options):
-        command = [sys.executable, "-m", "pytest", "--collect-only", *options]
-        return re.findall(r".*::.*", subprocess.check_output(command, cwd=ROOT, text=True))
-
     whole, slices = collected("-m", "proof"), [collected(*sweeps.python_options(number, 2)) for number in (1, 2)]
     assert len(whole) > 20 and sorted(slices[0] + slices[1]) == sorted(whole) and len(slices[0]) - len(slices[1]) in (0, 1)
 
