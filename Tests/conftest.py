@@ -25,7 +25,7 @@ def pytest_collection_modifyitems(config, items):
     number, count = map(int, config.getoption("slice").split("/"))
     items[:] = items[number - 1 :: count]
     if half := config.getoption("half"):
-        # By files, since their tests share nodes. Every change must keep the compatibility promises.
+        # By files, since their tests share nodes. The releases' records are checked on every change.
         long = {item for item in items if item.get_closest_marker("long") and "ReleasedTests" not in item.path.parts}
         chosen = sorted({item.path for item in long})[int(half) - 1 :: 2]
         items[:] = [item for item in items if item not in long or item.path in chosen]
