@@ -1,9 +1,9 @@
 import BoardRules
-import BoardState
 import FuzzTargets
 import Testing
 import WireFormat
 
+@testable import BoardState
 @testable import NodeEngine
 
 /// What fuzzing found worth keeping, once more with each run of the tests.
@@ -131,6 +131,7 @@ import WireFormat
         #expect(workflows[0]?.cancelledRun?.hookJob != nil && workflows[0]?.steps.map(\.isLate) == [false, true])
         #expect(workflows[1]?.steps.map(\.state) == [.withdrawn, .done] && workflows[2]?.lostSignals == 1)
         #expect(machine.purges.start > 0 && machine.purges.has(before: .max))
+        #expect(machine.idempotencyKeys[isAutomatic: true].count == 1 && machine.status(of: "b")?.settings.maxBytes == 1 << 20)
     }
 
     /// Otherwise the fuzzer would never get past the fingerprint.
