@@ -11,13 +11,14 @@ import Testing
 
     /// A folder whose first segment starts with these values and a valid checksum.
     private static func folder(
-        incarnation: UInt32 = 1, sequence: UInt64 = 1, index: UInt64 = 0, term: UInt64 = 0, time: UInt64 = 0, next: UInt64 = 0
+        incarnation: UInt32 = 1, sequence: UInt64 = 1, index: UInt64 = 0, term: UInt64 = 0, time: UInt64 = 0, next: UInt64 = 0,
+        hardState: HardState = HardState(term: 0, vote: nil)
     ) throws -> SimulatedDisk {
         let disk = SimulatedDisk()
         try open(disk).0.close()
         let last = EntrySummary(
             kind: .commands, term: term, index: index, time: time, nextCommand: next, digest: .zero, byteCount: 0)
-        let start = SegmentStart(segment: 1, cluster: tag, node: 1, hardState: HardState(term: 0, vote: nil), last: last)
+        let start = SegmentStart(segment: 1, cluster: tag, node: 1, hardState: hardState, last: last)
         let batch = BatchBuffer()
         let prefix = FramePrefix(
             kind: .segmentStart, payloadLength: UInt32(SegmentStart.byteCount), incarnation: incarnation, sequence: sequence,
@@ -74,6 +75,7 @@ import Testing
         again.close()
         #expect(second.last == more.last?.summary && second.incarnation == recovery.incarnation + 1)
         #expect(second.isEndLost == recovery.isEndLost && second.missing?.indexes == recovery.missing?.indexes)
+        #expect(second.hardState == recovery.hardState)
         return recovery
     }
 
@@ -127,6 +129,20 @@ import Testing
         // Neither copy is valid, so the superblock is recreated from the segments.
         #expect(try Self.carryOn(Self.folder(superblock: Self.superblock(incarnation: .max))).incarnation == 1)
         #expect(try Self.carryOn(Self.folder(incarnation: .max)).incarnation == 2)
+    }
+
+    /// The superblock's only opening wrote no frame, so the next opening drops it.
+    @Test func `a frame from before all known openings counts the same each time`() throws {
+        let vote = HardState(term: 9, vote: NodeID(3))
+        #expect(try Self.carryOn(Self.folder(incarnation: 2, hardState: vote)).hardState == vote)
+
+        let disk = SimulatedDisk()
+        let log = try open(disk).0
+        try log.append([write(state: vote)])
+        log.close()
+        let forged = Self.superblock(incarnation: 0, durable: 2, notes: Self.notes(offset: 8192, opened: 2))
+        for slot: UInt64 in [0, 4096] { try disk.overwrite("superblock", at: slot, forged.encoded()) }
+        #expect(try Self.carryOn(disk).hardState == vote)
     }
 
     /// The superblock copy that recorded the second opening is corrupt, so the third opening must not reuse its number.

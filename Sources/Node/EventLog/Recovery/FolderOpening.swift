@@ -32,12 +32,9 @@ struct FolderOpenings {
 
     /// Whether the frame was written by the opening to which its number belongs.
     func admit(_ prefix: FramePrefix) -> Bool {
-        guard let first = all.first else { return true }
-        guard let offset = all.lastIndex(where: { $0.lastFrameBefore < prefix.sequence }) else {
-            // The frame is older than the first remembered opening. Frames written when the folder was created count as part of
-            // its first opening.
-            return prefix.incarnation <= first.incarnation
-        }
+        // An older frame isn't judged by the first remembered opening: the next opening may drop that one, and must still reach
+        // the same result.
+        guard let offset = all.lastIndex(where: { $0.lastFrameBefore < prefix.sequence }) else { return true }
         // The incarnation must match exactly, also for the last opening: each opening is in both copies of the superblock before
         // it writes a frame, so no frame has an unknown one.
         return prefix.incarnation == all[offset].incarnation
