@@ -27,6 +27,8 @@ type work struct {
 	verdict *ending
 	// holdsUpCompensation is set if the verdict could start an OnTrash job, which must see the work that is still going on.
 	holdsUpCompensation bool
+	// mayHaveHookAbove says the same of its callers' OnTrash jobs, but is cleared if they turn out to have none.
+	mayHaveHookAbove bool
 	// isStuck is set if it was reported although its handler has not returned.
 	isStuck bool
 }

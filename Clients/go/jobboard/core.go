@@ -55,7 +55,7 @@ func (c *workerCore) tick(now time.Time) []action {
 	isGraceOver := c.isStopping && !now.Before(c.deadline)
 	for _, w := range c.running {
 		limit := cleanUp
-		if w.holdsUpCompensation && !isGraceOver {
+		if (w.holdsUpCompensation || w.mayHaveHookAbove) && !isGraceOver {
 			limit = windUpTime
 		}
 		switch {

@@ -257,13 +257,27 @@ func TestARestoreCallsAChildAgainIfItsCallerGaveUpAfterPlainSteps(t *testing.T) 
 }
 
 func TestAChildsTimeLimitWaitsForItsHandlerOnlyBelowACompensation(t *testing.T) {
+	t.Parallel()
+	t.Run("the root is read", func(t *testing.T) { timeOutChildren(t, false) })
+	t.Run("reading the root hangs", func(t *testing.T) { timeOutChildren(t, true) })
+}
+
+func timeOutChildren(t *testing.T, isSlow bool) {
+	var root atomic.Value
 	charge := jobboard.NewTask[any, any]("charge", jobboard.MaxFailures(1))
 	it := newTrial(t, func(ctx context.Context, job *job) (any, error) {
 		if job.CalledBy == nil {
+			root.CompareAndSwap(nil, job.UUID)
 			return echo.Call(ctx, "pay", nil)
 		}
 		return charge.Call(ctx, "charge", nil)
-	})
+	}, throughLater(t, func(w http.ResponseWriter, r *http.Request, node http.Handler) {
+		if isSlow && strings.HasSuffix(r.URL.Path, fmt.Sprint("/jobs/", root.Load())) {
+			<-r.Context().Done()
+			return
+		}
+		node.ServeHTTP(w, r)
+	}))
 	begun, mayEnd := make(chan string, 2), make(chan struct{})
 	defer close(mayEnd)
 	charge.Handle(it.worker, func(ctx context.Context, job *job) (any, error) {

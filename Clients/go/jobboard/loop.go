@@ -117,6 +117,7 @@ func (l *workerLoop) noticeEndedContexts() {
 	for _, w := range l.core.running {
 		if w.cause != nil {
 			w.holdsUpCompensation = w.cause == ErrTimeLimit && (w.holdsUpCompensation || w.run.holdsUpCompensation())
+			w.mayHaveHookAbove = w.cause == ErrTimeLimit && !w.run.hasNoHookAbove.Load()
 			continue
 		}
 		switch cause := context.Cause(w.run.ctx); cause {

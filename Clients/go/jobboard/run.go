@@ -28,9 +28,9 @@ type run struct {
 	work work
 	// hasProgressed is set once it has recorded a step.
 	hasProgressed atomic.Bool
-	// hasHookAbove is set after its time limit if one of its callers has an OnTrash job.
-	hasHookAbove atomic.Bool
-	versioning   sync.Mutex
+	// hasNoHookAbove is set after its time limit, once its callers are known to have no OnTrash job.
+	hasNoHookAbove atomic.Bool
+	versioning     sync.Mutex
 
 	// mu guards the rest, the journal and the scopes, since a handler may have several goroutines.
 	mu          sync.Mutex

@@ -35,25 +35,25 @@ func (r *run) owesEnd() bool {
 	return true
 }
 
-// holdsUpCompensation reports whether a failure could start an OnTrash job beside this run's work, also through a retry or
-// a cancel. A child counts as a step of its callers.
+// holdsUpCompensation reports whether a failure could start the job's own OnTrash job beside a step, also through a retry or
+// a cancel.
 func (r *run) holdsUpCompensation() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.hasHookAbove.Load() || (r.job.OnTrash != nil && len(r.openSteps) > 0)
+	return r.job.OnTrash != nil && len(r.openSteps) > 0
 }
 
-// readCallers sets hasHookAbove if any job above this one has an OnTrash job.
+// readCallers sets hasNoHookAbove unless a job above this one has an OnTrash job. A child counts as a step of its callers.
 func (r *run) readCallers(ctx context.Context) {
 	for link := r.job.CalledBy; link != nil; {
 		caller := &JobInfo{Board: link.Board, UUID: link.UUID}
 		// One that can't be read may have such a job.
 		if r.loop.cluster.get(ctx, caller.path(), nil, 0, caller) != nil || caller.OnTrash != nil {
-			r.hasHookAbove.Store(true)
 			return
 		}
 		link = caller.CalledBy
 	}
+	r.hasNoHookAbove.Store(true)
 }
 
 func (r *run) reportEnd(ctx context.Context) { r.windUp(ctx, jsontext.Object{}.Flag("ended", true)) }

@@ -117,7 +117,7 @@ test("a timeout waits longer for a run that holds up a compensation", () => {
     const order = work("a");
     worker.give(order);
     worker.tell((core, now) => core.timedOut(order, { action: "abandon", failure: "late" }, refusal("timeout"), now));
-    if (time > 5000) worker.tell((core, now) => core.holdsUpCompensation(order, now));
+    for (const isPossible of [true, time > 5000]) worker.tell((core, now) => core.holdsUpCompensation(order, isPossible, now));
     assert.deepEqual([worker.pass(time - 1), worker.pass(1)[0]], [[], "abandon failure a"]);
   }
 });

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
 import { type JobHandle, Reject, type Run } from "jobboard";
+import { Link } from "#internal/link.js";
 import { type Answerer, type AnyJson, withMock } from "./mock.js";
 import { setUp, stepsOf } from "./on-node.js";
 import { hasCode, latch } from "./support.js";
@@ -80,30 +81,37 @@ test("compensation starts when a child without steps ends, which was cancelled w
   }
 });
 
-test("a timeout waits for a step or child only if a compensation could overtake it", async () => {
+test("a timeout waits for a step or child only if a compensation could overtake it", async (t) => {
   const { app } = setUp();
   const [stop, mayEnd, slow] = [new AbortController(), latch(), [] as string[]];
   const [onTrash, timedOut] = [app.task("refund", () => {}), latch()];
   const hang = async (run: Run) => {
     await once(run.signal, "abort");
-    if (slow.push(run.job.uuid) === 2) timedOut.open();
+    if (slow.push(run.job.uuid) === 3) timedOut.open();
     await mayEnd;
   };
   // By default, the cluster would end their claims after 15 s.
   const limits = { timeout: 1, maxRun: "1h" };
   const charge = app.task("charge", { ...limits, maxFailures: 1 }, (_, run) => hang(run));
   const pay = app.task("pay", (_, run) => run.call("charge", charge));
-  await app.task("order", { onTrash }, (_, run) => run.call("pay", pay)).post();
+  const order = app.task("order", { onTrash }, (_, run) => run.call("pay", pay));
+  await order.post();
+  const slowToRead = await order.post();
+  const { send } = Link.prototype;
+  t.mock.method(Link.prototype, "send", async function (this: Link, ...call: Parameters<typeof send>) {
+    if (call[0].path.endsWith(slowToRead.uuid)) await mayEnd;
+    return await send.apply(this, call);
+  });
   await app.task("direct", { ...limits, onTrash }, (_, run) => run.step("charge", () => hang(run))).post();
-  const working = app.work({ signal: stop.signal, concurrency: 4, ttl: "2m" });
+  const working = app.work({ signal: stop.signal, concurrency: 5, ttl: "2m" });
   await timedOut;
   // It times out later, and is reported while its handler runs.
   await assert.rejects((await pay.post()).result(), hasCode("job_failed"));
-  const jobs = await Promise.all(slow.slice(0, 2).map((uuid) => app.handle(uuid).get()));
+  const jobs = await Promise.all(slow.slice(0, 3).map((uuid) => app.handle(uuid).get()));
   mayEnd.open();
   stop.abort();
   await working;
-  assert.deepEqual([jobs[0]?.failures, jobs[1]?.failures], [0, 0]);
+  assert.deepEqual([jobs[0]?.failures, jobs[1]?.failures, jobs[2]?.failures], [0, 0, 0]);
 });
 
 test("a step that returns after the timeout is kept, with a warning", async () => {

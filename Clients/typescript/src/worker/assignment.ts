@@ -94,8 +94,11 @@ export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Rec
     this.#worker.tell((core, now) => core.timedOut(this, verdict, reason, now));
   }
 
-  holdsUpCompensation(): void {
-    this.#worker.tell((core, now) => core.holdsUpCompensation(this, now));
+  holdsUpCompensation(answer: Promise<boolean>): void {
+    const tell = (isPossible: boolean) => this.#worker.tell((core, now) => core.holdsUpCompensation(this, isPossible, now));
+    // Reading the callers may take longer than a timeout normally waits.
+    tell(true);
+    void answer.then(tell);
   }
 
   progressed(): void {

@@ -47,7 +47,7 @@ export interface Observer {
   lose(reason: string): void;
   /** This is the run's ending, whatever its handler does. */
   timedOut(verdict: Ending, reason: JobboardError): void;
-  holdsUpCompensation(): void;
+  holdsUpCompensation(answer: Promise<boolean>): void;
   /** The handler and its steps are over. */
   finished(ending: Ending, journal?: Journal): void;
 }
@@ -240,7 +240,7 @@ export class Execution implements Host {
     const reason = new JobboardError("timeout", `the task exceeded its timeout of ${timeout / 1000} s`);
     const verdict = abandon({ failure: reason.message, delay_ms: this.#rules.delay(this.#observer.failures) });
     this.#observer.timedOut(verdict, reason);
-    void mayBeCompensated(this, Boolean(this.#steps?.open.size)).then((may) => may && this.#observer.holdsUpCompensation());
+    this.#observer.holdsUpCompensation(mayBeCompensated(this, Boolean(this.#steps?.open.size)));
   }
 
   /** An asynchronous schema has refused a follow-up. */

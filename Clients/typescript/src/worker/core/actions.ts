@@ -30,7 +30,7 @@ export class Work<Job extends JobFacts = JobFacts> {
   /** An earlier attempt has stored its outcome. */
   isReplayed = false;
   /** Set once the run has been told to end: what to report, whatever the handler does. */
-  verdict: { ending: Ending | undefined } | undefined;
+  verdict: { ending: Ending | undefined; time: number } | undefined;
   /** It was reported, though its handler has not returned. */
   isStuck = false;
   /** What has been sent last. */

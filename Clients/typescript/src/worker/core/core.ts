@@ -146,10 +146,10 @@ export class WorkerCore<W extends Work = Work> {
     return this.#changed(now);
   }
 
-  /** The run has timed out in the middle of work that its own or a caller's compensation must see. */
-  holdsUpCompensation(work: W, now: number): Action<W>[] {
-    const stuckAt = this.#told.get(work);
-    if (stuckAt !== undefined && work.verdict?.ending) this.#told.set(work, stuckAt - END_TIMEOUT + STEP_TIMEOUT);
+  /** Whether the run may have timed out in the middle of work that its own or a caller's compensation must see. */
+  holdsUpCompensation(work: W, isPossible: boolean, now: number): Action<W>[] {
+    const { verdict } = work;
+    if (this.#told.has(work) && verdict?.ending) this.#told.set(work, verdict.time + (isPossible ? STEP_TIMEOUT : END_TIMEOUT));
     return this.#changed(now);
   }
 
@@ -227,7 +227,7 @@ export class WorkerCore<W extends Work = Work> {
   /** Only the first verdict counts. */
   #end(work: W, verdict: Ending | undefined, reason: JobboardError, now: number): void {
     if (this.#running.get(work.key) !== work || work.verdict) return;
-    work.verdict = { ending: verdict };
+    work.verdict = { ending: verdict, time: now };
     this.#told.set(work, now + END_TIMEOUT);
     if (reason.code === "claim_lost") this.#actions.log("warn", `${work.title} is told to stop, since ${reason.message}`);
     this.#actions.add({ kind: "end", work, reason });
