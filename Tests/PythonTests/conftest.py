@@ -9,7 +9,6 @@ import threading
 import jobboard
 import pytest
 from jobboard._nodes import TIMEOUT
-from jobboard._worker.prefetch import AdaptivePrefetch
 from support import Blocking, Proxy
 
 
@@ -51,12 +50,6 @@ def app(direct):
     """Its failed jobs are retried at once."""
     direct.configure(first_backoff=0)
     return jobboard.App()
-
-
-@pytest.fixture
-def in_order(monkeypatch):
-    """Workers don't prefetch. A prefetched job that has waited for 50 ms is abandoned, and the next one overtakes it."""
-    monkeypatch.setattr(AdaptivePrefetch, "are_tasks_short", False)
 
 
 class Project:

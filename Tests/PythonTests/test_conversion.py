@@ -61,7 +61,7 @@ def echo(app, name, annotation, received):
     return app.task(name=name)(function)
 
 
-def test_values_arrive_as_they_were_posted_and_travel_as_plain_json(app, job_board, in_order):
+def test_values_arrive_as_they_were_posted_and_travel_as_plain_json(app, job_board):
     uuid, line, plain_line = uuid4(), Line(Size.SMALL, Decimal("1.10")), {"size": "s", "price": "1.10", "note": None}
     table = [
         ("Order", Order(orderNumber=uuid, due=DAY, lines=[line]), {"number": str(uuid), "due": str(DAY), "lines": [plain_line]}),

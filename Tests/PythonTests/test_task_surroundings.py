@@ -28,7 +28,7 @@ def three_kinds(app, body):
     return [app.task(name=name, max_failures=1)(function) for name, function in functions.items()]
 
 
-def test_async_middleware_surrounds_threads_and_coroutines(job_board, in_order):
+def test_async_middleware_surrounds_threads_and_coroutines(job_board):
     app, events = jobboard.App(), []
 
     @app.middleware

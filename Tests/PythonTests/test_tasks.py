@@ -247,6 +247,20 @@ def test_a_proxy_error_neither_fails_a_job_nor_ends_the_worker(proxy, direct):
     assert {"/v1/claim", "/v1/exchange"} <= failed
 
 
+def test_run_until_idle_claims_a_job_only_when_it_can_start(app, job_board):
+    order = []
+
+    @app.task
+    def note(number):
+        order.append(number)
+        if number == 20:
+            note.using(priority="HIGH").post("urgent")
+
+    job_board.client.post_many(note.job(number) for number in range(30))
+    job_board.run_until_idle(app)
+    assert order == [*range(21), "urgent", *range(21, 30)]
+
+
 def test_until_idle_does_not_mistake_an_unreachable_cluster_for_an_idle_one():
     with refusing_url() as url, pytest.raises(errors.Unavailable):
         jobboard.Worker(jobboard.App(urls=url, timeout=0.2), until_idle=0).run()

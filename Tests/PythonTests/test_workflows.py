@@ -90,7 +90,7 @@ def test_a_test_can_let_a_wait_time_out_which_trashes_the_job_unless_it_is_caugh
     assert (late.job.claims, answered.result(0), job_board.client.get(unlimited).suspended.count) == (1, 1, 1)
 
 
-def test_a_failed_child_fails_its_parent_after_the_others_and_a_restore_calls_only_it_again(app, job_board, direct, in_order):
+def test_a_failed_child_fails_its_parent_after_the_others_and_a_restore_calls_only_it_again(app, job_board, direct):
     calls, broken = [], {1, 2}
 
     @app.task(max_failures=1)

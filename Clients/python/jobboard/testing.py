@@ -237,7 +237,8 @@ class TestBoard:
         while served != (boards := sorted({*app.boards, *self._boards()})) or self._are_neglected(served):
             served, ours = boards, [board for board in boards if board.startswith(self.name)]
             for first in range(0, len(ours), MAX_BOARDS):
-                worker = Worker(app, ours[first : first + MAX_BOARDS], concurrency=concurrency, until_idle=idle)
+                # A prefetched job that waits too long is abandoned, and the next one would overtake it.
+                worker = Worker(app, ours[first : first + MAX_BOARDS], concurrency=concurrency, prefetch=0, until_idle=idle)
                 worker._skipped, worker._delays_unknown = skipped, True
                 worker.run()
 
