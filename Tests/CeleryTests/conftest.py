@@ -6,7 +6,7 @@ import jobboard.celery  # noqa: F401
 import kombu
 import kombu.pools
 import pytest
-from jobboard._nodes import wait_for
+from jobboard._nodes import TIMEOUT, wait_for
 from jobboard.testing import LocalCluster, TestBoard
 
 
@@ -42,12 +42,14 @@ class Broker:
         self.url = f"jobboard://{self.address}"
 
     def connect(self, url=None, ssl=False, **options):
-        connection = kombu.Connection(url or self.url, ssl=ssl, transport_options={"prefix": self.prefix, **options})
+        options = {"prefix": self.prefix, **options}
+        connection = kombu.Connection(url or self.url, ssl=ssl, connect_timeout=TIMEOUT, transport_options=options)
         return self._stack.enter_context(connection)
 
     def app(self, main="shop", options=(), **settings):
         app = celery.Celery(main, set_as_current=False, fixups=[])
         options = {"prefix": self.prefix, **dict(options)}
+        app.conf.broker_connection_timeout = TIMEOUT
         app.conf.update({"broker_url": self.url, "broker_transport_options": options, "result_expires": None} | settings)
         return self._stack.enter_context(app)
 

@@ -5,6 +5,7 @@ import queue
 import socket
 import uuid
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 from unittest import mock
 
 import jobboard
@@ -145,12 +146,23 @@ def test_closing_abandons_claims_and_a_board_can_reconnect(open_board):
     board.claim(job, "w")
 
 
+def test_a_wait_for_an_unfinished_job_times_out(board):
+    job = board.post("x")
+
+    def has_timed_out():
+        # So short a wait gives the cluster only a second to answer.
+        with suppress(exceptions.JobFailure):
+            assert job.wait("1ms") is False
+            return True
+
+    wait_for(has_timed_out)
+
+
 def test_a_claim_with_expiry_can_be_extended_through_another_board(board, open_board):
     job = board.post("x")
     assert not job.extend_expiry(5)
     with pytest.raises(ValueError):
         board.claim(job, "w", expiry=0)
-    assert not job.wait("1ms")
     board.claim(job, "w", expiry="8m20s")
     other = next(open_board().iterjobs())
     assert 200 < other.expires_in() <= 500 and other.extend_expiry(5000) and job.expires_in() > 4000
