@@ -302,5 +302,5 @@ func TestAStepThatSucceedsAfterTheTimeLimitIsKeptWithAWarning(t *testing.T) {
 	}, jobboard.TimeLimit(200*time.Millisecond), jobboard.Backoff(0, 0))
 	start(t, it.worker)
 	must(must(slow.Post(it.ctx, it.client, nil)).Result(it.ctx))
-	equal(t, []any{charges.Load(), it.log.count("counts as done")}, []any{int64(1), 1})
+	equal(t, []any{charges.Load(), it.log.count("may count as done")}, []any{int64(1), 1})
 }

@@ -192,7 +192,7 @@ func (s *scope) runStep(ctx context.Context, name string, function func(context.
 		return step, err
 	}
 	if cause := context.Cause(ctx); cause == ErrTimeLimit || cause == ErrWorkerStopped {
-		const text = "a step has returned a result after its context ended, and counts as done; if it stops early, return an error"
+		const text = "a step returned a result after its context ended, and may count as done; if it stops early, return an error"
 		r.logger().Warn(text, "step", name, "cause", cause)
 	}
 	// The work is done, so the end of a context must not keep it from being recorded.

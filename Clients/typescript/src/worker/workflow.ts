@@ -129,7 +129,7 @@ export class Workflow {
       this.open.delete(step);
     }
     if (hasCode(this.#host.abortReason, "timeout", "worker_stopped"))
-      this.#host.warn(`keeps the step ${shown(name)}, which has returned after run.signal was aborted; if it stops early, throw`);
+      this.#host.warn(`may keep the step ${shown(name)}, which returned after run.signal was aborted; if it stops early, throw`);
     return await this.#store(name, "value", result);
   }
 
