@@ -43,7 +43,8 @@ func (r *run) holdsUpCompensation() bool {
 	return r.job.OnTrash != nil && len(r.openSteps) > 0
 }
 
-// readCallers sets hasNoHookAbove unless a job above this one has an OnTrash job. A child counts as a step of its callers.
+// readCallers sets hasNoHookAbove once it has read all jobs above this one, and none has an OnTrash job.
+// A child counts as a step of its callers.
 func (r *run) readCallers(ctx context.Context) {
 	for link := r.job.CalledBy; link != nil; {
 		caller := &JobInfo{Board: link.Board, UUID: link.UUID}

@@ -96,7 +96,7 @@ export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Rec
 
   holdsUpCompensation(answer: Promise<boolean>): void {
     const tell = (isPossible: boolean) => this.#worker.tell((core, now) => core.holdsUpCompensation(this, isPossible, now));
-    // Reading the callers may take longer than a timeout normally waits.
+    // Hold the failure until the callers are read, which may be slow.
     tell(true);
     void answer.then(tell);
   }
