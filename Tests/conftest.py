@@ -17,17 +17,17 @@ SETTINGS["election_timeout_ms"] = 3000
 
 def pytest_addoption(parser):
     parser.addoption("--slice", default="1/1", metavar="K/N", help="of the selected tests, every Nth, starting with the Kth")
-    parser.addoption("--half", choices=["1", "2"], help="leave out the long tests of every second file that has some")
+    parser.addoption("--quarter", choices=["1", "2", "3", "4"], help="run the long tests of only every fourth file")
 
 
 @pytest.hookimpl(trylast=True)
 def pytest_collection_modifyitems(config, items):
     number, count = map(int, config.getoption("slice").split("/"))
     items[:] = items[number - 1 :: count]
-    if half := config.getoption("half"):
+    if quarter := config.getoption("quarter"):
         # By files, since their tests share nodes. The releases' records are checked on every change.
         long = {item for item in items if item.get_closest_marker("long") and "ReleasedTests" not in item.path.parts}
-        chosen = sorted({item.path for item in long})[int(half) - 1 :: 2]
+        chosen = sorted({item.path for item in long})[int(quarter) - 1 :: 4]
         items[:] = [item for item in items if item not in long or item.path in chosen]
 
 

@@ -19,15 +19,16 @@ def collected(*options):
 
 
 @pytest.mark.long
-def test_the_halves_have_each_long_test_once_and_all_the_others():
+def test_the_quarters_have_each_long_test_once_and_all_the_others():
     def tests(markers, *options):
         return set(collected("-m", markers, *options, "Tests/FlowTests", "Tests/ReleasedTests", "Tests/SecurityTests"))
 
     whole, long = tests("not proof"), tests("long and not proof")
     rotated = {test for test in long if not test.startswith("Tests/ReleasedTests/")}
-    first, second = (tests("not proof", f"--half={half}") for half in (1, 2))
-    assert first | second == whole and first & second == whole - rotated
-    assert min(len(first & rotated), len(second & rotated)) > len(rotated) / 5
+    quarters = [tests("not proof", f"--quarter={number}") for number in (1, 2, 3, 4)]
+    assert all(each - rotated == whole - rotated and each & rotated for each in quarters)
+    assert sorted(test for each in quarters for test in each & rotated) == sorted(rotated)
+    assert max(len(each & rotated) for each in quarters) < len(rotated) * 3 / 5
 
 
 @pytest.mark.long
