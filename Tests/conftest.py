@@ -6,6 +6,7 @@ import pytest
 from Harness import inherited
 from Harness.cluster import SETTINGS
 from jobboard._core import calls, sessions
+from jobboard._core.cluster import Nodes
 from jobboard._nodes import TIMEOUT
 
 inherited.reset()
@@ -65,3 +66,13 @@ def no_copies(monkeypatch):
         return make(request, node, security, wait, TIMEOUT)
 
     monkeypatch.setattr(calls.Request, "attempt", attempt)
+
+
+@pytest.fixture
+def stays_put(monkeypatch):
+    """The client leaves its node only if that fails to answer, so a test knows which one to freeze.
+
+    After an earlier freeze, or on a busy machine, the node may say that it is sick or that another one leads.
+    """
+    monkeypatch.setattr(Nodes, "avoid", lambda *_: None)
+    monkeypatch.setattr(Nodes, "first", lambda nodes, _, wait, now, first=Nodes.first: first(nodes, False, wait, now))

@@ -6,7 +6,7 @@ from jobboard.testing import LocalCluster
 from PythonTests.support import HOUR, Interrupted, deadline, frozen
 
 
-def test_the_publish_after_an_interrupted_one_succeeds(broker, monkeypatch):
+def test_the_publish_after_an_interrupted_one_succeeds(broker, monkeypatch, stays_put):
     def attempt(request, node, security, wait, _, make=calls.Request.attempt):
         return make(request, node, security, wait, HOUR)
 

@@ -75,7 +75,7 @@ def left_behind(call, seconds):
 
 
 @pytest.mark.parametrize("within", [interrupted, forked, left_behind])
-def test_the_next_try_goes_elsewhere(cluster, follower, within):
+def test_the_next_try_goes_elsewhere(cluster, follower, within, stays_put):
     with jobboard.Client(beginning_with(cluster, follower), timeout=HOUR) as client:
         client.count()
         client._cluster.nodes.current = cluster.urls[follower - 1]
@@ -83,7 +83,7 @@ def test_the_next_try_goes_elsewhere(cluster, follower, within):
             assert [within(lambda: client.count(fresh=False), seconds) for seconds in (SHORT, LONG, LONG)] == [False, True, True]
 
 
-def test_a_cancelled_wait_of_a_session_is_followed_by_one_elsewhere(cluster, follower):
+def test_a_cancelled_wait_of_a_session_is_followed_by_one_elsewhere(cluster, follower, stays_put):
     async def main():
         client = jobboard.AsyncClient(beginning_with(cluster, follower), "waits", timeout=HOUR)
         async with client, client.session(ttl=HOUR) as session:
@@ -146,7 +146,7 @@ def test_a_new_client_does_not_wait_for_a_black_hole(cluster, connect, hole):
             client.post("x")
 
 
-def test_a_short_timeout_of_the_client_is_not_spent_on_the_same_node_again(cluster, follower, connect):
+def test_a_short_timeout_of_the_client_is_not_spent_on_the_same_node_again(cluster, follower, connect, stays_put):
     client = connect(beginning_with(cluster, follower), timeout=HOUR)
     client.count()
     client._cluster.nodes.current = url = cluster.urls[follower - 1]
@@ -157,7 +157,7 @@ def test_a_short_timeout_of_the_client_is_not_spent_on_the_same_node_again(clust
             client.count(fresh=False)
 
 
-def test_a_post_that_was_given_up_at_a_frozen_leader_takes_effect_once(cluster):
+def test_a_post_that_was_given_up_at_a_frozen_leader_takes_effect_once(cluster, stays_put):
     leader = cluster.leader()
     urls, uuid = beginning_with(cluster, leader), "0192f0c1-2f7a-4c3e-9d7b-5a1e0b6c4d21"
     with jobboard.Client(urls, "once", timeout=HOUR) as client:
@@ -170,7 +170,7 @@ def test_a_post_that_was_given_up_at_a_frozen_leader_takes_effect_once(cluster):
             assert [event.event for event in wait_for(lambda: thawed.events(0).events)] == ["POSTED"]
 
 
-def test_a_node_that_is_only_slow_gets_no_further_request_and_stays_the_first(cluster, connect):
+def test_a_node_that_is_only_slow_gets_no_further_request_and_stays_the_first(cluster, connect, stays_put):
     with ExitStack() as stack:
         proxies = [stack.enter_context(Proxy(url)) for url in beginning_with(cluster, cluster.leader())]
         is_released = threading.Event()
