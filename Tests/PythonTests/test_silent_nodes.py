@@ -19,7 +19,8 @@ from support import HOUR, Interrupted, Proxy, deadline, frozen
 from test_shortcut import OURS, World
 
 #: Seconds for a try that goes to the silent node, and for one that must succeed even on a busy machine.
-SHORT, LONG = 0.2, 30
+#: After a tenth of `TIMEOUT`, a copy of the request would succeed wherever the try began.
+SHORT, LONG = 0.2, 25
 OTHER_OF_THREE = "2.5.8.0.1.3"
 
 
