@@ -234,6 +234,12 @@ class TestTheOrderOfTries:
         world.calls()
         assert self.tries(world, 2, "c") == "cc"
 
+    def test_a_call_that_is_cancelled_at_once_does_not_erase_an_earlier_silence(self, world, monkeypatch):
+        world.calls()
+        assert self.tries(world, 3, "abc") == "cab"
+        monkeypatch.setattr(silence, "_GIVEN_UP", HOUR)
+        assert self.tries(world, 2, "c") == "ca"
+
     def test_another_cluster_is_no_way_out(self, world):
         world.histories["b"] = "2.5.8.0.1.1"
         world.calls()

@@ -42,8 +42,13 @@ def settle(url: str, wait: float, began: float, *, is_answered: bool) -> None:
     first = hash(url) & _MASK
     if is_answered:
         _times[first] = _times[first + 1] = 0
-    else:
-        _times[first + (wait > 0)] = end if (end := time.monotonic()) - began > _GIVEN_UP else 0
+        return
+    slot, end = first + (wait > 0), time.monotonic()
+    if end - began > _GIVEN_UP:
+        _times[slot] = end
+    elif _times[slot] > end:
+        # The attempt was too short to count as a silence. One that is already on record stays.
+        _times[slot] = 0
 
 
 def exchange(step: Attempt, now: float) -> Generator[Attempt, Reply | NoReply, Reply | NoReply]:
