@@ -18,7 +18,7 @@ import WireFormat
         let begun = try TestCluster.run(["bulk", "trash", "name=invoice", "--rate", "4000", "--yes", "-o", "id"] + options)
         let id = try #require(UInt64(begun.output.dropLast()), "\(begun.errors)")
         try await eventually("the operation has begun to change jobs") { try await client.bulkOperation(id).changed > 0 }
-        let leader = Int(try await client.status().leader ?? 0)
+        let leader = Int(try await client.awaitLeader())
         #expect(try await client.bulkOperation(id).state == .running, "it must be interrupted for this test")
         cluster.kill(leader)
         let end = try await client.finishedBulk(id, timeout: .seconds(60))

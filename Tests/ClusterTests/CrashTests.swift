@@ -76,7 +76,7 @@ import WireFormat
         let cluster = try await TestCluster(nodes: 3)
         let observer = try JobboardClient(nodes: cluster.addresses)
         _ = try await observer.post(NewJob(name: "first"), board: "other", timeout: .seconds(30))
-        let leader = Int(try #require(try await observer.status().leader))
+        let leader = Int(try await observer.awaitLeader())
         // The poster knows only the proxy, which acts as a load balancer in front of the leader.
         let proxy = try await TamperingProxy()
         proxy.pass(to: cluster.clientPorts[leader - 1])
@@ -109,10 +109,10 @@ import WireFormat
     }
 
     @Test(.timeLimit(.minutes(2))) func `a leader that is stopped hands over before it ends`() async throws {
-        let cluster = try await TestCluster(nodes: 3)
+        let cluster = try await TestCluster(nodes: 3, keepsLeader: true)
         let client = try JobboardClient(nodes: cluster.addresses)
         _ = try await client.post(NewJob(name: "first"), timeout: .seconds(30))
-        let leader = try #require(try await client.status().leader)
+        let leader = try await client.awaitLeader()
         #expect(cluster.stop(Int(leader)) == 0)
         // Before its end, the old leader has logged that another node leads.
         let words = cluster.words(of: Int(leader)).split(separator: "\n")

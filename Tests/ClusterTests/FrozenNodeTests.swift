@@ -10,7 +10,7 @@ import WireFormat
         let cluster = try await TestCluster(nodes: 3)
         let client = try JobboardClient(nodes: cluster.addresses)
         _ = try await client.post(NewJob(name: "before"), timeout: .seconds(30))
-        let leader = Int(try #require(try await client.status().leader))
+        let leader = Int(try await client.awaitLeader())
         // These would wait for a handshake for longer than the test may take.
         var configuration = client.configuration
         configuration.timeouts.connect = .seconds(600)

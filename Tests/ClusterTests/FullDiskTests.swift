@@ -38,7 +38,7 @@ import WireFormat
         let processes = (1...3).map { cluster.process(of: $0) }
 
         // One disk is full: another node takes over, and clients notice nothing.
-        let first = try #require(try await client.status().leader)
+        let first = try await client.awaitLeader()
         try disks[Int(first) - 1].fill()
         let before = try await postLarge(client) { try await client.status().leader.map { $0 != first } ?? false }
         #expect(before.refusal == nil, "\(before.refusal.map { "\($0)" } ?? "")")
@@ -62,7 +62,7 @@ import WireFormat
         #expect(refused.status == 5 && refused.errors.contains("read_only"), "\(refused.errors)")
 
         // A node starts on a full disk.
-        let leader = try #require(try await client.status().leader)
+        let leader = try await client.awaitLeader()
         let follower = (1...3).first { $0 != Int(leader) }!
         #expect(cluster.stop(follower) == 0)
         try cluster.start(follower)

@@ -11,11 +11,7 @@ import WireFormat
         let cluster = try await TestCluster(nodes: 3)
         let first = try JobboardClient(nodes: cluster.addresses)
         let posted = try await first.withIdempotencyKey("order-4711").post(NewJob("invoice"), timeout: .seconds(30))
-        var leader = 0
-        try await eventually("the leader is known") {
-            leader = Int(try await first.status().leader ?? 0)
-            return leader > 0
-        }
+        let leader = Int(try await first.awaitLeader())
         cluster.kill(leader)
         await first.shutdown()
 
@@ -37,11 +33,7 @@ import WireFormat
     func `a client and a watch that were given only the leader go on when it is killed`() async throws {
         let cluster = try await TestCluster(nodes: 3)
         let all = try JobboardClient(nodes: cluster.addresses)
-        var leader = 0
-        try await eventually("the leader is known") {
-            leader = Int(try await all.status().leader ?? 0)
-            return leader > 0
-        }
+        let leader = Int(try await all.awaitLeader())
         await all.shutdown()
         let client = try JobboardClient(nodes: [cluster.addresses[leader - 1]])
         let first = try await client.post(NewJob("first"), timeout: .seconds(30)).job

@@ -17,7 +17,7 @@ import WireFormat
         let cluster = try await TestCluster(nodes: 3, peers: proxies)
         let client = try JobboardClient(nodes: cluster.addresses)
         _ = try await client.post(NewJob(name: "first"), timeout: .seconds(30))
-        let leader = Int(try #require(try await client.status().leader))
+        let leader = Int(try await client.awaitLeader())
         let others = [1, 2, 3].filter { $0 != leader }
         let proxy = proxies[from: others[0], to: others[1]]
         let before = proxy.counts.connections

@@ -143,6 +143,16 @@ func eventually(_ what: String, _ isRight: () async throws -> Bool) async throws
 }
 
 extension JobboardClient {
+    /// A busy machine can cause an election at any time.
+    func awaitLeader() async throws -> UInt64 {
+        var leader: UInt64 = 0
+        try await eventually("the leader is known") {
+            leader = try await status().leader ?? 0
+            return leader > 0
+        }
+        return leader
+    }
+
     /// Waits until that very node serves clients and has this many unclaimed jobs. A client that was given only its address may
     /// have moved to another one.
     func awaitNode(_ address: String, withJobs count: UInt64) async throws {

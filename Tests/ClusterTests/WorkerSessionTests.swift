@@ -35,7 +35,7 @@ import WireFormat
         #expect(before.count == Self.jobs && Set(before.values).count == Self.jobs)
         #expect(try await client.sessions().map(\.claims) == Array(repeating: 5, count: Self.workers))
 
-        let leader = try #require(try await client.status().leader)
+        let leader = try await client.awaitLeader()
         cluster.kill(Int(leader))
         // The board's own clock says when a silent session would have ended.
         let killed = try await client.post(NewJob(name: "clock"), board: "clock", timeout: .seconds(60)).job.createdOn

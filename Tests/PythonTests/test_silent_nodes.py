@@ -20,7 +20,7 @@ from test_shortcut import OURS, World
 
 #: Seconds for a try that goes to the silent node, and for one that must succeed even on a busy machine.
 #: After a tenth of `TIMEOUT`, a copy of the request would succeed wherever the try began.
-SHORT, LONG = 0.2, 25
+SHORT, LONG = 0.4, 25
 OTHER_OF_THREE = "2.5.8.0.1.3"
 
 
@@ -47,6 +47,13 @@ def beginning_with(cluster, node):
     return sorted(cluster.urls, key=lambda url: url != cluster.urls[node - 1])
 
 
+def return_to_first(client):
+    """A node that has just been thawed may be late for the client's survey, or fail its first call."""
+    nodes = client._cluster.nodes
+    wait_for(lambda: nodes.urls[0] in nodes.pin.members)
+    nodes.current = nodes.urls[0]
+
+
 @pytest.fixture
 def follower(cluster):
     return cluster.leader() % 3 + 1
@@ -59,11 +66,16 @@ def interrupted(call, seconds):
     return False
 
 
+def join(task, seconds):
+    task.join(seconds)
+    # A busy machine may take a while to get it as far as its request.
+    wait_for(lambda: not task.is_alive() or any(0 < due < time.monotonic() for due in silence._times))
+
+
 def forked(call, seconds):
     """The child is killed at its deadline."""
     (child := multiprocessing.get_context("fork").Process(target=call)).start()
-    # A busy machine may take a while to get it as far as its request.
-    child.join(seconds + 1)
+    join(child, seconds)
     child.kill()
     child.join()
     return child.exitcode == 0
@@ -71,7 +83,7 @@ def forked(call, seconds):
 
 def left_behind(call, seconds):
     (thread := threading.Thread(target=call, daemon=True)).start()
-    thread.join(seconds + silence._IN_FLIGHT)
+    join(thread, seconds)
     return not thread.is_alive()
 
 
@@ -79,7 +91,7 @@ def left_behind(call, seconds):
 def test_the_next_try_goes_elsewhere(cluster, follower, within, stays_put):
     with jobboard.Client(beginning_with(cluster, follower), timeout=HOUR) as client:
         client.count()
-        client._cluster.nodes.current = cluster.urls[follower - 1]
+        return_to_first(client)
         with frozen(cluster, follower):
             assert [within(lambda: client.count(fresh=False), seconds) for seconds in (SHORT, LONG, LONG)] == [False, True, True]
 
@@ -90,7 +102,7 @@ def test_a_cancelled_wait_of_a_session_is_followed_by_one_elsewhere(cluster, fol
         async with client, client.session(ttl=HOUR) as session:
             await session.claim_next()
             job = await client.post("x")
-            client._cluster.nodes.current = cluster.urls[follower - 1]
+            await asyncio.to_thread(return_to_first, client)
             with frozen(cluster, follower):
                 with pytest.raises(asyncio.TimeoutError):
                     await asyncio.wait_for(session.claim_next(wait=None), SHORT)
@@ -150,10 +162,10 @@ def test_a_new_client_does_not_wait_for_a_black_hole(cluster, connect, hole):
 def test_a_short_timeout_of_the_client_is_not_spent_on_the_same_node_again(cluster, follower, connect, stays_put):
     client = connect(beginning_with(cluster, follower), timeout=HOUR)
     client.count()
-    client._cluster.nodes.current = url = cluster.urls[follower - 1]
+    return_to_first(client)
     with frozen(cluster, follower):
         with pytest.raises(errors.Unavailable):
-            connect(url, timeout=SHORT).count()
+            connect(cluster.urls[follower - 1], timeout=SHORT).count()
         with deadline(LONG):
             client.count(fresh=False)
 
@@ -163,6 +175,7 @@ def test_a_post_that_was_given_up_at_a_frozen_leader_takes_effect_once(cluster, 
     urls, uuid = beginning_with(cluster, leader), "0192f0c1-2f7a-4c3e-9d7b-5a1e0b6c4d21"
     with jobboard.Client(urls, "once", timeout=HOUR) as client:
         client.count()
+        return_to_first(client)
         with frozen(cluster, leader):
             assert [interrupted(lambda: client.post("x", uuid=uuid), seconds) for seconds in (SHORT, LONG)] == [False, True]
         with jobboard.Client(urls[0], "once", timeout=HOUR) as thawed:

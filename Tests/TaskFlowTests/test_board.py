@@ -244,5 +244,5 @@ def test_the_post_after_an_interrupted_one_avoids_the_frozen_node(cluster, open_
     with frozen(cluster, leader):
         with pytest.raises(Interrupted), deadline(0.5):
             board.post("interrupted")
-        with deadline(30):
+        with deadline(25):
             assert board.post("next").state == states.UNCLAIMED

@@ -43,9 +43,10 @@ def test_a_node_with_a_hung_disk_is_named_and_avoided(is_leader):
             assert get(cluster, sick, "/v1/version")[0].getheader("Connection") == "close"
             assert get(cluster, healthy[0], "/v1/version")[0].getheader("Jobboard-Sick") is None
             assert f'peer="{sick}",reason="hung_disk"}} 1' in get(cluster, sick, "/metrics")[1]
+            wait_for(lambda: all(status(cluster, node)["leader"] in healthy for node in healthy), "a healthy leader")
+            wait_for(lambda: quorum(cluster, sick).returncode == 0, "a majority without it")
             refusal = quorum(cluster, healthy[0])
             assert refusal.returncode == 2 and text in refusal.stdout
-            assert quorum(cluster, sick).returncode == 0
             lag = cluster.run(["check", "lag", "--nodes", cluster.addresses])
             assert lag.returncode == 1 and text in lag.stdout
             cluster.succeed("post", "work", "--nodes", cluster.addresses)
