@@ -72,6 +72,9 @@ def test_a_task_whose_outcome_cannot_be_stored_runs_once(job_board, direct):
         "the cluster refused the outcome": lambda: nested,
         "details can't be encoded": lambda: jobboard.current().post(child, object()),
         "unexpected keyword": lambda: jobboard.current().post(child, other=1),
+        "takes a task .* got NewJob": lambda: jobboard.current().post(child.job()),
+        "takes a task .* got str": lambda: jobboard.current().post("child"),
+        "takes a task .* got function": lambda: jobboard.current().post(lambda: None),
         "there is no job": lambda: jobboard.current().post(child.using(after=uuid4())),
     }
 
