@@ -133,6 +133,46 @@ import Testing
         try await working.value
     }
 
+    /// Reading a job never ends, or finds one that is its own caller, as can be after an id was reused.
+    private struct EndlessCallers: BoardWrapper, ReadableJobBoard {
+        let inner: InMemoryJobBoard
+        let child: JobID
+        let hangs: Bool
+
+        func current(_ job: Job) -> Job? { nil }
+
+        func job(_ id: JobID, board: String?) async throws(JobboardError) -> Job {
+            if hangs { try? await inner.clock.sleep(for: .seconds(3600)) }
+            if Task.isCancelled { throw .cancelled(outcome: .unknown) }
+            return try await inner.job(child)
+        }
+    }
+
+    @Test(arguments: [false, true])
+    func `a child's timeout is reported even if reading its callers would never end`(hangs: Bool) async throws {
+        let id = try await board.claim(try await post(), worker: "other").id
+        let call = NewStep("pay", calling: NewJob(name: "charge"), isDetached: false)
+        _ = try await board.record([call], of: id, worker: "other", suspendingFor: StepWait(["pay"]))
+        let child = try #require(try await board.job(id).steps.first?.child).id
+        var configuration = JobboardWorker.Configuration()
+        configuration.lease = .seconds(4 * 3600)
+        let wrapper = EndlessCallers(inner: board, child: child, hangs: hangs)
+        let worker = JobboardWorker(board: wrapper, name: "w", configuration: configuration, clock: clock)
+        let (gate, open) = AsyncStream.makeStream(of: Void.self)
+        worker.register("charge", options: .init(timeout: .seconds(60))) { (_: JobboardWorker.Context) in
+            await Task { for await _ in gate {} }.value
+            return .consume()
+        }
+        let working = Task { try await worker.run() }
+        defer {
+            open.finish()
+            working.cancel()
+        }
+        try await clock.endSleep(of: Duration.seconds(64)...Duration.seconds(65))
+        if hangs { try await clock.endSleep(of: Duration.seconds(54)...Duration.seconds(55)) }
+        #expect(try await job(child) { $0.failures > 0 }.lastFailure?.hasPrefix("ran longer") == true)
+    }
+
     /// Passes a timeout of 60 s, its grace, and half of the time for which a compensation is then held up.
     private func outlastGrace() async throws {
         try await clock.waitForSleep(of: Duration.seconds(59)...Duration.seconds(60))

@@ -101,6 +101,29 @@ def test_a_child_s_timeout_waits_for_its_thread_only_below_a_compensation(app, d
         assert (state, direct.wait(handle, TIMEOUT).state) == ("CLAIMED" if has_hook else "TRASHED", "TRASHED")
 
 
+@pytest.mark.usefixtures("only_hooks_delay_timeouts")
+def test_a_timeout_is_not_delayed_if_a_child_has_the_id_of_a_purged_caller(app, direct, time_is_up):
+    may_end = threading.Event()
+
+    @app.task(timeout=HOUR, max_failures=1)
+    def charge():
+        time_is_up.set()
+        may_end.wait(3 * TIMEOUT)
+
+    @app.task
+    def pay():
+        current().step("purge", lambda: bool(direct.purge(direct.cancel(order))))
+        current().call("charge", charge.using(uuid=order.uuid).job())
+
+    order = app.task(name="order")(lambda: current().call("pay", pay.job(), detach=True)).post()
+    with working(app):
+        assert time_is_up.wait(TIMEOUT)
+        try:
+            assert "timeout" in direct.wait(order, TIMEOUT).last_failure
+        finally:
+            may_end.set()
+
+
 @STYLES
 @pytest.mark.usefixtures("only_hooks_delay_timeouts")
 @pytest.mark.parametrize("max_failures", [1, 2])

@@ -293,6 +293,41 @@ func timeOutChildren(t *testing.T, isSlow bool) {
 	equal(t, must(it.client.Job(it.ctx, child)).State, jobboard.Claimed)
 }
 
+func TestCallersAreReadOnceIfAChildHasTheIDOfAPurgedOne(t *testing.T) {
+	var it *trial
+	var reads atomic.Int64
+	var middle atomic.Value
+	charge := jobboard.NewTask[any, any]("charge", jobboard.MaxFailures(1))
+	resumed := make(chan struct{})
+	it = newTrial(t, func(ctx context.Context, job *job) (any, error) {
+		if job.CalledBy == nil {
+			return echo.Call(ctx, "pay", nil, jobboard.Detach())
+		}
+		if !middle.CompareAndSwap(nil, job.UUID) {
+			close(resumed)
+			return nil, nil
+		}
+		root := job.CalledBy.UUID
+		is(t, errors.Join(it.client.Cancel(ctx, root), it.client.Purge(ctx, root)), nil)
+		return charge.Call(ctx, "charge", nil, jobboard.UUID(root))
+	}, throughLater(t, func(w http.ResponseWriter, r *http.Request, node http.Handler) {
+		if strings.HasSuffix(r.URL.Path, fmt.Sprint("/jobs/", middle.Load())) {
+			reads.Add(1)
+		}
+		node.ServeHTTP(w, r)
+	}))
+	charge.Handle(it.worker, func(context.Context, *job) (any, error) {
+		<-resumed
+		return nil, nil
+	}, jobboard.TimeLimit(time.Millisecond))
+	it.run(t, nil)
+	<-resumed
+	// A slow read is sent again.
+	if count := reads.Load(); count < 1 || count > 10 {
+		t.Errorf("the caller was read %d times", count)
+	}
+}
+
 func TestAStepThatSucceedsAfterTheTimeLimitIsKeptWithAWarning(t *testing.T) {
 	var charges atomic.Int64
 	it := newTrial(t, func(context.Context, *job) (any, error) { return nil, nil })

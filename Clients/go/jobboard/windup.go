@@ -46,7 +46,10 @@ func (r *run) holdsUpCompensation() bool {
 // readCallers sets hasNoHookAbove once it has read all jobs above this one, and none has an OnTrash job.
 // A child counts as a step of its callers.
 func (r *run) readCallers(ctx context.Context) {
-	for link := r.job.CalledBy; link != nil; {
+	// The links can form a cycle if the id of a purged job is reused.
+	seen := map[JobLink]bool{}
+	for link := r.job.CalledBy; link != nil && !seen[*link]; {
+		seen[*link] = true
 		caller := &JobInfo{Board: link.Board, UUID: link.UUID}
 		// One that can't be read may have such a job.
 		if r.loop.cluster.get(ctx, caller.path(), nil, 0, caller) != nil || caller.OnTrash != nil {

@@ -114,6 +114,25 @@ test("a timeout waits for a step or child only if a compensation could overtake 
   assert.deepEqual([jobs[0]?.failures, jobs[1]?.failures, jobs[2]?.failures], [0, 0, 0]);
 });
 
+test("callers are read once if a child has the id of a purged one", async (t) => {
+  const { app } = setUp();
+  const [stop, failed] = [new AbortController(), latch()];
+  const charge = app.task("charge", { timeout: 1, maxFailures: 1 }, () => failed);
+  let middle = "";
+  const pay = app.task("pay", async (_, run) => {
+    middle = run.job.uuid;
+    await run.step("purge", () => order.cancel().then(() => order.purge()));
+    await run.call("charge", charge.job(undefined, { uuid: order.uuid })).catch(failed.open);
+  });
+  const order: JobHandle = await app.task("order", (_, run) => run.call("pay", pay, undefined, { detach: true })).post();
+  const send = t.mock.method(Link.prototype, "send");
+  const working = app.work({ signal: stop.signal, ttl: "2m" });
+  await failed;
+  stop.abort();
+  await working;
+  assert.equal(send.mock.calls.filter((call) => call.arguments[0]?.path.endsWith(middle)).length, 1);
+});
+
 test("a step that returns after the timeout is kept, with a warning", async () => {
   const { app, board, warnings } = setUp();
   const task = app.task("slow", { timeout: 200, backoff: 0 }, (_, run) =>

@@ -18,7 +18,7 @@ from jobboard._core.endings import Ending
 from jobboard._rules import handled_steps, steps_behind, with_members
 from jobboard._worker.logs import log
 from jobboard.errors import ClaimLost, JobboardError
-from jobboard.models import Job
+from jobboard.models import Job, JobLink
 
 _LOOP_ADVICE = "a loop keeps its signals with continue_with"
 #: In the job of a run that has recorded a step, once that run has ended.
@@ -64,10 +64,13 @@ def note_timeout(context: Context) -> None:
 
     def read_callers() -> None:
         link = context.job.called_by
+        # The links can form a cycle if the id of a purged job is reused.
+        seen: set[JobLink] = set()
         # If they can't be read, one may have such a job.
         with suppress(JobboardError):
             while link is not None and not (caller := context._client.using(board=link.board).get(link.uuid)).on_trash:
-                link = caller.called_by
+                seen.add(link)
+                link = None if caller.called_by in seen else caller.called_by
         context._has_hook_above = link is not None
 
     context._has_timed_out = True

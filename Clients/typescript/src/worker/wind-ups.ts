@@ -13,8 +13,13 @@ const CLOSING_TIME = 3000;
 /** Whether an `onTrash` job may have to undo what the run is doing. A child counts as a step of its callers. */
 export async function mayBeCompensated({ claimed, link }: Host, hasOpenStep: boolean): Promise<boolean> {
   if (claimed.on_trash && hasOpenStep) return true;
+  // The links can form a cycle if the id of a purged job is reused.
+  const seen = new Set<string>();
   for (let next = claimed.called_by; next; ) {
-    const caller = await link.send<WireJob>({ method: "GET", path: `/v1/boards/${next.board}/jobs/${next.uuid}` }).catch(ignore);
+    const path = `/v1/boards/${next.board}/jobs/${next.uuid}`;
+    if (seen.has(path)) break;
+    seen.add(path);
+    const caller = await link.send<WireJob>({ method: "GET", path }).catch(ignore);
     // One that can't be read may have such a job.
     if (!caller || caller.on_trash) return true;
     next = caller.called_by;

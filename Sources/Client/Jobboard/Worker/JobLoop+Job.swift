@@ -116,8 +116,15 @@ extension JobLoop {
 
     private func awaitGrace(after timeout: Duration, _ claim: JobboardWorker.Context) async -> Part {
         let part = await wait(timeout + Self.grace, then: .overdue(timeout))
-        guard case .overdue = part, await holdsUpHook(claim) else { return part }
-        return await wait(.milliseconds(StepStore.limits.windUpMilliseconds) - Self.grace, then: part)
+        guard case .overdue = part else { return part }
+        // Reading the callers may be slow, and must not extend the wait.
+        return await withTaskGroup(of: Part?.self, returning: Part.self) { group in
+            group.addTask { await holdsUpHook(claim) ? nil : part }
+            group.addTask { await wait(.milliseconds(StepStore.limits.windUpMilliseconds) - Self.grace, then: part) }
+            defer { group.cancelAll() }
+            for await case let first? in group { return first }
+            return .released
+        }
     }
 
     /// Whether a failure could now start an `onTrash` job beside the work that it undoes, also through a retry or a cancel.
@@ -127,7 +134,10 @@ extension JobLoop {
         if job.onTrash != nil, isLast || claim.steps.state.withLockedValue({ $0.working > 0 }) { return true }
         // A child is a step of its callers.
         var next = job.calledBy
-        while let link = next {
+        // The links can form a cycle if the id of a purged job is reused.
+        var seen: [JobLink] = []
+        while let link = next, !seen.contains(link) {
+            seen.append(link)
             // One that can't be read may have such a job.
             let caller: Job? = try? await (board as? any ReadableJobBoard)?.job(link.id, board: link.board)
             guard let caller, caller.onTrash == nil else { return true }
