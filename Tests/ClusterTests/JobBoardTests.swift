@@ -8,7 +8,7 @@ import WireFormat
     @Test func `a real node keeps what every board promises`() async throws {
         let cluster = try await TestCluster(nodes: 1)
         let client = try JobboardClient(nodes: cluster.addresses)
-        try await eventually("the node leads") { try await client.status().leader != nil }
+        _ = try await client.awaitLeader()
         try await client.connect()
         #expect(client.isConnected)
         for check in JobBoardConformance.checks {

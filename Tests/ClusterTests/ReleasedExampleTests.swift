@@ -8,7 +8,7 @@ import WireFormat
     @Test func `the example program of 8e58e42 works off its jobs`() async throws {
         let cluster = try await TestCluster(nodes: 1)
         let client = try JobboardClient(nodes: cluster.addresses, board: "hello")
-        try await eventually("the node leads") { try await client.status().leader != nil }
+        _ = try await client.awaitLeader()
 
         let run = try TestCluster.run(
             shell: #"exec "$0" "$1""#, [ProgramFile.beside("ReleasedHelloJobboard")] + cluster.addresses)

@@ -48,7 +48,8 @@ def await_archives(cluster: Flowing) -> None:
 
     cluster.await_agreement()
     wait_for(are_whole, "whole archives")
-    cluster.succeed("check", "lag")
+    # A node counts as sick for a while after a stall.
+    wait_for(lambda: cluster.run(["check", "lag"]).returncode == 0, "check lag")
 
 
 def sample(cluster: Flowing, jobs: int, samples: int = 1000) -> str:
