@@ -212,7 +212,8 @@ class Context(Workflow):
             if (step := running_step.get()) is not None:
                 raise InvalidArgument(f"a follow-up in the step {step.name!r} would be lost when a run skips it; post it after")
             if not callable(getattr(task, "job", None)):
-                raise InvalidArgument(f"post takes a task and its arguments, as in post(resize, 7); got {type(task).__name__}")
+                kind = type(task).__name__
+                raise InvalidArgument(f"post takes a task of a jobboard app or backend, as in post(resize, 7); got {kind}")
             job = task.job(*args, **kwargs)
             check_follow_up(self.job, job)
         if job._board is None and (own := task.client.board) != self.job.board:
