@@ -108,35 +108,35 @@ package struct BoardMachine: Sendable {
     /// `isChecked`: `precheck` or `validate` of a machine with the same limits has accepted the command, so its texts need not be
     /// validated again.
     package mutating func apply(_ call: SessionCommand, isChecked: Bool = false, events: inout [JobEvent]) -> Outcome {
-        let applied = carryOut(call, Manner(isChecked: isChecked, answers: true), events: &events)
+        let applied = carryOut(call, ApplyOptions(isChecked: isChecked, answers: true), events: &events)
         return outcome(of: applied)
     }
 
     /// The same for a command whose outcome is not needed.
     package mutating func replay(_ call: SessionCommand, events: inout [JobEvent]) {
-        _ = carryOut(call, Manner(isChecked: false, answers: false), events: &events)
+        _ = carryOut(call, ApplyOptions(isChecked: false, answers: false), events: &events)
     }
 
     /// What a node may skip when it applies a command. It makes no difference to the state.
-    struct Manner {
+    struct ApplyOptions {
         var isChecked: Bool
         var answers: Bool
     }
 
     @inline(__always)
-    private mutating func carryOut(_ call: SessionCommand, _ manner: Manner, events: inout [JobEvent]) -> Applied {
+    private mutating func carryOut(_ call: SessionCommand, _ options: ApplyOptions, events: inout [JobEvent]) -> Applied {
         // An exchange does this after each of its operations.
         defer { if hasDeferredWork, !call.command.isExchange { continueDeferredWork(into: &events) } }
         do throws(JobboardError) {
-            guard call.command.needsSession else { return try perform(call, manner, events: &events) }
-            return applyInSession(call, try sessionSlot(of: call.session), manner, events: &events)
+            guard call.command.needsSession else { return try perform(call, options, events: &events) }
+            return applyInSession(call, try sessionSlot(of: call.session), options, events: &events)
         } catch {
             return .other(.refused(error))
         }
     }
 
     private mutating func applyInSession(
-        _ call: SessionCommand, _ slot: SessionSlot, _ manner: Manner, events: inout [JobEvent]
+        _ call: SessionCommand, _ slot: SessionSlot, _ options: ApplyOptions, events: inout [JobEvent]
     ) -> Applied {
         guard sessions.admit(slot, call.sequence, acknowledgedBelow: call.acknowledgedBelow, now: now) else {
             rearmSession(slot)
@@ -147,7 +147,7 @@ package struct BoardMachine: Sendable {
         }
         let applied: Applied
         do throws(JobboardError) {
-            applied = try call.key == nil ? perform(call, manner, events: &events) : performOnce(call, manner, events: &events)
+            applied = try call.key == nil ? perform(call, options, events: &events) : performOnce(call, options, events: &events)
         } catch {
             applied = .other(.refused(error))
         }
@@ -161,12 +161,14 @@ package struct BoardMachine: Sendable {
     }
 
     @inline(__always)
-    mutating func perform(_ call: SessionCommand, _ manner: Manner, events: inout [JobEvent]) throws(JobboardError) -> Applied {
+    mutating func perform(_ call: SessionCommand, _ options: ApplyOptions, events: inout [JobEvent]) throws(JobboardError)
+        -> Applied
+    {
         guard case .exchange(let operations) = call.command else {
-            return commit(try plan(call, isChecked: manner.isChecked), events: &events)
+            return commit(try plan(call, isChecked: options.isChecked), events: &events)
         }
         try check(call.command)
-        return exchange(operations, answers: manner.answers, events: &events)
+        return exchange(operations, answers: options.answers, events: &events)
     }
 
     /// Adds an event with the next position for the job in its current state.

@@ -23,7 +23,7 @@ extension JobLoop {
         case timeIsUp
     }
 
-    private static let mostBlocked = 64
+    private static let maxBlocked = 64
 
     /// One child task claims jobs, and one for each job handles it. This loop starts them and processes their results.
     func work(in group: inout ThrowingTaskGroup<Step, any Error>) async throws {
@@ -60,7 +60,7 @@ extension JobLoop {
                 // Outcomes must not pile up, and to stop claiming could keep the quota full forever.
                 let failure = "quota_exceeded: the follow-ups wait for a quota, and the outcome is too large to save"
                 let report: Report =
-                    blocked <= max(slots, Self.mostBlocked) ? .hold(outcome) : .verdict(.abandon(failure: failure))
+                    blocked <= max(slots, Self.maxBlocked) ? .hold(outcome) : .verdict(.abandon(failure: failure))
                 configuration.isBusy(true)
                 group.addTask {
                     defer { configuration.isBusy(false) }

@@ -14,14 +14,15 @@ extension BoardMachine {
     /// same.
     ///
     /// Refusals, and claims that found nothing, don't use the key up.
-    mutating func performOnce(_ call: SessionCommand, _ manner: Manner, events: inout [JobEvent]) throws(JobboardError) -> Applied
+    mutating func performOnce(_ call: SessionCommand, _ options: ApplyOptions, events: inout [JobEvent]) throws(JobboardError)
+        -> Applied
     {
         let request = RepeatedRequest(call)
         if let earlier = try outcomeToRepeat(request) {
             guard case .exchanged(let kept) = earlier else { return .other(answer(earlier, again: request)) }
             return .exchanged(outcomes(kept, again: request.operations), kept: kept)
         }
-        let applied = try perform(call, manner, events: &events)
+        let applied = try perform(call, options, events: &events)
         guard let key = call.key, let retained = retained(of: applied) else { return applied }
         var saved = SavedKey(name: key.name, content: key.content, applied: now, outcome: retained)
         saved.board = shareholder(of: request)
