@@ -72,9 +72,6 @@ def test_a_task_whose_outcome_cannot_be_stored_runs_once(job_board, direct):
         "the cluster refused the outcome": lambda: nested,
         "details can't be encoded": lambda: jobboard.current().post(child, object()),
         "unexpected keyword": lambda: jobboard.current().post(child, other=1),
-        "takes a task .* got NewJob": lambda: jobboard.current().post(child.job()),
-        "takes a task .* got str": lambda: jobboard.current().post("child"),
-        "takes a task .* got function": lambda: jobboard.current().post(lambda: None),
         "there is no job": lambda: jobboard.current().post(child.using(after=uuid4())),
     }
 
@@ -92,6 +89,19 @@ def test_a_task_whose_outcome_cannot_be_stored_runs_once(job_board, direct):
         with pytest.raises(jobboard.JobFailed, match=text):
             handle.result(0)
     assert sorted(runs) == sorted([*bodies] * 2)
+
+
+def test_a_follow_up_that_is_not_a_task_is_named_and_retried(job_board, direct):
+    app = jobboard.App()
+    child = app.task(name="child")(lambda: None)
+    given = {"NoneType": None, "NewJob": child.job(), "str": "child", "function": lambda: None}
+    parent = app.task(name="parent", backoff=HOUR)(lambda kind: jobboard.current().post(given[kind]))
+    handles = {kind: parent.post(kind) for kind in given}
+    job_board.run_until_idle(app)
+    for kind, handle in handles.items():
+        job = direct.get(handle)
+        assert (job.state, job.failures) == ("UNCLAIMED", 1)
+        assert "AttributeError: post takes a task" in job.last_failure and f"got {kind}" in job.last_failure
 
 
 def test_forgotten_parents_trash_a_job_at_once(job_board, direct):

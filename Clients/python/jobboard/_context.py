@@ -211,9 +211,10 @@ class Context(Workflow):
         with self._finals.marking((InvalidArgument, TooLarge, TypeError)):
             if (step := running_step.get()) is not None:
                 raise InvalidArgument(f"a follow-up in the step {step.name!r} would be lost when a run skips it; post it after")
-            if not callable(getattr(task, "job", None)):
+            if not hasattr(task, "job"):
+                # Not final: a newer worker may have the task that this one failed to look up.
                 kind = type(task).__name__
-                raise InvalidArgument(f"post takes a task of a jobboard app or backend, as in post(resize, 7); got {kind}")
+                raise AttributeError(f"post takes a task of a jobboard app or backend, as in post(resize, 7); got {kind}")
             job = task.job(*args, **kwargs)
             check_follow_up(self.job, job)
         if job._board is None and (own := task.client.board) != self.job.board:
