@@ -143,6 +143,16 @@ class FamilyTests(FamilyCase):
             "kept kept ✓ Complete",
         )
 
+    def test_a_child_with_the_id_of_a_purged_caller_is_drawn_once(self):
+        top = self.start("reuse", "top")
+        [middle] = self.call(top, {**child("middle"), "detach": True})
+        self.send(top, "cancel")
+        self.send(top, "purge")
+        self.call(middle, child("bottom", uuid=top.split("/")[1]))
+        self.show(f"jobs/{top}")
+        self.expect_rows("▾ middle ◇ Suspended", "bottom bottom ○ Ready")
+        self.assertNotIn("There is more", self.find(".family").text)
+
     def test_archived_relatives_are_drawn(self):
         self.post("old", name="keeps the board")
         self.cluster.post("v1/boards/old/set", {"keep_complete": 1})

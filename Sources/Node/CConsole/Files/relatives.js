@@ -79,6 +79,8 @@ export async function readFamily(own, { choices, jobs, seconds, failing }, signa
     const above = await read(job.called_by ?? { board: job.board, uuid: job.posted_by });
     // Only a complete job has follow-ups; any other has posted its on_trash job.
     if (!job.called_by && (above.state ?? 'COMPLETE') === 'COMPLETE') break;
+    // The links can form a cycle if the id of a purged job is reused.
+    if (line.some(({ uuid, board }) => uuid === above.uuid && board === above.board)) break;
     if ((isCut = line.length === maxLevels)) break;
     line.unshift(job = above);
   }
