@@ -6,6 +6,7 @@ from uuid import uuid4
 
 import pytest
 import unruly
+from jobboard import NewJob
 from jobboard._nodes import TIMEOUT, free_port, wait_for
 from jobboard.testing import LocalCluster, TestBoard
 
@@ -105,6 +106,24 @@ def test_a_hung_thread_costs_its_process_but_not_the_jobs_beside_it(site):
         site.open(gate)
         assert site.result(beside)["pid"] == old
         site.wait_for_end(old)
+
+
+@long
+@pytest.mark.parametrize("end", ["replaced", "stopped"])
+def test_compensation_starts_once_the_process_of_a_cancelled_thread_is_killed(site, end):
+    site.start("--grace", "1")
+    site.running("work", gate="gate")
+    old = site.pid(hung := site.client.post("hang", on_trash=NewJob("refund")))
+    site.client.cancel(hung)
+    site.wait_for_log("is serving", 2)
+    hook = site.client.get(site.client.get(hung).on_trash_job)
+    assert [each.reason for each in site.client.explain(hook).reasons][:1] == ["cancelled_run"]
+    if end == "replaced":
+        site.open("gate")
+    else:
+        site.worker.terminate()
+    [refund] = site.client.claim_next(name="refund", wait=TIMEOUT)
+    assert old not in site.processes() and refund.last_modified < hook.not_before
 
 
 def test_a_coroutine_is_cancelled_in_its_process(site):

@@ -107,7 +107,7 @@ def record_unhandled(cluster: Cluster, job: Job, names: list[str]) -> Call[Any]:
     return _record(cluster, job, [], wants_job=False, unhandled=names[:MAX_AT_ONCE])
 
 
-def wind_up(cluster: Cluster, job: Job, steps: list[NewStep], *, has_ended: bool = False) -> Call[Any]:
+def wind_up(cluster: Cluster, job: Job | Claim, steps: list[NewStep], *, has_ended: bool = False) -> Call[Any]:
     """For a run whose job was cancelled. Any other lost claim gets `NotClaimed`."""
     fields = {**credential(job), "ended": has_ended or None}
     return calls.send(cluster, Request("POST", f"{jobs.path(cluster, job)}/wind-up", fields, _encoded(steps)))

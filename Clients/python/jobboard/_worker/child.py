@@ -10,7 +10,7 @@ import time
 from jobboard import _integrations
 from jobboard._client import Client, Session
 from jobboard._context import Context
-from jobboard._worker import processes
+from jobboard._worker import processes, workflows
 from jobboard._worker.actions import WorkerSettings
 from jobboard._worker.blame import Exit, State
 from jobboard._worker.isolation import Isolation
@@ -41,8 +41,9 @@ class Supervision:
         self._measured = time.monotonic()
         return processes.memory()
 
-    def leave(self, is_working: bool) -> None:
-        if is_working:
+    def leave(self, unended: list[Context]) -> None:
+        if unended:
+            self.status.name_unended([run.job for run in unended if workflows.may_be_awaited(run.job, run._has_recorded)])
             _integrations.flush()
-        self.status.leave(Exit.FORCED if is_working else Exit.CLEAN)
+        self.status.leave(Exit.FORCED if unended else Exit.CLEAN)
         self.isolation.close(self.status.pulse)

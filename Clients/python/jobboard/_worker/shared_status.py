@@ -15,10 +15,13 @@ from jobboard._core.ledger import Ledger
 from jobboard._worker.blame import Exit, Running, Snapshot, State
 from jobboard._worker.core import MAX_CLAIMS
 from jobboard._worker.turns import Turn, TurnRequest
+from jobboard.models import Claim, Job
 
 _PULSE, _STATE, _EXIT, _EXPIRES, _SERIAL, _VOUCHED, _VOUCHED_SERIAL, _TICKET, _QUIET, _ORDER, _TEXT_BYTES, _FIRST_RUN = range(12)
 _NUMBERS = _FIRST_RUN + 3 * MAX_CLAIMS
 _BYTES = 1 << 20
+#: Where the claims of unended runs are written, up to the first zero byte.
+_UNENDED = _BYTES // 2
 
 
 @dataclass
@@ -59,6 +62,11 @@ class SharedStatus:
     def leave(self, how: Exit) -> None:
         self.pulse()
         self._numbers[_EXIT] = how
+
+    def name_unended(self, jobs: list[Job]) -> None:
+        """These runs end only with the process, so the supervisor must report that."""
+        text = json.dumps([(job.board, job.uuid, job.fence) for job in jobs[:MAX_CLAIMS]]).encode()
+        self._memory[_UNENDED : _UNENDED + len(text)] = text
 
     def publish(self, client: Client, session: Session) -> None:
         state = session._keeper.get().state
@@ -112,6 +120,12 @@ class SharedStatus:
         with suppress(ValueError):
             return Access(**json.loads(self._memory[8 * _NUMBERS : 8 * _NUMBERS + int(self._numbers[_TEXT_BYTES])]))
         return None
+
+    def unended(self, who: str) -> list[Claim]:
+        with suppress(ValueError):
+            rows = json.loads(self._memory[_UNENDED : self._memory.find(b"\0", _UNENDED)])
+            return [Claim(board, uuid, who, fence) for board, uuid, fence in rows]
+        return []
 
     def vouch(self, access: Access, expires: float) -> None:
         self._numbers[_VOUCHED], self._numbers[_VOUCHED_SERIAL] = expires, access.serial

@@ -18,7 +18,7 @@ from typing import Any, NoReturn
 from jobboard._client import Client
 from jobboard._core import calls
 from jobboard._core.endings import Abandon
-from jobboard._worker import crashes, logs, outcomes, processes
+from jobboard._worker import crashes, logs, outcomes, processes, workflows
 from jobboard._worker.actions import WorkerSettings
 from jobboard._worker.blame import Exit, Snapshot, State, Verdict
 from jobboard._worker.logs import log
@@ -87,9 +87,9 @@ class SupervisedProcess:
             log.error("worker process %d has ended: %s%s", process.pid, summary, stack and f"\n{stack}")
         try:
             if last.exit != Exit.CLEAN and (access := self._status.access()) is not None:
-                self._abandon_jobs(access, verdict, last, failure)
-        except SessionExpired:
-            pass
+                with suppress(SessionExpired):
+                    self._abandon_jobs(access, verdict, last, failure)
+                workflows.WindUps(self._connect(access), self._status.unended(access.who)).send()
         except JobboardError as error:
             log.warning("the jobs of process %d return when its session expires: %s", process.pid, error)
         if self._client is not None:

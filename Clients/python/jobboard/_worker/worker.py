@@ -169,16 +169,16 @@ class WorkerLoop:
                 for errand in (self._claims, self._reports, self._checks):
                     errand.put(None)
                 # A handler that returns from now on may leave threads and programs behind.
-                is_working = bool(core.running or core.stuck)
+                unended = [work.run.context for work in (*core.running.values(), *core.stuck)]
                 for work in core.running.values():
                     work.run.context._is_over = True
             self._runners.close()
             self._wind_ups.send()
-            if not is_working or supervision is None:
+            if not unended or supervision is None:
                 self._session.close()
                 self._client._transport.run(exchange_sessions.close(self._client._cluster))
             if supervision is not None:
-                supervision.leave(is_working)
+                supervision.leave(unended)
                 self._wind_ups.send()
         if core.error is not None:
             raise core.error

@@ -18,7 +18,7 @@ from jobboard._core.endings import Ending
 from jobboard._rules import handled_steps, steps_behind, with_members
 from jobboard._worker.logs import log
 from jobboard.errors import ClaimLost, JobboardError
-from jobboard.models import Job, JobLink
+from jobboard.models import Claim, Job, JobLink
 
 _LOOP_ADVICE = "a loop keeps its signals with continue_with"
 #: In the job of a run that has recorded a step, once that run has ended.
@@ -118,12 +118,17 @@ def warn_of_signals(ending: Ending) -> None:
     log.warning("job %s is complete, but signals were not received: %s", ending.claim.uuid, problem)
 
 
+def may_be_awaited(job: Job, has_recorded: bool) -> bool:
+    """Whether the cluster waits for the end of the job's run if it is cancelled."""
+    return bool(job.steps_version and (job.on_trash or job.called_by or job.steps or has_recorded))
+
+
 class WindUps:
     """The cluster holds back a cancelled job's `on_trash` and its restore until it hears that the run has ended."""
 
-    def __init__(self, client: Client) -> None:
+    def __init__(self, client: Client, ended: Iterable[Claim] = ()) -> None:
         self._client = client
-        self._jobs: deque[Job] = deque()
+        self._jobs: deque[Job | Claim] = deque(ended)
 
     @staticmethod
     def note_end(context: Context) -> None:
@@ -133,11 +138,10 @@ class WindUps:
 
     def add(self, job: object) -> bool:
         """For a run that has ended without its claim. Returns whether the cluster may be waiting for it."""
-        if not (isinstance(job, Job) and job.steps_version):
+        if not (isinstance(job, Job) and may_be_awaited(job, _HAS_RECORDED in vars(job))):
             return False
-        if is_awaited := bool(job.on_trash or job.called_by or job.steps or _HAS_RECORDED in vars(job)):
-            self._jobs.append(job)
-        return is_awaited
+        self._jobs.append(job)
+        return True
 
     def add_refused(self, endings: list[Ending], errors: Mapping[Ending, JobboardError], running: list[Job]) -> None:
         """`running`: the jobs that were reported although their handlers have not returned."""
