@@ -196,6 +196,7 @@ class Context(Workflow):
         """Posts a follow-up job to this job's board if this run succeeds, atomically with its result.
 
         An invalid follow-up trashes this job, as do more than 4,096 or 4 MiB. To make one wait for another, give that a `uuid`.
+        If `task` isn't a task, the call raises `AttributeError`, which is an ordinary failure.
 
         A task that names another board is refused, and if its app's board is another, the worker warns. To reach that board, call
         `Task.post` in a step, or `call` the task as a child.
