@@ -15,6 +15,7 @@ from jobboard._worker.actions import WorkerSettings
 from jobboard._worker.blame import Exit, State
 from jobboard._worker.isolation import Isolation
 from jobboard._worker.processes import REPLACEMENT, Command, Role
+from jobboard._worker.run import Run
 from jobboard._worker.shared_status import SharedStatus
 
 
@@ -41,9 +42,11 @@ class Supervision:
         self._measured = time.monotonic()
         return processes.memory()
 
-    def leave(self, unended: list[Context]) -> None:
+    def leave(self, unended: list[Run]) -> None:
         if unended:
-            self.status.name_unended([run.job for run in unended if workflows.may_be_awaited(run.job, run._has_recorded)])
+            # An isolated run may outlast this process.
+            here = (run for run in unended if not run.is_alone)
+            self.status.name_unended([run.job for run in here if workflows.may_be_awaited(run.job, run.context._has_recorded)])
             _integrations.flush()
         self.status.leave(Exit.FORCED if unended else Exit.CLEAN)
         self.isolation.close(self.status.pulse)

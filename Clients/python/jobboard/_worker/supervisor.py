@@ -28,6 +28,9 @@ from jobboard._worker.shared_status import Access, SharedStatus
 from jobboard.errors import JobboardError, SessionExpired
 from jobboard.models import Claim
 
+#: Seconds for reporting the end of killed runs. A worker that is stopping must not wait long for a slow cluster.
+_WIND_UPS = 2
+
 
 class SupervisedProcess:
     """A worker process as its supervisor sees it. Whatever may take a while happens in a thread."""
@@ -89,7 +92,8 @@ class SupervisedProcess:
             if last.exit != Exit.CLEAN and (access := self._status.access()) is not None:
                 with suppress(SessionExpired):
                     self._abandon_jobs(access, verdict, last, failure)
-                workflows.WindUps(self._connect(access), self._status.unended(access.who)).send()
+                client = self._connect(access).using(timeout=_WIND_UPS)
+                workflows.WindUps(client, self._status.unended(access.who)).send(time.monotonic() + _WIND_UPS)
         except JobboardError as error:
             log.warning("the jobs of process %d return when its session expires: %s", process.pid, error)
         if self._client is not None:

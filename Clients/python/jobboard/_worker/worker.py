@@ -169,7 +169,7 @@ class WorkerLoop:
                 for errand in (self._claims, self._reports, self._checks):
                     errand.put(None)
                 # A handler that returns from now on may leave threads and programs behind.
-                unended = [work.run.context for work in (*core.running.values(), *core.stuck)]
+                unended = [work.run for work in (*core.stuck, *core.running.values())]
                 for work in core.running.values():
                     work.run.context._is_over = True
             self._runners.close()

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 import threading
+import time
 import traceback
 from collections import deque
 from collections.abc import Iterable, Mapping
@@ -150,10 +151,10 @@ class WindUps:
             if is_lost and not any(ending.claim is job for job in running):
                 self.add(ending.claim)
 
-    def send(self) -> None:
+    def send(self, deadline: float = math.inf) -> None:
         """The cluster waits only for a limited time, so it doesn't insist."""
         with suppress(IndexError):
-            while True:
+            while time.monotonic() < deadline:
                 job = self._jobs.popleft()
                 try:
                     self._client._transport.run(workflows.wind_up(self._client._cluster, job, [], has_ended=True))
