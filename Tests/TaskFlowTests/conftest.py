@@ -4,6 +4,7 @@ import threading
 import uuid
 
 import pytest
+from jobboard._nodes import TIMEOUT
 from jobboard.testing import LocalCluster
 from taskflow.jobs import backends
 
@@ -38,7 +39,7 @@ def open_board():
     with contextlib.ExitStack() as stack:
 
         def open_board(persistence=None, **conf):
-            conf = {"board": "jobboard", "path": path, **conf}
+            conf = {"board": "jobboard", "path": path, "timeout": TIMEOUT, **conf}
             return stack.enter_context(backends.backend("test", conf, persistence=persistence))
 
         yield open_board

@@ -240,7 +240,7 @@ def test_notifications_continue_after_their_events_are_discarded(board, open_boa
 
 def test_the_post_after_an_interrupted_one_avoids_the_frozen_node(cluster, open_board, no_copies, stays_put):
     leader = cluster.leader()
-    board = open_board(hosts=sorted(cluster.urls, key=lambda url: url != cluster.urls[leader - 1]), timeout=TIMEOUT)
+    board = open_board(hosts=sorted(cluster.urls, key=lambda url: url != cluster.urls[leader - 1]))
     with frozen(cluster, leader):
         with pytest.raises(Interrupted), deadline(0.5):
             board.post("interrupted")

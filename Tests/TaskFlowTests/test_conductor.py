@@ -72,7 +72,9 @@ def test_an_idle_conductor_only_sends_heartbeats(open_board, heartbeats, monkeyp
 
     monkeypatch.setattr(calls, "WAIT_SLICE", 50)
     heartbeats.set()
-    with LocalCluster() as node, conducting(board := open_board(impl_memory.MemoryBackend(), hosts=node.urls, ttl=3600)):
+    # The last claim outlives the node, and keeps trying until its timeout.
+    conf = {"ttl": 3600, "timeout": 10}
+    with LocalCluster() as node, conducting(board := open_board(impl_memory.MemoryBackend(), hosts=node.urls, **conf)):
         client = board._client
         wait_for(lambda: client.explain_claim().waiting_claims)
         with unchanged_log(client), mock.patch.object(client._transport, "_perform", wraps=client._transport._perform) as perform:
@@ -81,11 +83,12 @@ def test_an_idle_conductor_only_sends_heartbeats(open_board, heartbeats, monkeyp
 
 
 def test_a_job_that_arrives_after_stop_is_not_left_claimed(board):
+    earlier = set(threading.enumerate())
     with conducting(board):
         wait_for(lambda: board._client.explain_claim().waiting_claims)
     job = post(board)
     # The node also shows no waiting claim while that is being committed, and between its slices.
-    wait_for(lambda: all(thread.name != "jobboard-claim" for thread in threading.enumerate()))
+    wait_for(lambda: all(thread.name != "jobboard-claim" for thread in set(threading.enumerate()) - earlier))
     wait_for(lambda: board._client.explain_claim().waiting_claims == 0 and job.state == "UNCLAIMED")
     assert steps == [] and board._client.get(job.uuid).claims == 0
 

@@ -38,7 +38,7 @@ def cluster():
 @pytest.fixture
 def board(cluster, open_board):
     cluster.start()
-    return open_board(impl_memory.MemoryBackend(), hosts=cluster.urls, timeout=TIMEOUT, ttl=3600)
+    return open_board(impl_memory.MemoryBackend(), hosts=cluster.urls, ttl=3600)
 
 
 @pytest.fixture
