@@ -145,6 +145,22 @@ import WireFormat
         #expect(node.engine.state.machine.lastPosition == 3)
     }
 
+    @Test func `a copy that a full disk keeps out of the log gets the outcomes of the earlier copy in flight`() throws {
+        var node = try LoneEngine()
+        _ = try node.ask(Self.post(1))
+        node.diskIsStalled = true
+        let first = node.write(.exchange([Self.post(2)]))
+        guard case .request(_, .write(let call, let sending)) = first else { return }
+        try node.turn([first])
+        try node.turn([.headroom(.exhausted)])
+        let copy = node.request(1, .write(call, Sending(term: sending.term, isRepeated: true)))
+        try node.turn([copy])
+        node.diskIsStalled = false
+        try node.turn([])
+        #expect(try node.outcome(of: copy).codes == [nil])
+        #expect(try node.outcome(of: copy).isSameAnswer(as: node.outcome(of: first)))
+    }
+
     @Test func `a copy that comes after a shortage gets the refusal of the earlier copy in flight, with one budget`() throws {
         var node = try Self.node(with: .archive)
         node.diskIsStalled = true

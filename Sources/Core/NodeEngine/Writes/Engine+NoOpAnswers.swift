@@ -31,7 +31,7 @@ extension Engine {
             error.outcome = .unknown
             outcome = .refused(error)
         }
-        let request = RepeatedRequest(write.call)
+        let request = write.asSent
         takeRead(.repeated(SettledRepeat(outcome: outcome, request: request, after: leader.writes.lastBatch)), write.client)
     }
 
@@ -40,7 +40,7 @@ extension Engine {
     mutating func answerAgain(_ write: Write, fresh: Bool = true) {
         // The log may know the key alone, and not this request. Late copies must do nothing even when the key is forgotten.
         if write.call.key != nil { leader.noOpAnswers.add(write.call, .replayed, limit: settings.noOpAnswers) }
-        takeRead(.again(RepeatedRequest(write.call)), write.client, fresh: fresh)
+        takeRead(.again(write.asSent), write.client, fresh: fresh)
     }
 
     /// Answers a request that must not be carried out since it was answered before; false if it can be. To be asked only if the

@@ -21,6 +21,9 @@ struct Write: Sendable {
     /// An exchange as it was before the leader refused some of its operations, which an earlier copy may carry out after all.
     var original: Original?
 
+    /// What the outcome of an earlier copy must answer.
+    var asSent: RepeatedRequest { original?.request ?? RepeatedRequest(call) }
+
     final class Original: Sendable {
         let request: RepeatedRequest
 
