@@ -35,6 +35,8 @@ from stored_steps import FILLER, LOST, Board, job, phase
 
 # FILLER causes a snapshot, and the boards `log` don't. It also completes a file of finished jobs.
 SETTINGS = {"snapshot_bytes": 1 << 18, "journal_days": 36500, "finished_bytes": 1 << 20}
+# A busy machine must not cause elections.
+SETTINGS["election_timeout_ms"] = 3000
 # Log time never goes back, so whenever a cluster is opened, its leases still run and no schedule is due.
 CLOCK = datetime(2076, 6, 15, 10, tzinfo=UTC)
 OLD_CLUSTER = RELEASES / "0.4.0/compacted.tar.xz"
@@ -108,7 +110,9 @@ class Writer(Conversation):
     def write_log(self, early, late):
         """Writes what follows the last snapshot."""
         before = max(self.snapshots())
-        self.do(*phase("filling", late), *phase("starts", late), *phase("settled", early + late), *phase("changes", early + late))
+        # The early topics go first, since their cancelled runs have only a minute to end.
+        self.do(*phase("settled", early), *phase("filling", late), *phase("starts", late), *phase("settled", late))
+        self.do(*phase("changes", early + late))
         if max(self.snapshots()) > before:
             fail("the boards `log` have caused a snapshot; raise snapshot_bytes and FILLER")
 
@@ -231,7 +235,7 @@ def record_upgraded(program, folder):
         if max(writer.snapshots()) > before:
             fail("the boards `snapshot` have caused a snapshot; raise snapshot_bytes and FILLER")
         writer.do(*phase("starts", early))
-        wait_for(lambda: min(writer.snapshots()) > before, "a snapshot", stored_control.SECONDS)
+        wait_for(lambda: min(writer.snapshots()) > before, "a snapshot")
         writer.do(*phase("pending", early))
         late = new_topics("log")
         writer.write_log(early, late)

@@ -55,7 +55,8 @@ def _exchange(connection, stream, bodies):
 
 
 def _find_leader(cluster, stack):
-    for node in cluster.running:
+    # A node that was removed from the cluster has exited.
+    for node in [node for node, process in cluster.running.items() if process.poll() is None]:
         with ExitStack() as own:
             connection = own.enter_context(socket.create_connection(("127.0.0.1", cluster.nodes[node]["client_port"]), TIMEOUT))
             stream = own.enter_context(connection.makefile("rb"))
