@@ -4,11 +4,11 @@ import re
 
 _FLOW, _WORKFLOW = 1 << 22, 1 << 14
 # A job's length, and four bytes of flags that announce flow fields.
-_JOB = re.compile(rb"(?s)..\0\0[\x80-\xff]{3}[\x02\x03]")
+_JOB = re.compile(rb"(?s)..\0\0[\x80-\xff]{3}[\x02\x03\x06\x07\x0a\x0b\x0e\x0f\x12\x13\x16\x17\x1a\x1b\x1e\x1f]")
 # An event's length, two bytes of flags that announce a step, and a kind that has one.
 _EVENT = re.compile(rb"(?s)[^\0]\0\0\0[\xc0\xc3]\x02[\x03\x12\x13]")
 # The optional fields in their order, by flag. s: a text; v: a varint; b: a byte; i: an id; e: a time or none; p: parents;
-# w: a workflow; j: a posted job; f: its flow; t: a step; (…): a list.
+# w: a workflow of format 4; j: a posted job; f: its flow; t: a step of format 4; c: a cancelled run; (…): a list.
 _JOB_FIELDS = {
     0: "s", 1: "v", 2: "v", 20: "v", 3: "is", 4: "s", 5: "v", 6: "v", 7: "v", 8: "v", 9: "s", 10: "s", 12: "v", 13: "v",
     14: "(s)", 15: "s", 16: "s", 17: "s", 18: "e", 19: "(i)v",
@@ -24,11 +24,18 @@ _FLAGGED = {
     "j": (_POSTED_FIELDS, "biss"),
     "f": (_FLOW_FIELDS, ""),
     "t": ({0: "v", 1: "v", 2: "s", 3: "siv"}, "bbssv"),
+    "c": ({0: "i"}, "svv"),
 }
+# What format 5 adds to a step and to a workflow. u: eight bytes; h: two.
+_STEP_REST = {7: "v", 8: "u", 9: "h"}
+_WORKFLOW_REST = {8: "b", 10: "vv", 11: "c", 12: "v"}
 # The flow fields that the release with a data format knows.
-_KNOWN = {2: 0xFF, 3: 0x3FFF, 4: 0x7FFF}
+_KNOWN = {2: 0xFF, 3: 0x3FFF, 4: 0x7FFF, 5: 0x7FFF}
 # The flags of a workflow and of a step that 0.4.0 knows. The fields of the others come last.
 _KNOWN_FLAGS = {"w": 0xFF, "t": 0x1F}
+# Those that 0.5.0 knows.
+_WORKFLOW_FLAGS, _STEP_FLAGS = 0x3FFF, 0x7FF
+_STEPS, _UNDONE_STEPS = 2, 13
 
 
 class Reader:
@@ -65,7 +72,7 @@ def _field(reader, field):
     elif field == "v":
         reader.varint()
     else:
-        reader.take(reader.varint() if field == "s" else {"b": 1, "i": 16}[field])
+        reader.take(reader.varint() if field == "s" else {"b": 1, "h": 2, "u": 8, "i": 16}[field])
     return start[: len(start) - len(reader.rest)]
 
 
@@ -78,17 +85,41 @@ def varint(value):
     return bytes([value]) if value < 0x80 else bytes([value & 0x7F | 0x80]) + varint(value >> 7)
 
 
+def _steps(reader: Reader) -> tuple[bytes, list[int]]:
+    """A list of steps of format 5, and their flags, which say what their rests have."""
+    data, found = varint(count := reader.varint()), []
+    for _ in range(count):
+        found.append(flags := reader.varint() & _STEP_FLAGS)
+        data += varint(flags) + _read(reader, flags, *_FLAGGED["t"])
+    return data, found
+
+
+def _rests(reader: Reader, steps: list[int]) -> bytes:
+    return b"".join(_read(reader, flags, _STEP_REST) for flags in steps)
+
+
+def _workflow_of_format_5(reader: Reader) -> bytes:
+    flags, fields = reader.varint() & _WORKFLOW_FLAGS, _FLAGGED["w"][0]
+    before = _read(reader, flags % (1 << _STEPS), fields)
+    listed, steps = _steps(reader) if flags >> _STEPS & 1 else (b"", [])
+    after = _read(reader, flags & -(2 << _STEPS), fields) + _rests(reader, steps) + _read(reader, flags, _WORKFLOW_REST)
+    undone, steps = _steps(reader) if flags >> _UNDONE_STEPS & 1 else (b"", [])
+    return varint(flags) + before + listed + after + undone + _rests(reader, steps)
+
+
 def _released_job(job, data_format):
     reader = Reader(job)
     flags = reader.varint()
     fields = _read(reader, flags, _JOB_FIELDS, always="bbisssvvvvv")
     flow = reader.varint() & _KNOWN[data_format]
     known = _read(reader, flow & ~_WORKFLOW, _FLOW_FIELDS)
-    # A workflow that has only fields of format 5 reads as none.
-    if flow & _WORKFLOW and not Reader(reader.rest).varint() & _KNOWN_FLAGS["w"]:
+    # A workflow that has only later fields reads as none.
+    if flow & _WORKFLOW and not Reader(reader.rest).varint() & (_WORKFLOW_FLAGS if data_format >= 5 else _KNOWN_FLAGS["w"]):
         flow &= ~_WORKFLOW
+    if flow & _WORKFLOW:
+        known += _workflow_of_format_5(reader) if data_format >= 5 else _field(reader, "w")
     if flow:
-        return varint(flags) + fields + varint(flow) + known + _read(reader, flow & _WORKFLOW, _FLOW_FIELDS)
+        return varint(flags) + fields + varint(flow) + known
     return varint(flags & ~_FLOW) + fields
 
 
@@ -110,4 +141,4 @@ def _with_items_cut(body, start, cut):
 def without_additions(body, data_format):
     """An answer whose jobs and events are cut to what the release with this data format reads."""
     body = _with_items_cut(body, _JOB, lambda job: _released_job(job, data_format))
-    return _with_items_cut(body, _EVENT, _released_event)
+    return body if data_format >= 5 else _with_items_cut(body, _EVENT, _released_event)

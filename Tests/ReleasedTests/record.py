@@ -17,6 +17,7 @@ from pathlib import Path
 import interface
 import library_apis
 import python_api
+import record_format
 import record_languages
 import record_programs
 import record_restored
@@ -24,6 +25,7 @@ import record_stopped
 import record_stored
 import scenarios
 import scenarios_http
+import scenarios_races
 import scenarios_results
 import scenarios_workflows
 import wire
@@ -35,13 +37,15 @@ from steps import Conversation, marked_port
 # Docs/Formats/Messages.md lists them.
 REQUEST_TAGS = {*range(1, 14), 20, 21, 22, 30, 40, 50, 51, 60, 61, 70, 71, 72, 73, 80, 90, 100}
 WAIT_FOR_END, CANCEL = 8, 10
-CLIENT_COMMANDS = scenarios.CLIENT_COMMANDS + scenarios.FLOW_COMMANDS + scenarios_results.COMMANDS + scenarios_workflows.COMMANDS
-OTHER_COMMANDS = scenarios.OTHER_COMMANDS + scenarios_results.OTHER_COMMANDS + scenarios_workflows.OTHER_COMMANDS
+# What each release since 0.3.0 has added.
+LATER = [scenarios_results, scenarios_workflows, scenarios_races]
+CLIENT_COMMANDS = scenarios.CLIENT_COMMANDS + scenarios.FLOW_COMMANDS + [step for each in LATER for step in each.COMMANDS]
+OTHER_COMMANDS = scenarios.OTHER_COMMANDS + [step for each in LATER for step in each.OTHER_COMMANDS]
 # Each has a name, the number of nodes, and steps.
 CONVERSATIONS = [
     ("commands", 1, CLIENT_COMMANDS + OTHER_COMMANDS),
-    ("http", 1, scenarios_http.ROUTES + scenarios_results.ROUTES + scenarios_workflows.ROUTES),
-    ("security", 1, scenarios.SECURITY + scenarios_results.ROLES + scenarios_workflows.ROLES),
+    ("http", 1, scenarios_http.ROUTES + [step for each in LATER for step in each.ROUTES]),
+    ("security", 1, scenarios.SECURITY + [step for each in LATER for step in each.ROLES]),
     ("members", 4, scenarios.MEMBERS),
     ("copy", 2, scenarios_results.COPY + scenarios_workflows.COPY),
 ]
@@ -55,6 +59,7 @@ SPELLED_OUT = [
     (90, b"\x00\x01backup-1\x01\x00"), (90, b"\x00\x02backup-1\x00\x08"),  # Start a backup, and read 8 bytes.
     (90, b"\x00\x03backup-1"), (90, b"\x00\x04"),  # Close it, and report it as stored.
     (73, b"\x00\x03"), (73, b"\x00\x04"),  # Take a snapshot, and declare losses.
+    (73, b"\x00\x05\x01\x01\x01\x02"),  # Acknowledge the loss of two positions of finished jobs.
 ]
 # `serve` and `gateway` run in the conversations, and `demo` starts a cluster of its own.
 NEED_NO_STEP = {"serve", "gateway", "demo"}
@@ -82,14 +87,14 @@ def tags(frames):
 
 def binary_conversation(program):
     with Cluster(program) as cluster:
-        proxy = wire.Proxy(marked_port(cluster), record_stored.newest_format(program))
+        proxy = wire.Proxy(marked_port(cluster), record_format.newest_format(program))
         cluster.environment["JOBBOARD_NODES"] = proxy.address
         talk = Conversation(cluster, free_port())
         for step in CLIENT_COMMANDS:
             talk.perform(step)
         cluster.spawn(["gateway", "--port", talk.http_port], stderr=subprocess.DEVNULL)
         wait_for(lambda: is_ready(talk.http_port), "the gateway")
-        for step in scenarios_http.THROUGH_GATEWAY + scenarios_workflows.EXCHANGES:
+        for step in scenarios_http.THROUGH_GATEWAY + scenarios_workflows.EXCHANGES + scenarios_races.WORKFLOWS:
             talk.perform(step)
         # A wait whose HTTP client goes away is cancelled.
         waits = tags(proxy.frames).count(WAIT_FOR_END)
@@ -134,6 +139,8 @@ def without_steps(found, steps, sources):
         if not any(re.fullmatch(re.sub(r"\{\w+\}", "[^/]+", route), request) for request in asked):
             yield route
     lines = [" ".join(step["run"]) + " " for step in steps if "run" in step]
+    # Some commands work only in a script of `jobboard work`.
+    lines += [call for line in lines if line.startswith("work ") for call in line.split("jobboard ")[1:]]
     commands = re.findall(r"^\| \[`([^`]+)`\]", "\n".join(read_lines(sources, "CommandReference")), re.MULTILINE)
     assert commands, "Docs/CommandReference.md lists no commands"
     yield from (name for name in set(commands) - NEED_NO_STEP if not any(line.startswith(f"{name} ") for line in lines))

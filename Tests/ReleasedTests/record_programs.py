@@ -25,14 +25,18 @@ def runs_alone(programs, last_call):
 
 
 def begin_tasks(programs):
+    def set_quotas(jobs: int) -> None:
+        for board in ("full", "tight"):
+            cluster.succeed("board", "set", board, "--max-jobs", jobs, "--yes")
+
     cluster = programs.cluster
-    for board in ("shop", "full"):
+    for board in ("shop", "full", "tight"):
         cluster.succeed("board", "set", board, "--first-backoff", "1h", "--longest-backoff", "1h", "--yes")
-    cluster.succeed("board", "set", "full", "--max-jobs", 1, "--yes")
+    set_quotas(1)
     programs.run(f"{TASKS}.py")
     alone = ["--concurrency", 1, "--prefetch", 0]
-    programs.run(*TASK_WORKER, *alone, "--board", "shop", "--board", "full", "--until-idle", "3s")
-    cluster.succeed("board", "set", "full", "--max-jobs", 10, "--yes")
+    programs.run(*TASK_WORKER, *alone, "--board", "shop", "--board", "full", "--board", "tight", "--until-idle", "3s")
+    set_quotas(10)
     # The next worker has to wait for the ttl.
     worker = [*TASK_WORKER, *alone, "--board", "running", "--ttl", "3s"]
     return programs.working(worker, until=lambda: runs_alone(programs, "interrupted second"))

@@ -2,8 +2,8 @@
 
 A step is a command (`run`, with `stdin` and `variables`) or a request (`http`, with `body`, `headers`, and `tls_ca` for HTTPS).
 `lines` ends a stream after that many lines, and `until` repeats a step until its answer has that text. In a step, `{fence}`,
-`{token}`, `{cursor}`, `{id}`, `{uuid}` and `{session}` stand for the last value that an answer had under that key. A step with
-`commands` sends these to the leader in the binary protocol; see session_commands.py.
+`{token}`, `{cursor}`, `{id}`, `{uuid}` and `{session}` stand for the last value that an answer had under that key, and
+`{program}` for the program. A step with `commands` sends these to the leader in the binary protocol; see session_commands.py.
 
 Three kinds of step have no answer. `serve` writes a cluster file, has the running nodes reload it, and starts its other nodes.
 `beside` starts a node as a cluster of its own, with the cluster file `file`. `files` writes files that the release wrote; one
@@ -64,7 +64,7 @@ class Conversation:
     def __init__(self, cluster, http_port=None):
         self.cluster = cluster
         self.http_port = http_port or cluster.http_port
-        self._last = {}
+        self._last = {"program": cluster.program}
 
     @classmethod
     def begin(cls, cluster, steps):

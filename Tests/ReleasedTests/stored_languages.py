@@ -9,6 +9,18 @@ from Harness.cluster import Cluster
 
 BOARD = "shop"
 SIGNAL, VALUE = "vote", "late"
+#: The last step of every workflow.
+SHIPPING = "ship"
+
+
+def steps_run(worker: Driver, uuid: str) -> list[str]:
+    """Of a flow, or of a generated program."""
+    return worker.steps_run(uuid) + [each["at"] for each in worker.printed("effect", uuid)]
+
+
+def outcomes_seen(worker: Driver, uuid: str) -> dict[str, str]:
+    """Of a generated program. That of its last step has the new run's fence."""
+    return {each["at"]: each["value"] for each in worker.printed("saw", uuid) if each["at"] != SHIPPING}
 
 
 def finish(cluster: Cluster, start: Callable[[Board], Driver], waiting: dict[str, dict[str, Any]]) -> dict[str, Any]:
@@ -23,5 +35,7 @@ def finish(cluster: Cluster, start: Callable[[Board], Driver], waiting: dict[str
         for name, each in waiting.items():
             job = board.complete(each["uuid"])
             ends[name] = {key: job[key] for key in ("result", "claims", "failures")}
-            ends[name] |= {"recorded": list(board.steps(each["uuid"])), "run": worker.steps_run(each["uuid"])}
+            ends[name] |= {"recorded": list(board.steps(each["uuid"])), "run": steps_run(worker, each["uuid"])}
+            if seen := outcomes_seen(worker, each["uuid"]):
+                ends[name]["seen"] = seen
     return {"ends": ends, "posts": len(board.posts())}

@@ -1,13 +1,13 @@
 """Stored state that format 5 added to workflows: races, continuing, ranks, unhandled errors and cancelled runs."""
 
 from scenarios import DETAILS, LATER
+from scenarios_races import CHARGE, KNOWS_RACES, LABEL
 from session_commands import together, wind_up
 from stored_exchanges import exchange, operation
-from stored_steps import CLAIMED, DAY, KNOWS_RACES, LOST, NOT_FOUND, TRASHED, Board, Topic, child, id_of, job, names, wait
+from stored_steps import CLAIMED, DAY, LOST, NOT_FOUND, TRASHED, Board, Topic, child, id_of, job, names, wait
 from stored_workflows import state
 
 NEEDS_NEWER = '"reason": "needs_newer_worker"'
-CHARGE, LABEL = {"name": "charge", "value": 1}, {"name": "label", "value": 2}
 
 
 def races(board: Board) -> Topic:

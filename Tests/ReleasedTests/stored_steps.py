@@ -16,7 +16,6 @@ from scenarios_workflows import SEES_STEPS
 DAY = 24 * HOUR
 # It repeats at a distance that xz sees, and the log's LZ4 does not.
 FILLER = random.Random(0).randbytes(34_000).hex() * 4
-KNOWS_RACES = {"headers": SEES_STEPS["headers"] | {"Jobboard-Steps-Version": "2"}}
 LOST = {"lost_by_restore": True}
 NOT_FOUND, FORGOTTEN = '"code": "not_found"', '"reason": "forgotten"'
 CLAIMED, TRASHED = '"state": "CLAIMED"', '"state": "TRASHED"'

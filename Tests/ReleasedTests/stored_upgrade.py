@@ -3,9 +3,10 @@
 import json
 
 from scenarios import get, uuid
+from scenarios_races import KNOWS_RACES
 from session_commands import consume, continue_with, together
 from stored_races import reset_under_hook
-from stored_steps import FILLER, KNOWS_RACES, TRASHED, Board, Topic, id_of
+from stored_steps import FILLER, TRASHED, Board, Topic, id_of
 
 # An entry cancels 1,000 children, and a request calls as many.
 PER_ENTRY = 1000

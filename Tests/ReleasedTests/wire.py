@@ -18,7 +18,7 @@ from matching import differences, relative_time
 
 _HELLO = b"JBCL"
 _REFUSED, _STATUS, _EVENTS, _FAILED, _DIGEST, _ALIVE, _SESSIONS, _BULK_OPERATIONS = 6, 11, 14, 15, 17, 20, 21, 61
-_BACKUP, _FLOW = 90, 100
+_EXPLANATION, _BACKUP, _FLOW = 50, 90, 100
 # A time is a zigzag varint of six bytes until 2039.
 _TIME = re.compile(rb"([\x80-\xff]{5}[\x00-\x7f])")
 
@@ -89,6 +89,16 @@ def _schedule(reader):
     return [flags & ~0b10, counters, _text(reader.rest)]
 
 
+def _without_warnings(explanation: bytes) -> bytes:
+    """They are prose, and follow the reasons. A flag still says that there are some."""
+    reader = Reader(explanation)
+    flags = reader.varint()
+    reader.varints(1 + (flags & 0b101).bit_count())
+    for _ in range(reader.varint()):
+        reader.take(int.from_bytes(reader.take(4), "little"))
+    return explanation.removesuffix(reader.rest) if flags & 1 << 3 else explanation
+
+
 def _without_history(hello, data_format):
     """This extension is the last one. Clients before format 3 skip it."""
     if not (history := re.search(rb"\x04.\d+(\.\d+){5}\Z", hello, re.S)):
@@ -118,9 +128,10 @@ def _without_last_extension(hello, start):
 def described(body, data_format=2):
     """A node's frame without what varies: times, ports, measurements and the wording of errors."""
     if body.startswith(_HELLO):
-        known = _without_exchanges(body := _without_hints(body))
-        hello = {"number": "hello", "body": _text(_without_history(known, data_format))}
-        return hello | ({"knows exchanges": known != body} if data_format >= 4 else {})
+        plain = _without_exchanges(earlier := _without_hints(body))
+        hello = {"number": "hello", "body": _text(_without_history(plain, data_format))}
+        hello |= {"knows exchanges": plain != earlier} if data_format >= 4 else {}
+        return hello | ({"knows format 5": earlier != body} if data_format >= 5 else {})
     # These have no jobs, but their measurements and random bytes can look like the start of one.
     reader = Reader(body if body[0] in (_STATUS, _DIGEST, _BACKUP) else without_additions(body, data_format))
     answer = {"tag": reader.take(1)[0], "number": reader.varint()}
@@ -139,6 +150,8 @@ def described(body, data_format=2):
             fences = reader.rest
             reader.varints(reader.varint())
             reader.rest = fences[: len(fences) - len(reader.rest)]
+    elif answer["tag"] == _EXPLANATION:
+        reader.rest = _without_warnings(reader.rest)
     elif answer["tag"] == _BACKUP:
         # The file's magic and format.
         reader.rest = reader.take(reader.varint())[:8]

@@ -124,13 +124,28 @@ def refused():
     return work("all", "done")
 
 
+@app.task(board="tight", max_failures=2)
+def refused_large():
+    """The checkpoint can't hold this outcome, so the worker saves it as a step."""
+    jobboard.current().post(follows.using(board="tight"), 3, padding="a" * 100_000)
+    jobboard.current().post(follows.using(board="tight"), 4)
+    return work("all", "done")
+
+
+@app.task(convert=True)
+def misfit(count: str if IS_RESUMED else int):
+    """The details fit only the later code, so the checkpoint counts the job's delays."""
+    return work(count, count)
+
+
 @app.task(board="full")
-def follows(number):
+def follows(number, padding=""):
     return work(number, number)
 
 
 if __name__ == "__main__":
     failed.post(7, note="grüß")
     typed.post(Receipt(Decimal("12.50"), date(2025, 6, 15)))
-    for task in (postponed, rejected, crashed, interrupted, gathered, checkpointed, mixed, refused):
+    for task in (postponed, rejected, crashed, interrupted, gathered, checkpointed, mixed, refused, refused_large):
         task.post()
+    app.client.post("misfit", {"count": "many"}, max_failures=5, uuid="0192f0c1-2f7a-4c3e-9d7b-5a1e0b6c4d21")

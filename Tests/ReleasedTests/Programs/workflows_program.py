@@ -53,6 +53,54 @@ def handled():
     return errors
 
 
+class Declined(Exception):
+    def __init__(self, code, status):
+        super().__init__("declined")
+        self.code = code
+        self.status = status
+
+
+@app.task
+def declined():
+    """Later runs get the cause's attributes from the step."""
+
+    def charge():
+        raise Declined(work("card", "expired"), 402)
+
+    try:
+        jobboard.current().step("card", charge, keep_on=Declined)
+    except jobboard.errors.StepFailed as error:
+        cause = error.__cause__
+    jobboard.current().sleep("cool-off", "1h")
+    return [isinstance(cause, Declined), cause.code, cause.status]
+
+
+@app.task(key="race")
+def race():
+    run = jobboard.current()
+    won = run.first("won", jobboard.Sleep("1h"), jobboard.Call(pack.job("winner")))
+    return [won, run.first("open", jobboard.WaitFor("never"), jobboard.WaitFor("go"))]
+
+
+@app.task(key="account")
+def account(balance):
+    run = jobboard.current()
+    balance += step(f"round {balance}", 1)
+    if balance < 3:
+        run.continue_with(balance)
+    return [balance, run.wait_for("go")]
+
+
+@app.task
+def deployed():
+    """The code changes while the job sleeps."""
+    run = jobboard.current()
+    answers = [run.version("before"), IS_RESUMED and run.version("meanwhile")]
+    step("old path")
+    run.sleep("cool-off", "1h")
+    return answers
+
+
 @app.task
 def odd_name():
     """Such a step is kept in the checkpoint."""
@@ -90,14 +138,15 @@ def undone(when):
 
 if __name__ == "__main__" and IS_RESUMED:
     with jobboard.Client(board="shop") as client:
-        for key in ("loop", "branches"):
+        for key in ("loop", "branches", "race", "account"):
             client.signal_by_key(key, "go", "resumed")
 elif __name__ == "__main__":
     order.post().signal("go", {"by": "grüß"})
     looping = loop.post()
     for number in (1, 2):
         looping.signal("go", number)
-    for task in (handled, odd_name, branches):
+    for task in (handled, declined, race, deployed, odd_name, branches):
         task.post()
+    account.post(0)
     for when in ("at once", "later"):
         undone.post(when)
