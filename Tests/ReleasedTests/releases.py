@@ -28,7 +28,11 @@ def data_format(folder):
     """The newest format of the program that wrote a record."""
     if folder in FORMATS:
         return int(folder.name.removeprefix("format-"))
-    return {"0.1.0": 1, "0.2.0": 2, "0.3.0": 3, "0.4.0": 4}[folder.name]
+    return {"0.1.0": 1, "0.2.0": 2, "0.3.0": 3, "0.4.0": 4, "0.5.0": 5}[folder.name]
+
+
+def commit_of(release: str) -> str:
+    return (RELEASES / release / "commit").read_text().strip()
 
 
 def load(path):

@@ -43,7 +43,7 @@ def allow_event_of_lost_signal(step):
 
 
 class Conversations(unittest.TestCase):
-    def replay(self, name, differences, releases=NUMBERED, size=1):
+    def replay(self, name, differences, releases, size=1):
         for release in releases:
             with self.subTest(release=release.name), Cluster(program(), size) as cluster:
                 record = load(release / f"{name}.json.xz")
@@ -76,10 +76,18 @@ class Conversations(unittest.TestCase):
         self.replay("commands", self.check_steps, NUMBERED[:-1])
 
     def test_http(self):
-        self.replay("http", self.check_steps)
+        self.replay("http", self.check_steps, NUMBERED[-1:])
+
+    @pytest.mark.long
+    def test_http_of_earlier_releases(self) -> None:
+        self.replay("http", self.check_steps, NUMBERED[:-1])
 
     def test_binary_protocol(self):
-        self.replay("binary", self.check_frames)
+        self.replay("binary", self.check_frames, NUMBERED[-1:])
+
+    @pytest.mark.long
+    def test_binary_protocol_of_earlier_releases(self) -> None:
+        self.replay("binary", self.check_frames, NUMBERED[:-1])
 
     @pytest.mark.long
     def test_security(self):

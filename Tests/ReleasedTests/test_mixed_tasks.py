@@ -6,7 +6,7 @@ import sys
 
 import pytest
 from jobboard._nodes import TIMEOUT
-from releases import RELEASES, ROOT, unpack
+from releases import ROOT, SINCE_0_3, commit_of, unpack
 
 pytestmark = pytest.mark.long
 SHOP = """
@@ -49,10 +49,10 @@ else:
 def run(tmp_path_factory):
     packages, program = {"today": ROOT}, tmp_path_factory.mktemp("program") / "shop.py"
     program.write_text(SHOP)
-    for release in "0.3.0", "0.4.0":
+    for release in (each.name for each in SINCE_0_3):
         packages[release] = tmp_path_factory.mktemp("package")
         try:
-            unpack((RELEASES / release / "commit").read_text().strip(), packages[release], "Clients/python")
+            unpack(commit_of(release), packages[release], "Clients/python")
         except subprocess.CalledProcessError:
             pytest.skip(f"this clone lacks release {release}")
 
@@ -67,6 +67,8 @@ def run(tmp_path_factory):
     ("poster", "worker", "currency", "fields"),
     [
         ("today", "today", "EUR", "id name"),
+        ("today", "0.5.0", "EUR", "id name"),
+        ("0.5.0", "today", "EUR", "id name"),
         ("today", "0.4.0", "EUR", "id name"),
         ("today", "0.3.0", "EUR", "id name"),
         # These two get what the poster's own workers got.

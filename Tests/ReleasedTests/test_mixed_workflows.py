@@ -10,7 +10,7 @@ from Harness.cluster import Cluster, program
 from jobboard import NewJob, errors
 from jobboard._nodes import TIMEOUT
 from jobboard.testing import LocalCluster
-from releases import RELEASES, ROOT
+from releases import RELEASES, ROOT, commit_of
 
 pytestmark = pytest.mark.long
 #: Each run does two more steps, one of which has a name that only a checkpoint can hold.
@@ -62,7 +62,7 @@ jobboard.Worker(app, until_idle=0.5).run()
 
 def libraries(release, folder):
     """The folders of a release's package and of today's, by version."""
-    commit = (RELEASES / release / "commit").read_text().strip()
+    commit = commit_of(release)
     archive = subprocess.run(["git", "-C", ROOT, "archive", f"{commit}:Clients/python"], capture_output=True, check=False)
     if archive.returncode:
         pytest.skip(f"this clone lacks release {release}")

@@ -12,7 +12,9 @@ COUNTERS = {"next", "last_run", "runs", "missed", "skipped", "live"}
 
 
 def each_of(releases):
-    return pytest.mark.parametrize("release", releases, ids=[release.name for release in releases])
+    """The short tier has only the last release."""
+    cases = [pytest.param(each, id=each.name, marks=[] if each == releases[-1] else [pytest.mark.long]) for each in releases]
+    return pytest.mark.parametrize("release", cases)
 
 
 @each_of(SINCE_0_3)

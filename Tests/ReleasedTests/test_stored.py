@@ -6,6 +6,7 @@ import lzma
 import shutil
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import pytest
 from Harness.cluster import Cluster, contents, program
@@ -16,6 +17,8 @@ from steps import Conversation
 
 # The last release, unless a later format has been recorded since.
 NEWEST = max([NUMBERED[-1], *FORMATS], key=data_format)
+# A release has since recorded clusters of the same kinds in their format.
+SUPERSEDED = [folder for folder in FORMATS if folder in COMPACTED and data_format(folder) <= data_format(NUMBERED[-1])]
 
 
 def expected_of(archive):
@@ -48,8 +51,6 @@ class StoredCase(unittest.TestCase):
         found += [line for step in writes for line in talk.check(step)]
         self.assertEqual(len(found), 0, "\n" + "\n".join(found[:20]))
 
-
-class StoredClusters(StoredCase):
     def check_whole(self, cluster, expected):
         if "mark" in expected:
             answer = Conversation(cluster).perform(get("/v1/boards", until="jobboard-cluster"))
@@ -79,6 +80,8 @@ class StoredClusters(StoredCase):
                 with self.subTest(release=release.name, cluster=archive.name), Cluster.stored(program(), archive) as cluster:
                     self.check_whole(cluster.start(), expected_of(archive))
 
+
+class StoredClusters(StoredCase):
     @pytest.mark.long
     def test_clusters_of_the_newest_format_open_whole(self):
         self.check_open_whole([NEWEST])
@@ -87,9 +90,8 @@ class StoredClusters(StoredCase):
         self.check_stored_backups([NEWEST])
 
     @pytest.mark.long
-    def test_earlier_clusters_open_whole(self):
+    def test_a_cluster_of_the_first_release_opens_whole(self) -> None:
         self.check_open_whole(NUMBERED[:1], "one-node-snapshot.tar.xz")
-        self.check_open_whole(folder for folder in NUMBERED[1:] + FORMATS if folder != NEWEST)
 
     @pytest.mark.long
     @pytest.mark.proof
@@ -109,16 +111,6 @@ class StoredClusters(StoredCase):
                 self.check_restore(new, file, expected_of(archive))
 
     @pytest.mark.long
-    def test_other_stored_backups_verify_and_restore(self):
-        self.check_stored_backups(release for release in COMPACTED if release != NEWEST)
-
-    @pytest.mark.long
-    def test_a_node_without_the_finished_jobs_gets_them_from_another(self):
-        for archive in (release / "compacted.tar.xz" for release in SINCE_FORMAT_3):
-            with self.subTest(archive=archive), Cluster.stored(program(), archive) as cluster:
-                self.check_answers(cluster.start(), expected_of(archive)["reads"], [], node=4)
-
-    @pytest.mark.long
     def test_a_stopped_node_stays_stopped_until_it_is_resumed(self):
         for archive in (release / "stopped/node.tar.xz" for release in SINCE_0_3):
             with self.subTest(archive=archive), Cluster.stored(program(), archive) as cluster:
@@ -134,10 +126,26 @@ class StoredClusters(StoredCase):
                 self.assertEqual((kept.poll(), restored.poll()), (None, 2))
                 self.assertIn("retired", cluster.log(2))
 
-    @pytest.mark.long
+
+@pytest.mark.long
+class EveryRecord(StoredCase):
+    def chosen(self, folders: list[Path]) -> list[Path]:
+        return [folder for folder in folders if folder not in SUPERSEDED]
+
+    def test_earlier_clusters_open_whole(self):
+        self.check_open_whole(folder for folder in self.chosen(NUMBERED[1:] + FORMATS) if folder != NEWEST)
+
+    def test_other_stored_backups_verify_and_restore(self):
+        self.check_stored_backups(release for release in self.chosen(COMPACTED) if release != NEWEST)
+
+    def test_a_node_without_the_finished_jobs_gets_them_from_another(self):
+        for archive in (release / "compacted.tar.xz" for release in self.chosen(SINCE_FORMAT_3)):
+            with self.subTest(archive=archive), Cluster.stored(program(), archive) as cluster:
+                self.check_answers(cluster.start(), expected_of(archive)["reads"], [], node=4)
+
     def test_upgraded_clusters_open_whole_from_their_snapshot_of_the_earlier_format(self):
         """The nodes then replay the entry that finalizes the upgrade, and all that follows it."""
-        for archive in (release / "upgraded.tar.xz" for release in SINCE_FORMAT_3):
+        for archive in (release / "upgraded.tar.xz" for release in self.chosen(SINCE_FORMAT_3)):
             with self.subTest(archive=archive), Cluster.stored(program(), archive) as cluster:
                 for node in cluster.nodes:
                     older, newer = sorted(cluster.folder.glob(f"n{node}/snapshot-*"))
@@ -145,10 +153,9 @@ class StoredClusters(StoredCase):
                     newer.unlink()
                 self.check_whole(cluster.start(), expected_of(archive))
 
-    @pytest.mark.long
     def test_compacted_clusters_have_lost_the_start_of_their_logs(self):
         """So the answers about the boards `snapshot…` come from a snapshot, and those about `log…` from the entries after it."""
-        for archive in (release / "compacted.tar.xz" for release in COMPACTED):
+        for archive in (release / "compacted.tar.xz" for release in self.chosen(COMPACTED)):
             with self.subTest(archive=archive), Cluster.stored(program(), archive) as cluster:
                 pages = [page for step in expected_of(archive)["reads"] for page in step["out"] if "jobs" in page]
                 jobs = [job for page in pages for job in page["jobs"]]
@@ -169,6 +176,12 @@ class StoredClusters(StoredCase):
                     for path in snapshots:
                         path.unlink()
                     self.assertEqual(cluster.run(dump).returncode, 1)
+
+
+@pytest.mark.proof
+class SupersededRecords(EveryRecord):
+    def chosen(self, folders: list[Path]) -> list[Path]:
+        return [folder for folder in folders if folder in SUPERSEDED]
 
 
 @pytest.mark.long
