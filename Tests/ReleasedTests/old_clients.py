@@ -11,7 +11,7 @@ from collections import defaultdict
 from collections.abc import Iterator
 from pathlib import Path
 
-from releases import ROOT, unpack
+from releases import ROOT, commit_of, unpack
 from toolchains import TOOLS, attempt, output, share_tools
 
 #: For each test's id, its outcome and the text of its failure or skip.
@@ -28,8 +28,8 @@ NEWER_FIELDS: set[str] = {
     "Job.max_failures_is_default", "Job.steps_version", "Job.overcome_failures", "Job.lost_signals", "Job.warnings",
     "Job.may_be_outdated", "Step.order", "Step.digest", "Step.race", "Step.unhandled", "Step.late", "Event.step",
 }
-#: For files of the releases' tests, patterns and what replaces them. What the release had is checked as before.
-SUBSTITUTIONS = {
+#: For files of 0.4.0's tests, patterns and what replaces them. What the release had is checked as before.
+SUBSTITUTIONS_0_4 = {
     f"{GO}/internal/history/history_test.go": {"Sighting": "Observation"},
     f"{GO}/jobboard/decisions_test.go": {"giveBack": "release", "mostStepsAtOnce": "maxStepsAtOnce"},
     f"{TYPESCRIPT}/test/*.ts": {r"import type \{ Wire \} from .*": "type Wire = any;"},
@@ -41,11 +41,12 @@ SUBSTITUTIONS = {
     "Tests/Conformance/test_fields.py": {r"(?m)^(    fields = .*)": rf"\1 - {NEWER_FIELDS}"},
     "Tests/Conformance/test_posts.py": {r'(OPTIONS.keys\(\) == .*)': r'\1 - {"max_failures_is_default"}'},
 }
+SUBSTITUTIONS = {commit_of("0.4.0"): SUBSTITUTIONS_0_4}
 
 
 def unpack_adapted(tree: Path, commit: str, *paths: str) -> None:
     unpack(commit, tree, *paths)
-    for files, replacements in SUBSTITUTIONS.items():
+    for files, replacements in SUBSTITUTIONS.get(commit, {}).items():
         for file in tree.glob(files):
             for old, new in replacements.items():
                 file.write_text(re.sub(old, new, file.read_text()))
@@ -57,6 +58,9 @@ def provide_libraries(tree: Path, commit: str) -> None:
     shutil.rmtree(tree / "Clients", ignore_errors=True)
     shutil.copytree(ROOT / GO, tree / GO, ignore=shutil.ignore_patterns("*_test.go"))
     shutil.copytree(ROOT / TYPESCRIPT, tree / TYPESCRIPT, ignore=shutil.ignore_patterns("test", "dist", "node_modules"))
+    # From 0.5.0 on, npm finds the library in a git repository by this file.
+    if (tree / "package.json").exists():
+        shutil.copy(ROOT / "package.json", tree)
     unpack_adapted(tree, commit, *(f"{TYPESCRIPT}/{name}" for name in ("README.md", "test/tsconfig.json", "test/manual.d.ts")))
 
 

@@ -75,9 +75,17 @@ DIFFERENCES = [
         "0.3.0", "PythonTests/test_reference.py::test_the_reference_says", "UPDATE_DOCS=1", ALLOWED,
         "it compares its own reference with the package, which has new options and errors",
     ),
+    *(
+        Difference(release, tests, path, PRIVATE, "it reads the source files of its own package")
+        for releases, tests, path in [
+            ("0.4.0 0.5.0", "PythonTests/test_reference.py::test_the_reference_says", "Clients/python/jobboard/"),
+            ("0.5.0", "WorldTests/test_typescript_wire.py::", "Clients/typescript/src/"),
+        ]
+        for release in releases.split()
+    ),
     Difference(
-        "0.4.0", "PythonTests/test_reference.py::test_the_reference_says", "Clients/python/jobboard/", PRIVATE,
-        "it reads the source files of its own package",
+        "0.5.0", "Conformance/test_sharing.py::test_a_worker_with_more_names*[swift", "it gets no unknown job",
+        SKIPPED, "Swift's worker claims only the names that it knows",
     ),
     Difference(
         "0.4.0", "WorldTests/test_http_reference.py::test_the_http_reference_says", "UPDATE_DOCS=1", ALLOWED,

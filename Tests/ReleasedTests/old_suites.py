@@ -22,7 +22,7 @@ import releases
 from Harness import inherited
 from Harness.suites import run_pytest
 from old_differences import DIFFERENCES, explanation, problems, unexplained
-from releases import NUMBERED, ROOT, SINCE_0_4
+from releases import NUMBERED, ROOT, SINCE_0_4, commit_of
 
 HERE = Path(__file__).resolve().parent
 BUILT = ROOT / ".build-python"
@@ -65,10 +65,6 @@ def with_known_routes_only(source):
     routes = "for method, route in methods.items()]"
     assert source.count(routes) == 1, "the test of roles lists the routes in another way"
     return source.replace(routes, routes[:-1] + ' if route["operationId"] in {*allowed, *OPEN.split(), "logIn"}]')
-
-
-def commit_of(release: str) -> str:
-    return (releases.RELEASES / release / "commit").read_text().strip()
 
 
 def unpack(release, tree):
