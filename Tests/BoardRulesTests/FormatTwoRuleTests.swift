@@ -15,11 +15,11 @@ import Testing
 
     private func fixture(_ isTwo: Bool) -> BoardFixture { BoardFixture(format: isTwo ? .two : .one) }
 
-    @Test func `each old rule ends with its own format`() {
-        func rules(_ format: DataFormat) -> [Bool] {
-            [OldRule.backsOffWithoutJitter, .losesTurns].map(BoardFixture(format: format).machine.follows)
+    @Test func `each feature begins with its own format`() {
+        func features(_ format: DataFormat) -> [Bool] {
+            [FormatFeature.backoffJitter, .keptTurns].map(BoardFixture(format: format).machine.format.has)
         }
-        #expect([.one, .two, .three].map(rules) == [[true, true], [false, true], [false, false]])
+        #expect([.one, .two, .three].map(features) == [[false, false], [true, false], [true, true]])
     }
 
     @Test(arguments: [false, true], [KeyConflict.replace, .extendDelay])

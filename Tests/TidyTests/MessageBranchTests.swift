@@ -16,7 +16,7 @@ struct MessageBranchTests {
     private static let patterns = [
         // A message is searched, or compared with a text.
         message + #"[?!)"]*(\.(lowercased|lower|toLowerCase)\(\))?"# + search,
-        message + #" [!=]==? (["'][^"']* |Self\.|RepairStatus\.)"#,
+        message + #" [!=]==? (["'][^"']* |Self\.|BoardMachine\.dependencyFailed|RepairStatus\.)"#,
         #"["'] (not )?in (str\(|[\w.]*(message|reason|cause)\b)"#,
         #"(re\.(search|match|fullmatch)|\.test|\.exec)\(.*(\bstr\(|message\))"#,
         // Whatever its name is, something is searched for a sentence, or compared with one.

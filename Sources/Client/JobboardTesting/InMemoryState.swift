@@ -217,8 +217,8 @@ struct InMemoryState: Sendable {
         defer { publish(events) }
         var command = skipsSleeps ? command.skippingSleeps : command
         // As a client asks, and a leader passes on.
-        command.stepSupport = machine.format >= .four ? max(command.stepSupport, .steps) : .checkpoint
-        if machine.format < .five { command = command.withoutHints }
+        command.stepSupport = machine.format.has(.workflows) ? max(command.stepSupport, .steps) : .checkpoint
+        if !machine.format.has(.commandHints) { command = command.withoutHints }
         // The board rules want a session, but no command is ever sent twice here. So if the session has expired, a new one will
         // do.
         for _ in 0..<2 {

@@ -21,7 +21,7 @@ extension BoardMachine {
 
     @inline(__always)
     private var flowBytes: Int {
-        guard !follows(.hasNoFlow) else { return 0 }
+        guard format.has(.flow) else { return 0 }
         return groups.bytes + schedules.bytes + deferred.count * StateCost.deferredWork + batches.bytes + deletions.bytes
             + archiveBytes
     }

@@ -82,11 +82,10 @@ package struct BoardMachine: Sendable {
     package mutating func raise(to format: DataFormat) {
         let old = self.format
         self.format = max(old, format)
-        if old < .three, format >= .three { enterFormatThree() }
-        if old < .five, format >= .five, lastPosition > 0 {
-            purges.start = lastPosition + 1
-            rankFamilies()
-        }
+        if format.has(.fairCascades), !old.has(.fairCascades) { enterFormatThree() }
+        guard lastPosition > 0 else { return }
+        if format.has(.purgeLedger), !old.has(.purgeLedger) { purges.start = lastPosition + 1 }
+        if format.has(.ranks), !old.has(.ranks) { rankFamilies() }
     }
 
     var hasDeferredWork: Bool { !deferred.isEmpty }

@@ -2,17 +2,17 @@
 extension BoardMachine {
     /// Throws `invalid_argument` or `overloaded`, and in format 1 `not_found`.
     func checkPausable(_ want: PauseRequest) throws(JobboardError) {
-        let board = follows(.pausesOnlyExistingBoards) ? try existing(want.board) : boards.indexes[want.board]
+        let board = format.has(.pausesOfNewBoards) ? boards.indexes[want.board] : try existing(want.board)
         if board == nil { try checkRoomForBoard() }
         if let until = want.until, until <= now {
             throw JobboardError(.invalidArgument, "the pause would be over already, since until is \(until)")
         }
         if let board, let old = pause(of: board, named: want.name), let end = end(of: want), old.until.map({ end < $0 }) ?? true {
-            if follows(.takesLastEndOfPause), !old.flow.isSubset(of: want.flow) {
+            if !format.has(.longestPause), !old.flow.isSubset(of: want.flow) {
                 throw JobboardError(
                     .invalidArgument, "this would shorten the pause of the other direction; pause both, or give no end")
             }
-            if !follows(.takesLastEndOfPause), !want.flow.isSubset(of: old.flow) {
+            if format.has(.longestPause), !want.flow.isSubset(of: old.flow) {
                 throw JobboardError(
                     .invalidArgument,
                     "posts and claims share one end, and the other is paused for longer; resume it first, or give no end")
@@ -39,7 +39,7 @@ extension BoardMachine {
         let old = pause(of: board, named: want.name)
         if let old { disarm(old, of: board) }
         var (until, reason) = (end(of: want), want.reason)
-        if !follows(.takesLastEndOfPause), let old, let end = until, old.until.map({ end < $0 }) ?? true {
+        if format.has(.longestPause), let old, let end = until, old.until.map({ end < $0 }) ?? true {
             (until, reason) = (old.until, old.reason ?? reason)
         }
         emit(.paused, ofBoard: board, name: want.name, flow: want.flow, reason: want.reason, into: &events)

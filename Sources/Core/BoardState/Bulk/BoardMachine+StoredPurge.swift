@@ -43,7 +43,7 @@ extension BoardMachine {
     func operation(of step: StoredPurgeStep) -> BulkOperation? {
         guard let operation = bulk[step.operation], bulk.inArchive[operation.id] == step.positions.lowerBound,
             step.positions.upperBound <= operation.id, step.jobs.count <= step.positions.count,
-            step.jobs.count <= operation.stepLimit(.max, limits), step.earlierRuns.isEmpty || !follows(.listsNoPurges)
+            step.jobs.count <= operation.stepLimit(.max, limits), step.earlierRuns.isEmpty || format.has(.purgeLedger)
         else { return nil }
         return operation
     }

@@ -1,13 +1,8 @@
-/// Work that is too much for one block goes on in the next ones. Boards take turns at it.
+/// Work that is too much for one block goes on in the next ones.
 extension BoardMachine {
-    /// The steps that a board takes before the next one has its turn.
-    private static let stepsPerTurn = 50
-
-    private func place(of board: BoardIndex) -> BoardIndex { follows(.hasPlainCascades) ? DeferredWork.anyBoard : board }
-
     /// The pending visit to the dependants of a source.
     func pendingVisit(of source: DependencySource, on board: BoardIndex) -> DeferredWork? {
-        deferred.work(like: DeferredWork(source, .check, on: place(of: board)))
+        deferred.work(like: DeferredWork(source, .check, on: cascades.queue(of: board)))
     }
 
     /// Schedules a visit to the later dependants, replacing any pending one.
@@ -15,11 +10,9 @@ extension BoardMachine {
         of source: DependencySource, on board: BoardIndex, _ kind: DeferredWork.Kind, after position: UInt64 = 0
     ) {
         guard dependencies.hasDependants(source) else { return }
-        var new = DeferredWork(source, kind, on: place(of: board))
+        var new = DeferredWork(source, kind, on: cascades.queue(of: board))
         new.cursor = position
-        if kind != .revive, !follows(.hasPlainCascades), let old = deferred.work(like: new) {
-            new.revives = old.kind == .revive || old.revives
-        }
+        if kind != .revive, let old = deferred.work(like: new) { new.revives = cascades.finishesRestore(replacing: old) }
         schedule(new)
     }
 
@@ -32,17 +25,11 @@ extension BoardMachine {
 
     /// Takes as many steps as the block's limit allows.
     mutating func continueDeferredWork(into events: inout [JobEvent]) {
-        guard !follows(.hasPlainCascades) else { return takeSteps(.max, on: DeferredWork.anyBoard, into: &events) }
-        while let board = deferred.beginTurn(limit: limits.dependantsPerBlock) {
-            takeSteps(Self.stepsPerTurn, on: board, into: &events)
-            if deferred.endTurn(of: board) { continue }
-            boards[board].hasDeferredWork = false
-            dropIfEmpty(board)
-        }
+        cascades.continueWork(in: &self, into: &events)
     }
 
     /// The newest source goes first, so that a job with a million dependants does not hold up later ones.
-    private mutating func takeSteps(_ most: Int, on board: BoardIndex, into events: inout [JobEvent]) {
+    mutating func takeSteps(_ most: Int, on board: BoardIndex, into events: inout [JobEvent]) {
         for _ in 0..<most {
             guard let work = deferred.takeStep(on: board, limit: limits.dependantsPerBlock) else { return }
             switch work.kind {

@@ -94,7 +94,7 @@ extension BoardMachine {
         if case .failed(let isFinal) = fate, rule != .run {
             if slots[edge.slot].state == .unclaimed, rule == .trash || isFinal {
                 if edge.source.isGroup { closeBatch(of: edge.slot) }
-                if !follows(.hasPlainCascades) { set(.followsDependency, true, of: edge.slot) }
+                cascades.markAsFollower(edge.slot, in: &self)
                 trashUnclaimed(edge.slot, because: Self.dependencyFailed, into: &events)
             }
             guard isFinal else { return }
@@ -108,7 +108,7 @@ extension BoardMachine {
     mutating func revive(_ slot: Slot, into events: inout [JobEvent]) -> Job {
         let (job, board) = (restore(slot, into: &events), slots[slot].board)
         scheduleVisit(of: .job(slots[slot].position), on: board, .revive)
-        if let index = group(of: slot), groups[index].trashed == 0 || follows(.hasPlainCascades) {
+        if let index = group(of: slot), cascades.isGroupWhole(trashedParts: groups[index].trashed) {
             scheduleVisit(of: .group(groups[index].serial), on: board, .revive)
         }
         return job
@@ -116,25 +116,18 @@ extension BoardMachine {
 
     /// Whether a job is in the trash only because a dependency is, or was.
     func followsDependency(_ slot: Slot) -> Bool {
-        let isUnmarked = follows(.hasPlainCascades) || slots[slot].lastEvent <= lastPositionOfOldFormats
-        return slots[slot].state == .trashed
-            && (isUnmarked ? slots[slot].lastFailure == Self.dependencyFailed : slots[slot].has(.followsDependency))
+        slots[slot].state == .trashed && cascades.isFollower(slots[slot], marksAfter: lastPositionOfOldFormats)
     }
 
-    /// A dependant comes back with the last of its dependencies. `fate`: that of the edge's source.
+    /// Whether a dependant comes back from the trash. `fate`: that of the edge's source.
     private func mayRevive(_ edge: Dependencies.Edge, _ fate: Fate) -> Bool {
         guard followsDependency(edge.slot), holderOfLostKey(edge.slot) == nil, !slots[edge.slot].hasFiredHook else {
             return false
         }
-        return follows(.hasPlainCascades)
-            || sources(of: edge.slot).allSatisfy { source in
-                if source != edge.source, pendingVisit(of: source, on: slots[edge.slot].board)?.kind == .complete { return true }
-                if case .failed = source == edge.source ? fate : self.fate(of: source, for: edge.slot) { return false }
-                return !source.isGroup || !hasTrashedPart(awaitedBy: edge.slot)
-            }
+        return cascades.areSourcesRestored(edge, fate, in: self)
     }
 
-    private func hasTrashedPart(awaitedBy slot: Slot) -> Bool {
+    func hasTrashedPart(awaitedBy slot: Slot) -> Bool {
         slots[slot].extras?.values.afterGroup.flatMap { groups.find($0, on: slots[slot].board) }.map { groups[$0].trashed > 0 }
             ?? false
     }

@@ -40,7 +40,7 @@ extension BoardMachine {
         let source = DependencySource.group(groups[index].serial)
         // While a large batch is restored, its workers empty it again and again. That is no news to dependants in the trash.
         let isNews =
-            groups[index].trashed == 0 || follows(.hasPlainCascades)
+            cascades.isGroupWhole(trashedParts: groups[index].trashed)
             || new != nil && (dependencies.hasExposed(source) || pendingVisit(of: source, on: board)?.kind == .revive)
         if isNews { scheduleVisit(of: source, on: board, .check) }
         dropGroupIfUnused(index)
@@ -55,7 +55,7 @@ extension BoardMachine {
     mutating func dropGroupIfUnused(_ index: GroupIndex) {
         guard isUnused(group: index) else { return }
         let board = groups[index].board
-        if !follows(.keepsNoParents) {
+        if format.has(.parents) {
             batches.rest(GroupKey(board: board, name: groups[index].name), at: now, most: limits.idleBatches)
         }
         boards[board].flow.groups -= 1
@@ -77,7 +77,7 @@ extension BoardMachine {
 
     /// To be called before an unstarted claim ends, or a worker that lacks the task could use up a slow rate.
     mutating func refundClaim(of slot: Slot) {
-        guard let index = group(of: slot), !follows(.chargesUnstartedClaims) else { return }
+        guard let index = group(of: slot), format.has(.rateRefunds) else { return }
         groups.refundClaim(of: index, at: slots[slot].lastModified, now: now)
         updatePace(of: index)
     }
@@ -129,7 +129,7 @@ extension BoardMachine {
         let board = boardForPost(name)
         emit(.changed, ofBoard: board, reason: "group \(pattern)", into: &events)
         changePolicy(of: board) { $0.groups = rules }
-        let most = follows(.sharesLimitsFreely) ? .max : limits.groupsAtOnce
+        let most = format.has(.fairShares) ? limits.groupsAtOnce : .max
         let matches = matching(pattern, on: board, limit: most)
         for entry in matches { followPolicy(entry) }
         if matches.count == most { schedule(DeferredWork(.whole, .regroup, on: board)) }

@@ -85,7 +85,7 @@ struct StateHash: Sendable {
         }
         for operation in machine.bulk.all { mixer.combine(operation) }
         for part in machine.savedFlow(of: named.map { BoardIndex($0.offset) }) { mixer.combine(part) }
-        if !machine.follows(.hashesNoFormat) { mixer.combine(UInt64(machine.format.rawValue)) }
+        if machine.format.has(.formatInFingerprint) { mixer.combine(UInt64(machine.format.rawValue)) }
         return mixer.value
     }
 

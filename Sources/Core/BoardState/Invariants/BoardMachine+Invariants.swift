@@ -18,13 +18,13 @@ extension BoardMachine {
     func inspect(isWhole: Bool = true) throws(BrokenInvariant) {
         let special = try checkJobs()
         try checkBoards(isWhole: isWhole)
-        if !follows(.hasNoFlow) { try checkFlow(special, isWhole: isWhole) }
-        if !follows(.hasNoWorkflows) { try checkWorkflows(special, isWhole: isWhole) }
+        if format.has(.flow) { try checkFlow(special, isWhole: isWhole) }
+        if format.has(.workflows) { try checkWorkflows(special, isWhole: isWhole) }
         try checkTimers(special)
         try checkSessions()
         try checkOwningSessions(special)
         try checkCompleted(special)
-        if !follows(.keepsNoParents) { try checkParentIndex(special, isWhole: isWhole) }
+        if format.has(.parents) { try checkParentIndex(special, isWhole: isWhole) }
         try idempotencyKeys.check(at: now, most: (withReserve(limits.idempotencyKeys), withReserve(limits.idempotencyBytes)))
         try checkBulkOperations()
     }
@@ -50,9 +50,9 @@ extension BoardMachine {
             try require(job.lastModified >= job.createdOn && job.lastModified <= now, "\(job.id): bad times")
             let isClaimed = job.state == .claimed
             // A complete job still names the claim that consumed it, unless it was converted from a version that forgot that.
-            let hasOwner = isClaimed || (job.state == .complete && (job.hasOwner || follows(.needsOwnerOfCompleteJob)))
+            let hasOwner = isClaimed || (job.state == .complete && (job.hasOwner || !format.has(.ownerlessResults)))
             try require(job.hasOwner == hasOwner, "\(job.id): owner and state differ")
-            try require(!job.ownerSeesRaces || isClaimed && format >= .five, "\(job.id) has an impossible owner")
+            try require(!job.ownerSeesRaces || isClaimed && format.has(.races), "\(job.id) has an impossible owner")
             try require(job.progress == nil || isClaimed, "\(job.id) is not claimed and has the progress of an owner")
             try require((job.claimEnd != nil) == isClaimed, "\(job.id): lease and state differ")
             try require(

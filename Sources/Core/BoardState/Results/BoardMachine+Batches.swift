@@ -5,7 +5,7 @@ extension BoardMachine {
     typealias KeyHolders = [JobID: (index: Int, job: JobExtras.Dependency)]
 
     func keyHolders(_ steps: [PostStep], _ jobs: [NewJob], on board: String) -> KeyHolders {
-        guard !follows(.ignoresKeyHolders), !steps.allSatisfy(\.isNew), jobs.contains(where: { !$0.after.isEmpty }) else {
+        guard format.has(.afterKeyHolders), !steps.allSatisfy(\.isNew), jobs.contains(where: { !$0.after.isEmpty }) else {
             return [:]
         }
         var holders: KeyHolders = [:]
@@ -46,7 +46,7 @@ extension BoardMachine {
         let awaited = values.afterGroup
         if let awaited, fate(ofGroup: awaited, on: board) == .complete { values.afterGroup = nil }
         if !values.isWaiting { values.afterFailed = .trash }
-        guard !follows(.keepsNoParents) else { return JobExtras(values) }
+        guard format.has(.parents) else { return JobExtras(values) }
         parents.batch = awaited.map { range(of: GroupKey(board: board, name: $0), isMet: values.afterGroup == nil) }
         parents.poster = poster.map { JobExtras.Dependency(id: slots[$0].id, position: slots[$0].position) }
         if parents != JobParents() { values.parents = parents }

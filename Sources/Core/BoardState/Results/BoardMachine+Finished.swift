@@ -3,9 +3,9 @@ import DequeModule
 /// The rules for finished jobs on the nodes' disks. No rule reads those; it only says which of them may be served.
 extension BoardMachine {
     /// Whether the nodes store finished jobs.
-    package var storesFinished: Bool { !follows(.forgetsOldestResult) }
+    package var storesFinished: Bool { format.has(.storedResults) }
     /// Whether the nodes replicate them, and their old events.
-    package var hasArchive: Bool { !follows(.hasNoArchive) }
+    package var hasArchive: Bool { format.has(.archive) }
     /// Whether a job that is not in memory may be on a disk.
     package var hasForgottenJobs: Bool {
         storesFinished
@@ -21,7 +21,7 @@ extension BoardMachine {
         finished?.append(FinishedJob(job, consumed: slots[slot].lastEvent))
         finished?[end].job.details = details
         if let checkpoint = work?.values.checkpoint { finished?[end].job.setCheckpoint(checkpoint) }
-        if let hook = work?.values.workflow?.values.hook, !follows(.keepsNoStepsForHooks) {
+        if let hook = work?.values.workflow?.values.hook, format.has(.stepsForHooks) {
             finished?[end].job.changeWorkflow { $0.hook = hook }
         }
         if let steps = work?.values.workflow?.values.steps, !steps.isEmpty {
@@ -97,7 +97,7 @@ extension BoardMachine {
     /// Gives the archive the mark of a job whose PURGED event comes next.
     private mutating func mark(_ job: Job, as fate: FinishedJob.Fate) {
         list(job, before: lastPosition + 1)
-        guard !follows(.hasNoArchive), finished != nil else { return }
+        guard format.has(.archive), finished != nil else { return }
         var mark = FinishedJob(job, consumed: lastPosition + 1).outline
         (mark.fate, mark.job.lastModified) = (fate, now)
         if let part = job.extras?.values.part { mark.job.changeRare { $0.extras = JobExtras.changing(nil) { $0.part = part } } }
@@ -106,7 +106,7 @@ extension BoardMachine {
 
     /// Notes in the ledger that the runs of a job's id before a position are purged.
     mutating func list(_ job: Job, before position: UInt64) {
-        guard !follows(.listsNoPurges) else { return }
+        guard format.has(.purgeLedger) else { return }
         // Without a plan, no leader would ever shorten the list.
         guard archive[.finished]?.isKept == true else { return purges.start = lastPosition + 2 }
         let purge = PurgeLedger.Purge(board: job.board, job: job.id, before: position, position: lastPosition + 1)
@@ -122,12 +122,12 @@ extension BoardMachine {
     private mutating func bury(_ stone: Tombstone, on board: String) {
         guard stone.completedOn ?? .max > deletions.floor(of: board) else { return }
         var stone = stone
-        if !follows(.hasNoArchive), stone.completedOn != nil { stone.completedOn = 0 }
+        if format.has(.archive), stone.completedOn != nil { stone.completedOn = 0 }
         deletions.raiseFloor(of: board, to: 0, maxBoards: limits.boards)
         deletions.insert(stone, on: board)
         guard deletions.count(on: board) > limits.tombstones || deletions.count > 4 * limits.tombstones else { return }
         // Another board may have only tombstones of format 3, which would leave a floor.
-        if let loser = follows(.hasNoArchive) ? deletions.greatestHolder : board { deletions.dropTombstone(on: loser) }
+        if let loser = format.has(.archive) ? board : deletions.greatestHolder { deletions.dropTombstone(on: loser) }
     }
 
     /// Deletes from the disks all jobs of a board that were consumed up to a time.
@@ -153,10 +153,10 @@ extension BoardMachine {
     func planPurge(of finished: FinishedJob, on board: String) throws(JobboardError) -> Plan {
         let job = finished.job
         // The id was posted again since the lookup, and a mark would hide that run too.
-        if !follows(.hasNoArchive), self.job(job.id, on: board) != nil { return .purge(try purgeable(job.id, on: board)) }
+        if format.has(.archive), self.job(job.id, on: board) != nil { return .purge(try purgeable(job.id, on: board)) }
         let isPossible = job.position >= 1 && max(job.position, finished.consumed) <= lastPosition
         // A restore that sets log time back leaves the times in the archive as they are.
-        let isPast = job.lastModified <= now || !follows(.hasNoArchive)
+        let isPast = job.lastModified <= now || format.has(.archive)
         guard isPossible, isPast, job.board == board, self.job(job.id, on: board)?.position != job.position,
             orderedDeletion(of: job, at: now) == nil
         else { throw Self.noJob(job.id, on: board) }

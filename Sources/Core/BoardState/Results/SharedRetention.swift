@@ -48,7 +48,7 @@ extension BoardMachine {
         let (own, all) =
             byJobs
             ? (boards[likely].completed.count, completed.count) : (boards[likely].completed.bytes, completed.bytes)
-        if own == all || own > all / 2 && !follows(.forgetsOldestResult) { return likely }
+        if own == all || own > all / 2 && format.has(.storedResults) { return likely }
         listSharedChanges()
         guard let board = completed.first(byJobs: byJobs) else { fatalError("no complete job is remembered") }
         return board
@@ -67,7 +67,7 @@ extension BoardMachine {
         while let board = completed.changed.popLast() {
             boards[board].completed.isChanged = false
             let memory = boards[board].completed
-            completed.list(board, memory.isOwn ? nil : memory, byAge: follows(.forgetsOldestResult))
+            completed.list(board, memory.isOwn ? nil : memory, byAge: !format.has(.storedResults))
         }
     }
 

@@ -22,7 +22,7 @@ extension BoardMachine {
 
     /// Takes an unclaimed job out of all orders, so that its priority and delay can be changed.
     mutating func leavePlace(_ slot: Slot) {
-        if slots[slot].isReady, let index = group(of: slot), !follows(.losesTurns) {
+        if slots[slot].isReady, let index = group(of: slot), format.has(.keptTurns) {
             groups.holdTurn(of: index, slots[slot].priority)
         }
         leaveReadyOrWait(slot)
@@ -32,7 +32,7 @@ extension BoardMachine {
     /// Puts the job back into them. `moment`: when it can be claimed; nil for now.
     mutating func takePlace(_ slot: Slot, from moment: JobTimestamp?) {
         let moment = moment.flatMap { $0 > now ? $0 : nil }
-        if moment != nil, moment != slots[slot].notBefore, slots[slot].extras?.values.turn != nil, !follows(.losesTurns) {
+        if moment != nil, moment != slots[slot].notBefore, slots[slot].extras?.values.turn != nil, format.has(.keptTurns) {
             set(.keepsTurn, true, of: slot)
         }
         if slots[slot].notBefore != moment { changeRare(of: slot) { $0.notBefore = moment } }

@@ -69,7 +69,7 @@ extension BoardMachine {
     func admit(_ jobs: [NewJob], _ steps: [PostStep], on name: String, leaving: Slot?, caller: Slot? = nil) throws(JobboardError)
     {
         let board = boards.indexes[name]
-        let callers = caller.map { follows(.ranksNoFamilies) ? [$0] : lineage(of: $0) } ?? []
+        let callers = caller.map { format.has(.ranks) ? lineage(of: $0) : [$0] } ?? []
         // Callers that fill a quota could never end unless their children may exceed it. Each level of calls adds room for one
         // request, which the levels above can't take.
         func bound(_ most: Int, isWithin: (Slot) -> Bool) -> Int {

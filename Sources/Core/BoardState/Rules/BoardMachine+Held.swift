@@ -74,7 +74,7 @@ extension BoardMachine {
         if failure != nil {
             sendToBack(slot)
             note(.failed, of: slot)
-        } else if slots[slot].extras?.values.turn != nil, !follows(.losesTurns) {
+        } else if slots[slot].extras?.values.turn != nil, format.has(.keptTurns) {
             set(.keepsTurn, true, of: slot)
         }
         if let delay {
@@ -96,7 +96,7 @@ extension BoardMachine {
         let first = settings?.firstBackoffMilliseconds ?? 1000
         let doublings = min(max(0, Int(failures) - 1), first.leadingZeroBitCount)
         let pause = min(settings?.longestBackoffMilliseconds ?? max(300_000, first), first << doublings)
-        guard !follows(.backsOffWithoutJitter) else { return pause }
+        guard format.has(.backoffJitter) else { return pause }
         var jitter = Mixer()
         jitter.combine(slots[slot].id)
         jitter.combine(UInt64(failures))

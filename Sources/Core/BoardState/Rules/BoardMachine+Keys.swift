@@ -94,7 +94,7 @@ extension BoardMachine {
         slots.replaceDetails(of: slot, with: new.details)
         countBytes(of: slot, 1)
         slots[slot].priority = new.priority
-        if !follows(.keepsPastOfReplacedJob) {
+        if format.has(.freshReplacements) {
             slots[slot].failureCount = 0
             changeRare(of: slot) {
                 ($0.lastFailure, $0.lostClaims, $0.lastProgress, $0.traceparent) = (nil, 0, nil, new.traceparent)
@@ -126,7 +126,7 @@ extension BoardMachine {
     /// `replace` removes it.
     private mutating func takeTimes(of new: NewJob, _ slot: Slot) {
         takePlace(slot, from: new.moment(at: now, firstPosted: slots[slot].createdOn))
-        guard !follows(.keepsPastOfReplacedJob), new.onConflict == .replace || new.expiresAfterMilliseconds != nil else { return }
+        guard format.has(.freshReplacements), new.onConflict == .replace || new.expiresAfterMilliseconds != nil else { return }
         disarmExpiry(slot)
         changeRare(of: slot) { [expiry = new.expiry(at: now)] in $0.expiresOn = expiry }
         armExpiry(slot)

@@ -48,7 +48,7 @@ extension BoardMachine {
         case .purge(let board, let id): return .purge(try purgeable(id, on: board))
         case .purgeFinished(let board, let job): return try planPurge(of: job, on: board)
         case .planArchive(let part, let plan):
-            let isKnown = !follows(plan.needsFormatFive ? .listsNoPurges : .hasNoArchive)
+            let isKnown = format.has(plan.needsFormatFive ? .purgeLedger : .archive)
             let fits = isKnown && plan.isPossible(before: lastPosition + 1)
             return fits && plan.first >= archive[part]?.first ?? 0 ? .planArchive(part, plan) : .noOp(.done)
         case .set(let board, let id, let changes): return .set(try changeable(id, on: board), changes)

@@ -141,7 +141,7 @@ extension BoardMachine {
             var step = try plan(job, on: name, board: board, leaving: leaving, index, of: jobs.count)
             let key = step.isNew ? job.key.map { HashedText($0) } : nil
             if let key, let earlier = seenKeys[key] {
-                guard job.onConflict == .same || !follows(.refusesKeyTwiceInPost) && job.onConflict != .refuse else {
+                guard job.onConflict == .same || format.has(.repeatedKeysInPost) && job.onConflict != .refuse else {
                     throw JobboardError(
                         .duplicate, "\(Self.which(index, of: jobs.count))its key is that of job \(earlier + 1) of the same post")
                 }

@@ -31,13 +31,13 @@ extension BoardMachine {
         return applied
     }
 
-    private func isKeptApart(_ key: IdempotencyKey?) -> Bool { key?.isAutomatic == true && !follows(.mixesAutomaticKeys) }
+    private func isKeptApart(_ key: IdempotencyKey?) -> Bool { key?.isAutomatic == true && format.has(.automaticKeys) }
 
     /// See `SavedKey.board`.
     private func shareholder(of request: RepeatedRequest) -> UInt32 {
         var mixer = Mixer()
         mixer.combine(request.board ?? "")
-        return follows(.sharesLimitsFreely) ? 0 : max(1, UInt32(truncatingIfNeeded: mixer.value))
+        return format.has(.fairShares) ? max(1, UInt32(truncatingIfNeeded: mixer.value)) : 0
     }
 
     /// The outcome of another request with the same idempotency key; nil if the key is new. Throws `idempotency_key_reused` if

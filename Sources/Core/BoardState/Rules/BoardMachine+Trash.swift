@@ -12,9 +12,7 @@ extension BoardMachine {
     mutating func trash(_ slot: Slot, because reason: String?, into events: inout [JobEvent]) -> Job {
         if slots[slot].state == .claimed { return trashClaimed(slot, because: reason, into: &events) }
         // This is how `board copy` and `post --keep-state`, also those of 0.2.0, repeat what a cascade did.
-        if reason == Self.dependencyFailed, slots[slot].isDependent, !follows(.hasPlainCascades) {
-            set(.followsDependency, true, of: slot)
-        }
+        if reason == Self.dependencyFailed, slots[slot].isDependent { cascades.markAsFollower(slot, in: &self) }
         trashUnclaimed(slot, because: reason, into: &events)
         return job(in: slot).withoutBody
     }
@@ -141,7 +139,7 @@ extension BoardMachine {
         var job = self.job(in: slot).withoutBody
         (job.owner, job.fence) = (nil, nil)
         let remembered = job.state == .complete ? slots.completedEntry(slot) : nil
-        if !follows(.keepsNoParents) { bury(slot, byID: byID) }
+        if format.has(.parents) { bury(slot, byID: byID) }
         emit(.purged, slot, into: &events)
         if let remembered {
             forgetRemembered(remembered)
@@ -150,7 +148,7 @@ extension BoardMachine {
             lanes[lane(of: slot)].trash.remove(ordered(slot))
             moveInFlow(slot, from: .trashed, to: nil)
             scheduleVisit(of: .job(job.position), on: board, .check)
-            if !follows(.takesPurgedJobForComplete), !timedKeys.isEmpty { timedKeys.notePurge(ofJobAt: job.position, on: board) }
+            if format.has(.purgedKeys), !timedKeys.isEmpty { timedKeys.notePurge(ofJobAt: job.position, on: board) }
             free(slot)
             boards[board].counts.trashed -= 1
             boards.totals.trashed -= 1

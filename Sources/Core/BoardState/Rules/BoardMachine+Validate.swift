@@ -13,11 +13,11 @@ extension BoardMachine {
 
     /// Throws `invalid_argument` or `too_large`.
     func check(_ command: Command) throws(JobboardError) {
-        if format < .five, let refusal = command.refusalBeforeFormatFive { throw refusal }
-        if format < .five, command.hasHints { throw .needsFormatFive("this request") }
-        if format < .four, command.needsFormatFour { throw Self.needsFormatFour }
-        if format < .three, command.needsFormatThree { throw Self.needsFormatThree }
-        if format < .two, command.needsFormatTwo { throw Self.flowNeedsFormatTwo }
+        if !format.has(.commandHints), let refusal = command.refusalBeforeFormatFive { throw refusal }
+        if !format.has(.commandHints), command.hasHints { throw .needsFormatFive("this request") }
+        if !format.has(.workflows), command.needsFormatFour { throw Self.needsFormatFour }
+        if !format.has(.runControl), command.needsFormatThree { throw Self.needsFormatThree }
+        if !format.has(.flow), command.needsFormatTwo { throw Self.flowNeedsFormatTwo }
         switch command {
         case .openSession(_, let ttl):
             guard limits.sessionTTLMilliseconds.contains(ttl) else {
@@ -220,7 +220,7 @@ extension BoardMachine {
                 .invalidArgument,
                 "a board's name has 1 to \(limits.boardNameBytes) characters out of A-Z, a-z, 0-9, '.', '_', '-'")
         }
-        if let first = board.utf8.first, first < UInt8(ascii: "0") || first == UInt8(ascii: "_"), follows(.restrictsBoardNames) {
+        if let first = board.utf8.first, first < UInt8(ascii: "0") || first == UInt8(ascii: "_"), !format.has(.freeBoardNames) {
             throw Self.nameNeedsFormatTwo
         }
     }
@@ -259,7 +259,7 @@ extension BoardMachine {
 
     /// `most`: the maximum size; nil for that of details.
     func check(json: [UInt8], _ what: String, atMost most: Int? = nil) throws(JobboardError) {
-        let most = most ?? (follows(.hasNoWorkflows) ? limits.oldJSONBytes : limits.jsonBytes)
+        let most = most ?? (format.has(.workflows) ? limits.jsonBytes : limits.oldJSONBytes)
         guard json.count <= most else { throw JobboardError(.tooLarge, "\(what) may have \(most) bytes, not \(json.count)") }
         guard json.isEmpty || JSONSyntax.isValid(json) else {
             throw JobboardError(.invalidArgument, "\(what) must be JSON, nested at most \(JSONSyntax.maxDepth) deep")

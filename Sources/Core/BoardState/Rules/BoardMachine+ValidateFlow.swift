@@ -76,7 +76,7 @@ extension BoardMachine {
     func check(maxJobs: Int?) throws(JobboardError) { try Self.check(maxJobs, "max_jobs", 0...limits.jobs) }
 
     func check(maxBytes: Int?) throws(JobboardError) {
-        if maxBytes != nil, follows(.hasNoMaxBytes) { throw Self.maxBytesNeedsFormatFive }
+        if maxBytes != nil, !format.has(.maxBytes) { throw Self.maxBytesNeedsFormatFive }
         try Self.check(maxBytes, "max_bytes", 0...BoardLimits.maxBoardBytes)
     }
 

@@ -42,7 +42,7 @@ extension BoardMachine {
 
     /// A job with `max_failures` ends on its own, so it stays unless the schedule has changed since.
     private mutating func supersedeFailingRun(of status: ScheduleStatus, _ key: BoardKey, into events: inout [JobEvent]) {
-        guard !follows(.ignoresRunOutcomes), let slot = schedules.live[key]?.first(.normal)?.slot,
+        guard format.has(.runOutcomes), let slot = schedules.live[key]?.first(.normal)?.slot,
             slots[slot].state == .unclaimed, slots[slot].failureCount > 0, !slots[slot].hasWaited,
             status.schedule.overlap != .allow || slots[slot].key != nil && !slots[slot].keyIsFree,
             slots[slot].maxFailures == nil || slots[slot].position < status.revision
@@ -52,7 +52,7 @@ extension BoardMachine {
 
     /// An attempt at a job has ended. Does nothing unless a schedule has posted it.
     mutating func note(_ kind: ScheduleOutcome.Kind, of slot: Slot) {
-        guard let name = slots[slot].extras?.values.schedule, !follows(.ignoresRunOutcomes) else { return }
+        guard let name = slots[slot].extras?.values.schedule, format.has(.runOutcomes) else { return }
         let key = BoardKey(board: slots[slot].board, key: name)
         guard var status = schedules[key] else { return }
         status.lastOutcome = ScheduleOutcome(kind, of: slots[slot].id, at: now)

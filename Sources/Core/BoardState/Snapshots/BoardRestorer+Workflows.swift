@@ -7,10 +7,10 @@ extension BoardRestorer {
         let isAside = job.extras?.values.marks.contains(.isSetAside) == true
         let isIdle = job.state == .unclaimed && !saved.isReady
         guard let values = job.workflow?.values else { return try require(!isAside, "\(job.id) is set aside without steps") }
-        try require(!machine.follows(.hasNoWorkflows), "\(job.id) is of a later format")
+        try require(machine.format.has(.workflows), "\(job.id) is of a later format")
         try require(values.entryCount <= limits.steps && values.entryBytes <= limits.stepBytes, "\(job.id) has too many steps")
         // A job that continues gets its unread signals back.
-        let maxSignals = machine.format >= .five ? limits.steps : limits.inboxSignals
+        let maxSignals = machine.format.has(.races) ? limits.steps : limits.inboxSignals
         let isBounded = values.steps.open.count <= limits.stepsAtOnce && values.inbox.count <= maxSignals
         try require(isBounded, "\(job.id) has too many waits or signals")
         try require(values.omitted == 0, "\(job.id) lacks its steps")
@@ -40,11 +40,11 @@ extension BoardRestorer {
         let isIdle = job.state == .unclaimed || job.state == .trashed
         let late = values.steps.drop { !$0.isLate }
         try require(
-            late.isEmpty || isIdle && machine.format >= .five && late.allSatisfy { $0.isLate && $0.kind == .value },
+            late.isEmpty || isIdle && machine.format.has(.cancelledRuns) && late.allSatisfy { $0.isLate && $0.kind == .value },
             "\(job.id) has an impossible late step")
         guard let run = values.cancelledRun else { return }
         let isPossible = run.owner.utf8.count <= limits.nameBytes && run.until.milliseconds < .max
-        try require(isIdle && isPossible && machine.format >= .five, "\(job.id) has an impossible cancelled run")
+        try require(isIdle && isPossible && machine.format.has(.cancelledRuns), "\(job.id) has an impossible cancelled run")
     }
 
     private func isPossible(_ step: JobStep) -> Bool {
@@ -56,7 +56,7 @@ extension BoardRestorer {
             case .child: [.pending, .done, .failed, .reopened]
             }
         // A race that was won at once has posted no children.
-        let isOpenedLater = machine.format >= .five && step.kind != .value && [.withdrawn, .reopened].contains(step.state)
+        let isOpenedLater = machine.format.has(.races) && step.kind != .value && [.withdrawn, .reopened].contains(step.state)
         let hasChild = step.child != nil ? step.kind == .child : step.kind != .child || isOpenedLater
         return (states.contains(step.state) || isOpenedLater) && (step.signal != nil) == (step.kind == .signal)
             && hasChild && (!step.isReferenced || step.kind == .child && step.state == .done)

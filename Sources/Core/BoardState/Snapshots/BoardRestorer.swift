@@ -225,7 +225,7 @@ package struct BoardRestorer: Sendable {
         let job = saved.job
         try require(Int(saved.board) < machine.boards.count, "\(job.id) is on an unknown board")
         // Hooks can take the last places while a post that was admitted is carried out.
-        let most = machine.limits.jobs + (machine.follows(.hasNoWorkflows) ? 0 : machine.limits.postJobs)
+        let most = machine.limits.jobs + (machine.format.has(.workflows) ? machine.limits.postJobs : 0)
         try require(machine.slots.count < most, "there are too many jobs")
         try require(job.position >= 1 && job.position <= machine.lastPosition, "\(job.id): bad position")
         try require(
@@ -319,7 +319,7 @@ package struct BoardRestorer: Sendable {
         try beginPartOfPage()
         try require(machine.idempotencyKeys[saved.name] == nil, "an idempotency key is there twice")
         try require(!saved.outcome.isRefusal, "an idempotency key is kept for a refusal")
-        try require(!saved.isAutomatic || !machine.follows(.mixesAutomaticKeys), "an automatic key before format 5")
+        try require(!saved.isAutomatic || machine.format.has(.automaticKeys), "an automatic key before format 5")
         machine.idempotencyKeys[isAutomatic: saved.isAutomatic].append(saved)
         try requireWithinCount()
     }

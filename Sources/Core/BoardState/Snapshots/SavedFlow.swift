@@ -39,7 +39,7 @@ extension BoardMachine {
 extension BoardRestorer {
     /// These parts must all be added before the jobs.
     package mutating func add(_ part: SavedFlow) throws(BrokenInvariant) {
-        try require(!machine.follows(.hasNoFlow) && machine.slots.count == 0, "groups or schedules are out of place")
+        try require(machine.format.has(.flow) && machine.slots.count == 0, "groups or schedules are out of place")
         switch part {
         case .group(let number, let name, let serial, let passes, let pace):
             let board = try board(number)
@@ -71,7 +71,7 @@ extension BoardRestorer {
             machine.schedules[key] = status
             machine.boards[key.board].flow.schedules += 1
         case .work(let number, var work):
-            try require((number == nil) == machine.follows(.hasPlainCascades), "deferred work is of another format")
+            try require((number != nil) == machine.format.has(.fairCascades), "deferred work is of another format")
             if let number { work.board = try board(number) }
             try require(
                 machine.deferred.next(on: work.board).map { $0 < work } ?? true,
@@ -98,7 +98,7 @@ extension BoardRestorer {
         let (job, board) = (saved.job, BoardIndex(Int(saved.board)))
         try checkParents(of: job)
         try checkWorkflow(of: saved)
-        try require(!machine.follows(.hasNoFlow) && values.after.count <= machine.limits.dependencies, "\(job.id): bad extras")
+        try require(machine.format.has(.flow) && values.after.count <= machine.limits.dependencies, "\(job.id): bad extras")
         let texts = [values.group, values.afterGroup, values.schedule].compactMap { $0?.utf8.count }
         try require(texts.allSatisfy { (1...machine.limits.groupBytes).contains($0) }, "\(job.id) has a name that is too long")
         let positions = Set(values.after.map(\.position))

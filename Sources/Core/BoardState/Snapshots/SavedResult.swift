@@ -52,7 +52,7 @@ extension BoardMachine {
 
 extension BoardRestorer {
     mutating func add(_ part: SavedResult) throws(BrokenInvariant) {
-        try require(!machine.follows(.keepsNoParents), "the snapshot has a part of a later format")
+        try require(machine.format.has(.parents), "the snapshot has a part of a later format")
         let (last, times) = (machine.lastPosition, 0...machine.now.milliseconds)
         switch part {
         case .batch(let number, let name, let batch):
@@ -87,7 +87,7 @@ extension BoardRestorer {
             machine.deletions.insert(stone, on: name)
         case .archive(let part, let plan):
             let fits = machine.hasArchive && machine.archive[part] == nil && plan.isPossible(before: last + 1)
-            try require(fits && !(plan.needsFormatFive && machine.follows(.listsNoPurges)), "the archive has an impossible plan")
+            try require(fits && (machine.format.has(.purgeLedger) || !plan.needsFormatFive), "the archive has an impossible plan")
             machine.archive[part] = plan
         case .storedPurge(let id, let position):
             let runs = machine.bulk[id].map { $0.isRunning && $0.request.purgesComplete } ?? false
@@ -111,7 +111,7 @@ extension BoardRestorer {
     }
 
     private func requireInLedger(_ condition: Bool, on board: String) throws(BrokenInvariant) {
-        let fits = !machine.follows(.listsNoPurges) && board.utf8.count <= machine.limits.boardNameBytes
+        let fits = machine.format.has(.purgeLedger) && board.utf8.count <= machine.limits.boardNameBytes
         try require(condition && fits, "the list of purges is impossible")
     }
 
@@ -119,7 +119,7 @@ extension BoardRestorer {
     func checkParents(of job: Job) throws(BrokenInvariant) {
         guard let values = job.extras?.values else { return }
         let isPlain = values.maxRunMilliseconds == nil && values.checkpoint == nil && values.parents == nil && values.part == nil
-        try require(isPlain && values.marks.isEmpty || !machine.follows(.keepsNoParents), "\(job.id) is of a later format")
+        try require(isPlain && values.marks.isEmpty || machine.format.has(.parents), "\(job.id) is of a later format")
         try require(
             values.checkpoint?.count ?? 0 <= machine.limits.checkpointBytes, "\(job.id) has a checkpoint that is too long")
         let runs = job.state == .claimed && values.maxRunMilliseconds != nil

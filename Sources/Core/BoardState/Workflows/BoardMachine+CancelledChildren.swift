@@ -10,7 +10,7 @@ extension BoardMachine {
     mutating func scheduleCancelOfChildren(of slot: Slot) {
         let position = slots[slot].position
         if calls.child(of: position, after: 0) != nil { schedule(DeferredWork(.job(position), .cancel, on: slots[slot].board)) }
-        guard !follows(.ignoresOtherCallers) else { return }
+        guard format.has(.sharedChildren) else { return }
         for child in pendingChildren(of: slot) where slots[child].workflow?.values.caller?.link.position != position {
             letGo(child)
         }
@@ -24,7 +24,7 @@ extension BoardMachine {
         rest.cursor = edge.to
         if calls.child(of: caller, after: edge.to) != nil { schedule(rest) }
         if let call = calls.isCalled(edge.to, by: caller), slots[call.slot].isOnBoard { return }
-        guard follows(.ignoresOtherCallers) || !isAwaited(edge.slot) else { return }
+        guard !format.has(.sharedChildren) || !isAwaited(edge.slot) else { return }
         _ = cancel(edge.slot, into: &events)
     }
 

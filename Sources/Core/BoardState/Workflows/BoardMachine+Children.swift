@@ -37,7 +37,7 @@ extension BoardMachine {
         }
         guard !planned.all.isEmpty else { return planned }
         let isOwnBoard = recording.want.childBoard == nil
-        let hasCaller = isOwnBoard || !follows(.ranksNoFamilies) && lineage(of: slot).contains { boardName(of: $0) == board }
+        let hasCaller = isOwnBoard || format.has(.ranks) && lineage(of: slot).contains { boardName(of: $0) == board }
         planned.steps = try plan(planned.jobs, on: board, leaving: nil, caller: hasCaller ? slot : nil)
         // On its own board, a child continues work that was accepted, like a follow-up.
         if !isOwnBoard { try checkNotPaused(planned.steps, planned.jobs, on: board) }
@@ -156,7 +156,7 @@ extension BoardMachine {
             guard values.steps[edge.step].state == .pending else { continue }
             var settled = step(
                 values.steps[edge.step], calling: .job(child), besides: values.entryBytes + excessOfUndoneSteps(of: edge.slot))
-            settled.isUnhandled = settled.state == .failed && !slots[edge.slot].isOnBoard && !follows(.ignoresOtherCallers)
+            settled.isUnhandled = settled.state == .failed && !slots[edge.slot].isOnBoard && format.has(.sharedChildren)
             settle([(settled, edge.step)], of: edge.slot, into: &events)
         }
     }
@@ -164,7 +164,7 @@ extension BoardMachine {
     /// A caller for which a complete job stays in memory: it lacks the result, or would otherwise run the job again.
     func callerThatNeeds(_ child: Slot) -> Slot? {
         let position = slots[child].position
-        return calls.referrer(to: position) ?? (follows(.ignoresOtherCallers) ? nil : calls.retrier(of: position))
+        return calls.referrer(to: position) ?? (format.has(.sharedChildren) ? calls.retrier(of: position) : nil)
     }
 
     /// To be called before a job loses its steps from this offset on.
@@ -176,7 +176,7 @@ extension BoardMachine {
 
     mutating func forgetCall(_ step: JobStep, at offset: Int, of slot: Slot) {
         calls.list(step, at: offset, of: slots[slot], in: slot, false)
-        let mayPin = step.isReferenced || step.state != .done && !follows(.ignoresOtherCallers)
+        let mayPin = step.isReferenced || step.state != .done && format.has(.sharedChildren)
         guard mayPin, let child = step.child.flatMap(self.slot(of:)), slots[child].has(.isPinned) else { return }
         schedule(DeferredWork(.job(slots[child].position), .release, on: slots[child].board))
     }

@@ -32,7 +32,7 @@ extension BoardMachine {
         let old = slots[slot].workflow?.values ?? JobWorkflow.Values()
         var rest = JobWorkflow.Values()
         (rest.caller, rest.hookJob) = (old.caller, old.hookJob)
-        if let first = old.inbox.first, !follows(.keepsNoStepOrder) {
+        if let first = old.inbox.first, format.has(.stepOrder) {
             rest.lostSignals = UInt32(old.inbox.count)
             let others = old.inbox.count > 1 ? " and \(old.inbox.count - 1) more were" : " was"
             let text = "the signal '\(first.name)'\(others) not received; a loop keeps its signals with continue_with"

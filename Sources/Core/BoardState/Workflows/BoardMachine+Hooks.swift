@@ -37,7 +37,7 @@ extension BoardMachine {
 
     /// The job that the hook has posted, as long as it may need the steps.
     func unfinishedHookJob(of slot: Slot) -> Slot? {
-        guard let id = slots[slot].workflow?.values.hookJob, !follows(.keepsNoStepsForHooks) else { return nil }
+        guard let id = slots[slot].workflow?.values.hookJob, format.has(.stepsForHooks) else { return nil }
         return slots.find(id, on: slots[slot].board).flatMap { slots[$0].state == .complete ? nil : $0 }
     }
 

@@ -71,7 +71,7 @@ extension BoardMachine {
         let (steps, reopened, isPassed) = (values.steps, stepsToReopen(of: slot), values.steps.passedErrors)
         if let again = reopened.filter({ steps[$0].kind == .child && steps[$0].hasFailed && isPassed(steps[$0]) }).min() {
             let text = "' calls its child again, although the job has recorded other steps since that child failed"
-            if !follows(.ignoresOtherCallers) { warnings.append(JobExplanation.stepWarningPrefix + steps[again].name + text) }
+            if format.has(.sharedChildren) { warnings.append(JobExplanation.stepWarningPrefix + steps[again].name + text) }
         }
         let stays = steps.indices.first { offset in
             let step = steps[offset]

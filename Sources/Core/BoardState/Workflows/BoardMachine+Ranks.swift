@@ -15,14 +15,14 @@ extension BoardMachine {
 
     /// The rank of the children that a job calls now. Of two workflows, the one that has come further ends sooner.
     func rankOfChildren(of caller: Slot) -> UInt8 {
-        guard !follows(.ranksNoFamilies) else { return 0 }
+        guard format.has(.ranks) else { return 0 }
         let rank = max(1, Int(slots[caller].rank)) + 1 + Int(slots[caller].steps.lastOrder)
         return UInt8(min(rank, Int(JobRecord.highestRank)))
     }
 
     /// Keeps the job's group its turn.
     mutating func setRank(_ rank: UInt8, of slot: Slot) {
-        guard rank != slots[slot].rank, !follows(.ranksNoFamilies) else { return }
+        guard rank != slots[slot].rank, format.has(.ranks) else { return }
         let (wasReady, claims) = (slots[slot].isReady, slots[slot].state == .claimed ? 1 : 0)
         if wasReady {
             if let index = group(of: slot) { groups.holdTurn(of: index, slots[slot].priority) }

@@ -40,7 +40,7 @@ extension BoardMachine {
         var envelope = CheckpointEnvelope(slots[slot].extras?.values.checkpoint)
         if envelope.names.allSatisfy(kept.contains) {
             // With an outcome left, the next run would only report that.
-            guard !follows(.keepsOutcomeOfDroppedSteps), envelope.dropOutcome() else { return }
+            guard format.has(.droppedOutcomes), envelope.dropOutcome() else { return }
         } else {
             envelope.keep(kept)
         }
@@ -81,7 +81,7 @@ extension BoardMachine {
         let failed = steps.indices.filter { offset in
             let step = steps[offset]
             guard step.hasFailed, step.kind != .value else { return false }
-            return step.isUnhandled || step.kind == .child && (follows(.ignoresOtherCallers) || !isPassed(step))
+            return step.isUnhandled || step.kind == .child && (!format.has(.sharedChildren) || !isPassed(step))
         }
         let races = Set(failed.map { steps[$0].race }).subtracting([0])
         return Set(failed + steps.indices.filter { races.contains(steps[$0].race) })
@@ -91,7 +91,7 @@ extension BoardMachine {
     /// a later wait or call shows that the job has got over a child's failure: a result may come from code that then gives up.
     mutating func markUnhandled(of slot: Slot, namedIn reason: String?) {
         let steps = slots[slot].steps
-        guard !steps.arePlain, !slots[slot].ownerSeesRaces, !follows(.ignoresOtherCallers) else { return }
+        guard !steps.arePlain, !slots[slot].ownerSeesRaces, format.has(.sharedChildren) else { return }
         let isPassed = steps.passedErrors
         let lastWait = steps.lazy.filter { $0.kind != .value }.map(\.startedOn).max()
         let failed = steps.indices.filter { steps[$0].hasFailed }

@@ -81,7 +81,7 @@ extension BoardMachine {
             if step.kind != .value { values.hasWaited = true }
             calls.list(step, at: offset, of: slots[slot], in: slot, true)
         }
-        if !follows(.countsAllSetbacks) { noteProgress(made, by: want, of: slots[slot], in: &values) }
+        if format.has(.limitsSinceProgress) { noteProgress(made, by: want, of: slots[slot], in: &values) }
         changeWorkflow(of: slot) { $0 = values }
         if !made.isEmpty, slots[slot].rank == 0 { setRank(1, of: slot) }
         if let wait = want.wait {
@@ -114,7 +114,7 @@ extension BoardMachine {
     /// The step with the next number, if it is settled and has not lost a race.
     func numbered(_ step: JobStep, among steps: StepList) -> JobStep {
         var step = step
-        if step.state != .pending, step.state != .withdrawn, !follows(.keepsNoStepOrder) { step.order = steps.lastOrder &+ 1 }
+        if step.state != .pending, step.state != .withdrawn, format.has(.stepOrder) { step.order = steps.lastOrder &+ 1 }
         return step
     }
 
@@ -134,7 +134,7 @@ extension BoardMachine {
 
     /// Names steps in an event.
     func summary(of names: [String]) -> String? {
-        guard !names.isEmpty, !follows(.keepsNoStepOrder) else { return nil }
+        guard !names.isEmpty, format.has(.stepOrder) else { return nil }
         return names.count <= 3 ? names.joined(separator: ", ") : "\(names[0]), \(names[1]) and \(names.count - 2) more"
     }
 

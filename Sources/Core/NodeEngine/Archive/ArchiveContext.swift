@@ -22,7 +22,7 @@ struct ArchiveContext: Sendable {
     /// The log is about to need the disk's reserve.
     var isLogShort = false
 
-    var hasArchive: Bool { format >= .four }
+    var hasArchive: Bool { format.has(.archive) }
     var ends: PerPart<UInt64> { PerPart(events: recorded ?? position + 1, finished: position + 1) }
 
     /// Nil while no voter stores the part.

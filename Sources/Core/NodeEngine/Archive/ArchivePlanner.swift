@@ -1,4 +1,4 @@
-import BoardRules
+import BoardState
 import Consensus
 
 /// Decides what the cluster keeps of one part of the archive, from what its members report. Only the leader uses it.
@@ -65,7 +65,7 @@ struct ArchivePlanner: Sendable {
     private func acknowledge(in plan: inout ArchivePlan, _ format: DataFormat, areAllHeard: Bool, now: UInt64) {
         let seen = plan.acknowledged.union(now < acknowledgement.until ? acknowledgement.positions : RangeSet())
         let lost = seen.intersection(plan.lost)
-        if format >= .five {
+        if format.has(.acknowledgedLosses) {
             plan.acknowledged = RangeSet(lost.ranges.suffix(ArchivePlan.maxLosses))
         } else if areAllHeard, let oldest = lost.ranges.first, oldest.lowerBound == plan.first {
             // Format 4 can only let the archive begin after it.

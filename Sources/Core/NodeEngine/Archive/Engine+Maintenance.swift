@@ -31,7 +31,7 @@ extension Engine {
         guard let plan = archivePlan(part) else { return .ready(true) }
         let open = positions.intersection(plan.lost).subtracting(plan.acknowledged)
         guard !open.isEmpty else { return .ready(true) }
-        if state.machine.format < .five {
+        if !state.machine.format.has(.acknowledgedLosses) {
             let isOldest = open.contains(plan.first) && replica.peers.allSatisfy(isReachable)
             let text = "this loss can be acknowledged only in format 5: upgrade all nodes, then run 'jobboard upgrade finalize'"
             guard isOldest else { return .failed(JobboardError(.unsupported, text)) }

@@ -72,7 +72,7 @@ struct ErasureSchedule: Sendable {
             return .refused("can't read its file \(name): repair or delete it, and restart the node")
         }
         let missing = context.plan(.finished).map { Self.missingMarks(own, $0, before: position + 1) } ?? RangeSet()
-        let (plan, isListed) = (context.plans[.finished] ?? ArchivePlan(), context.format >= .five)
+        let (plan, isListed) = (context.plans[.finished] ?? ArchivePlan(), context.format.has(.purgeLedger))
         let unknown = isListed ? missing.intersection(context.ledger.uncovered) : missing
         if own.isShort, !unknown.isSubset(of: plan.lost) { return .refused("has no space to copy the archive") }
         if isListed, !unknown.intersection(plan.lost).isSubset(of: plan.acknowledged) {

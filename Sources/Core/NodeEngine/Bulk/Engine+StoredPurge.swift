@@ -40,7 +40,7 @@ extension Engine {
         for (job, newest) in zip(jobs, newest) {
             if newest?.consumed == job.consumed, !repeated.contains(job.job.id) {
                 step.jobs.append(job.outline)
-            } else if newest?.fate == .complete, state.machine.format >= .five {
+            } else if newest?.fate == .complete, state.machine.format.has(.purgeLedger) {
                 step.earlierRuns.append(job.outline)
             }
         }

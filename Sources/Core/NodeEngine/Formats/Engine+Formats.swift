@@ -32,8 +32,8 @@ extension Engine {
 
     /// The format is in the log, or will be before the first command of a new cluster.
     var isGettingFormatFour: Bool {
-        replica.configuration.format >= .four
-            || settings.newestFormat >= .four && routes.gate.startedEmpty && replica.log.nextCommand == 0
+        replica.configuration.format.has(.exchanges)
+            || settings.newestFormat.has(.exchanges) && routes.gate.startedEmpty && replica.log.nextCommand == 0
     }
 
     private func lagging(behind format: DataFormat) -> [NodeID] {
@@ -54,14 +54,16 @@ extension Engine {
 
     private mutating func propose(_ format: DataFormat) {
         var next = replica.configuration
-        if next.format < .three, format >= .three { (next.began, next.mark) = (turn.now.wall, routes.gate.mark) }
+        if format.has(.historyMark), !next.format.has(.historyMark) {
+            (next.began, next.mark) = (turn.now.wall, routes.gate.mark)
+        }
         next.format = format
         drive(.reconfigure(next))
     }
 
     /// Adds the remedy to a refusal that only the cluster's format causes. The rule's own error is part of that format.
     func withRemedy(_ error: JobboardError) -> JobboardError {
-        guard error == BoardMachine.nameNeedsFormatTwo, settings.newestFormat >= .two else { return error }
+        guard error == BoardMachine.nameNeedsFormatTwo, settings.newestFormat.has(.freeBoardNames) else { return error }
         return JobboardError(
             .unsupported,
             "a board's name must start with a letter or digit until the cluster has format 2; "

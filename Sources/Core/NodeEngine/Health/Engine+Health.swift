@@ -1,3 +1,4 @@
+import BoardState
 package import Consensus
 import PeerProtocol
 import WireFormat
@@ -6,12 +7,12 @@ import WireFormat
 extension Engine {
     /// Called on each tick.
     mutating func tendHealth() {
-        guard health.tick(now: turn.now.monotonic), settings.newestFormat >= .five else { return }
+        guard health.tick(now: turn.now.monotonic), settings.newestFormat.has(.healthReports) else { return }
         guard !replica.peers.isEmpty || !health.findings.isEmpty else { return }
-        let unreporting = replica.peers.filter { routes.gate.offers[$0].map { $0 < .five } ?? false }
+        let unreporting = replica.peers.filter { routes.gate.offers[$0]?.has(.healthReports) == false }
         let before = (findings: health.findings, avoided: health.avoided)
         let report = health.update(replica, unreporting: unreporting, now: turn.now.monotonic)
-        for peer in replica.peers where routes.gate.offers[peer] ?? .one >= .five {
+        for peer in replica.peers where routes.gate.offers[peer]?.has(.healthReports) == true {
             let (copy, channels) = health.address(report, to: peer)
             let frame = PeerFrame(from: replica.id, hearsDatagrams: false, message: .health(copy))
             for channel in channels { effects.append(.send(to: peer, frame, via: channel)) }

@@ -1,3 +1,4 @@
+import BoardState
 import Consensus
 import WireFormat
 
@@ -12,7 +13,7 @@ extension Engine {
 
     var membershipStatus: MembershipStatus? {
         let configuration = replica.configuration
-        guard configuration.format > .one else { return nil }
+        guard configuration.format.has(.memberChanges) else { return nil }
         let nodes = Set(configuration.members + routes.directory.addresses.keys).sorted().map { id in
             var node = MembershipStatus.Node(
                 id: id.rawValue, clientAddress: routes.directory.addresses[id] ?? "", role: configuration.role(of: id))

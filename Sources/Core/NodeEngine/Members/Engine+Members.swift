@@ -18,7 +18,7 @@ extension Engine {
     /// The configuration to append; nil if the cluster has these voters or is on its way to them.
     private func configuration(for change: MemberChange) throws(JobboardError) -> Configuration? {
         let (current, wanted) = (replica.configuration, Set(change.voters).sorted().map { NodeID($0) })
-        guard current.format > .one else { throw MemberChange.needsFormatTwo }
+        guard current.format.has(.memberChanges) else { throw MemberChange.needsFormatTwo }
         guard wanted != current.finalVoters else { return nil }
         if current.phase == .catchingUp, wanted == current.voters, change.seen == current.index { return current.cancelled }
         guard current.phase == .stable else {
@@ -100,7 +100,7 @@ extension Engine {
     mutating func reportConfiguration(formerFormat: DataFormat) {
         guard let configuration = state.configuration else { return }
         if configuration.format > formerFormat { effects.append(.notice(.format(configuration.format))) }
-        if formerFormat < .four, state.machine.hasArchive, state.history.hasJournal {
+        if !formerFormat.has(.archive), state.machine.hasArchive, state.history.hasJournal {
             archive.submit(.beginArchive, into: &effects)
         }
         effects.append(.notice(.members(configuration)))

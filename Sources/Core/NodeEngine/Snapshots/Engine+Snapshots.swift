@@ -40,7 +40,7 @@ extension Engine {
     }
 
     /// Nodes of 0.4.0 would not.
-    private var keepsRoomForBacklog: Bool { state.machine.format >= .five }
+    private var keepsRoomForBacklog: Bool { state.machine.format.has(.roomForBacklog) }
 
     /// For a node that lacks blocks. If peers have released them it will never get them, but a new snapshot makes them
     /// unnecessary.

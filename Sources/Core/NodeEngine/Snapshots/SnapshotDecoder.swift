@@ -164,7 +164,7 @@ package struct SnapshotDecoder: Sendable {
             records += 1
             offset = start + length
             // The list of purges is not accounted.
-            let purges = format < .five ? 0 : UInt64((limits.listedPurges + 100) * (limits.boardNameBytes + 64))
+            let purges = format.has(.purgeLedger) ? UInt64((limits.listedPurges + 100) * (limits.boardNameBytes + 64)) : 0
             guard bytes + UInt64(offset) <= accounted.state &+ accounted.events &+ purges else {
                 throw SnapshotError("the snapshot is longer than its declared \(accounted.state &+ accounted.events) bytes")
             }
@@ -192,7 +192,9 @@ package struct SnapshotDecoder: Sendable {
             if reader.remaining > 0 {
                 accounted.state &+= UInt64(reader.remaining)
                 last.configuration = Configuration(bytes: ArraySlice(try reader.view(reader.remaining)))
-                guard let found = last.configuration, found.index <= last.index, found.format == format, format > .one else {
+                guard let found = last.configuration, found.index <= last.index, found.format == format,
+                    format.has(.memberChanges)
+                else {
                     throw SnapshotError("the snapshot's configuration is invalid")
                 }
             }

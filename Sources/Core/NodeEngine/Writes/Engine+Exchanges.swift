@@ -14,7 +14,9 @@ extension Engine {
         }
         if refusesForQueueLimit(write, bodyBytes: bodyBytes, waited: false) { return }
         // An exchange is logged with its refused operations, and an older follower couldn't decode these.
-        if state.machine.format < .five, write.call.command.operations.contains(where: { $0.refusalBeforeFormatFive != nil }) {
+        if !state.machine.format.has(.commandHints),
+            write.call.command.operations.contains(where: { $0.refusalBeforeFormatFive != nil })
+        {
             write.call.command.changeOperations { if let error = $0.refusalBeforeFormatFive { $0 = .refusing(error) } }
         }
         if haveDependencies, !state.machine.wasAnswered(write.call) {
@@ -109,7 +111,7 @@ extension Engine {
 
     /// Puts the cluster's number of a caller's session into the command, or its key if the command opens it.
     mutating func identify(_ call: inout SessionCommand, inCallerSession key: SessionKey) -> JobboardError? {
-        guard state.machine.format >= .four || isGettingFormatFour else { return BoardMachine.needsFormatFour }
+        guard state.machine.format.has(.exchanges) || isGettingFormatFour else { return BoardMachine.needsFormatFour }
         let number = state.machine.session(with: key)
         if case .openSession(_, let ttl) = call.command {
             call = SessionCommand(operation: .openSession(key, ttlMilliseconds: ttl))

@@ -16,7 +16,7 @@ extension Engine {
         if !write.isIdentified, let refusal = identify(&write) {
             return takeRead(.settled(.refused(refusal)), write.client)
         }
-        if let key = write.call.key, key.isAutomatic, state.machine.format < .five { write.call.key = key.unmarked }
+        if let key = write.call.key, key.isAutomatic, !state.machine.format.has(.automaticKeys) { write.call.key = key.unmarked }
         holdBackNewWork(for: &write.call.command)
         if case .claimNext(let want) = write.call.command, admitClaim(write, want, waited: waited) { return }
         if write.call.command.isExchange { return takeExchange(write) }
@@ -75,8 +75,8 @@ extension Engine {
         write.isIdentified = true
         hashTokens(in: &write.call.command)
         // Older nodes can't read these flags.
-        if state.machine.format < .five { write.call.command = write.call.command.withoutHints }
-        if state.machine.format < .four, write.call.command.stepSupport > .checkpoint {
+        if !state.machine.format.has(.commandHints) { write.call.command = write.call.command.withoutHints }
+        if !state.machine.format.has(.workflows), write.call.command.stepSupport > .checkpoint {
             write.call.command.stepSupport = .checkpoint
         }
         if let key = write.callerSession { return identify(&write.call, inCallerSession: key) }

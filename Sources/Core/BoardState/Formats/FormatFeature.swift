@@ -1,0 +1,110 @@
+package import Primitives
+
+/// What each format adds. A log is replayed with the features of its own time, and a cluster goes without the newer ones until it
+/// is finalized. `Docs/Upgrading.md` describes those that users can notice.
+package enum FormatFeature {
+    /// Groups, schedules and dependencies.
+    case flow
+    /// The members are in the log, and can change.
+    case memberChanges
+    /// A board's name may begin with `_`, `.` or `-`.
+    case freeBoardNames
+    /// A board can be paused before it exists.
+    case pausesOfNewBoards
+    /// A second pause never ends the first one early.
+    case longestPause
+    /// A backoff is randomly shortened.
+    case backoffJitter
+    /// A job that is replaced or delayed by its key doesn't keep its expiry, its failures or its progress.
+    case freshReplacements
+    /// A key may stand twice in a post, unless `on_conflict` is `refuse`. In format 1, it must be `same`.
+    case repeatedKeysInPost
+    /// A timed key knows that its job was purged from the trash, instead of taking it for complete.
+    case purgedKeys
+    /// A complete job need not name the claim that consumed it.
+    case ownerlessResults
+    /// The format is part of the fingerprint.
+    case formatInFingerprint
+
+    /// The cluster's history has a mark, which tells it from other clusters of the same name.
+    case historyMark
+    /// Cancelling, `max_run`, checkpoints, and bulk operations with dependants.
+    case runControl
+    /// Complete jobs are pinned and stored on disk, and a busy board forgets its own first. Before, the oldest of any board goes.
+    case storedResults
+    /// Jobs keep their parents, groups count their parts, and a purged part stays a failure.
+    case parents
+    /// `FairCascades` replaces `PlainCascades`.
+    case fairCascades
+    /// A group keeps its turn when its only ready job changes, and a delay after a failure isn't always a backoff.
+    case keptTurns
+    /// `after` can name a job of the same post whose key another job holds.
+    case afterKeyHolders
+    /// No board can use up a limit that all share, and a policy changes many groups in steps.
+    case fairShares
+    /// Schedules keep the outcome of their last run, and don't wait for a failing job forever.
+    case runOutcomes
+
+    /// Finished jobs are replicated. Before, each node stores its own, and only tombstones and floors hide the purged ones.
+    case archive
+    /// Steps, signals, children and hooks, and details and results of more than 256 KiB.
+    case workflows
+    /// Exchanges, and the sessions that callers name by a key.
+    case exchanges
+
+    /// Purges are listed until every member has erased them, and a bulk purge includes a job's earlier runs.
+    case purgeLedger
+    /// An operator can acknowledge any loss in the archive.
+    case acknowledgedLosses
+    /// Nodes tell each other how healthy they are.
+    case healthReports
+    /// Every node keeps room on its disk for a postponed snapshot.
+    case roomForBacklog
+    /// Commands may carry hints, and the other options that `refusalBeforeFormatFive` names.
+    case commandHints
+    /// A board can be given a limit in bytes.
+    case maxBytes
+    /// The idempotency keys that libraries make up have a table apart from the users' own.
+    case automaticKeys
+    /// Steps have an order, events name them, and a consume reports the signals that it drops.
+    case stepOrder
+    /// Waits can race, and a job that continues gets its unread signals back.
+    case races
+    /// The run of a cancelled job is remembered, and may record its last step late.
+    case cancelledRuns
+    /// Workflows that have begun go first, and deeper calls get room of their own in a quota of jobs.
+    case ranks
+    /// A child outlives its poster while others wait for it, and a restore reopens only the unhandled failures of children.
+    case sharedChildren
+    /// An `on_trash` job sees its parent's steps as they were, and stored jobs keep their hooks.
+    case stepsForHooks
+    /// The default limit of lost claims counts only those since the last progress.
+    case limitsSinceProgress
+    /// A restore from a step removes the outcome of the dropped steps from the checkpoint.
+    case droppedOutcomes
+    /// A claim that is abandoned unstarted doesn't count against its group's rates.
+    case rateRefunds
+
+    /// The first format with the feature. There is no `default`, so that a new feature must name its own.
+    package var since: DataFormat {
+        switch self {
+        case .flow, .memberChanges, .freeBoardNames, .pausesOfNewBoards, .longestPause, .backoffJitter, .freshReplacements,
+            .repeatedKeysInPost, .purgedKeys, .ownerlessResults, .formatInFingerprint:
+            .two
+        case .historyMark, .runControl, .storedResults, .parents, .fairCascades, .keptTurns, .afterKeyHolders, .fairShares,
+            .runOutcomes:
+            .three
+        case .archive, .workflows, .exchanges:
+            .four
+        case .purgeLedger, .acknowledgedLosses, .healthReports, .roomForBacklog, .commandHints, .maxBytes, .automaticKeys,
+            .stepOrder, .races, .cancelledRuns, .ranks, .sharedChildren, .stepsForHooks, .limitsSinceProgress, .droppedOutcomes,
+            .rateRefunds:
+            .five
+        }
+    }
+}
+
+extension DataFormat {
+    @inline(__always)
+    package func has(_ feature: FormatFeature) -> Bool { rawValue >= feature.since.rawValue }
+}
