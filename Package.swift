@@ -187,11 +187,11 @@ package.targets += [
     tests(
         "ClusterTests",
         ["CommandSupport", "JobboardCLI", "JobboardLab", "Jobboard", "JobboardTesting", "ProcessHarness", "WireFormat"]
-            + ["CleanStart", "ReleasedHelloJobboard"] + nio),
+            + ["CleanStart", "ManualTabs", "ReleasedHelloJobboard"] + nio),
     // All tests are one executable, so linking it once is enough.
     .target(name: "CleanStart", path: "Tests/CleanStart"),
     .target(name: "TestSupport", path: "Tests/TestSupport", swiftSettings: rules),
-    // The Swift tabs of the manual, which Tests/ManualTests runs.
+    // The Swift tabs of the manual, which Tests/ManualTests runs. It is built with ClusterTests, like the other programs.
     .executableTarget(
         name: "ManualTabs", dependencies: ["Jobboard"], path: "Tests/ManualTests/programs/swift", packageAccess: false,
         swiftSettings: rules),
@@ -217,12 +217,14 @@ let simulator = [
     "DiskSimulation", "Simulation",
 ]
 
-// For a newcomer's first run, which `Scripts/build` keeps short: nothing is optimised, and only the named tests are compiled.
-if let tested = Context.environment["JOBBOARD_QUICK"]?.split(separator: " ") {
+// For `Scripts/build --tests TARGET...`. All tests are one executable, so only the manifest can leave some out.
+if let tested = Context.environment["JOBBOARD_TESTS"]?.split(separator: " ") {
     package.targets.removeAll { $0.type == .test && !tested.contains($0.name[...]) }
-} else if !Context.packageDirectory.contains("/checkouts/"), Context.environment["JOBBOARD_CORE"] == nil {
-    // Debug builds optimise these: simulated clusters then run ten times as fast, and nothing else gains as much as it costs to
-    // compile. Not in the checkout of a package that depends on this one, nor in the fast lane, whose builds should stay quick.
+}
+
+// Debug builds optimise these: simulated clusters then run ten times as fast, and nothing else gains as much as it costs to
+// compile. Not in a newcomer's quick build, nor in the checkout of a package that depends on this one.
+if Context.environment["JOBBOARD_QUICK"] == nil, !Context.packageDirectory.contains("/checkouts/") {
     for target in package.targets where simulator.contains(target.name) {
         target.swiftSettings = rules + [.unsafeFlags(["-O"], .when(configuration: .debug))]
     }
@@ -259,7 +261,7 @@ if Context.environment["JOBBOARD_FUZZ"] != nil {
     ]
 }
 
-// For `Scripts/check --core`: the core, the log and their unit tests alone.
+// For the mutants that a unit test finds (Scripts/mutants): the core, the log and their tests alone.
 if Context.environment["JOBBOARD_CORE"] != nil {
     let tested = ["BoardRulesTests", "ConsensusTests", "EventLogTests", "NodeEngineTests", "NodeStorageTests"]
     let core = simulator.filter { $0 != "Simulation" } + ["CLZ4", "TestSupport"] + tested
