@@ -113,8 +113,8 @@ import Testing
             { $0.keyUntil = .claimed }, { $0.keyMilliseconds = 1 }, { $0.onConflict = .refuse },
         ]
         for change in changes {
-            #expect(machine.validate(.post(board: "b", jobs: [newJob(1, "n", change)]))?.code == .invalidArgument)
-            #expect(machine.validate(.post(board: "b", jobs: [job(1, .same, change)])) == nil)
+            #expect(machine.validator.validate(.post(board: "b", jobs: [newJob(1, "n", change)]))?.code == .invalidArgument)
+            #expect(machine.validator.validate(.post(board: "b", jobs: [job(1, .same, change)])) == nil)
         }
     }
 }

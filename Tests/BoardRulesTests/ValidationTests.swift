@@ -3,9 +3,9 @@ import Primitives
 import Testing
 
 @Suite struct ValidationTests {
-    static let machine = BoardFixture().machine
+    static let validator = CommandValidator(format: .newest)
 
-    static func code(_ command: Command) -> JobboardError.Code? { machine.validate(command)?.code }
+    static func code(_ command: Command) -> JobboardError.Code? { validator.validate(command)?.code }
     static func post(_ change: (inout NewJob) -> Void) -> JobboardError.Code? {
         code(.post(board: "b", jobs: [newJob(1, "n", change)]))
     }
@@ -65,11 +65,26 @@ import Testing
 
     private static func codes(ofBoard name: String, in format: DataFormat) -> [JobboardError.Code?] {
         let commands: [Command] = [.post(board: name, jobs: [newJob(1)]), .claimNext(ClaimNext(board: name, who: "w"))]
-        return commands.map { BoardFixture(format: format).machine.validate($0)?.code }
+        return commands.map { CommandValidator(format: format).validate($0)?.code }
     }
 
     @Test func `a board's name may have letters, digits, dots, dashes and underscores`() {
         #expect(Self.code(.post(board: "aZ09.-_" + Self.text(121), jobs: [newJob(1)])) == nil)
+    }
+
+    @Test func `the name of the board that was used last passes only with the same bytes`() {
+        var board = BoardFixture()
+        _ = board.run(.post(board: "K", jobs: [newJob(1)]))
+        let codes = ["K", "\u{212A}", ""].map { board.machine.validator.validate(.post(board: $0, jobs: [newJob(2)]))?.code }
+        #expect(codes == [nil, .invalidArgument, .invalidArgument])
+    }
+
+    @Test func `a scheduled job has no delay`() {
+        let changes: [(inout NewJob) -> Void] = [
+            { _ in }, { $0.delay = .zero }, { $0.notBefore = JobTimestamp(milliseconds: 5) },
+        ]
+        let schedules = changes.map { Schedule("s", .every(.seconds(1)), job: newJob(1, "n", $0)) }
+        #expect(schedules.map { Self.code(.flow(board: "b", .setSchedule($0))) } == [nil, .invalidArgument, .invalidArgument])
     }
 
     @Test func `details and results are JSON of at most 1 MiB`() {
@@ -140,7 +155,7 @@ import Testing
     }
 
     @Test(arguments: [0, -1]) func `a limit of failures below 1 is refused for what it is`(limit: Int) {
-        let error = Self.machine.validate(.post(board: "b", jobs: [newJob(1) { $0.maxFailures = limit }]))
+        let error = Self.validator.validate(.post(board: "b", jobs: [newJob(1) { $0.maxFailures = limit }]))
         #expect(error?.message == "max_failures must be at least 1; leave it out for no limit")
     }
 

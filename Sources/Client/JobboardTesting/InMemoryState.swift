@@ -145,7 +145,7 @@ struct InMemoryState: Sendable {
 
     mutating func run(_ command: Command) -> Result<Outcome, JobboardError> {
         guard !isClosed else { return .failure(Self.closed) }
-        if case .flow = command, let error = machine.validate(command) ?? planner.refusal(ofTimingIn: command) {
+        if case .flow = command, let error = machine.validator.validate(command) ?? planner.refusal(ofTimingIn: command) {
             return .failure(error.reworded)
         }
         let outcome = apply(command)

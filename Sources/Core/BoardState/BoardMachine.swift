@@ -13,13 +13,6 @@ package import Primitives
 ///                └─│────┘                                      │
 ///                  └──── abandon, release, or the lease ends ──┘
 package struct BoardMachine: Sendable {
-    /// Behind a reference, since they take hundreds of bytes and the machine is copied often.
-    private final class SharedLimits: Sendable {
-        let values: BoardLimits
-
-        init(_ values: BoardLimits) { self.values = values }
-    }
-
     private let sharedLimits: SharedLimits
     /// The log time: the latest timestamp of any block so far.
     package internal(set) var now = JobTimestamp(milliseconds: 0)
@@ -78,6 +71,11 @@ package struct BoardMachine: Sendable {
 
     package var limits: BoardLimits { sharedLimits.values }
 
+    @inline(__always)
+    package var validator: CommandValidator {
+        CommandValidator(format: format, sharedLimits: sharedLimits, knownBoard: boards.indexes.lastName)
+    }
+
     /// A format never falls.
     package mutating func raise(to format: DataFormat) {
         let old = self.format
@@ -104,7 +102,7 @@ package struct BoardMachine: Sendable {
 
     /// Applies one command at the time of the block. A refused command changes nothing but the session's state.
     ///
-    /// `isChecked`: `precheck` or `validate` of a machine with the same limits has accepted the command, so its texts need not be
+    /// `isChecked`: `precheck` or a `CommandValidator` with the same limits has accepted the command, so its texts need not be
     /// validated again.
     package mutating func apply(_ call: SessionCommand, isChecked: Bool = false, events: inout [JobEvent]) -> Outcome {
         let applied = carryOut(call, ApplyOptions(isChecked: isChecked, answers: true), events: &events)
@@ -166,7 +164,7 @@ package struct BoardMachine: Sendable {
         guard case .exchange(let operations) = call.command else {
             return commit(try plan(call, isChecked: options.isChecked), events: &events)
         }
-        try check(call.command)
+        try validator.check(call.command)
         return exchange(operations, answers: options.answers, events: &events)
     }
 

@@ -78,7 +78,7 @@ struct ModelRun {
     }
 
     private mutating func run(_ command: Command, key: IdempotencyKey?) throws {
-        let invalid = fixture.machine.validate(command).flatMap { $0.code == .unsupported ? nil : $0 }
+        let invalid = fixture.machine.validator.validate(command).flatMap { $0.code == .unsupported ? nil : $0 }
         if case .claimNext(let want) = command, want.names.isEmpty, want.minRank == 0, invalid == nil {
             let explained = fixture.machine.explain(want).job?.id.low
             try ModelDifference.check("the job that a claim is said to get", explained, model.next(for: want)?.id.low)
@@ -111,7 +111,7 @@ struct ModelRun {
         try ModelDifference.check("the outcomes after a full answer", rest, [])
         var exchange = Model.Exchange()
         for (operation, outcome) in zip(operations, outcome.outcomes.prefix(max(1, done))) {
-            let invalid = fixture.machine.validate(operation)
+            let invalid = fixture.machine.validator.validate(operation)
             try check(outcome.expanded(for: operation)) { [model] in try model.run(operation, in: &exchange, invalid: invalid) }
         }
     }

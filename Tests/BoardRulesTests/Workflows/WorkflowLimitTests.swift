@@ -8,13 +8,13 @@ import Testing
     private var board = BoardFixture()
 
     private func code(_ steps: [NewStep], wait: StepWait? = nil) -> JobboardError.Code? {
-        board.machine.validate(.workflow(.record(StepRequest(board.owner(1), steps: steps, wait: wait))))?.code
+        board.machine.validator.validate(.workflow(.record(StepRequest(board.owner(1), steps: steps, wait: wait))))?.code
     }
 
     private func code(hook change: (inout NewJob) -> Void) -> JobboardError.Code? {
         var job = newJob(1)
         job.onTrash = newJob(0, "undo", change)
-        return board.machine.validate(.post(board: "b", jobs: [job]))?.code
+        return board.machine.validator.validate(.post(board: "b", jobs: [job]))?.code
     }
 
     @Test func `the arguments of a record are checked`() {

@@ -21,11 +21,10 @@ struct BoardDirectory: Sendable {
         return found.sorted()
     }
 
-    private func isLast(_ name: String) -> Bool { last.index != .nowhere && last.name == name }
+    /// The name of the board that was used last.
+    var lastName: String? { last.index == .nowhere ? nil : last.name }
 
-    /// Whether the name has the same bytes as that of the board that was used last. Equal text is not enough: the Kelvin sign
-    /// equals the letter K, but is longer.
-    func isSpelledAsLast(_ name: String) -> Bool { isLast(name) && last.name.utf8.count == name.utf8.count }
+    private func isLast(_ name: String) -> Bool { last.index != .nowhere && last.name == name }
 
     subscript(name: String) -> BoardIndex? {
         if isLast(name) { return last.index }

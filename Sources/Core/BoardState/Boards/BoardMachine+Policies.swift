@@ -61,7 +61,7 @@ extension BoardMachine {
         let old = policy?.settings ?? BoardSettings()
         let new = resets ? settings : settings.filled(from: old)
         guard new != old else { return new }
-        try checkOrder(of: new)
+        try validator.checkOrder(of: new)
         if index == nil { try checkRoomForBoard() }
         try checkRoomForPolicy(index)
         guard new.hasOwnMemory || policy?.values.hasOwnMemory == true else { return new }

@@ -3,27 +3,6 @@
 /// The log has one entry for each step, which says only which operation goes on and how many jobs it may change at most. Which
 /// jobs these are follows from the state, as with a claim of the next job. `Docs/Design/Bulk.md` says why.
 extension BoardMachine {
-    /// Throws `invalid_argument` or `too_large`.
-    func check(_ want: BulkRequest) throws(JobboardError) {
-        try check(board: want.board)
-        if let who = want.worker { try check(who: who) }
-        if let refusal = want.refusal { throw refusal }
-        guard want.filter.terms.count <= limits.filterTerms, want.filter.textBytes <= limits.filterBytes else {
-            throw JobboardError(
-                .invalidArgument, "a filter has at most \(limits.filterTerms) conditions and \(limits.filterBytes) bytes")
-        }
-        guard (want.reason?.utf8.count ?? 0) <= limits.reasonBytes else {
-            throw JobboardError(.tooLarge, "the reason of a bulk operation has at most \(limits.reasonBytes) bytes")
-        }
-        if case .set(let changes) = want.action { try check(changes) }
-        if want.maxJobs == 0 { throw JobboardError(.invalidArgument, "the limit of a bulk operation must be at least 1") }
-        if let rate = want.perSecond, !limits.bulkRate.contains(rate) {
-            throw JobboardError(
-                .invalidArgument,
-                "the rate of a bulk operation is \(limits.bulkRate.lowerBound) to \(limits.bulkRate.upperBound) jobs a second")
-        }
-    }
-
     /// Nil if only the archive may have jobs of the board. Throws `not_found`.
     private func board(of want: BulkRequest) throws(JobboardError) -> BoardIndex? {
         purgesArchive(want) ? boards.indexes[want.board] : try existing(want.board)
@@ -159,7 +138,7 @@ extension BoardMachine {
     package func preview(
         _ want: BulkRequest, from cursor: BulkPreview.Cursor?, at time: JobTimestamp
     ) throws(JobboardError) -> BulkPreview {
-        try check(want)
+        try validator.check(want)
         let last = min(cursor?.last ?? lastPosition, want.filter.lastPosition)
         let position = cursor?.last ?? lastPosition
         guard let board = try board(of: want) else {
@@ -178,9 +157,4 @@ extension BoardMachine {
             cursor: search.isComplete ? nil : .init(after: search.cursor, last: purgesArchive(want) ? position : last),
             position: position)
     }
-}
-
-extension JobFilter {
-    /// The length of its texts in bytes.
-    fileprivate var textBytes: Int { terms.reduce(0) { $0 + ($1.value?.utf8.count ?? 0) } }
 }

@@ -5,7 +5,7 @@ extension BoardMachine {
         for operation in bulk.all {
             let id = operation.id
             try require(id > last && id <= lastPosition, "bulk operation \(id) is out of order")
-            if let error = validate(.startBulk(operation.request)) { throw BrokenInvariant(error.message) }
+            if let error = validator.validate(.startBulk(operation.request)) { throw BrokenInvariant(error.message) }
             try require(operation.cursor < id, "bulk operation \(id) went on past its beginning")
             try require(operation.isRunning == (operation.endedOn == nil), "bulk operation \(id) runs and has ended")
             try require(

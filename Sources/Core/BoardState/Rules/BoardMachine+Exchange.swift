@@ -54,7 +54,7 @@ extension BoardMachine {
     private mutating func operate(_ operation: Command, _ claims: inout EarlierClaims, events: inout [JobEvent]) -> Applied {
         do throws(JobboardError) {
             if case .claimNext(let want) = operation { return try claimNext(want, after: &claims, events: &events) }
-            try check(operation)
+            try validator.check(operation)
             return commit(try plan(checked: operation, in: 0), events: &events)
         } catch {
             return .other(.refused(error))
@@ -67,7 +67,7 @@ extension BoardMachine {
     ) throws(JobboardError) -> Applied {
         var want = want
         if !want.fillsUp { claims.jobs = 0 }
-        try check(.claimNext(want))
+        try validator.check(.claimNext(want))
         guard claims.jobs < want.count else { return .nothingClaimed }
         want.count -= claims.jobs
         if want.isByName, claims.beganIndex { throw Self.buildingNameIndex(of: want.board) }

@@ -3,7 +3,7 @@ extension BoardMachine {
     /// Throws the refusal. `isChecked`: see `apply`.
     @inline(__always)
     func plan(_ call: SessionCommand, isChecked: Bool) throws(JobboardError) -> Plan {
-        if !isChecked, call.command.needsSession { try check(call.command) }
+        if !isChecked, call.command.needsSession { try validator.check(call.command) }
         return try plan(checked: call.command, in: call.session)
     }
 

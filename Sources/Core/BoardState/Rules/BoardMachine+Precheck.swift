@@ -17,7 +17,7 @@ extension BoardMachine {
         do throws(JobboardError) {
             if call.command.needsSession, try isRepeated(call) { return .answered }
             guard case .exchange(let operations) = call.command else { return prospect(of: call) }
-            try check(call.command)
+            try validator.check(call.command)
             return prospect(of: operations, key: call.key)
         } catch {
             return .none(.refused(error))

@@ -13,7 +13,7 @@ extension BoardMachine {
     /// If the table is full, new sessions are refused: existing ones are never evicted.
     func planSession(_ key: SessionKey, ttlMilliseconds: UInt32, in session: UInt64) throws(JobboardError) -> Plan {
         guard session == 0 else { throw JobboardError(.invalidArgument, "a session can't be opened under another session") }
-        try check(.openSession(key, ttlMilliseconds: ttlMilliseconds))
+        try validator.check(.openSession(key, ttlMilliseconds: ttlMilliseconds))
         if let slot = sessions.slot(of: key) { return .renewSession(slot) }
         guard sessions.count < limits.sessions else {
             throw JobboardError(.overloaded, "the cluster has \(sessions.count) sessions, which is the limit; try again later")

@@ -26,7 +26,7 @@ extension BoardRestorer {
             try require(isEarlier && caller.lead <= JobCaller.longestLead, "\(job.id) has an impossible caller")
         }
         guard let hook = values.hook else { return }
-        try Self.accept { [machine] () throws(JobboardError) in try machine.check(hook: hook) }
+        try Self.accept { [machine] () throws(JobboardError) in try machine.validator.check(hook: hook) }
     }
 
     private func checkFormatFive(of job: Job, _ values: JobWorkflow.Values) throws(BrokenInvariant) {

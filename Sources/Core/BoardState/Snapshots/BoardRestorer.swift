@@ -62,7 +62,7 @@ package struct BoardRestorer: Sendable {
     package mutating func add(_ board: SavedBoard) throws(BrokenInvariant) {
         try require(machine.boards.count < machine.limits.boards, "there are too many boards")
         do throws(JobboardError) {
-            try machine.check(board: board.name)
+            try machine.validator.check(board: board.name)
         } catch {
             throw BrokenInvariant(error.message)
         }
@@ -111,11 +111,11 @@ package struct BoardRestorer: Sendable {
             let isNext = last.map { BoardPause.areInOrder($0, pause) } ?? true
             try require(isNext && pause.position <= machine.lastPosition && pause.since <= machine.now, "a pause is out of order")
             let request = PauseRequest(board: board, flow: pause.flow, name: pause.name, reason: pause.reason)
-            if let error = machine.validate(.pause(request)) { throw BrokenInvariant(error.message) }
+            if let error = machine.validator.validate(.pause(request)) { throw BrokenInvariant(error.message) }
             if let until = pause.until { try require(until.milliseconds >= 0 && until.milliseconds < .max, "a pause never ends") }
             last = pause
         }
-        if let error = machine.validate(.configure(board: board, values.settings, resets: true)) {
+        if let error = machine.validator.validate(.configure(board: board, values.settings, resets: true)) {
             throw BrokenInvariant(error.message)
         }
         try check(values.groups, of: board)
@@ -254,7 +254,7 @@ package struct BoardRestorer: Sendable {
         try require(saved.number <= machine.sessions.lastID, "session \(saved.number) was never opened")
         try require(machine.owningSessions.slot(of: saved.key) == nil, "two sessions have one key")
         let command = Command.openOwningSession(saved.key, who: saved.who, ttlMilliseconds: saved.ttlMilliseconds)
-        if let error = machine.validate(command) { throw BrokenInvariant(error.message) }
+        if let error = machine.validator.validate(command) { throw BrokenInvariant(error.message) }
         lastOwningSession = saved.number
         machine.owningSessions.add(
             OwningSession(
@@ -271,7 +271,7 @@ package struct BoardRestorer: Sendable {
         let session = machine.owningSessions[slot]
         try require(session.entity(saved.content.kind, saved.content.name) == nil, "an entity is registered twice")
         do throws(JobboardError) {
-            try machine.check(saved.content)
+            try machine.validator.check(saved.content)
             _ = try machine.registrable(saved.content, session.key)
         } catch {
             throw BrokenInvariant(error.message)

@@ -43,7 +43,7 @@ extension BoardRestorer {
         switch part {
         case .group(let number, let name, let serial, let passes, let pace):
             let board = try board(number)
-            try Self.accept { [machine] () throws(JobboardError) in try machine.check(group: name, "group") }
+            try Self.accept { [machine] () throws(JobboardError) in try machine.validator.check(group: name, "group") }
             try require(machine.groups.count < machine.withReserve(machine.limits.groups), "there are too many groups")
             try require(machine.groups.find(name, on: board) == nil, "there are two groups \(name)")
             try require(serial >= 1 && serial <= machine.lastPosition, "group \(name) was never created")
@@ -62,7 +62,7 @@ extension BoardRestorer {
             machine.groups.setClock(clock, of: board)
         case .schedule(let number, let status):
             let key = BoardKey(board: try board(number), key: status.schedule.name)
-            try Self.accept { [machine] () throws(JobboardError) in try machine.check(status.schedule) }
+            try Self.accept { [machine] () throws(JobboardError) in try machine.validator.check(status.schedule) }
             try require(machine.schedules.count < machine.withReserve(machine.limits.schedules), "there are too many schedules")
             try require(machine.schedules[key] == nil, "there are two schedules \(key.key)")
             let isStored = status.live == 0 && status.problem == nil && status.schedule == status.schedule.normalized
@@ -88,7 +88,7 @@ extension BoardRestorer {
         try require(isSorted && rules.count <= machine.limits.groupRules, "the group policies are too many, or out of order")
         for rule in rules {
             let command = Command.flow(board: board, .setGroup(pattern: rule.pattern, rule.policy, resets: true))
-            if let error = machine.validate(command) { throw BrokenInvariant(error.message) }
+            if let error = machine.validator.validate(command) { throw BrokenInvariant(error.message) }
         }
     }
 

@@ -61,7 +61,7 @@ extension Engine {
     }
 
     mutating func startPreview(_ want: BulkRequest, inArchiveFrom position: UInt64, last: UInt64, _ client: ClientReference) {
-        if let refusal = state.machine.validate(.startBulk(want)) { return reply(.failed(refusal), to: client) }
+        if let refusal = state.machine.validator.validate(.startBulk(want)) { return reply(.failed(refusal), to: client) }
         let (end, time) = (min(last, state.machine.lastPosition) + 1, time)
         let scan = FinishedScan(board: want.board, filter: want.filter, time: time, limit: StoredPurgeStep.maxJobs)
         let step = ArchiveScan(purpose: .preview(client), scan: scan, positions: min(position, end)..<end, lost: lostFinished)

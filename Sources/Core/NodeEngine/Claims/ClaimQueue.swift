@@ -55,7 +55,7 @@ struct ClaimQueue: Sendable {
         if let shared = joinCopy(write) { return shared }
         if machine.wasAnswered(write.call) { return .answerAgain }
         if let outcome = noOpAnswers.outcome(of: write.call, waited: waited) { return .answer(outcome) }
-        if held.mustHold(want, in: machine), machine.validate(write.call.command) == nil {
+        if held.mustHold(want, in: machine), machine.validator.validate(write.call.command) == nil {
             guard held.count < heldLimit else { return .refuse(Self.tooManyHeld, over: .heldClaims) }
             held.hold(write)
             return .wait
@@ -66,7 +66,7 @@ struct ClaimQueue: Sendable {
             return .propose
         }
         let (claimable, taken) = (machine.offeredCount(board: want.board), jobsInFlight[want.board, default: 0])
-        guard claimable <= taken || !machine.hasClaimable(want), machine.validate(write.call.command) == nil else {
+        guard claimable <= taken || !machine.hasClaimable(want), machine.validator.validate(write.call.command) == nil else {
             return .propose
         }
         return .park(overtaken: claimable > 0 && claimable <= taken)

@@ -63,7 +63,7 @@ extension Engine {
 
     /// Adds the remedy to a refusal that only the cluster's format causes. The rule's own error is part of that format.
     func withRemedy(_ error: JobboardError) -> JobboardError {
-        guard error == BoardMachine.nameNeedsFormatTwo, settings.newestFormat.has(.freeBoardNames) else { return error }
+        guard error == CommandValidator.nameNeedsFormatTwo, settings.newestFormat.has(.freeBoardNames) else { return error }
         return JobboardError(
             .unsupported,
             "a board's name must start with a letter or digit until the cluster has format 2; "

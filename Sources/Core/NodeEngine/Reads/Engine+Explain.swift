@@ -14,7 +14,7 @@ extension Engine {
     }
 
     func explain(_ want: ClaimNext) -> Response {
-        if let refusal = state.machine.validate(.claimNext(want)) { return .failed(refusal) }
+        if let refusal = state.machine.validator.validate(.claimNext(want)) { return .failed(refusal) }
         var explanation = state.machine.explain(want)
         if let job = explanation.job, let reason = holdReason(for: job) {
             (explanation.job, explanation.reasons) = (nil, [reason])

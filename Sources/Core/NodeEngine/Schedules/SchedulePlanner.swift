@@ -141,7 +141,7 @@ package struct SchedulePlanner: Sendable {
         func bounded(_ limit: UInt32) -> Int { Int(min(max(limit, 1), machine.limits.pageBoards)) }
         switch query {
         case .groups(let pattern, let name, let limit):
-            try machine.check(pattern: pattern)
+            try machine.validator.check(pattern: pattern)
             return .groups(machine.groups(on: board, matching: pattern, from: name, limit: bounded(limit)))
         case .schedules(let name, let limit):
             var page = machine.schedules(on: board, from: name, limit: bounded(limit))
@@ -150,7 +150,7 @@ package struct SchedulePlanner: Sendable {
         case .schedule(let name):
             return .schedules(SchedulesPage(schedules: [completed(try machine.schedule(name, on: board))], cursor: nil))
         case .times(let timing, let count):
-            try machine.check(timing)
+            try machine.validator.check(timing)
             return .times(Self.times(of: timing, try calendar(timing), after: now, count: bounded(count)))
         case .parents(let id, _, _), .dependants(let id, _, _), .stored(let id), .steps(let id, _, _):
             guard let job = machine.job(id, on: board) else { throw BoardMachine.noJob(id, on: board) }

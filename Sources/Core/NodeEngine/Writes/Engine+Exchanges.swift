@@ -73,7 +73,8 @@ extension Engine {
         // Alone, an operation without an effect would have been answered before these limits applied.
         switch prospect {
         case .none(.refused(let error)) where isStateKnown: return countRefusal(error, of: SessionCommand(operation: operation))
-        case .none(.refused) where state.machine.validate(operation) != nil: return state.machine.validate(operation)
+        case .none(.refused) where state.machine.validator.validate(operation) != nil:
+            return state.machine.validator.validate(operation)
         case .none(.posted), .none(.changed), .none(.claimed):
             headroom.memory.reserve(growth)
             return nil

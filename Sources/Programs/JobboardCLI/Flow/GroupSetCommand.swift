@@ -74,7 +74,7 @@ struct GroupSetCommand: AsyncParsableCommand {
 
     func run() async throws {
         let policy = try policy()
-        try BoardMachine.check(.setGroup(pattern: pattern, policy, resets: reset))
+        try CommandValidator.checkLocally(.setGroup(pattern: pattern, policy, resets: reset))
         try await options.withFlow { flow in
             guard try options.allows("set the policy for groups '\(pattern)'") else { return }
             try await flow.setPolicy(policy, for: pattern, resets: reset)
@@ -84,11 +84,9 @@ struct GroupSetCommand: AsyncParsableCommand {
     }
 }
 
-extension BoardMachine {
+extension CommandValidator {
     /// Checks the arguments as a node would, so that a dry run finds the same mistakes.
-    static func check(_ command: FlowCommand) throws(JobboardError) {
-        var machine = BoardMachine()
-        machine.raise(to: .newest)
-        if let error = machine.validate(.flow(board: "default", command)) { throw error.reworded }
+    static func checkLocally(_ command: FlowCommand) throws(JobboardError) {
+        if let error = CommandValidator(format: .newest).validate(.flow(board: "default", command)) { throw error.reworded }
     }
 }

@@ -66,7 +66,7 @@ struct ScheduleSetCommand: AsyncParsableCommand {
             target.schedule, cron.map { .cron($0, timeZone: tz ?? "UTC") } ?? .every(every ?? .zero),
             job: try job.newJob(named: name ?? target.schedule), overlap: overlap ?? .allow, catchUp: catchUp ?? .once,
             jitter: jitter ?? .zero)
-        try BoardMachine.check(.setSchedule(schedule))
+        try CommandValidator.checkLocally(.setSchedule(schedule))
         try await options.withFlow { flow in
             let times = try await flow.times(of: schedule.timing, count: 5)
             for conflict in Self.conflicts(in: schedule, times: times.times) { Console.warn(conflict) }

@@ -1,5 +1,5 @@
 /// The arguments about steps, signals and hooks.
-extension BoardMachine {
+extension CommandValidator {
     func check(_ command: WorkflowCommand) throws(JobboardError) {
         switch command {
         case .record(let want): try check(want)

@@ -1,5 +1,5 @@
 /// The arguments of jobs to post.
-extension BoardMachine {
+extension CommandValidator {
     func check(_ jobs: [NewJob]) throws(JobboardError) {
         guard jobs.count <= limits.postJobs else {
             throw JobboardError(.tooLarge, "one post has at most \(limits.postJobs) jobs, not \(jobs.count)")
@@ -51,8 +51,8 @@ extension BoardMachine {
         }
     }
 
-    /// How long the job holds its key. What must not lie in the past is checked when the job is posted: a repeated post finds
-    /// its job also later.
+    /// Checks how long the job holds its key. A `key_until` in the past is refused only when a new job is posted, so that a
+    /// repeated post still finds its job.
     private func checkHolding(of job: NewJob) throws(JobboardError) {
         if job.key == nil, job.keyUntil != .ended || job.keyMilliseconds != nil || job.onConflict != .same {
             throw JobboardError(.invalidArgument, "key_until and on_conflict go with a key")

@@ -1,5 +1,5 @@
 /// The arguments about groups, schedules and dependencies. Leaders check cron expressions and time zones before they propose.
-extension BoardMachine {
+extension CommandValidator {
     /// Nodes of 0.1.0 can't read such a command, so it must not reach the log before the format is raised.
     static let flowNeedsFormatTwo = JobboardError(
         .unsupported,
@@ -76,7 +76,7 @@ extension BoardMachine {
     func check(maxJobs: Int?) throws(JobboardError) { try Self.check(maxJobs, "max_jobs", 0...limits.jobs) }
 
     func check(maxBytes: Int?) throws(JobboardError) {
-        if maxBytes != nil, !format.has(.maxBytes) { throw Self.maxBytesNeedsFormatFive }
+        if maxBytes != nil, !format.has(.maxBytes) { throw BoardMachine.maxBytesNeedsFormatFive }
         try Self.check(maxBytes, "max_bytes", 0...BoardLimits.maxBoardBytes)
     }
 
@@ -102,7 +102,8 @@ extension BoardMachine {
         try check(schedule.timing)
         try check([job])
         try Self.demand(schedule.jitterMilliseconds <= GroupPolicy.longestPeriod, "jitter must be at most 366 days")
-        try Self.demand(job.moment(at: now) == nil, "a scheduled job can't have a delay or not_before; use jitter")
+        let isDelayed = job.delayMilliseconds != nil || job.notBefore != nil
+        try Self.demand(!isDelayed, "a scheduled job can't have a delay or not_before; use jitter")
         try Self.demand(job.extras?.values.isWaiting != true, "a scheduled job can't have after or after_group")
         try Self.demand(job.onConflict == .same, "a scheduled job can't have on_conflict; use overlap")
         try Self.demand(job.keyUntil == .ended || job.keyUntil == .claimed, "a scheduled job's key_until can't be a time")

@@ -1,7 +1,30 @@
-import Primitives
+package import Primitives
 
-extension BoardMachine {
-    /// The error in a command that doesn't depend on the state of the boards; nil if there is none.
+/// Finds the mistakes in a command that don't depend on the state of the boards: a name that is too long, details that aren't
+/// JSON, or an option that the cluster's format lacks.
+///
+/// A validator is made for each command, so it has only the few values that it needs. Sessions keep its refusals, which makes
+/// their texts replicated state.
+package struct CommandValidator: Sendable {
+    private let sharedLimits: SharedLimits
+    let format: DataFormat
+    /// The name of a board that exists, and so needs no check. Most commands follow another one on the same board.
+    private let knownBoard: String?
+
+    package init(format: DataFormat, limits: BoardLimits = BoardLimits()) {
+        self.init(format: format, sharedLimits: SharedLimits(limits), knownBoard: nil)
+    }
+
+    @inline(__always)
+    init(format: DataFormat, sharedLimits: SharedLimits, knownBoard: String?) {
+        self.sharedLimits = sharedLimits
+        self.format = format
+        self.knownBoard = knownBoard
+    }
+
+    var limits: BoardLimits { sharedLimits.values }
+
+    /// The command's first mistake; nil if there is none.
     package func validate(_ command: Command) -> JobboardError? {
         do throws(JobboardError) {
             try check(command)
@@ -15,8 +38,8 @@ extension BoardMachine {
     func check(_ command: Command) throws(JobboardError) {
         if !format.has(.commandHints), let refusal = command.refusalBeforeFormatFive { throw refusal }
         if !format.has(.commandHints), command.hasHints { throw .needsFormatFive("this request") }
-        if !format.has(.workflows), command.needsFormatFour { throw Self.needsFormatFour }
-        if !format.has(.runControl), command.needsFormatThree { throw Self.needsFormatThree }
+        if !format.has(.workflows), command.needsFormatFour { throw BoardMachine.needsFormatFour }
+        if !format.has(.runControl), command.needsFormatThree { throw BoardMachine.needsFormatThree }
         if !format.has(.flow), command.needsFormatTwo { throw Self.flowNeedsFormatTwo }
         switch command {
         case .openSession(_, let ttl):
@@ -160,7 +183,27 @@ extension BoardMachine {
             .invalidArgument, "the first pause after a failure, \(first) ms, is longer than the longest, \(longest) ms")
     }
 
-    func check(_ changes: JobChanges) throws(JobboardError) {
+    func check(_ want: BulkRequest) throws(JobboardError) {
+        try check(board: want.board)
+        if let who = want.worker { try check(who: who) }
+        if let refusal = want.refusal { throw refusal }
+        guard want.filter.terms.count <= limits.filterTerms, want.filter.textBytes <= limits.filterBytes else {
+            throw JobboardError(
+                .invalidArgument, "a filter has at most \(limits.filterTerms) conditions and \(limits.filterBytes) bytes")
+        }
+        guard (want.reason?.utf8.count ?? 0) <= limits.reasonBytes else {
+            throw JobboardError(.tooLarge, "the reason of a bulk operation has at most \(limits.reasonBytes) bytes")
+        }
+        if case .set(let changes) = want.action { try check(changes) }
+        if want.maxJobs == 0 { throw JobboardError(.invalidArgument, "the limit of a bulk operation must be at least 1") }
+        if let rate = want.perSecond, !limits.bulkRate.contains(rate) {
+            throw JobboardError(
+                .invalidArgument,
+                "the rate of a bulk operation is \(limits.bulkRate.lowerBound) to \(limits.bulkRate.upperBound) jobs a second")
+        }
+    }
+
+    private func check(_ changes: JobChanges) throws(JobboardError) {
         guard changes != JobChanges() else { throw JobboardError(.invalidArgument, "nothing to change was given") }
         try check(changes.notBefore, "not_before")
         if let tags = changes.tags { try check(tags: tags) }
@@ -210,8 +253,9 @@ extension BoardMachine {
 
     @inline(__always)
     func check(board: String) throws(JobboardError) {
-        // A board that exists has a valid name.
-        if !boards.indexes.isSpelledAsLast(board) { try checkSpelling(of: board) }
+        // Equal text is not enough: the Kelvin sign equals the letter K, but is longer.
+        if let knownBoard, knownBoard == board, knownBoard.utf8.count == board.utf8.count { return }
+        try checkSpelling(of: board)
     }
 
     private func checkSpelling(of board: String) throws(JobboardError) {
@@ -269,4 +313,9 @@ extension BoardMachine {
     private static func outside(_ what: String, _ range: ClosedRange<UInt32>, unit: String = " ms") -> JobboardError {
         JobboardError(.invalidArgument, "\(what) must be \(range.lowerBound) to \(range.upperBound)\(unit)")
     }
+}
+
+extension JobFilter {
+    /// The length of its texts in bytes.
+    fileprivate var textBytes: Int { terms.reduce(0) { $0 + ($1.value?.utf8.count ?? 0) } }
 }
