@@ -58,7 +58,8 @@ struct SnapshotStalls {
                 preconditionFailure("\(error)")
             }
         }
-        precondition(again?.machine.fingerprint() == load.state.machine.fingerprint(), "the state that was read has changed")
+        precondition(
+            again.map { Fingerprint.of($0.machine) } == Fingerprint.of(load.state.machine), "the state that was read has changed")
         print("read: \(reading)")
     }
 

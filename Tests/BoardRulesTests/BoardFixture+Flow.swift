@@ -16,7 +16,7 @@ extension BoardFixture {
     mutating func purgeFinished(_ job: FinishedJob) -> Outcome { runAndCheck(.purgeFinished(board: "default", job)) }
 
     mutating func runAndCheck(_ command: Command) -> Outcome {
-        defer { machine.checkInvariants() }
+        defer { InvariantChecker(machine).checkOrStop() }
         return run(command)
     }
 
@@ -30,7 +30,7 @@ extension BoardFixture {
 
     /// The numbers of the jobs that a claim gets.
     mutating func take(_ count: UInt32 = 100, name: String? = nil) -> [UInt64] {
-        defer { machine.checkInvariants() }
+        defer { InvariantChecker(machine).checkOrStop() }
         return next(count, name: name).map(\.id.low)
     }
 
@@ -41,7 +41,7 @@ extension BoardFixture {
     mutating func finish(_ number: UInt64) {
         if job(number)?.state == .unclaimed { #expect(claim(jobID(number)).error == nil) }
         #expect(consume(jobID(number)).error == nil)
-        machine.checkInvariants()
+        InvariantChecker(machine).checkOrStop()
     }
 
     func job(_ number: UInt64) -> Job? { machine.job(jobID(number), on: "default") }

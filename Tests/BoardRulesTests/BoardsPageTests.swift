@@ -41,7 +41,7 @@ import Testing
         _ = fixture.abandon(jobID(1))
         board = try #require(fixture.machine.boards(from: "", limit: 10).boards.first)
         #expect(board.ready == 2 && board.readySince == JobTimestamp(milliseconds: start + 5000))
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `a board without ready jobs has no time, and an empty board is not there`() {

@@ -28,7 +28,7 @@ import Testing
             events += fixture.events
             fixture.wait(1000)
         }
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
         return (try #require(fixture.machine.bulk[operation.id]), events)
     }
 
@@ -138,7 +138,7 @@ import Testing
         #expect(fixture.machine.boardNames.isEmpty)
         _ = fixture.run(.stepBulk(other.id, changes: 1000))
         #expect(fixture.machine.bulk[other.id]?.state == .done && fixture.events.first?.board == "default")
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `one that is cancelled changes nothing more`() throws {
@@ -207,9 +207,9 @@ import Testing
         var fixture = Self.fixture(50, limits: limits)
         _ = fixture.claim(jobID(2))
         let want = try Self.want(.trash, "name=even")
-        let before = fixture.machine.fingerprint()
+        let before = Fingerprint.of(fixture.machine)
         var all = try fixture.machine.preview(want, from: nil, at: fixture.machine.now)
-        #expect(all.examined == 20 && all.expected == 50 && all.cursor != nil && fixture.machine.fingerprint() == before)
+        #expect(all.examined == 20 && all.expected == 50 && all.cursor != nil && Fingerprint.of(fixture.machine) == before)
         fixture.post(newJob(52, "even"))
         while let cursor = all.cursor {
             #expect(BulkPreview.Cursor(text: cursor.text) == cursor)

@@ -14,7 +14,7 @@ import Testing
         #expect(fixture.next(name: "a").map(\.id) == [jobID(2)], "now the board has an index of names")
         _ = fixture.abandon(jobID(2))
         #expect(fixture.run(Self.set(2) { $0.priority = .high }).job?.priority == .high && fixture.kinds == [.changed])
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
         #expect(fixture.next(3).map(\.id) == [jobID(2), jobID(3), jobID(1)])
     }
 
@@ -31,7 +31,7 @@ import Testing
         #expect(fixture.run(Self.set(1) { $0.notBefore = JobTimestamp(milliseconds: 0) }).job?.notBefore == nil)
         #expect(fixture.next().count == 1)
         fixture.wait(1000)
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `tags and the limit of failures can be replaced and removed`() {
@@ -42,7 +42,7 @@ import Testing
         #expect(fixture.run(Self.set(1) { ($0.tags, $0.maxFailures) = ([], 0) }).job?.tags == [])
         #expect(fixture.machine.job(jobID(1))?.maxFailures == nil)
         #expect(fixture.post(newJob(1) { ($0.tags, $0.maxFailures) = (["a"], 1) }).count == 1, "it is still the same post")
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `only an unclaimed job can be changed`() {

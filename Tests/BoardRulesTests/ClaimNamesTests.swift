@@ -22,7 +22,7 @@ import Testing
         _ = fixture.run(.pause(PauseRequest(board: "default", flow: .claims, name: "paused")))
         #expect(fixture.run(Self.claim(["a", "b", "paused"])).claimedJobs.map(\.id) == [5, 1, 3].map(jobID))
         #expect(fixture.run(Self.claim(["a", "b", "paused"])) == .claimed([]))
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `with many names, a claim takes fewer jobs at once`() {

@@ -63,7 +63,7 @@ import Testing
         #expect(fixture.next(5, priorities: [.high]).isEmpty)
         #expect(fixture.next(5, name: "a").map(\.id) == [jobID(1)])
         #expect(fixture.next(5).map(\.id) == [jobID(2)])
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `nothing to claim is an empty answer, on an unknown board too`() {
@@ -86,7 +86,8 @@ import Testing
             _ = fixture.claim(jobID(number))
             _ = fixture.consume(jobID(number))
         }
-        fixture.machine.checkInvariants()  // Also checks that no order and no timer has anything left of the ended jobs.
+        // Also checks that no order and no timer has anything left of the ended jobs.
+        InvariantChecker(fixture.machine).checkOrStop()
         #expect(fixture.machine.timers.isEmpty)
         #expect(fixture.next().map(\.id) == [jobID(1)])
     }
@@ -108,7 +109,7 @@ import Testing
         var slices = 1
         while fixture.machine.buildNameIndexes(records: 50) {
             slices += 1
-            fixture.machine.checkInvariants()
+            InvariantChecker(fixture.machine).checkOrStop()
         }
         #expect((23...24).contains(slices) && !fixture.machine.isBuildingNames(board: "default"))
         #expect(fixture.machine.foreseen(call("none")) == .claimed([]))
@@ -117,7 +118,7 @@ import Testing
         #expect(fixture.next(2, name: "rare").map(\.id) == [200, 400].map(jobID))
         #expect(fixture.next(2, name: "common").map(\.id) == [1, 2].map(jobID))
         #expect(fixture.next(2, name: "late").map(\.id) == [jobID(2000)])
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `a small board is indexed within its first claim by name`() {
@@ -127,7 +128,7 @@ import Testing
         #expect(!fixture.machine.isBuildingNames(board: "default"))
         #expect(!fixture.machine.hasClaimable(ClaimNext(board: "default", who: "w", name: "name-700")))
         #expect(fixture.machine.hasClaimable(ClaimNext(board: "default", who: "w", name: "name-701")))
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     /// A follower may apply a claim before its own index has been built as far as the leader's.
@@ -142,9 +143,9 @@ import Testing
         fixture.post(newJob(100, "rare") { $0.priority = .low })
         #expect(fixture.next(name: "rare").map(\.id) == [jobID(40)])
         #expect(fixture.machine.isBuildingNames(board: "default"), "the walk goes no further than it must")
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
         #expect(fixture.next(3, name: "rare").map(\.id) == [60, 20, 100].map(jobID))
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
         #expect(fixture.next(name: "rare").isEmpty && !fixture.machine.isBuildingNames(board: "default"))
     }
 }

@@ -36,7 +36,7 @@ import Testing
             #expect(fixture.next().isEmpty)
             fixture.wait(1)
         }
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test(arguments: [(nil, 16), (1, 1), (3, 3)] as [(Int?, Int)])
@@ -50,7 +50,7 @@ import Testing
         }
         let job = fixture.machine.job(jobID(1))
         #expect(job?.state == .trashed && job?.lostClaims == count && job?.lastFailure == "claims lost")
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `a job that loses its last claim is told as expired and then as trashed`() {
@@ -72,7 +72,7 @@ import Testing
         #expect(fixture.kinds == [.trashed, .trashed] && fixture.events.map(\.failure) == ["expired", "expired"])
         #expect(fixture.machine.job(jobID(1))?.state == .trashed && fixture.machine.job(jobID(2))?.lastFailure == "expired")
         #expect(fixture.next().isEmpty)
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
         fixture.wait(1000)
         #expect(fixture.events.isEmpty && fixture.machine.claimableCount(board: "default") == 0)
     }
@@ -86,7 +86,7 @@ import Testing
         #expect(fixture.abandon(jobID(1)).job?.state == .trashed)
         #expect(fixture.kinds == [.abandoned, .trashed] && fixture.machine.job(jobID(1))?.lastFailure == "expired")
         #expect(fixture.next().isEmpty)
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `a job that is claimed when it would expire goes to the trash when its lease ends`() {
@@ -95,7 +95,7 @@ import Testing
         _ = fixture.claim(jobID(1), lease: 1000)
         fixture.wait(1000)
         #expect(fixture.kinds == [.leaseExpired, .trashed] && fixture.next().isEmpty)
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `a claimed job whose expiry has passed can still be extended and consumed`() {

@@ -46,7 +46,7 @@ import Testing
         #expect([2, 3, 6].allSatisfy { board.job($0)?.lastFailure == "dependency failed" } && board.take() == [4, 7])
         #expect(board.job(5)?.state == .unclaimed && board.run(.purge(board: "default", job: jobID(1))).error == nil)
         #expect(board.job(5)?.state == .trashed)
-        board.machine.checkInvariants()
+        InvariantChecker(board.machine).checkOrStop()
     }
 
     @Test func `a restore revives dependants only on request, and they wait again`() {

@@ -24,7 +24,7 @@ import Testing
         Self.live(2, on: "b", &fixture)
         #expect(fixture.machine.boardNames == ["b"] && fixture.machine.count(board: "a", state: .complete) == 0)
         #expect(fixture.machine.totals(state: .complete) == 2)
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `a board with a job on it or in the trash stays`() {
@@ -37,7 +37,7 @@ import Testing
         _ = fixture.claim(jobID(1))
         _ = fixture.consume(jobID(1))
         #expect(fixture.machine.boardNames == ["a"], "a has a trashed job and b nothing any more")
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `many boards may come one after another, and orders start again in a slot that is used again`() {
@@ -47,7 +47,7 @@ import Testing
         fixture.post(newJob(1001), newJob(1002) { $0.key = "k" }, board: "again")
         #expect(fixture.next(2, board: "again").map(\.id) == [jobID(1001), jobID(1002)])
         #expect(fixture.machine.totals(state: .complete) == 200)
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `a board is kept by the follow-up of its last job, though that job is forgotten at once`() {
@@ -60,6 +60,6 @@ import Testing
         _ = fixture.consume(jobID(1), followUps: [newJob(2)])
         #expect(fixture.machine.boardNames == ["a"] && fixture.machine.job(jobID(1)) == nil)
         #expect(fixture.claim(jobID(2)).job?.board == "a")
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 }

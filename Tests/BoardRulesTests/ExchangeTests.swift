@@ -52,7 +52,7 @@ import Testing
             guard step % 20 == 0 else { continue }
             let jobs = try [exchanging, single].map { try RandomCommandTests.contents($0.machine) }
             try #require(jobs[0] == jobs[1], "step \(step)")
-            try #require(follower.machine.fingerprint() == exchanging.machine.fingerprint())
+            try #require(Fingerprint.of(follower.machine) == Fingerprint.of(exchanging.machine))
         }
         #expect(created > 20 && refused > 20)
     }

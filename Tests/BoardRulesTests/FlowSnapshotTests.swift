@@ -86,7 +86,7 @@ import Testing
                 session: 1, sequence: step, acknowledgedBelow: step, command: try maker.command(fed.state.machine))
             let (one, other) = (fed.apply([call], at: 1000 + 20 * Int64(step)), saved.apply([call], at: 1000 + 20 * Int64(step)))
             try #require(one.outcomes == other.outcomes && one.events == other.events, "step \(step): \(call)")
-            try fed.state.machine.inspect()
+            try InvariantChecker(fed.state.machine).check()
             guard step % 7 == 0 else { continue }
             if step % 49 == 0 { try fed.state.machine.checkRewinding(by: Int64(1 + step % 900)) }
             let bytes = saved.bytes

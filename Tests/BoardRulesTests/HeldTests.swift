@@ -118,7 +118,7 @@ import Testing
                 && fixture.machine.count(board: "default", state: nil) == 0)
         fixture.wait(100_000)
         #expect(fixture.events.isEmpty && fixture.machine.job(jobID(1)) == trashed)
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `consume posts its follow-ups in the same command, after its own event`() {
@@ -130,7 +130,7 @@ import Testing
         #expect(fixture.events.map(\.position) == [3, 4, 5] && fixture.events.map(\.board) == ["b", "b", "b"])
         #expect(fixture.machine.job(jobID(2))?.key == "daily" && fixture.machine.count(board: "b", state: .unclaimed) == 2)
         #expect(fixture.machine.totals(state: .complete) == 1 && fixture.machine.totals(state: nil) == 2)
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `a bad follow-up refuses the whole consume`() {
@@ -156,7 +156,7 @@ import Testing
             fixture.post(newJob(number))
             _ = fixture.claim(jobID(number))
             _ = fixture.consume(jobID(number), result: result)
-            fixture.machine.checkInvariants()
+            InvariantChecker(fixture.machine).checkOrStop()
         }
         for number in 1...4 as ClosedRange<UInt64> { consume(number) }
         #expect((1...4).map { fixture.machine.job(jobID($0)) != nil } == [false, true, true, true])

@@ -36,7 +36,7 @@ import Testing
         let repeated = fixture.run(claim, key: Self.key(2))
         #expect(repeated.isSameAnswer(as: claimed) && fixture.events.isEmpty)
         #expect(repeated.job?.fence == 1 && fixture.machine.job(jobID(1))?.fence == 2)
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     /// A retry within a session goes by its number, and still does when the key is forgotten.
@@ -125,7 +125,7 @@ import Testing
         repeatAll()
         #expect(fixture.run(purge, key: Self.key(4)).job?.isGone == true)
         #expect(fixture.run(purge).code == .notFound)
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `a post of a job that exists uses the key up`() {
@@ -173,7 +173,7 @@ import Testing
         #expect(fixture.run(post(7), key: automatic(7)).duplicates == [false])
         #expect(fixture.run(post(8), key: automatic(8)).code == .overloaded)
         #expect(fixture.run(post(8), key: Self.key(8)).duplicates == [false])
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `of too many keys the oldest goes, but none within 15 minutes`() {
@@ -189,7 +189,7 @@ import Testing
         #expect(fixture.run(post(4), key: Self.key(4)).duplicates == [false])
         #expect(fixture.run(post(5), key: Self.key(5)).code == .overloaded)
         #expect(fixture.machine.idempotencyKeyCount == 2)
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `the outcomes under keys are bounded in bytes, and count for the state`() {
@@ -217,8 +217,8 @@ import Testing
         func rebuild(_ change: (inout [SavedKey]) -> Void) throws -> UInt64 {
             try fixture.rebuilt(picking: { if case .key(let key) = $0 { key } else { nil } }, as: SavedPart.key, change)
         }
-        #expect(try rebuild { _ in } == fixture.machine.fingerprint())
-        #expect(try rebuild { $0[0].content.low = 9 } != fixture.machine.fingerprint())
+        #expect(try rebuild { _ in } == Fingerprint.of(fixture.machine))
+        #expect(try rebuild { $0[0].content.low = 9 } != Fingerprint.of(fixture.machine))
         let changes: [(inout [SavedKey]) -> Void] = [
             { $0.swapAt(0, 1) }, { $0[1].name = $0[0].name }, { $0.append($0[0]) }, { $0.removeLast() },
             { $0[1].applied = JobTimestamp(milliseconds: .max) },

@@ -20,13 +20,13 @@ import Testing
         #expect(fixture.post(job(2)).first?.id == jobID(2))
         _ = fixture.abandon(jobID(1))
         #expect(fixture.post(job(3)).first?.id == jobID(2), "the key is that of the second job")
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
         _ = fixture.claim(jobID(1))
         _ = fixture.consume(jobID(1))
         #expect(fixture.post(job(3)).first?.id == jobID(2))
         _ = fixture.run(.trash(ClaimCredential(job: jobID(2), who: "w"), reason: nil))
         #expect(fixture.post(job(3)).first?.id == jobID(3))
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `a key can be held for a time, even if its job is gone`() {
@@ -37,14 +37,14 @@ import Testing
         _ = fixture.claim(jobID(1))
         #expect(fixture.run(.post(board: "default", jobs: [job(2)])).job?.state == .claimed)
         _ = fixture.consume(jobID(1), followUps: [job(2)])
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
         let answer = fixture.run(.post(board: "default", jobs: [job(2)]))
         #expect(answer.duplicates == [true] && answer.job?.id == jobID(1) && answer.job?.isGone == true)
         #expect(fixture.run(.post(board: "default", jobs: [job(2, .replace)])).code == .duplicate)
         fixture.wait(10_000)
         #expect(fixture.events.isEmpty && fixture.machine.boardNames.isEmpty, "the key had kept the board")
         #expect(fixture.post(job(2)).first?.id == jobID(2))
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test(arguments: DataFormat.all) func `a post can be refused if its key is not free`(format: DataFormat) {
@@ -66,7 +66,7 @@ import Testing
         let answer = fixture.run(.post(board: "default", jobs: [replacement]))
         #expect(answer.duplicates == [true] && answer.job?.id == jobID(2) && answer.job?.details == details)
         #expect(fixture.kinds == [.replaced] && fixture.claim(jobID(2)).error?.reason == .delayed)
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
         _ = fixture.run(.post(board: "default", jobs: [job(6, .replace)]))
         #expect(fixture.machine.job(jobID(2))?.details == [])
         #expect(fixture.next(4).map(\.id) == [4, 1, 2, 3].map(jobID))
@@ -74,7 +74,7 @@ import Testing
         _ = fixture.abandon(jobID(2))
         _ = fixture.run(.post(board: "default", jobs: [job(8, .replace) { $0.priority = .veryHigh }]))
         #expect(fixture.next().map(\.priority) == [.veryHigh])
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `posts can keep a job waiting`() {
@@ -91,7 +91,7 @@ import Testing
         #expect(fixture.next().isEmpty)
         fixture.wait(1)
         #expect(fixture.next().count == 1 && fixture.run(post(5)).code == .duplicate)
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `a key can't be held until a time that has passed, but a repeated post finds its job`() {
@@ -104,7 +104,7 @@ import Testing
         let late = fixture.run(.post(board: "default", jobs: [newJob(8), job(2) { $0.keyUntil = .time(end) }]))
         #expect(late.code == .invalidArgument && late.error?.message.hasPrefix("job 2 of 2: ") == true)
         #expect(fixture.machine.count(board: "default", state: .unclaimed) == 1)
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `what goes with a key needs one`() {

@@ -37,7 +37,7 @@ import Testing
     @Test(arguments: [1, 3, 7, 10_000] as [Int])
     func `a walk with the cursor meets every job once, in order`(limit: Int) throws {
         let machine = Self.fixture().machine
-        machine.checkInvariants()
+        InvariantChecker(machine).checkOrStop()
         let all = try Self.walk(machine, JobsQuery(board: "default", states: .all, limit: limit))
         #expect(all.count == 200 && Set(all.map(\.id)).count == 200)
         #expect(

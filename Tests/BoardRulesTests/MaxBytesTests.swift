@@ -120,7 +120,7 @@ import Testing
         limit(0)
         #expect(board.consume(jobID(3), followUps: [newJob(6)]).error == nil)
         #expect(board.consume(jobID(2)).error == nil)
-        board.machine.checkInvariants()
+        InvariantChecker(board.machine).checkOrStop()
     }
 
     @Test mutating func `a caller's steps don't keep its child from ending with follow-ups`() {

@@ -29,7 +29,7 @@ import Testing
         #expect(other?.session == session && other?.leaseUntil == nil)
         fixture.wait(1_000_000_000)
         #expect(fixture.events.isEmpty && fixture.machine.job(jobID(1))?.state == .claimed)
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `closing a session gives all its claims back at once, and no other`() {
@@ -42,7 +42,7 @@ import Testing
         #expect(fixture.machine.job(jobID(3))?.state == .claimed && fixture.machine.liveSession(in: 0) == nil)
         #expect(fixture.run(.closeOwningSession(Self.key)) == .sessionClosed && fixture.events.isEmpty, "it is gone already")
         #expect(fixture.run(.expireSession(session)).code == .sessionExpired)
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `the end of a silent session counts as a lost claim for each of its jobs`() {
@@ -57,7 +57,7 @@ import Testing
         #expect(fixture.machine.claimableCount(board: "default") == 0, "they wait as after a lost lease")
         fixture.wait(1000)
         #expect(fixture.machine.claimableCount(board: "default") == 3)
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `a job that its owner finishes or gives back leaves the session`() {
@@ -68,7 +68,7 @@ import Testing
         let extended = fixture.run(.extend(ClaimCredential(job: jobID(3), who: "w1", fence: 3), leaseMilliseconds: 100)).job
         #expect(extended?.session == session && extended?.leaseUntil == nil, "an extend leaves it to the session")
         #expect(fixture.machine.liveSession(in: 0)?.claims == 1)
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `a session that is gone can own nothing, and the refusal says which session it is`() {
@@ -97,7 +97,7 @@ import Testing
         #expect(fixture.run(Self.claim()).code == .overloaded && fixture.run(Self.claim(session: nil)).job?.id == jobID(4))
         _ = fixture.consume(jobID(1))
         #expect(fixture.run(Self.claim()).job?.id == jobID(5))
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `a full table refuses new sessions, and a repeated opening is the same session`() {
@@ -140,10 +140,10 @@ import Testing
         #expect(register("c").code == .overloaded, "too many of this session")
         #expect(register("a", "\"\(String(repeating: "x", count: 60))\"").code == .overloaded, "too many bytes")
         #expect(register("").code == .invalidArgument && register("a", "{").code == .invalidArgument)
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
         _ = fixture.run(.closeOwningSession(Self.key))
         #expect(fixture.machine.entities(on: nil, after: 0, limit: 10).entities.isEmpty && fixture.machine.entityBytes == 0)
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `sessions and entities are listed page by page, by number`() {
@@ -187,12 +187,12 @@ import Testing
             ], at: 2000)
         var random = SeededRandom(seed: 7)
         let copy = try SnapshotService.read(service.bytes, cut: &random, longest: 50)
-        #expect(copy.machine.fingerprint() == service.state.machine.fingerprint())
+        #expect(Fingerprint.of(copy.machine) == Fingerprint.of(service.state.machine))
         #expect(copy.machine.sessions(after: 0, limit: 9) == service.state.machine.sessions(after: 0, limit: 9))
         #expect(copy.machine.entities(on: nil, after: 0, limit: 9) == service.state.machine.entities(on: nil, after: 0, limit: 9))
         service.state = copy
         let (outcomes, events) = service.apply([call(.closeOwningSession(Self.key))], at: 3000)
         #expect(outcomes == [.sessionClosed] && events.map(\.kind) == [.abandoned, .abandoned, .abandoned])
-        service.state.machine.checkInvariants()
+        InvariantChecker(service.state.machine).checkOrStop()
     }
 }

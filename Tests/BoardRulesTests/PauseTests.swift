@@ -42,7 +42,7 @@ import Testing
         #expect(fixture.machine.takeReopened() == ["default"] && fixture.machine.takeReopened().isEmpty)
         #expect(fixture.next(5).map(\.id) == [jobID(2), jobID(3)])
         #expect(fixture.run(Self.resume()) == .done && fixture.events.isEmpty, "nothing is paused any more")
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `posts are refused, but neither those made before nor follow-up jobs`() {
@@ -86,8 +86,8 @@ import Testing
         #expect(fixture.machine.isBuildingUnpaused(board: "default") == (namesAtOnce == 2))
         #expect(fixture.claim(jobID(1)).error?.reason == .paused)
         #expect(fixture.next().map(\.id) == [jobID(4)])
-        fixture.machine.checkInvariants()
-        while fixture.machine.buildNameIndexes(records: 1) { fixture.machine.checkInvariants() }
+        InvariantChecker(fixture.machine).checkOrStop()
+        while fixture.machine.buildNameIndexes(records: 1) { InvariantChecker(fixture.machine).checkOrStop() }
         #expect(fixture.machine.hasClaimableJob(board: "default"))
         fixture.post(newJob(6, "a") { $0.priority = .veryHigh }, newJob(7, "b"))
         #expect(fixture.next(9).map(\.id) == [2, 5, 7].map(jobID))
@@ -95,7 +95,7 @@ import Testing
         #expect(fixture.run(Self.pause(.claims, name: "b")) == .done && fixture.run(Self.resume(name: "a")) == .done)
         #expect(fixture.next(9).map(\.id) == [6, 1, 3].map(jobID))
         #expect(fixture.run(Self.resume(name: "b")) == .done)
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `a pause ends by itself`() {
@@ -111,7 +111,7 @@ import Testing
         #expect(fixture.run(Self.pause(.claims, for: 500)) == .done && fixture.run(Self.pause(.claims)) == .done)
         fixture.wait(1000)
         #expect(fixture.events.isEmpty, "the last pause has no end")
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `a pause that would be over already is refused`() {
@@ -122,7 +122,7 @@ import Testing
         #expect(fixture.run(until(fixture.time + 1)) == .done && fixture.next().isEmpty)
         fixture.wait(1)
         #expect(fixture.kinds == [.resumed] && fixture.next().count == 1)
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `what is stopped already stays so, and goes on in parts`() {
@@ -135,7 +135,7 @@ import Testing
         #expect(fixture.post(newJob(2)).count == 1 && fixture.next().isEmpty)
         _ = fixture.run(Self.resume(.claims))
         #expect(fixture.machine.status(of: "default")?.pauses == [] && fixture.next().count == 1)
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `a paused board stays without jobs until it is resumed`() {
@@ -150,10 +150,10 @@ import Testing
         _ = fixture.claim(jobID(1))
         _ = fixture.consume(jobID(1))
         for name in [nil, "a"] { _ = fixture.run(Self.resume(name: name)) }
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
         #expect(fixture.machine.boardNames == ["default", "other"])
         _ = fixture.run(Self.resume(name: "b"))
         #expect(fixture.machine.boardNames == ["other"])
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 }

@@ -38,7 +38,7 @@ import Testing
         #expect(fixture.machine.job(jobID(1), on: "default")?.name == "a")
         #expect(fixture.machine.job(jobID(1), on: "other")?.name == "b" && fixture.machine.job(jobID(1), on: "third") == nil)
         #expect(fixture.machine.job(jobID(1))?.board == "default", "the first one by name")
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `a complete job is still told from another with its uuid`() {

@@ -73,8 +73,8 @@ import Testing
             }
             #expect(machines[0].lastPosition == lastPosition && machines[0].nextDeadline == machines[1].nextDeadline)
             if step % 100 == 0 {
-                for machine in machines { machine.checkInvariants() }
-                #expect(machines[0].fingerprint() == machines[1].fingerprint())
+                for machine in machines { InvariantChecker(machine).checkOrStop() }
+                #expect(Fingerprint.of(machines[0]) == Fingerprint.of(machines[1]))
                 machines[1].forgetWhatIsOnlyForSpeed()
                 if step % 300 == 0, time > 1000 { try machines[0].checkRewinding(by: step % 600 == 0 ? 500 : time / 2) }
             }
@@ -139,9 +139,9 @@ import Testing
 
     @Test func `different states have different fingerprints`() {
         var fixture = BoardFixture()
-        var seen: Set<UInt64> = [fixture.machine.fingerprint()]
+        var seen: Set<UInt64> = [Fingerprint.of(fixture.machine)]
         func expectNew(_ location: SourceLocation = #_sourceLocation) {
-            #expect(seen.insert(fixture.machine.fingerprint()).inserted, sourceLocation: location)
+            #expect(seen.insert(Fingerprint.of(fixture.machine)).inserted, sourceLocation: location)
         }
         fixture.wait(1)
         expectNew()
@@ -165,7 +165,7 @@ import Testing
     @Test func `a fingerprint is the same in every process`() {
         var fixture = BoardFixture(format: .one)
         fixture.post(newJob(1, "n") { ($0.details, $0.key) = (Array("[true]".utf8), "k") })
-        #expect(fixture.machine.fingerprint() == 18_059_284_643_049_508_543)
+        #expect(Fingerprint.of(fixture.machine) == 18_059_284_643_049_508_543)
     }
 }
 

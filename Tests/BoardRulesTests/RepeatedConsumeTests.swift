@@ -34,7 +34,7 @@ import Testing
         _ = fixture.run(.purge(board: "default", job: jobID(2)))
         fixture.session = fixture.openSession()
         #expect(fixture.run(consume(1, followUp)) == first && fixture.events.isEmpty)
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `it succeeds again when its follow-ups are gone`() {
@@ -70,7 +70,7 @@ import Testing
         #expect(answer.job?.followUps == [4, 2, 3, 6, 6].map(jobID))
         #expect(fixture.machine.job(jobID(1))?.followUps == answer.job?.followUps)
         #expect(fixture.run(.purge(board: "default", job: jobID(1))).job?.followUps == [])
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `under an idempotency key the answer names the follow-ups after the job is forgotten`() {
@@ -87,7 +87,7 @@ import Testing
         let again = fixture.run(consume(1, newJob(4), newJob(5)), key: key)
         #expect(again.isSameAnswer(as: first) && again.job?.followUps == [2, 3].map(jobID) && again.job?.isGone == true)
         #expect(fixture.run(consume(1, newJob(4)), key: key).code == .idempotencyKeyReused)
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     /// The follow-ups' ids count, or keys could push out others that are too young.
@@ -98,7 +98,7 @@ import Testing
         let key = IdempotencyKey(name: .init(text: ContentDigest(high: 1, low: 1)), content: ContentDigest(high: 2, low: 2))
         #expect(fixture.run(consume(1, newJob(2), newJob(3), newJob(4)), key: key).code == .overloaded)
         #expect(fixture.run(consume(1, newJob(2), newJob(3)), key: key).error == nil)
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `it is recognised after a snapshot was loaded, and so is a retry`() throws {

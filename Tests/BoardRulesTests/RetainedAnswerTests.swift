@@ -61,7 +61,7 @@ import Testing
             again = try #require(repeated.job)
             #expect(again.isPartial && again.id == jobID(1) && again.name == "")
         }
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `an answer about a job that is gone says so, and what the request did`() {
@@ -118,7 +118,7 @@ import Testing
         #expect(saved.count < 1 << 20)
         var cuts = SeededRandom(seed: 1)
         let loaded = try SnapshotService.read(saved, limits: BoardLimits(), cut: &cuts)
-        #expect(loaded.machine.fingerprint() == fixture.state.machine.fingerprint())
+        #expect(Fingerprint.of(loaded.machine) == Fingerprint.of(fixture.state.machine))
     }
 
     @Test func `a session keeps a bounded number of bytes, and loses its lowest answers first`() {
@@ -128,7 +128,7 @@ import Testing
         let posts = (1...5).map { number in call(fixture, number, .post(board: "b", jobs: [newJob(number)])) }
         for post in posts { _ = fixture.send(post) }
         #expect(posts.map { fixture.send($0).error?.outcome } == [.unknown, .unknown, nil, nil, nil])
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `the largest post and the largest claim fit once into what a session keeps`() {
@@ -158,10 +158,10 @@ import Testing
         for sequence in 1...500 as ClosedRange<UInt64> { post(sessions[2], sequence) }
         #expect(kept(sessions[0]) == 10 && kept(sessions[1]) == 5 && kept(sessions[2]) == 8192 / StateCost.retained - 15)
         #expect(fixture.machine.sessions.keptBytes <= limits.retainedBytes)
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
         (fixture.session, fixture.sequence) = (sessions[2], 500)
         _ = fixture.run(.closeSession)
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
         #expect(fixture.machine.sessions.keptBytes == 15 * StateCost.retained)
     }
 }

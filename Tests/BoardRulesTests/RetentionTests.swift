@@ -33,7 +33,7 @@ import Testing
         consume(11...20, &fixture, board: "other")
         consume(4...8, &fixture)
         #expect(try remembered(fixture) == (3...8).map(jobID) && remembered(fixture, board: "other").count == 4)
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
         _ = fixture.run(Self.set { $0.keepComplete = 1 })
         #expect(try remembered(fixture).count == 4, "only some are forgotten at once")
         for _ in 0..<2 { fixture.wait(1) }
@@ -41,7 +41,7 @@ import Testing
         #expect(fixture.machine.count(board: "default", state: .complete) == 8)
         _ = fixture.run(.purge(board: "default", job: jobID(8)))
         #expect(fixture.machine.boardNames == ["default", "other"])
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `complete jobs are forgotten when their time has come`() throws {
@@ -53,11 +53,11 @@ import Testing
         consume(3...3, &fixture)
         fixture.wait(5000)
         #expect(try remembered(fixture) == [jobID(3)])
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
         fixture.wait(5000)
         #expect(try remembered(fixture).isEmpty)
         #expect(fixture.run(Self.set(resets: true) { _ in }) == .done && fixture.machine.boardNames.isEmpty)
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `results count for the size that is remembered`() throws {
@@ -88,14 +88,14 @@ import Testing
         #expect(fixture.events.map(\.job) == [jobID(3)])
         fixture.wait(1)
         #expect(fixture.events.isEmpty)
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
         fixture.wait(9997)
         #expect(fixture.events.map(\.job) == [jobID(4)] && fixture.machine.count(board: "default", state: .trashed) == 0)
         _ = fixture.run(.trash(ClaimCredential(job: jobID(5), who: "w"), reason: nil))
         _ = fixture.run(Self.set(resets: true) { _ in })
         fixture.wait(100_000)
         #expect(fixture.events.isEmpty, "it stays for good again")
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test(arguments: DataFormat.all) func `a board has its own bounds for the pause after a failure`(format: DataFormat) {
@@ -133,6 +133,6 @@ import Testing
         #expect(fixture.run(.configure(board: "other", settings, resets: false)) == .done)
         #expect(fixture.run(Self.set { $0.keepComplete = 59 }) == .done && fixture.events.isEmpty, "nothing changes")
         #expect(fixture.run(Self.set { _ in }).code == .invalidArgument)
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 }

@@ -104,6 +104,6 @@ extension BoardMachine {
         #expect(JobState.allCases.allSatisfy { machine.totals(state: $0) == totals(state: $0) })
         var events: [JobEvent] = []
         for step in 0..<8 { machine.beginBlock(at: machine.now.adding(milliseconds: 10 << (2 * step)), events: &events) }
-        try machine.inspect()
+        try InvariantChecker(machine).check()
     }
 }

@@ -130,11 +130,11 @@ import WireFormat
             let step = try planner.step(of: status, on: "default", at: board.machine.now)
             let call = SessionCommand(session: 0, sequence: 0, acknowledgedBelow: 0, command: .stepSchedule(step))
             _ = board.machine.apply(call, events: &events)
-            let once = board.machine.fingerprint()
+            let once = Fingerprint.of(board.machine)
             _ = board.machine.apply(call, events: &events)
-            try #require(board.machine.fingerprint() == once)
+            try #require(Fingerprint.of(board.machine) == once)
         }
-        board.machine.checkInvariants()
+        InvariantChecker(board.machine).checkOrStop()
         return events.compactMap { $0.job.flatMap { board.machine.job($0, on: "default")?.scheduledFor } }.map {
             $0.milliseconds / 1000
         }

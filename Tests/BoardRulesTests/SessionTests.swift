@@ -46,7 +46,7 @@ import Testing
         var outcomes: [UInt64: Outcome] = [:]
         for index in [3, 0, 5, 1, 4, 2] { outcomes[posts[index].sequence] = fixture.send(posts[index]) }
         for post in posts { #expect(fixture.send(post) == outcomes[post.sequence] && fixture.events.isEmpty) }
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `an acknowledged request is forgotten, and then refused`() {
@@ -69,7 +69,7 @@ import Testing
         let posts = (1...5).map { number in Self.call(fixture, number, .post(board: "b", jobs: [newJob(number)])) }
         for post in posts { _ = fixture.send(post) }
         #expect(posts.map { fixture.send($0).code == .invalidArgument } == [true, true, false, false, false])
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `a silent session is forgotten at its time, and a command keeps it alive`() {
@@ -86,7 +86,7 @@ import Testing
         fixture.wait(1)
         #expect(fixture.claim(jobID(1)).code == .sessionExpired && fixture.machine.sessionDeadline(fixture.session) == nil)
         #expect(fixture.events.isEmpty && fixture.machine.job(jobID(1))?.state == .claimed, "its claims live on by their lease")
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `a full table refuses newcomers and keeps whom it has`() {
@@ -101,7 +101,7 @@ import Testing
         #expect(fixture.send(open).code == .overloaded)
         #expect((1...3).allSatisfy { fixture.machine.sessionDeadline($0) != nil })
         #expect(fixture.run(.closeSession) == .sessionClosed && fixture.openSession() == 4)
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `opening a session twice with one key is one session, also in a full table`() {
@@ -113,7 +113,7 @@ import Testing
         #expect(fixture.send(open) == .sessionOpened(2) && fixture.send(open) == .sessionOpened(2))
         #expect(fixture.machine.foreseen(open) == .sessionOpened(2) && fixture.machine.sessionCount == 2)
         #expect(fixture.machine.session(with: sessionKey(9)) == 2 && fixture.machine.session(with: sessionKey(8)) == nil)
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     /// Only the leader knows who still waits for a job.
@@ -128,7 +128,7 @@ import Testing
             fixture.wait(4000)
         }
         #expect(fixture.machine.hasSession(used) && !fixture.machine.hasSession(left))
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `if there are many, a session that has done nothing ends after a minute, whatever life it asked for`() {
@@ -146,6 +146,6 @@ import Testing
         #expect([idle, refused, busy].map { fixture.machine.hasSession($0) } == [false, false, true])
         fixture.wait(3_540_000)
         #expect(!fixture.machine.hasSession(busy))
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 }

@@ -30,7 +30,7 @@ import Testing
     /// event.
     @Test(arguments: DataFormat.all) func `every changed byte is refused, or leaves a state in order`(format: DataFormat) throws {
         let bytes = try Self.sample(52, blocks: 20, format: format)
-        let fingerprint = try SnapshotService.read(bytes).machine.fingerprint()
+        let fingerprint = try Fingerprint.of(SnapshotService.read(bytes).machine)
         var refused = 0
         for offset in bytes.indices {
             for change in [1, 0x80, 0xff] as [UInt8] {
@@ -38,8 +38,8 @@ import Testing
                 broken[offset] ^= change
                 do {
                     let state = try SnapshotService.read(broken)
-                    #expect(state.machine.fingerprint() == fingerprint, "byte \(offset)")
-                    state.machine.checkInvariants()
+                    #expect(Fingerprint.of(state.machine) == fingerprint, "byte \(offset)")
+                    InvariantChecker(state.machine).checkOrStop()
                 } catch is SnapshotError {
                     refused += 1
                 }
@@ -59,7 +59,7 @@ import Testing
             for _ in 0...dice.below(2) {
                 broken[dice.below(broken.count)] = dice.chance(50) ? UInt8(dice.below(8)) : UInt8(dice.below(256))
             }
-            if let state = try? SnapshotService.read(broken) { state.machine.checkInvariants() }
+            if let state = try? SnapshotService.read(broken) { InvariantChecker(state.machine).checkOrStop() }
         }
     }
 
@@ -88,7 +88,7 @@ import Testing
         func rebuild(_ change: (inout [SavedJob]) -> Void) throws -> UInt64 {
             try fixture.rebuilt(picking: { if case .job(let job) = $0 { job } else { nil } }, as: SavedPart.job, change)
         }
-        #expect(try rebuild { _ in } == fixture.machine.fingerprint())
+        #expect(try rebuild { _ in } == Fingerprint.of(fixture.machine))
         let changes: [(inout [SavedJob]) -> Void] = [
             { $0[1].job.fence = $0[0].job.fence }, { $0[1].job.fence = 99 }, { $0[1].job.fence = nil },
             { $0[0].job.leaseUntil = nil }, { $0[0].job.owner = nil }, { $0[0].job.state = .unclaimed },

@@ -117,6 +117,6 @@ extension BoardFixture {
         parts.insert(contentsOf: items.map(part), at: start)
         var restorer = try BoardRestorer(limits: BoardLimits(), counters: machine.savedCounters, format: machine.format)
         for part in parts { try restorer.add(part) }
-        return try restorer.finish().fingerprint()
+        return Fingerprint.of(try restorer.finish())
     }
 }

@@ -24,14 +24,14 @@ import Testing
             let others = saved.apply(calls, at: maker.time)
             #expect(others.outcomes == outcomes && others.events == events, "step \(step): \(calls)")
             #expect(saved.state.machine.nextDeadline == fed.state.machine.nextDeadline, "step \(step): \(calls)")
-            #expect(saved.state.machine.fingerprint() == fed.state.machine.fingerprint(), "step \(step): \(calls)")
+            #expect(Fingerprint.of(saved.state.machine) == Fingerprint.of(fed.state.machine), "step \(step): \(calls)")
             maker.took(outcomes)
             kinds.formUnion(events.map(\.kind))
             guard step % 23 == 0 else { continue }
             let bytes = saved.bytes
             #expect(bytes == fed.bytes, "step \(step)")
             saved.state = try SnapshotService.read(bytes, cut: &cuts)
-            saved.state.machine.checkInvariants()
+            InvariantChecker(saved.state.machine).checkOrStop()
             #expect(saved.bytes == bytes && saved.state.index == fed.state.index, "step \(step)")
             let oldest = fed.state.history.oldest
             #expect(saved.state.history.oldest == oldest)

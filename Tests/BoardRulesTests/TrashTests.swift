@@ -27,7 +27,7 @@ import Testing
         #expect(fixture.run(Self.trash(3, fence: 7)).code == .staleFence)
         #expect(fixture.run(Self.trash(3, fence: 1)).job?.state == .trashed)
         #expect(fixture.events[0].owner == "w1" && fixture.events[0].fence == 1 && fixture.events[0].failure == nil)
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `a restored job has its old place, and its failures count from 0 again`() {
@@ -43,7 +43,7 @@ import Testing
         #expect(fixture.events.isEmpty, "it no longer expires")
         #expect(fixture.next(2).map(\.id) == [jobID(1), jobID(2)])
         #expect(fixture.abandon(jobID(1), failure: "y").job?.state == .trashed)
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `only a trashed job can be restored, and only if its key is free`() {
@@ -62,7 +62,7 @@ import Testing
         _ = fixture.run(Self.trash(3))
         #expect(fixture.run(Self.restore(1)).job?.key == "daily")
         #expect(fixture.post(newJob(4) { $0.key = "daily" }).first?.id == jobID(1))
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `trashed and complete jobs can be purged, others can't`() {
@@ -81,13 +81,13 @@ import Testing
         #expect(fixture.machine.accountedBytes < before)
         #expect(fixture.machine.count(board: "default", state: .complete) == 1, "all that were ever consumed")
         #expect(fixture.post(newJob(2, "other")).count == 1, "the uuid can be used again")
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
         for job in [2, 3] as [UInt64] {
             _ = fixture.run(Self.trash(job))
             _ = fixture.run(Self.purge(job))
         }
         #expect(fixture.machine.boardNames.isEmpty && fixture.machine.totals(state: .complete) == 1)
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `a released job can be claimed at once, and its former owner is refused`() {
@@ -104,7 +104,7 @@ import Testing
         for command in HeldTests.held(fence: 1) { #expect(fixture.run(command).code == .notOwner) }
         #expect(fixture.run(.release(board: "default", job: jobID(1), reason: "bad", toTrash: true)).job?.state == .trashed)
         #expect(fixture.machine.job(jobID(1))?.lastFailure == "bad" && fixture.kinds == [.trashed])
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 
     @Test func `a consume with the same fence is answered alike as long as the job is remembered`() {
@@ -149,6 +149,6 @@ import Testing
         _ = fixture.abandon(jobID(1))
         #expect(fixture.claim(jobID(1)).job?.lastProgress == Array("50".utf8))
         #expect(fixture.consume(jobID(1)).job?.lastProgress == nil)
-        fixture.machine.checkInvariants()
+        InvariantChecker(fixture.machine).checkOrStop()
     }
 }

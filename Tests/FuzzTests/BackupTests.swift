@@ -56,7 +56,7 @@ import WireFormat
             on: disk, node: NodeID(1), voters: [NodeID(1)], settings: BackupMaker.settings, options: BackupMaker.options, seed: 1,
             now: Moment(monotonic: 0, wall: 0))
         guard case .whole(let node) = found, node.log.generation == Self.generation.number else { return nil }
-        return node.engine.state.machine.fingerprint()
+        return Fingerprint.of(node.engine.state.machine)
     }
 
     // MARK: Files
@@ -146,7 +146,7 @@ import WireFormat
                 if try !disk.list().isEmpty { #expect(throws: EventLogError.self) { try start(on: disk) } }
                 try write(cluster, on: disk)
             }
-            #expect(try start(on: disk) == cluster.state.machine.fingerprint(), "\(calls)")
+            #expect(try start(on: disk) == Fingerprint.of(cluster.state.machine), "\(calls)")
             if isDone { return #expect(calls > 20) }
         }
     }
@@ -155,7 +155,7 @@ import WireFormat
         let (cluster, disk) = (try cluster(), SimulatedDisk())
         try write(cluster, on: disk)
         try disk.remove("superblock")
-        #expect(try start(on: disk) == cluster.state.machine.fingerprint())
+        #expect(try start(on: disk) == Fingerprint.of(cluster.state.machine))
     }
 
     @Test func `a restore on a full disk frees the space and can be repeated`() throws {
@@ -166,7 +166,7 @@ import WireFormat
             #expect(try disk.list() == ["restoring"])
             disk.capacity = .max
             try write(cluster, on: disk)
-            #expect(try start(on: disk) == cluster.state.machine.fingerprint())
+            #expect(try start(on: disk) == Fingerprint.of(cluster.state.machine))
         }
     }
 }

@@ -77,7 +77,7 @@ import WireFormat
         #expect(try node.outcome(of: second).codes == [.overloaded, nil])
         var replayed = AppliedState(limits: node.engine.state.machine.limits)
         for entry in try node.entries() { _ = try replayed.replay(entry, blockDecoder: node.engine.blockDecoder) }
-        #expect(replayed.machine.fingerprint() == node.engine.state.machine.fingerprint())
+        #expect(Fingerprint.of(replayed.machine) == Fingerprint.of(node.engine.state.machine))
     }
 
     @Test func `format 3 refuses exchanges, unstarted abandons and callers' sessions without an entry`() throws {

@@ -63,6 +63,6 @@ struct FormatGateTests {
         var decoder = SnapshotDecoder(limits: node.engine.state.machine.limits, rememberedEvents: 100)
         try SnapshotEncoder.encode(node.engine.state) { try decoder.take($0) }
         let machine = try decoder.finish().machine
-        #expect(machine.format == .newest && machine.fingerprint() == node.engine.state.machine.fingerprint())
+        #expect(machine.format == .newest && Fingerprint.of(machine) == Fingerprint.of(node.engine.state.machine))
     }
 }

@@ -92,7 +92,7 @@ import WireFormat
         #expect(node.digestsAsked.count == 1)
         #expect(node.takeReplies().isEmpty)
         let state = node.digestsAsked[0]
-        try node.turn([.digestComputed(state.index, state.machine.fingerprint())])
+        try node.turn([.digestComputed(state.index, Fingerprint.of(state.machine))])
         #expect(node.takeReplies().map(\.client) == first.map(\.client))
         try node.turn([node.request(1, ask)])
         #expect(node.takeReplies().count == 1 && node.digestsAsked.count == 1)

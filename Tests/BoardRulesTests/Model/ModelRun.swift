@@ -68,7 +68,7 @@ struct ModelRun {
         }
         if step % 20 == 0 { fixture.machine.forgetWhatIsOnlyForSpeed() }
         _ = fixture.machine.buildNameIndexes(records: maker.random.below(6))
-        if step % 100 == 0 { try fixture.machine.inspect() }
+        if step % 100 == 0 { try InvariantChecker(fixture.machine).check() }
     }
 
     private mutating func wait(_ milliseconds: Int64) {

@@ -19,7 +19,7 @@ extension BoardFixture {
             wait(1)
             blocks += 1
         }
-        machine.checkInvariants()
+        InvariantChecker(machine).checkOrStop()
         return blocks
     }
 

@@ -29,7 +29,7 @@ import Testing
 
         mutating func repeatLast() throws -> Outcome {
             let outcome = service.apply([call], at: 1000 + Int64(call.sequence)).outcomes[0]
-            try machine.inspect()
+            try InvariantChecker(machine).check()
             return outcome
         }
 

@@ -35,7 +35,7 @@ import Testing
         for number in 1...6 as ClosedRange<UInt64> { codes.append(take(shared, number, on: number < 6 ? "a" : "b", &board)) }
         let last: JobboardError.Code? = format == .three ? nil : .overloaded
         #expect(codes == [nil, nil, nil, nil, .overloaded, last])
-        board.machine.checkInvariants()
+        InvariantChecker(board.machine).checkOrStop()
     }
 
     @Test(arguments: [DataFormat.two, .three]) func `boards take turns at their cascades`(format: DataFormat) {

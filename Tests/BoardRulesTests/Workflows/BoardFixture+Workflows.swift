@@ -86,7 +86,7 @@ extension BoardFixture {
         machine.save { parts.append($0) }
         for part in parts { try restorer.add(part) }
         let restored = try restorer.finish()
-        #expect(restored.fingerprint() == machine.fingerprint())
+        #expect(Fingerprint.of(restored) == Fingerprint.of(machine))
         machine = restored
     }
 

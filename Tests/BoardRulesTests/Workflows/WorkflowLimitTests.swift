@@ -136,7 +136,7 @@ import Testing
         func rebuild(_ change: (inout [SavedJob]) -> Void) throws -> UInt64 {
             try board.rebuilt(picking: { if case .job(let job) = $0 { job } else { nil } }, as: SavedPart.job, change)
         }
-        #expect(try rebuild { _ in } == board.machine.fingerprint())
+        #expect(try rebuild { _ in } == Fingerprint.of(board.machine))
         #expect(throws: BrokenInvariant.self) { _ = try rebuild { $0[0].isReady = true } }
         // Each keeps the accounted size, which is checked too.
         let changes: [(inout JobWorkflow.Values) -> Void] = [

@@ -34,7 +34,7 @@ extension FuzzTarget {
     private static func checkBackup(_ bytes: [UInt8]) {
         if let header = try? BackupHeader.read(bytes) { hold(bytes.starts(with: header.encoded()), "a header has two encodings") }
         let whole = replay(bytes, pieceBytes: max(1, bytes.count))
-        let digests = [whole, replay(bytes, pieceBytes: 61)].map { $0?.state.machine.fingerprint() }
+        let digests = [whole, replay(bytes, pieceBytes: 61)].map { backup in backup.map { Fingerprint.of($0.state.machine) } }
         hold(digests[0] == digests[1], "the result depends on the size of the pieces")
         guard let whole else { return }
         let position = whole.state.machine.lastPosition * 3 / 4

@@ -15,7 +15,7 @@ extension FuzzTarget {
         let read = decode(bytes, pieces: max(1, bytes.count))
         hold((read == nil) == (decode(bytes, pieces: 7) == nil), "the result depends on how the bytes were split")
         guard var state = read else { return }
-        state.machine.checkInvariants()
+        InvariantChecker(state.machine).checkOrStop()
         hold(SnapshotMaker.bytes(state) == bytes, "a state has two encodings")
         // Code outside the decoder checks that the index matches the snapshot's table.
         guard state.index < .max else { return }
@@ -27,7 +27,7 @@ extension FuzzTarget {
         var outcomes = 0
         _ = state.apply(entry, count: calls.count, call: { calls[$0] }) { _, _ in outcomes += 1 }
         hold(outcomes == calls.count, "a command without an outcome")
-        state.machine.checkInvariants()
+        InvariantChecker(state.machine).checkOrStop()
     }
 
     private static func decode(_ bytes: [UInt8], pieces: Int) -> AppliedState? {

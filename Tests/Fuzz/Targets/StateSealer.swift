@@ -26,7 +26,7 @@ package enum StateSealer {
         var decoder = SnapshotDecoder(limits: BoardLimits(), rememberedEvents: 1)
         do {
             try decoder.take(ending(with: 0))
-            return ending(with: try decoder.finish(checksFingerprint: false).machine.fingerprint())
+            return ending(with: try Fingerprint.of(decoder.finish(checksFingerprint: false).machine))
         } catch {
             return bytes
         }

@@ -62,7 +62,7 @@ extension TestWorld {
         case .load(let peer, let index, _):
             step(node, [.loaded(for: peer, entries: Array(nodes[node].disk.entries.dropFirst(Int(index - 1))))])
         case .reply(let client, let response): reply(client, response, from: node)
-        case .computeDigest(let state): step(node, [.digestComputed(state.index, state.machine.fingerprint())])
+        case .computeDigest(let state): step(node, [.digestComputed(state.index, Fingerprint.of(state.machine))])
         case .notice, .raiseFolder: break
         case .halt(let reason): preconditionFailure("node \(nodes[node].id) halted: \(reason)")
         case .answer, .takeSnapshot, .journal, .openSnapshot, .storeChunk, .repair, .combine, .finishSnapshot, .release, .meet,

@@ -336,7 +336,7 @@ package struct BoardRestorer: Sendable {
     /// Returns the machine after checking all its invariants. `isCounted`: false if the size in the counters is only a bound.
     package mutating func finish(isCounted: Bool = true) throws(BrokenInvariant) -> BoardMachine {
         try require(!isCounted || machine.accountedBytes == accountedBytes, "the size of the state differs from its counters")
-        try machine.inspect()
+        try InvariantChecker(machine).check()
         return machine
     }
 }

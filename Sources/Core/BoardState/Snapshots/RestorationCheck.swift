@@ -10,7 +10,7 @@ struct RestorationCheck: Sendable {
     let pageBytes: Int
     /// What all pages have in common; nil until the first page begins.
     fileprivate(set) var common: BoardMachine?
-    fileprivate(set) var hash = StateHash()
+    fileprivate(set) var hash = Fingerprint()
     /// The accounted size of the pages that were dropped, without what all have in common.
     fileprivate(set) var earlierBytes = 0
 
@@ -31,7 +31,7 @@ extension BoardRestorer {
     }
 
     private mutating func endPage(_ common: BoardMachine) throws(BrokenInvariant) {
-        try machine.inspect(isWhole: false)
+        try InvariantChecker(machine, isWhole: false).check()
         check?.hash.add(machine)
         check?.earlierBytes += machine.accountedBytes - common.accountedBytes
         machine = common

@@ -100,7 +100,7 @@ package struct SnapshotDecoder: Sendable {
         var restorer = try takeRestorer()
         do throws(BrokenInvariant) {
             let machine = try restorer.finish()
-            if checksFingerprint { try check(machine.fingerprint()) }
+            if checksFingerprint { try check(Fingerprint.of(machine)) }
             return AppliedState(machine: machine, history: history, index: last.index, configuration: last.configuration)
         } catch {
             throw SnapshotError(error.description)

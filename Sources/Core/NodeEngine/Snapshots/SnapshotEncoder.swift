@@ -26,7 +26,7 @@ package struct SnapshotEncoder: ~Copyable {
             encoder.write(part)
             try encoder.givePieces(to: sink)
         }
-        encoder.end(fingerprint: state.machine.fingerprint())
+        encoder.end(fingerprint: Fingerprint.of(state.machine))
         try encoder.givePieces(to: sink)
         if encoder.writer.count > 0 { try sink(encoder.writer.bytes) }
     }

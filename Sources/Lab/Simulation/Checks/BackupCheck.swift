@@ -39,7 +39,8 @@ struct BackupCheck {
         var expected = AppliedState(limits: settings.limits)
         let blocks = BlockDecoder { try? BlockCodec.payload(of: $0) }
         for entry in committed.prefix(Int(backup.header.last.index)) { _ = try expected.replay(entry, blockDecoder: blocks) }
-        guard backup.state.index == expected.index, backup.state.machine.fingerprint() == expected.machine.fingerprint() else {
+        guard backup.state.index == expected.index, Fingerprint.of(backup.state.machine) == Fingerprint.of(expected.machine)
+        else {
             throw Violation("a backup through entry \(backup.state.index) differs from the committed log")
         }
         let restored = try restore(backup)

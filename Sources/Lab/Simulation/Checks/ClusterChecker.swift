@@ -206,7 +206,7 @@ struct ClusterChecker {
         // Comparing whole boards is slow, so look at every 32nd entry only; `checkEnd` compares all nodes.
         let index = engine.state.index
         if index % 32 == 0, index == reference.state.index,
-            engine.state.machine.fingerprint() != reference.state.machine.fingerprint()
+            Fingerprint.of(engine.state.machine) != Fingerprint.of(reference.state.machine)
         {
             throw Violation("node \(replica.id) has a board that differs from the log's, at entry \(index)")
         }
@@ -240,12 +240,12 @@ struct ClusterChecker {
 
     /// Called after all faults have ended: all nodes have the same log and the same boards, and every acknowledged job is there.
     func checkEnd(_ engines: [Engine], posted: [JobID]) throws(Violation) {
-        let board = reference.state.machine.fingerprint()
+        let board = Fingerprint.of(reference.state.machine)
         for engine in engines {
             guard engine.state.index == reference.state.index else {
                 throw Violation("node \(engine.replica.id) has applied entry \(engine.state.index), not \(reference.state.index)")
             }
-            guard engine.state.machine.fingerprint() == board else {
+            guard Fingerprint.of(engine.state.machine) == board else {
                 throw Violation("node \(engine.replica.id) has a board that differs from the log's")
             }
         }
@@ -259,7 +259,7 @@ struct ClusterChecker {
                 throw Violation("acknowledged job \(job) was \(state.name) when nothing was left to claim")
             }
         }
-        for engine in engines { engine.state.machine.checkInvariants() }
+        for engine in engines { InvariantChecker(engine.state.machine).checkOrStop() }
     }
 }
 

@@ -212,7 +212,7 @@ extension SimulatedCluster {
             try checkArchive(beforeSnapshotOf: state, at: node)
             plan(.take(state, upTo: last), at: node)
         case .computeDigest(let state):
-            try step(node, [.digestComputed(state.index, state.machine.fingerprint())])
+            try step(node, [.digestComputed(state.index, Fingerprint.of(state.machine))])
         case .eraseLog: try eraseLog(at: node)
         case .raiseFolder(let format): try raiseFolder(of: node, to: format)
         case .backup: throw Violation("no client has asked for a backup")

@@ -7,12 +7,12 @@ extension SimulatedCluster {
     ///
     /// The state itself is inspected too: a pause may end before the run does, and hide what was wrong with its indexes.
     func checkLoadable(_ state: AppliedState, at node: Int) throws {
-        state.machine.checkInvariants()
+        InvariantChecker(state.machine).checkOrStop()
         var decoder = SnapshotDecoder(limits: setup.settings.limits, rememberedEvents: setup.settings.rememberedEvents)
         do throws(SnapshotError) {
             try SnapshotEncoder.encode(state) { piece throws(SnapshotError) in try decoder.take(piece) }
             let loaded = try decoder.finish()
-            guard loaded.machine.fingerprint() == state.machine.fingerprint() else {
+            guard Fingerprint.of(loaded.machine) == Fingerprint.of(state.machine) else {
                 throw SnapshotError("its state differs")
             }
         } catch {

@@ -49,7 +49,7 @@ final class SnapshotWorker: @unchecked Sendable {
 
     /// This reads every job, so it has a queue of its own.
     func computeDigest(of state: AppliedState) {
-        computing.async { [report] in report(.digestComputed(state.index, state.machine.fingerprint())) }
+        computing.async { [report] in report(.digestComputed(state.index, Fingerprint.of(state.machine))) }
     }
 
     func free(_ former: FormerState) {

@@ -27,7 +27,7 @@ struct BackupVerifyCommand: AsyncParsableCommand {
 
     func run() async throws {
         let backup = try BackupInput(path: file).replay(settings: ClusterConfiguration.singleNode().engineSettings())
-        let digest = JSONWriter.hex(backup.state.machine.fingerprint())
+        let digest = JSONWriter.hex(Fingerprint.of(backup.state.machine))
         let lines = BackupText.lines(backup.header, bytes: backup.bytes) + BackupText.lines(backup.state, digest: digest)
         BackupText.warnOfGaps(in: backup)
         try output.print(lines + ["the backup is intact"], ids: [file]) { json in

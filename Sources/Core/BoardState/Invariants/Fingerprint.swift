@@ -1,20 +1,12 @@
 import Primitives
 import DequeModule
 
-extension BoardMachine {
-    /// A hash of the whole replicated state: equal states have the same hash in every process. Excludes what differs between
-    /// nodes or only improves speed: slot numbers, and how far a name index is built. Takes time proportional to the number of
-    /// jobs.
-    package func fingerprint() -> UInt64 {
-        var hash = StateHash()
-        hash.add(self)
-        return hash.value(of: self, accountedBytes: accountedBytes)
-    }
-}
-
-/// The fingerprint of a state that comes in pages: machines with the same boards, each with the next part of the jobs, of the
-/// sessions that number requests, and of the idempotency keys.
-struct StateHash: Sendable {
+/// A hash of the whole replicated state: equal states have the same hash in every process. It leaves out what differs between
+/// nodes or only improves speed: slot numbers, and how far a name index is built.
+///
+/// A state that is too large for memory can be added in pages: machines with the same boards, each with the next part of the
+/// jobs, of the sessions that number requests, and of the idempotency keys.
+package struct Fingerprint: Sendable {
     /// What a board counts over all pages, except the jobs that were ever consumed on it.
     private struct Sums: Sendable {
         var counts = StateCounts()
@@ -37,6 +29,13 @@ struct StateHash: Sendable {
     private var keys = Mixer()
     /// By index.
     private var boards: [Sums] = []
+
+    /// Takes time proportional to the number of jobs.
+    package static func of(_ machine: BoardMachine) -> UInt64 {
+        var hash = Fingerprint()
+        hash.add(machine)
+        return hash.value(of: machine, accountedBytes: machine.accountedBytes)
+    }
 
     mutating func add(_ page: BoardMachine) {
         jobs &+= Self.sumOfJobs(page)

@@ -1,6 +1,6 @@
 /// Recounts from the jobs what groups, schedules and dependencies keep in their indexes.
-extension BoardMachine {
-    func checkFlow(_ special: [Slot], isWhole: Bool) throws(BrokenInvariant) {
+extension InvariantChecker {
+    func checkFlow(_ special: [Slot]) throws(BrokenInvariant) {
         var members: [GroupIndex: [Slot]] = [:]
         var counted = Array(repeating: Board.FlowCounts(), count: boards.count)
         var live: [BoardKey: Set<Slot>] = [:]
@@ -9,7 +9,8 @@ extension BoardMachine {
             guard let values = slots[slot].extras?.values else { continue }
             let job = slots[slot]
             if let name = values.group {
-                try require(groups.find(name, on: job.board) == group(of: slot), "\(job.id) is in another group than \(name)")
+                try require(
+                    groups.find(name, on: job.board) == machine.group(of: slot), "\(job.id) is in another group than \(name)")
                 members[groups.index(ofJob: slot), default: []].append(slot)
             }
             if let name = values.schedule, job.isOnBoard { live[BoardKey(board: job.board, key: name), default: []].insert(slot) }
@@ -18,27 +19,27 @@ extension BoardMachine {
             guard values.isWaiting else { continue }
             try require(!job.isReady && job.state != .claimed, "\(job.id) has not waited for its dependencies")
             if job.state == .unclaimed { counted[job.board.offset].dependent += 1 }
-            edges += sources(of: slot).map { edge(from: $0, to: slot) }
+            edges += machine.sources(of: slot).map { machine.edge(from: $0, to: slot) }
             if job.isExposed { exposed.append(edges[edges.count - 1].source) }
         }
         var (open, serials, listings) = ([GroupTurn](), Set<UInt64>(), 0)
         for index in groups.names.all.map(\.index) {
             let (board, jobs) = (groups[index].board.offset, members.removeValue(forKey: index) ?? [])
             try require(serials.insert(groups[index].serial).inserted, "two groups were created by one job")
-            try require(!isWhole || !isUnused(group: index), "group \(groups[index].name) is unused and was not dropped")
+            try require(!isWhole || !machine.isUnused(group: index), "group \(groups[index].name) is unused and was not dropped")
             try checkMembers(of: index, jobs)
-            listings += try checkQueues(of: index, jobs.filter { slots[$0].isReady }, isWhole: isWhole)
+            listings += try checkQueues(of: index, jobs.filter { slots[$0].isReady })
             open += try expectedTurns(of: index, jobs)
             counted[board].groups += 1
             counted[board].limited += groups[index].ready - groups[index].offered
         }
         try require(members.isEmpty, "the group of a job is missing")
         try groups.check(open: open, listings: listings)
-        for name in schedules.names.all { counted[name.board.offset].schedules += 1 }
+        for name in machine.schedules.names.all { counted[name.board.offset].schedules += 1 }
         try require(counted == boards.map(\.flow), "the counters of groups, dependants or schedules differ from a recount")
-        let isLive = live.allSatisfy { Self.slots(of: schedules.live[$0.key]) == $0.value }
-        try require(isLive && live.count == schedules.live.count, "the live jobs of a schedule differ from a recount")
-        try dependencies.check(edges: edges, exposed: exposed)
+        let isLive = live.allSatisfy { Self.slots(of: machine.schedules.live[$0.key]) == $0.value }
+        try require(isLive && live.count == machine.schedules.live.count, "the live jobs of a schedule differ from a recount")
+        try machine.dependencies.check(edges: edges, exposed: exposed)
         if isWhole { for edge in edges { try checkWillEnd(edge) } }
     }
 
@@ -55,19 +56,20 @@ extension BoardMachine {
             && Self.slots(of: group.claimed) == Set(jobs.filter { slots[$0].state == .claimed })
             && group.trashed == jobs.count { slots[$0].state == .trashed } && group.ready == jobs.count { slots[$0].isReady }
         try require(isRight && group.offered == group.offerable, "the jobs of group \(group.name) differ from a recount")
-        let next = deferred.work(like: DeferredWork(.whole, .regroup, on: group.board))?.name
+        let next = machine.deferred.work(like: DeferredWork(.whole, .regroup, on: group.board))?.name
         let isDue = next.map { !group.name.utf8.lexicographicallyPrecedes($0.utf8) } ?? false
         try require(
-            isDue || group.rule?.value == rule(for: group.name, on: group.board), "group \(group.name) has the wrong policy")
+            isDue || group.rule?.value == machine.rule(for: group.name, on: group.board),
+            "group \(group.name) has the wrong policy")
     }
 
     /// Returns the number of queues that are listed by name.
-    private func checkQueues(of index: GroupIndex, _ ready: [Slot], isWhole: Bool) throws(BrokenInvariant) -> Int {
+    private func checkQueues(of index: GroupIndex, _ ready: [Slot]) throws(BrokenInvariant) -> Int {
         let name = groups[index].name
         var (heads, listings) = (Set<Slot>(), 0)
-        for (key, jobs) in Dictionary(grouping: ready, by: { queueKey(of: $0, in: index) }) {
+        for (key, jobs) in Dictionary(grouping: ready, by: { machine.queueKey(of: $0, in: index) }) {
             let queue = groups.queue(key)
-            guard let head = jobs.map(namedEntry).min(), queue?.jobs?.first(key.priority) == head,
+            guard let head = jobs.map(machine.namedEntry).min(), queue?.jobs?.first(key.priority) == head,
                 Self.slots(of: queue?.jobs) == Set(jobs)
             else { throw BrokenInvariant("a queue of group \(name) differs from its ready jobs") }
             heads.insert(head.slot)
@@ -75,7 +77,8 @@ extension BoardMachine {
                 try require(listing <= groups[index].turn(key.priority, index: index), "group \(name) is listed too late")
                 listings += 1
             } else {
-                try require(next(in: index, key.priority, named: key.name) == nil, "claims by name can't find group \(name)")
+                try require(
+                    machine.next(in: index, key.priority, named: key.name) == nil, "claims by name can't find group \(name)")
             }
         }
         try require(Self.slots(of: groups[index].heads) == heads, "the queues of group \(name) differ from a recount")
@@ -103,8 +106,8 @@ extension BoardMachine {
 
     /// No job waits for something that is complete or gone, unless it is about to be visited.
     private func checkWillEnd(_ edge: Dependencies.Edge) throws(BrokenInvariant) {
-        if let work = pendingVisit(of: edge.source, on: slots[edge.slot].board), work.cursor < edge.position { return }
-        let fate = fate(of: edge.source, for: edge.slot)
+        if let work = machine.pendingVisit(of: edge.source, on: slots[edge.slot].board), work.cursor < edge.position { return }
+        let fate = machine.fate(of: edge.source, for: edge.slot)
         try require(fate == .pending || fate == .failed(isFinal: false), "\(slots[edge.slot].id) would wait forever")
     }
 }

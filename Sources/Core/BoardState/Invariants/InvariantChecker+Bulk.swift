@@ -1,18 +1,19 @@
-extension BoardMachine {
+extension InvariantChecker {
     /// Checks the bulk operations, which are few.
     func checkBulkOperations() throws(BrokenInvariant) {
         var (running, bytes, last) = (0, 0, 0 as UInt64)
-        for operation in bulk.all {
+        for operation in machine.bulk.all {
             let id = operation.id
-            try require(id > last && id <= lastPosition, "bulk operation \(id) is out of order")
-            if let error = validator.validate(.startBulk(operation.request)) { throw BrokenInvariant(error.message) }
+            try require(id > last && id <= machine.lastPosition, "bulk operation \(id) is out of order")
+            if let error = machine.validator.validate(.startBulk(operation.request)) { throw BrokenInvariant(error.message) }
             try require(operation.cursor < id, "bulk operation \(id) went on past its beginning")
             try require(operation.isRunning == (operation.endedOn == nil), "bulk operation \(id) runs and has ended")
             try require(
-                operation.startedOn <= now && operation.endedOn ?? now <= now && operation.resumesOn >= operation.startedOn,
+                operation.startedOn <= machine.now && operation.endedOn ?? machine.now <= machine.now
+                    && operation.resumesOn >= operation.startedOn,
                 "bulk operation \(id): bad times")
             // Each job that it has looked at was posted at another position, or consumed at one if it was in the archive.
-            let stored = hasArchive && operation.request.purgesComplete ? id : 0
+            let stored = machine.hasArchive && operation.request.purgesComplete ? id : 0
             try require(
                 operation.changed >= 0 && operation.skipped >= 0 && operation.expected >= 0
                     && operation.changed <= operation.examined && operation.skipped <= operation.examined - operation.changed
@@ -25,9 +26,10 @@ extension BoardMachine {
             bytes += operation.cost
             last = id
         }
-        try require(running == bulk.running && bytes == bulk.bytes, "the bulk operations differ from a recount")
+        try require(running == machine.bulk.running && bytes == machine.bulk.bytes, "the bulk operations differ from a recount")
         try require(
-            running <= withReserve(limits.bulkOperations) && bulk.all.count - running <= limits.endedBulkOperations,
+            running <= machine.withReserve(machine.limits.bulkOperations)
+                && machine.bulk.all.count - running <= machine.limits.endedBulkOperations,
             "there are too many bulk operations")
     }
 }

@@ -1,36 +1,53 @@
 import DequeModule
 import Primitives
 
-extension BoardMachine {
+/// Checks all invariants that hold between two commands, mostly by recounting the machine's indexes and totals from its jobs.
+///
+/// A check takes time proportional to the number of jobs. It works on any state in which slots, boards and lanes refer to each
+/// other correctly, which `BoardRestorer` ensures. Don't keep a checker while its machine changes: the tables would be copied.
+package struct InvariantChecker {
+    let machine: BoardMachine
+    /// False for one page of a state (see `Fingerprint`), in which a job's relatives may be missing.
+    let isWhole: Bool
+    // The machine's tables that nearly every check reads.
+    let slots: JobSlots
+    let boards: BoardTable
+    let groups: GroupTable
+
+    package init(_ machine: BoardMachine, isWhole: Bool = true) {
+        self.machine = machine
+        self.isWhole = isWhole
+        slots = machine.slots
+        boards = machine.boards
+        groups = machine.groups
+    }
+
     /// Stops the process if an invariant is broken. For tests and the simulator.
-    package func checkInvariants() {
+    package func checkOrStop() {
         do throws(BrokenInvariant) {
-            try inspect()
+            try check()
         } catch {
             fatalError(error.description)
         }
     }
 
-    /// Checks all invariants that hold between two commands. Takes time proportional to the number of jobs. Can be called on any
-    /// state in which slots, boards and lanes refer to each other correctly, which `BoardRestorer` ensures.
-    ///
-    /// `isWhole`: false for one page of a state, see `StateHash`.
-    func inspect(isWhole: Bool = true) throws(BrokenInvariant) {
+    func check() throws(BrokenInvariant) {
         let special = try checkJobs()
-        try checkBoards(isWhole: isWhole)
-        if format.has(.flow) { try checkFlow(special, isWhole: isWhole) }
-        if format.has(.workflows) { try checkWorkflows(special, isWhole: isWhole) }
+        try checkBoards()
+        if machine.format.has(.flow) { try checkFlow(special) }
+        if machine.format.has(.workflows) { try checkWorkflows(special) }
         try checkTimers(special)
         try checkSessions()
         try checkOwningSessions(special)
         try checkCompleted(special)
-        if format.has(.parents) { try checkParentIndex(special, isWhole: isWhole) }
-        try idempotencyKeys.check(at: now, most: (withReserve(limits.idempotencyKeys), withReserve(limits.idempotencyBytes)))
+        if machine.format.has(.parents) { try checkParentIndex(special) }
+        let most = (machine.withReserve(machine.limits.idempotencyKeys), machine.withReserve(machine.limits.idempotencyBytes))
+        try machine.idempotencyKeys.check(at: machine.now, most: most)
         try checkBulkOperations()
     }
 
-    /// Returns the special jobs: those that are not ready, or have extras or an expiry timer. The checks of all such things
-    /// need only them, which saves each a pass over a whole backlog.
+    /// Checks each job's record, and returns the special jobs: those that are not ready, or have extras or an expiry timer. Most
+    /// other checks need only the special jobs, which saves each of them a pass over a whole backlog.
     private func checkJobs() throws(BrokenInvariant) -> [Slot] {
         var (positions, fences, special) = ([UInt64](), [UInt64](), [Slot]())
         positions.reserveCapacity(slots.count)
@@ -46,24 +63,24 @@ extension BoardMachine {
             bytes += slots.cost(of: slot)
             positions.append(job.position)
             if !job.isReady || job.extras != nil || job.expiryArmed { special.append(slot) }
-            try require(job.position <= lastPosition, "\(job.id): bad position")
-            try require(job.lastModified >= job.createdOn && job.lastModified <= now, "\(job.id): bad times")
+            try require(job.position <= machine.lastPosition, "\(job.id): bad position")
+            try require(job.lastModified >= job.createdOn && job.lastModified <= machine.now, "\(job.id): bad times")
             let isClaimed = job.state == .claimed
             // A complete job still names the claim that consumed it, unless it was converted from a version that forgot that.
-            let hasOwner = isClaimed || (job.state == .complete && (job.hasOwner || !format.has(.ownerlessResults)))
+            let hasOwner = isClaimed || (job.state == .complete && (job.hasOwner || !machine.format.has(.ownerlessResults)))
             try require(job.hasOwner == hasOwner, "\(job.id): owner and state differ")
-            try require(!job.ownerSeesRaces || isClaimed && format.has(.races), "\(job.id) has an impossible owner")
+            try require(!job.ownerSeesRaces || isClaimed && machine.format.has(.races), "\(job.id) has an impossible owner")
             try require(job.progress == nil || isClaimed, "\(job.id) is not claimed and has the progress of an owner")
             try require((job.claimEnd != nil) == isClaimed, "\(job.id): lease and state differ")
             try require(
                 job.rare?.values.followUps == nil || job.state == .complete, "\(job.id) has follow-ups and is not complete")
             if let fence = job.fence {
-                try require(fence >= 1 && fence <= lastFence, "\(job.id): fence \(fence) was never given")
+                try require(fence >= 1 && fence <= machine.lastFence, "\(job.id): fence \(fence) was never given")
                 fences.append(fence)
             }
             if job.isReady { try require(job.state == .unclaimed, "\(job.id) is ready and not unclaimed") }
             if let key = job.key, job.isOnBoard, !job.keyIsFree {
-                try require(keys[job.board, key] == slot, "\(job.id) does not hold its key")
+                try require(machine.keys[job.board, key] == slot, "\(job.id) does not hold its key")
             }
         }
         try require(bytes == slots.bytes, "the bytes of the jobs differ from a recount")
@@ -80,9 +97,9 @@ extension BoardMachine {
         return zip(sorted, sorted.dropFirst()).first { $0 == $1 }?.0
     }
 
-    private func checkBoards(isWhole: Bool) throws(BrokenInvariant) {
+    private func checkBoards() throws(BrokenInvariant) {
         var counted: [StateCounts] = Array(repeating: StateCounts(), count: boards.count)
-        var ready = Array(repeating: 0, count: lanes.count)
+        var ready = Array(repeating: 0, count: machine.lanes.count)
         var remembered = Array(repeating: 0, count: boards.count)
         var allReady = Array(repeating: 0, count: boards.count)
         var bytes = Array(repeating: Board.Bytes(), count: boards.count)
@@ -91,7 +108,7 @@ extension BoardMachine {
             counted[slots[slot].board.offset][slots[slot].state] += 1
             if slots[slot].state == .complete { remembered[slots[slot].board.offset] += 1 }
             if slots[slot].isReady { allReady[slots[slot].board.offset] += 1 }
-            if slots[slot].isReady, slots[slot].extras?.values.group == nil { ready[lane(of: slot)] += 1 }
+            if slots[slot].isReady, slots[slot].extras?.values.group == nil { ready[machine.lane(of: slot)] += 1 }
             if slots[slot].isOnBoard, slots[slot].key != nil, !slots[slot].keyIsFree { keyed += 1 }
             if slots[slot].isOnBoard { bytes[slots[slot].board.offset].count(slots[slot], baseCost: slots.baseCost(of: slot), 1) }
         }
@@ -112,16 +129,16 @@ extension BoardMachine {
             try require(allReady[index.offset] == board.ready, "the count of ready jobs differs from a recount")
             try checkLanes(of: index, ready: ready, counts: counted[index.offset])
         }
-        try require(keyed == keys.count, "a key is held by no job")
-        try checkPolicies(isWhole: isWhole)
+        try require(keyed == machine.keys.count, "a key is held by no job")
+        try checkPolicies()
         try require(sum == boards.totals, "the totals differ from the sum of the boards")
     }
 
     private func checkLanes(of board: BoardIndex, ready: [Int], counts: StateCounts) throws(BrokenInvariant) {
         var listed = StateCounts()
         for priority in JobPriority.allCases {
-            let index = lane(board, priority)
-            let lane = lanes[index]
+            let index = machine.lane(board, priority)
+            let lane = machine.lanes[index]
             try check(lane.ready, of: index, byPlace: true) { slots[$0].isReady && slots[$0].extras?.values.group == nil }
             try check(lane.onBoard, of: index) { slots[$0].isOnBoard }
             try check(lane.trash, of: index) { slots[$0].state == .trashed }
@@ -144,7 +161,7 @@ extension BoardMachine {
         order.forEach { job in
             let expected = byPlace ? slots[job.slot].place : slots[job.slot].position
             isRight = isRight && job.position > last && expected == job.position
-            isRight = isRight && self.lane(of: job.slot) == lane && belongs(job.slot)
+            isRight = isRight && machine.lane(of: job.slot) == lane && belongs(job.slot)
             (last, count) = (job.position, count + 1)
         }
         try require(isRight && count == order.count, "an order of jobs has a wrong entry, or a wrong count")
@@ -160,7 +177,7 @@ extension BoardMachine {
         var expected: Set<Slot> = []
         // The lanes were checked before, and hold no jobs of other boards.
         for priority in JobPriority.allCases {
-            lanes[lane(board, priority)].ready.forEach { entry in
+            machine.lanes[machine.lane(board, priority)].ready.forEach { entry in
                 guard !paused.contains(slots.name(of: entry.slot)) else { return }
                 let position = slots[entry.slot].position
                 if position > index.began || index.hasPassed(priority, position) { expected.insert(entry.slot) }
@@ -195,94 +212,32 @@ extension BoardMachine {
         var expected: [Timer] = []
         for slot in special {
             let record = slots[slot]
-            if let end = record.leaseUntil { expected.append(timer(.lease, end, of: slot)) }
-            if let end = record.extras?.values.runUntil { expected.append(timer(.run, end, of: slot)) }
-            if record.isOnBoard, let end = record.stepDeadline { expected.append(timer(.step, end, of: slot)) }
+            if let end = record.leaseUntil { expected.append(machine.timer(.lease, end, of: slot)) }
+            if let end = record.extras?.values.runUntil { expected.append(machine.timer(.run, end, of: slot)) }
+            if record.isOnBoard, let end = record.stepDeadline { expected.append(machine.timer(.step, end, of: slot)) }
             if record.state == .unclaimed, !record.isReady, !record.isHeldBack {
                 guard let end = record.notBefore else { throw BrokenInvariant("\(record.id) waits without a deadline") }
-                expected.append(timer(.delay, end, of: slot))
+                expected.append(machine.timer(.delay, end, of: slot))
             }
             guard record.expiryArmed else { continue }
             guard let end = record.expiresOn else { throw BrokenInvariant("\(record.id) expires without a deadline") }
-            expected.append(timer(.expiry, end, of: slot))
+            expected.append(machine.timer(.expiry, end, of: slot))
         }
         expected += expectedBoardTimers
-        try check(timers, expected)
+        try check(machine.timers, expected)
         expected = []
-        for slot in sessions.byLastUse {
-            try require(sessions[slot].armed == sessions[slot].deadline.milliseconds, "a session's timer fires at the wrong time")
-            expected.append(sessionTimer(slot))
+        for slot in machine.sessions.byLastUse {
+            try require(
+                machine.sessions[slot].armed == machine.sessions[slot].deadline.milliseconds,
+                "a session's timer fires at the wrong time")
+            expected.append(machine.sessionTimer(slot))
         }
-        try check(sessions.timers, expected)
+        try check(machine.sessions.timers, expected)
     }
 
     private func check(_ timers: SortedPages<Timer>, _ expected: [Timer]) throws(BrokenInvariant) {
         var found: [Timer] = []
         timers.forEach { found.append($0) }
         try require(found == expected.sorted(), "the timers differ from the deadlines")
-    }
-
-    /// Checks that sessions own exactly the claims that say so, and that all counts are right.
-    private func checkOwningSessions(_ special: [Slot]) throws(BrokenInvariant) {
-        var expected: [UInt64: [OwningSession.Claim]] = [:]
-        for slot in special {
-            guard let number = slots[slot].session else { continue }
-            expected[number, default: []].append(.init(fence: slots[slot].fence ?? 0, slot: slot))
-        }
-        var (count, entities, texts, bytes) = (0, 0, 0, 0)
-        var numbers: [UInt64] = []
-        owningSessions.numbers.forEach { numbers.append($0) }
-        for number in numbers {
-            guard let slot = owningSessions.slot(of: number) else { throw BrokenInvariant("session \(number) is not found") }
-            let session = owningSessions[slot]
-            try require(session.number == number && number <= sessions.lastID, "session \(number) was never opened")
-            try require(sessions.slot(of: number) == nil, "two sessions have the number \(number)")
-            try require(owningSessions.slot(of: session.key) == slot, "session \(number) is not found by its key")
-            let claims = (expected.removeValue(forKey: number) ?? []).sorted { $0.fence < $1.fence }
-            try require(session.claims == claims, "session \(number) owns other claims than its jobs say")
-            try require(claims.count <= limits.sessionClaims, "session \(number) owns too many claims")
-            try require(session.entities.count <= limits.sessionEntities, "session \(number) has too many entities")
-            (count, entities) = (count + 1, entities + session.entities.count)
-            texts += session.entities.reduce(0) { $0 + $1.content.textBytes }
-            bytes += session.accountedBytes
-        }
-        try require(expected.isEmpty, "a session that is gone owns a claim")
-        try require(count == owningSessions.count && count <= limits.owningSessions, "the owning sessions differ from a recount")
-        try require(entities == owningSessions.entityCount && entities <= limits.entities, "the entities differ from a recount")
-        try require(texts == owningSessions.entityBytes && texts <= limits.entityBytes, "the entities' texts differ in length")
-        bytes += entities * StateCost.entity + texts
-        try require(bytes == owningSessions.bytes, "the bytes of the owning sessions differ from a recount")
-    }
-
-    private func checkSessions() throws(BrokenInvariant) {
-        let order = sessions.byLastUse
-        try require(order.count == sessions.count && sessions.count <= limits.sessions, "the sessions and their order differ")
-        var last = JobTimestamp(milliseconds: .min)
-        var bytes = 0
-        for slot in order {
-            let session = sessions[slot]
-            try require(sessions.slot(of: session.id) == slot, "session \(session.id) is not found")
-            try require(sessions.slot(of: session.key) == slot, "session \(session.id) is not found by its key")
-            try require(session.id <= sessions.lastID, "session \(session.id) was never opened")
-            try require(session.lastUsed >= last && session.lastUsed <= now, "session \(session.id) is out of order")
-            last = session.lastUsed
-            let kept = session.kept
-            try require(kept.count <= limits.sessionWindow, "session \(session.id) keeps too much")
-            let keptBytes = (0..<kept.count).reduce(0) { $0 + kept[$1].outcome.cost }
-            try require(keptBytes == kept.bytes, "session \(session.id): the bytes it keeps differ from a recount")
-            try require(keptBytes <= limits.sessionBytes, "session \(session.id) keeps too many bytes")
-            let isInOrder = session.retentionClass == RetentionOrder.class(of: keptBytes)
-            try require(isInOrder, "session \(session.id) is in another class than it should be")
-            bytes += keptBytes
-            if let first = kept.first {
-                try require(first >= session.floor, "session \(session.id) keeps what it should have forgotten")
-            }
-            for pageIndex in (0..<kept.count).dropFirst() {
-                try require(
-                    kept[pageIndex - 1].sequence < kept[pageIndex].sequence, "session \(session.id) keeps answers out of order")
-            }
-        }
-        try require(bytes == sessions.keptBytes, "the bytes of the kept answers differ from a recount")
-        try require(bytes <= limits.retainedBytes, "the sessions keep too many bytes")
     }
 }

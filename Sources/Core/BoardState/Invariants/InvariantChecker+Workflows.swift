@@ -1,10 +1,10 @@
-extension BoardMachine {
+extension InvariantChecker {
     /// Recounts the indexes of calls and of jobs that are set aside, and checks that no wake-up was lost.
-    func checkWorkflows(_ special: [Slot], isWhole: Bool) throws(BrokenInvariant) {
+    func checkWorkflows(_ special: [Slot]) throws(BrokenInvariant) {
         var (expected, aside, ranks) = (CallIndex(), [SetAsideJob](), RankedJobs())
         for slot in special where slots[slot].extras != nil {
             let job = slots[slot]
-            if job.has(.isSetAside) { aside.append(entryAside(slot)) }
+            if job.has(.isSetAside) { aside.append(machine.entryAside(slot)) }
             guard let values = job.workflow?.values else { continue }
             if job.isOnBoard { expected.list(child: job, in: slot, true) }
             if job.isReady, job.rank > 0 { ranks.list(job, in: slot, isReady: true) }
@@ -14,16 +14,16 @@ extension BoardMachine {
                 expected.list(step, at: offset, of: job, in: slot, true)
                 guard isWhole, step.state == .pending, let child = step.child else { continue }
                 try require(
-                    self.slot(of: child).map { slots[$0].isOnBoard } == true, "\(job.id) waits for a child that has ended")
+                    machine.slot(of: child).map { slots[$0].isOnBoard } == true, "\(job.id) waits for a child that has ended")
             }
             let awaited = Set(values.steps.open.compactMap { values.steps[$0].signal }.map { Array($0.utf8) })
             try require(!values.inbox.contains { awaited.contains(Array($0.name.utf8)) }, "\(job.id) has missed a signal")
             try require(values.suspension == nil || job.state == .unclaimed && !job.isReady, "\(job.id) is suspended and active")
             try require(values.isSuspensionSound, "\(job.id) waits for steps that are not pending")
         }
-        try require(calls.isEqual(to: expected), "the calls differ from a recount")
-        try require(ranked.isEqual(to: ranks), "the jobs with a rank differ from a recount")
-        try require(setAside.all == aside.sorted(), "the jobs that are set aside differ from a recount")
+        try require(machine.calls.isEqual(to: expected), "the calls differ from a recount")
+        try require(machine.ranked.isEqual(to: ranks), "the jobs with a rank differ from a recount")
+        try require(machine.setAside.all == aside.sorted(), "the jobs that are set aside differ from a recount")
     }
 }
 

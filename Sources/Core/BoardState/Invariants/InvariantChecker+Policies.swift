@@ -1,18 +1,18 @@
-extension BoardMachine {
+extension InvariantChecker {
     /// Checks what was set for boards, the sums over it, and the keys that are held until a certain time.
-    func checkPolicies(isWhole: Bool) throws(BrokenInvariant) {
+    func checkPolicies() throws(BrokenInvariant) {
         var sums = PolicyTotals()
         var positions: Set<UInt64> = []
         var pauses: Set<UInt64> = []
         var (keyed, bytes) = (Array(repeating: 0, count: boards.count), 0)
         var isFree = true
-        timedKeys.order.forEach { key in
+        machine.timedKeys.order.forEach { key in
             keyed[key.board.offset] += 1
             bytes += key.cost
-            isFree = isFree && keys[key.board, key.key] == nil && timedKeys.find(key.key, on: key.board) == key
+            isFree = isFree && machine.keys[key.board, key.key] == nil && machine.timedKeys.find(key.key, on: key.board) == key
         }
         try require(isFree, "a key is held twice")
-        try require(bytes == timedKeys.bytes, "the bytes of the keys differ from a recount")
+        try require(bytes == machine.timedKeys.bytes, "the bytes of the keys differ from a recount")
         for index in boards.indices {
             let board = boards[index]
             try require(
@@ -20,7 +20,7 @@ extension BoardMachine {
             try check(board)
             if isWhole { try checkMemory(of: board) }
             guard let policy = board.policy else { continue }
-            sums.count(policy, 1, limits)
+            sums.count(policy, 1, machine.limits)
             try require(positions.insert(policy.values.position).inserted, "two boards got their policy with one event")
             for pause in policy.values.pauses { try require(pauses.insert(pause.position).inserted, "two pauses are one") }
         }
@@ -48,19 +48,19 @@ extension BoardMachine {
         guard let policy = board.policy, memory.isOwn, memory.count > 0 else {
             return try require(board.cleanup.memoryEnd == nil, "board \(board.name) has nothing to forget, and a timer for it")
         }
-        let mustForget = memory.isOver(limits.memory(of: policy.settings)) || policy.settings.completeMilliseconds != nil
+        let mustForget = memory.isOver(machine.limits.memory(of: policy.settings)) || policy.settings.completeMilliseconds != nil
         try require((board.cleanup.memoryEnd != nil) == mustForget, "board \(board.name) forgets its complete jobs too late")
     }
 
     /// The timers that boards and their keys must have.
     var expectedBoardTimers: [Timer] {
         var expected: [Timer] = []
-        timedKeys.order.forEach { expected.append($0.timer) }
-        expected += groups.names.all.compactMap { timer(ofGroup: $0.index) }
+        machine.timedKeys.order.forEach { expected.append($0.timer) }
+        expected += groups.names.all.compactMap { machine.timer(ofGroup: $0.index) }
         for board in boards.indices {
-            expected += boards[board].policy?.values.pauses.compactMap { timer(of: $0, on: board) } ?? []
-            if let end = boards[board].cleanup.memoryEnd { expected.append(timer(.memory, end, ofBoard: board)) }
-            if let sweep = boards[board].cleanup.sweep { expected.append(timer(.trash, sweep.due, ofBoard: board)) }
+            expected += boards[board].policy?.values.pauses.compactMap { machine.timer(of: $0, on: board) } ?? []
+            if let end = boards[board].cleanup.memoryEnd { expected.append(machine.timer(.memory, end, ofBoard: board)) }
+            if let sweep = boards[board].cleanup.sweep { expected.append(machine.timer(.trash, sweep.due, ofBoard: board)) }
         }
         return expected
     }

@@ -1,7 +1,7 @@
 /// Recounts from the jobs which complete ones are remembered, and what keeps them.
-extension BoardMachine {
+extension InvariantChecker {
     func checkCompleted(_ special: [Slot]) throws(BrokenInvariant) {
-        try require(!completed.isOver(limits.sharedRetention), "too many complete jobs are remembered")
+        try require(!machine.completed.isOver(machine.limits.sharedRetention), "too many complete jobs are remembered")
         var (remembered, shared) = (0, CompletedLimits())
         for index in boards.indices {
             let (memory, pinned) = (boards[index].completed, boards[index].pinned)
@@ -10,7 +10,9 @@ extension BoardMachine {
             remembered += memory.count + pinned.count
             if !memory.isOwn { (shared.jobs, shared.bytes) = (shared.jobs + memory.count, shared.bytes + memory.bytes) }
         }
-        try require(shared.jobs == completed.count && shared.bytes == completed.bytes, "the shared totals differ from a recount")
+        try require(
+            shared.jobs == machine.completed.count && shared.bytes == machine.completed.bytes,
+            "the shared totals differ from a recount")
         try require(boards.reduce(0) { $0 + $1.pinned.bytes } == boards.pinnedBytes, "the pinned bytes differ from a recount")
         let complete = special.count { slots[$0].state == .complete }
         try require(complete == remembered, "a complete job is not in the list of remembered ones")
@@ -32,31 +34,31 @@ extension BoardMachine {
         try require(Set(entries.map(\.slot)).count == memory.count, "a complete job is remembered twice")
     }
 
-    func checkParentIndex(_ special: [Slot], isWhole: Bool) throws(BrokenInvariant) {
-        try parentIndex.check(against: special, in: slots)
+    func checkParentIndex(_ special: [Slot]) throws(BrokenInvariant) {
+        try machine.parentIndex.check(against: special, in: slots)
         for slot in special where slots[slot].extras != nil {
             if isWhole, slots[slot].has(.isPinned) { try checkWillBeReleased(slot) }
             guard slots[slot].hasPins, let range = slots[slot].extras?.values.parents?.batch, range.through == nil else {
                 continue
             }
-            try require(batch(awaitedBy: slot) != nil, "the batch that \(slots[slot].id) waits for is not counted")
+            try require(machine.batch(awaitedBy: slot) != nil, "the batch that \(slots[slot].id) waits for is not counted")
         }
         var areRight = true
-        batches.records.forEach { key, batch in
+        machine.batches.records.forEach { key, batch in
             areRight = areRight && (batch.idleSince == nil) == (groups.find(key.name, on: key.board) != nil)
-            areRight = areRight && batches.idleCount(on: key.board) <= limits.idleBatches
+            areRight = areRight && machine.batches.idleCount(on: key.board) <= machine.limits.idleBatches
         }
         try require(areRight, "a batch is idle although its group exists, or the reverse, or too many are")
-        try deferred.check(marked: boards.indices.filter { boards[$0].hasDeferredWork })
+        try machine.deferred.check(marked: boards.indices.filter { boards[$0].hasDeferredWork })
     }
 
     /// No job stays pinned without a dependant that needs it.
     private func checkWillBeReleased(_ slot: Slot) throws(BrokenInvariant) {
         func release(of source: DependencySource) -> DeferredWork? {
-            deferred.work(like: DeferredWork(source, .release, on: slots[slot].board))
+            machine.deferred.work(like: DeferredWork(source, .release, on: slots[slot].board))
         }
-        if parentIndex.isNeeded(slots[slot], most: .max) || release(of: .job(slots[slot].position)) != nil { return }
-        if callerThatNeeds(slot) != nil { return }
+        if machine.parentIndex.isNeeded(slots[slot], most: .max) || release(of: .job(slots[slot].position)) != nil { return }
+        if machine.callerThatNeeds(slot) != nil { return }
         if let part = slots[slot].extras?.values.part, let work = release(of: .group(part.series)) {
             if work.cursor < part.number, part.number <= work.end { return }
         }
