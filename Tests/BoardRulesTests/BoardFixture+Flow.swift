@@ -45,5 +45,5 @@ extension BoardFixture {
     }
 
     func job(_ number: UInt64) -> Job? { machine.job(jobID(number), on: "default") }
-    func reasons(_ number: UInt64) -> [WaitReason] { machine.explain(jobID(number), on: "default")?.reasons ?? [] }
+    func reasons(_ number: UInt64) -> [WaitReason] { Explainer(machine).explain(jobID(number), on: "default")?.reasons ?? [] }
 }

@@ -6,7 +6,7 @@ import Testing
 
 @Suite struct ExplainTests {
     private func explain(_ fixture: BoardFixture, _ id: UInt64) throws -> JobExplanation {
-        try #require(fixture.machine.explain(jobID(id), on: "default"))
+        try #require(Explainer(fixture.machine).explain(jobID(id), on: "default"))
     }
 
     @Test(arguments: DataFormat.all) func `a delay and the pause after a failure are told apart`(format: DataFormat) throws {
@@ -49,8 +49,8 @@ import Testing
         #expect(try explain(fixture, 2).reasons == [WaitReason(.complete)])
         #expect(try explain(fixture, 3).reasons == [WaitReason(.trashed, text: "broken")])
         #expect(try explain(fixture, 3).verdict == .ended)
-        #expect(fixture.machine.explain(jobID(9), on: "default") == nil)
-        #expect(fixture.machine.explain(jobID(1), on: "other") == nil)
+        #expect(Explainer(fixture.machine).explain(jobID(9), on: "default") == nil)
+        #expect(Explainer(fixture.machine).explain(jobID(1), on: "other") == nil)
     }
 
     @Test func `no waiting claim is a reason only for a job that no worker has`() throws {
@@ -73,7 +73,7 @@ import Testing
         fixture.wait(10_000)
         var ahead: [JobID: Int] = [:]
         for job in try ListingTests.walk(fixture.machine, JobsQuery(board: "default", states: [.unclaimed])) {
-            let explanation = try #require(fixture.machine.explain(job.id, on: "default"))
+            let explanation = try #require(Explainer(fixture.machine).explain(job.id, on: "default"))
             #expect(explanation.isAheadExact)
             ahead[job.id] = explanation.ahead
         }
@@ -98,7 +98,7 @@ import Testing
     @Test func `a claim is told what it would get, or why nothing`() throws {
         var fixture = BoardFixture()
         func explain(_ name: String? = nil, priorities: JobPriorities = []) -> ClaimExplanation {
-            fixture.machine.explain(ClaimNext(board: "default", who: "w", priorities: priorities, name: name))
+            Explainer(fixture.machine).explain(ClaimNext(board: "default", who: "w", priorities: priorities, name: name))
         }
         #expect(explain().reasons == [WaitReason(.noJobs)])
         fixture.post(newJob(1, "a"), newJob(2, "b") { $0.priority = .high }, newJob(3, "c") { $0.delayMilliseconds = 500 })
@@ -117,7 +117,7 @@ import Testing
         limits.pageScan = 5
         var fixture = BoardFixture(limits: limits)
         for number in 0..<10 as Range<UInt64> { fixture.post(newJob(number, number == 9 ? "last" : "first")) }
-        let explanation = fixture.machine.explain(ClaimNext(board: "default", who: "w", name: "last"))
+        let explanation = Explainer(fixture.machine).explain(ClaimNext(board: "default", who: "w", name: "last"))
         #expect(explanation.job == nil && !explanation.isComplete)
         #expect(explanation.reasons.isEmpty, "nothing is known about the jobs further back")
     }

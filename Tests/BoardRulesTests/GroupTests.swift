@@ -72,7 +72,7 @@ import Testing
         board.post(4...6, group: "b")
         board.post(7...9, group: nil)
         for _ in 1...9 {
-            let explained = board.machine.explain(ClaimNext(board: "default", who: "w1", name: name)).job
+            let explained = Explainer(board.machine).explain(ClaimNext(board: "default", who: "w1", name: name)).job
             #expect(board.take(1, name: name) == [explained?.id.low])
         }
     }

@@ -64,10 +64,10 @@ import Testing
         fixture.post(newJob(1, "a"), newJob(2, "b"))
         _ = fixture.run(Self.pause(.claims, name: "a", reason: "r", for: 500))
         let pause = WaitReason(.paused, until: JobTimestamp(milliseconds: fixture.time + 500), text: "r")
-        #expect(try #require(fixture.machine.explain(jobID(1), on: "default")).reasons == [pause])
-        #expect(try #require(fixture.machine.explain(jobID(2), on: "default")).reasons.isEmpty)
+        #expect(try #require(Explainer(fixture.machine).explain(jobID(1), on: "default")).reasons == [pause])
+        #expect(try #require(Explainer(fixture.machine).explain(jobID(2), on: "default")).reasons.isEmpty)
         func explain(_ name: String?) -> ClaimExplanation {
-            fixture.machine.explain(ClaimNext(board: "default", who: "w", name: name))
+            Explainer(fixture.machine).explain(ClaimNext(board: "default", who: "w", name: name))
         }
         #expect(explain("a").reasons == [pause] && explain(nil).job?.id == jobID(2))
         _ = fixture.claim(jobID(2))

@@ -120,7 +120,7 @@ import WireFormat
         let jobs = (1...5).map { machine.job(SnapshotMaker.id($0), on: "b") }
         #expect(jobs[0]?.suspension?.count == 2 && jobs[0]?.signals.count == 1)
         #expect(jobs[3]?.calledBy != nil && jobs[4]?.onTrashJob != nil)
-        #expect(machine.explain(SnapshotMaker.id(2), on: "b")?.reasons.map(\.kind) == [.needsNewerWorker])
+        #expect(Explainer(machine).explain(SnapshotMaker.id(2), on: "b")?.reasons.map(\.kind) == [.needsNewerWorker])
     }
 
     @Test func `the seed of format 5 has what that format adds`() throws {

@@ -89,7 +89,7 @@ extension Model {
         try compareWorkflow(of: job, item)
         guard item.state == .unclaimed else { return }
         try check("the delay", max(job.notBefore?.milliseconds ?? now, now), item.delayedUntil ?? now)
-        let given = machine.explain(item.id, on: item.board.name)?.reasons ?? []
+        let given = Explainer(machine).explain(item.id, on: item.board.name)?.reasons ?? []
         // `ObstacleTests` has the reasons that are about other jobs.
         let kinds = Set(given.map { [.backoff, .cancelledRun].contains($0.kind) ? .delayed : $0.kind })
         try check("the reasons to wait", kinds.subtracting([.descendantFailing, .cycle]), reasons(toWait: item))

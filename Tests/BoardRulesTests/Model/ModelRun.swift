@@ -80,7 +80,7 @@ struct ModelRun {
     private mutating func run(_ command: Command, key: IdempotencyKey?) throws {
         let invalid = fixture.machine.validator.validate(command).flatMap { $0.code == .unsupported ? nil : $0 }
         if case .claimNext(let want) = command, want.names.isEmpty, want.minRank == 0, invalid == nil {
-            let explained = fixture.machine.explain(want).job?.id.low
+            let explained = Explainer(fixture.machine).explain(want).job?.id.low
             try ModelDifference.check("the job that a claim is said to get", explained, model.next(for: want)?.id.low)
         }
         fixture.machine.forgetNewlyReady()

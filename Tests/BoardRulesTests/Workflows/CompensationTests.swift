@@ -25,7 +25,9 @@ import Testing
 
     @Test mutating func `it starts when the cancelled run has ended, and sees that run's last step`() throws {
         cancelRun()
-        #expect(board.resume().isEmpty && board.machine.explain(hook, on: "default")?.reasons.map(\.kind) == [.cancelledRun])
+        #expect(
+            board.resume().isEmpty
+                && Explainer(board.machine).explain(hook, on: "default")?.reasons.map(\.kind) == [.cancelledRun])
         #expect(board.record(1, [.value("ship")]).code == .notClaimed && windUp(.value("charge")).error == nil)
         try board.restart()
         #expect(board.resume().isEmpty && windUp(hasEnded: true).error == nil)
@@ -69,7 +71,9 @@ import Testing
         hook = board[1]?.onTrashJob ?? hook
         for number in ends {
             try board.restart()
-            #expect(board.resume().isEmpty && board.machine.explain(hook, on: "default")?.reasons.map(\.kind) == [.cancelledRun])
+            #expect(
+                board.resume().isEmpty
+                    && Explainer(board.machine).explain(hook, on: "default")?.reasons.map(\.kind) == [.cancelledRun])
             #expect(board.runAndCheck(.workflow(.windUp(board.owner(number), steps: [], hasEnded: true))).error == nil)
         }
         #expect(board.resume() == [hook.low])
@@ -158,7 +162,7 @@ import Testing
         cancelRun(stepSupport: .steps)
         board.wait(5000)
         #expect(stepsToUndo == ["reserve"] && board.resume() == [hook.low])
-        let warnings = board.machine.explain(jobID(1), on: "default")?.purgeWarnings
+        let warnings = Explainer(board.machine).explain(jobID(1), on: "default")?.purgeWarnings
         #expect(warnings?.first == "its on_trash job \(hook) still needs its steps")
         _ = board.runAndCheck(.consume(ClaimCredential(board: "default", job: hook, who: "w1"), result: nil, followUps: []))
         board.wait(5000)

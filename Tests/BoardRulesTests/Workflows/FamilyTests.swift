@@ -40,7 +40,7 @@ import Testing
         board.start(1, stepSupport: .races)
         board.add(1, .value(next))
         trash(1, unhandled: isHandled ? [] : ["c2"])
-        #expect(board.machine.explain(jobID(1), on: "default")?.restoreWarnings.count == (isHandled ? 0 : 1))
+        #expect(Explainer(board.machine).explain(jobID(1), on: "default")?.restoreWarnings.count == (isHandled ? 0 : 1))
         board.restore(1, nil)
         #expect(board[1]?.steps.first?.state == (isHandled ? .failed : .reopened))
     }
@@ -76,7 +76,7 @@ import Testing
         board.suspend(1, for: .wait("approval", timeout: 10))
         board.wait(10)
         trash(1, because: "x", unhandled: isNamed ? ["approval"] : [])
-        #expect(board.machine.explain(jobID(1), on: "default")?.restoreWarnings.count == (isNamed ? 0 : 1))
+        #expect(Explainer(board.machine).explain(jobID(1), on: "default")?.restoreWarnings.count == (isNamed ? 0 : 1))
         board.restore(1, nil)
         #expect(board[1]?.steps.first?.state == (isNamed ? .reopened : .timedOut))
     }
@@ -88,7 +88,9 @@ import Testing
         board.restore(2, nil)
         board.complete(2, "5")
         board.complete(9)
-        #expect(board.machine.explain(jobID(2), on: "default")?.purgeWarnings.first?.hasSuffix("still needs its result") == true)
+        #expect(
+            Explainer(board.machine).explain(jobID(2), on: "default")?.purgeWarnings.first?.hasSuffix("still needs its result")
+                == true)
         board.restore(1, nil)
         board.suspend(1, for: NewStep("c2", .child(newJob(3))))
         #expect(board.steps(1) == ["c2 done 5"] && board[3] == nil && board[2] == nil)
@@ -98,7 +100,8 @@ import Testing
         board.post(newJob(1) { $0.onTrash = newJob(0, "undo") })
         board.suspend(1, for: .call(2))
         cancel(1)
-        #expect(board.machine.explain(jobID(2), on: "default")?.restoreWarnings.first?.contains("was compensated") == true)
+        #expect(
+            Explainer(board.machine).explain(jobID(2), on: "default")?.restoreWarnings.first?.contains("was compensated") == true)
     }
 
     @Test(arguments: [true, false]) mutating func `only the default limit counts failures from the last new step`(isDefault: Bool)

@@ -8,7 +8,7 @@ import Testing
     private var board = BoardFixture()
 
     private func reason(_ kind: WaitReason.Kind, of number: UInt64) -> WaitReason? {
-        board.machine.explain(jobID(number), on: "default")?.reasons.first { $0.kind == kind }
+        Explainer(board.machine).explain(jobID(number), on: "default")?.reasons.first { $0.kind == kind }
     }
 
     @Test mutating func `it names the descendant that is failing now, and no failure that was overcome`() {

@@ -86,7 +86,7 @@ import Testing
         }
         board.suspend(2, for: .value("$version:v", "false"))
         #expect(board.resume() == [2])
-        #expect(board.machine.explain(jobID(1), on: "default")?.reasons.map(\.kind) == [.needsNewerWorker])
+        #expect(Explainer(board.machine).explain(jobID(1), on: "default")?.reasons.map(\.kind) == [.needsNewerWorker])
         var want = ClaimNext(board: "default", who: "w1")
         want.stepSupport = .races
         #expect(board.runAndCheck(.claimNext(want)).jobs.map(\.id.low) == [1])

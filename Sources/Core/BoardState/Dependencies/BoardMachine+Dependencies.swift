@@ -131,23 +131,6 @@ extension BoardMachine {
         slots[slot].extras?.values.afterGroup.flatMap { groups.find($0, on: slots[slot].board) }.map { groups[$0].trashed > 0 }
             ?? false
     }
-
-    // MARK: Explanations
-
-    func dependencyReasons(of slot: Slot) -> [WaitReason] {
-        guard let values = slots[slot].extras?.values else { return [] }
-        var reasons: [WaitReason] = []
-        if !values.after.isEmpty {
-            reasons.append(WaitReason(.after))
-            reasons[0].waitsFor = values.after.map(\.id)
-        }
-        if let name = values.afterGroup, let index = groups.find(name, on: slots[slot].board) {
-            var reason = WaitReason(.after, text: name, jobs: groups[index].jobCount)
-            reason.waitsFor = ids(of: groups[index].unclaimed ?? groups[index].claimed)
-            reasons.append(reason)
-        }
-        return reasons
-    }
 }
 
 extension JobRecord {

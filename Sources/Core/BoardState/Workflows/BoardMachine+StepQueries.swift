@@ -1,8 +1,5 @@
 /// The questions about a job's steps.
 extension BoardMachine {
-    /// The most reasons that an explanation gives for sleeps and signals.
-    private static var maxStepReasons: Int { 16 }
-
     /// The answer is the job's outline with a page of its steps, in which references have their results.
     func steps(of job: Job, from start: Int, limit: Int, stored: [Job], at time: JobTimestamp) throws(JobboardError)
         -> ParentsStep
@@ -74,21 +71,5 @@ extension BoardMachine {
             throw JobboardError(.notFound, "the result of child \(link.id) is forgotten: it was deleted", reason: .forgotten)
         }
         return child.result ?? []
-    }
-
-    func workflowReasons(of slot: Slot) -> [WaitReason] {
-        if slots[slot].has(.isSetAside) { return [WaitReason(.needsNewerWorker)] }
-        guard let values = slots[slot].workflow?.values, let suspension = values.suspension else { return [] }
-        let awaited = suspension.awaited.map { values.steps[$0] }
-        var reasons = awaited.filter(\.isOpen).prefix(Self.maxStepReasons).map {
-            WaitReason($0.kind == .sleep ? .sleep : .signal, until: $0.until, text: $0.signal ?? $0.name)
-        }
-        let children = awaited.compactMap(\.child)
-        if !children.isEmpty {
-            reasons.append(WaitReason(.children, text: awaited.first { $0.kind == .child }?.name, jobs: children.count))
-            reasons[reasons.count - 1].waitsFor = children.prefix(limits.dependencies).map(\.id)
-        }
-        for index in reasons.indices { reasons[index].since = suspension.since }
-        return reasons
     }
 }

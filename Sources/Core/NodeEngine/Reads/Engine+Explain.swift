@@ -4,7 +4,7 @@ import WireFormat
 // Answers that need both the boards and the claims that wait at this node, which leads.
 extension Engine {
     func explain(_ id: JobID, on board: String) -> Response {
-        guard let job = state.machine.job(id, on: board), var explanation = state.machine.explain(id, on: board) else {
+        guard let job = state.machine.job(id, on: board), var explanation = Explainer(state.machine).explain(id, on: board) else {
             return .failed(BoardMachine.noJob(id, on: board))
         }
         if let reason = pinnedResultsReason(for: job) { explanation.reasons.append(reason) }
@@ -15,7 +15,7 @@ extension Engine {
 
     func explain(_ want: ClaimNext) -> Response {
         if let refusal = state.machine.validator.validate(.claimNext(want)) { return .failed(refusal) }
-        var explanation = state.machine.explain(want)
+        var explanation = Explainer(state.machine).explain(want)
         if let job = explanation.job, let reason = holdReason(for: job) {
             (explanation.job, explanation.reasons) = (nil, [reason])
         }

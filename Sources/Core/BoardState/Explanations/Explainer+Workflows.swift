@@ -1,16 +1,36 @@
 /// Why a workflow is stuck, and what a restore or a purge would do to its relatives.
-extension BoardMachine {
+extension Explainer {
     /// The most failing descendants that an explanation names.
     private static var maxFailing: Int { 3 }
+    /// The most reasons that an explanation gives for sleeps and signals.
+    private static var maxStepReasons: Int { 16 }
 
+    /// The sleeps, signals and children that a suspended job waits for.
+    func workflowReasons(of slot: Slot) -> [WaitReason] {
+        if slots[slot].has(.isSetAside) { return [WaitReason(.needsNewerWorker)] }
+        guard let values = slots[slot].workflow?.values, let suspension = values.suspension else { return [] }
+        let awaited = suspension.awaited.map { values.steps[$0] }
+        var reasons = awaited.filter(\.isOpen).prefix(Self.maxStepReasons).map {
+            WaitReason($0.kind == .sleep ? .sleep : .signal, until: $0.until, text: $0.signal ?? $0.name)
+        }
+        let children = awaited.compactMap(\.child)
+        if !children.isEmpty {
+            reasons.append(WaitReason(.children, text: awaited.first { $0.kind == .child }?.name, jobs: children.count))
+            reasons[reasons.count - 1].waitsFor = children.prefix(machine.limits.dependencies).map(\.id)
+        }
+        for index in reasons.indices { reasons[index].since = suspension.since }
+        return reasons
+    }
+
+    /// What may keep a workflow from ever ending: descendants that keep failing, and jobs that wait for each other.
     func obstacles(of slot: Slot) -> [WaitReason] { failingDescendants(of: slot) + (cycle(from: slot).map { [$0] } ?? []) }
 
     private func failingDescendants(of slot: Slot) -> [WaitReason] {
         var (queue, seen, failing) = ([slot][...], Set([slot]), [Slot]())
-        var stepsLeft = 2 * limits.steps
+        var stepsLeft = 2 * machine.limits.steps
         while let next = queue.popFirst(), stepsLeft > 0 {
             stepsLeft -= slots[next].steps.count
-            for child in pendingChildren(of: next) where seen.insert(child).inserted {
+            for child in machine.pendingChildren(of: next) where seen.insert(child).inserted {
                 if slots[child].isFailing { failing.append(child) }
                 queue.append(child)
             }
@@ -21,7 +41,7 @@ extension BoardMachine {
             let next = job.state == .unclaimed && !job.isReady ? job.notBefore : nil
             let count = Int(job.recent.failures) + Int(job.recent.lostClaims)
             var reason = WaitReason(.descendantFailing, until: next, failures: count, text: text, jobs: failing.count)
-            (reason.waitsFor, reason.board, reason.name) = ([job.id], boardName(of: child), slots.name(of: child))
+            (reason.waitsFor, reason.board, reason.name) = ([job.id], machine.boardName(of: child), slots.name(of: child))
             return reason
         }
     }
@@ -32,22 +52,23 @@ extension BoardMachine {
         var jobs = extras.after.compactMap { slots.find($0.id, on: slots[slot].board) }
         if let values = extras.workflow?.values, let wait = values.suspension {
             let children = wait.awaited.compactMap { values.steps[$0].child }
-            if wait.needsAll || children.count == wait.count { jobs += children.compactMap(self.slot(of:)) }
+            if wait.needsAll || children.count == wait.count { jobs += children.compactMap(machine.slot(of:)) }
         }
-        guard let index = group(of: slot), groups[index].isFIFO, let first = groups[index].unclaimed?.first(.normal)?.slot
+        guard let index = machine.group(of: slot), groups[index].isFIFO, let first = groups[index].unclaimed?.first(.normal)?.slot
         else { return jobs }
         return first == slot ? jobs : jobs + [first]
     }
 
+    /// A chain of jobs that wait for each other in a circle, found by a depth-first search of at most `pageScan` steps.
     private func cycle(from start: Slot) -> WaitReason? {
         var (path, seen, onPath) = ([(slot: start, rest: blockers(of: start))], Set([start]), Set([start]))
-        for _ in 0..<limits.pageScan where !path.isEmpty {
+        for _ in 0..<machine.limits.pageScan where !path.isEmpty {
             guard let next = path[path.count - 1].rest.popLast() else {
                 onPath.remove(path.removeLast().slot)
                 continue
             }
             if onPath.contains(next) {
-                let ids = path.drop { $0.slot != next }.prefix(limits.dependencies).map { slots[$0.slot].id }
+                let ids = path.drop { $0.slot != next }.prefix(machine.limits.dependencies).map { slots[$0.slot].id }
                 let chain = (ids + [slots[next].id]).map(\.description).joined(separator: " waits for ")
                 var reason = WaitReason(.cycle, text: "\(chain); cancel one of them")
                 reason.waitsFor = ids
@@ -65,13 +86,15 @@ extension BoardMachine {
     func restoreWarnings(of slot: Slot) -> [String] {
         guard let values = slots[slot].workflow?.values else { return [] }
         var warnings: [String] = []
-        if let caller = values.caller.flatMap({ self.slot(of: $0.link) }), let hook = slots[caller].workflow?.values.hookJob {
+        if let caller = values.caller.flatMap({ machine.slot(of: $0.link) }), let hook = slots[caller].workflow?.values.hookJob {
             warnings.append("its caller \(slots[caller].id) was compensated by job \(hook), which won't undo this job's work")
         }
-        let (steps, reopened, isPassed) = (values.steps, stepsToReopen(of: slot), values.steps.passedErrors)
+        let (steps, reopened, isPassed) = (values.steps, machine.stepsToReopen(of: slot), values.steps.passedErrors)
         if let again = reopened.filter({ steps[$0].kind == .child && steps[$0].hasFailed && isPassed(steps[$0]) }).min() {
             let text = "' calls its child again, although the job has recorded other steps since that child failed"
-            if format.has(.sharedChildren) { warnings.append(JobExplanation.stepWarningPrefix + steps[again].name + text) }
+            if machine.format.has(.sharedChildren) {
+                warnings.append(JobExplanation.stepWarningPrefix + steps[again].name + text)
+            }
         }
         let stays = steps.indices.first { offset in
             let step = steps[offset]
@@ -87,11 +110,15 @@ extension BoardMachine {
 
     func purgeWarnings(of slot: Slot) -> [String] {
         var warnings: [String] = []
-        if slots[slot].state == .complete, let job = callerThatNeeds(slot) ?? parentIndex.holder(ofPinOn: slots[slot]) {
-            warnings.append("job \(slots[job].id) on board \(boardName(of: job)) still needs its result")
+        if slots[slot].state == .complete,
+            let job = machine.callerThatNeeds(slot) ?? machine.parentIndex.holder(ofPinOn: slots[slot])
+        {
+            warnings.append("job \(slots[job].id) on board \(machine.boardName(of: job)) still needs its result")
         }
-        if let hook = unfinishedHookJob(of: slot) { warnings.append("its on_trash job \(slots[hook].id) still needs its steps") }
-        return slots[slot].extras == nil ? warnings : warnings + job(in: slot).warningsOfCopies
+        if let hook = machine.unfinishedHookJob(of: slot) {
+            warnings.append("its on_trash job \(slots[hook].id) still needs its steps")
+        }
+        return slots[slot].extras == nil ? warnings : warnings + machine.job(in: slot).warningsOfCopies
     }
 }
 

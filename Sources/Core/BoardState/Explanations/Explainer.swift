@@ -1,4 +1,20 @@
-extension BoardMachine {
+/// Says why a job is not running, or why a claim gets nothing, for `jobboard explain`.
+///
+/// Don't keep an explainer while its machine changes: the tables would be copied.
+package struct Explainer {
+    let machine: BoardMachine
+    // The machine's tables that nearly every answer reads.
+    let slots: JobSlots
+    let boards: BoardTable
+    let groups: GroupTable
+
+    package init(_ machine: BoardMachine) {
+        self.machine = machine
+        slots = machine.slots
+        boards = machine.boards
+        groups = machine.groups
+    }
+
     /// Why a job is not running; nil if there is no such job. The caller, who knows which claims wait, completes it with
     /// `JobExplanation.add(waitingClaims:)`.
     package func explain(_ id: JobID, on board: String) -> JobExplanation? {
@@ -8,8 +24,10 @@ extension BoardMachine {
         switch job.state {
         case .unclaimed:
             explanation.reasons = dependencyReasons(of: slot) + workflowReasons(of: slot)
-            if !job.isReady, !job.isHeldBack || job.notBefore ?? now > now { explanation.reasons.append(delay(of: slot)) }
-            explanation.reasons += pauses(of: slots.name(of: slot), on: index) + groupReasons(of: slot)
+            if !job.isReady, !job.isHeldBack || job.notBefore ?? machine.now > machine.now {
+                explanation.reasons.append(delay(of: slot))
+            }
+            explanation.reasons += pauses(of: slots.name(of: slot), on: index) + machine.groupReasons(of: slot)
             (explanation.ahead, explanation.isAheadExact) = jobsAhead(of: slot, index)
         case .claimed:
             explanation.reasons = [
@@ -50,6 +68,21 @@ extension BoardMachine {
         return explanation
     }
 
+    private func dependencyReasons(of slot: Slot) -> [WaitReason] {
+        guard let values = slots[slot].extras?.values else { return [] }
+        var reasons: [WaitReason] = []
+        if !values.after.isEmpty {
+            reasons.append(WaitReason(.after))
+            reasons[0].waitsFor = values.after.map(\.id)
+        }
+        if let name = values.afterGroup, let index = groups.find(name, on: slots[slot].board) {
+            var reason = WaitReason(.after, text: name, jobs: groups[index].jobCount)
+            reason.waitsFor = machine.ids(of: groups[index].unclaimed ?? groups[index].claimed)
+            reasons.append(reason)
+        }
+        return reasons
+    }
+
     /// The pauses that keep all jobs of a board, or those of one name, from being claimed: at most two.
     private func pauses(of name: String?, on board: BoardIndex) -> [WaitReason] {
         let pauses = boards[board].policy?.values.pauses ?? []
@@ -60,9 +93,9 @@ extension BoardMachine {
     /// Why an unclaimed job is not ready. The pause after a failure has a fixed length, by which it is told from a delay.
     private func delay(of slot: Slot) -> WaitReason {
         let job = slots[slot]
-        if waitsForCancelledRun(slot) { return WaitReason(.cancelledRun, until: job.notBefore) }
+        if machine.waitsForCancelledRun(slot) { return WaitReason(.cancelledRun, until: job.notBefore) }
         for count in [job.counted.failures, job.counted.lostClaims] where count > 0 {
-            let pause = Int64(backoffMilliseconds(slot, failures: count))
+            let pause = Int64(machine.backoffMilliseconds(slot, failures: count))
             guard job.lastModified.adding(milliseconds: pause) == job.notBefore else { continue }
             return WaitReason(.backoff, until: job.notBefore, failures: Int(count))
         }
@@ -73,24 +106,26 @@ extension BoardMachine {
     /// only those of the job's own group are certain.
     private func jobsAhead(of slot: Slot, _ board: BoardIndex) -> (count: Int, isExact: Bool) {
         let job = slots[slot]
-        if let index = group(of: slot) {
-            guard case .several(let queue)? = groups.queue(queueKey(of: slot, in: index))?.jobs else { return (0, false) }
+        if let index = machine.group(of: slot) {
+            guard case .several(let queue)? = groups.queue(machine.queueKey(of: slot, in: index))?.jobs else { return (0, false) }
             let before = NamedEntry(position: job.place - 1, slot: slot, priority: job.priority)
-            return (queue.count(before: queue.location(after: before), pages: limits.pageScan).count, false)
+            return (queue.count(before: queue.location(after: before), pages: machine.limits.pageScan).count, false)
         }
         var higher = 0
-        for priority in JobPriority.allCases where priority < job.priority { higher += lanes[lane(board, priority)].ready.count }
-        let (count, isExact) = countBefore(slot)
+        for priority in JobPriority.allCases where priority < job.priority {
+            higher += machine.lanes[machine.lane(board, priority)].ready.count
+        }
+        let (count, isExact) = machine.countBefore(slot)
         return (higher + count, isExact && boards[board].flow.groups == 0)
     }
 
     /// The first claimable job that fits, and whether all were examined.
     private func firstClaimable(_ want: ClaimNext, _ board: BoardIndex) -> (job: Job?, isComplete: Bool) {
         let paused = boards[board].policy?.unclaimableNames ?? []
-        let isByRank = goesByRank(want, on: board)
-        var left = limits.pageScan
+        let isByRank = machine.goesByRank(want, on: board)
+        var left = machine.limits.pageScan
         for priority in JobPriority.allCases where want.includes(priority) {
-            let order = lanes[lane(board, priority)].ready
+            let order = machine.lanes[machine.lane(board, priority)].ready
             var (location, found) = (order.start, nil as Slot?)
             // The indexes may be incomplete, so an older job with a lower rank is looked for here.
             while found.map({ slots[$0].rank > 0 && !isByRank }) ?? true, left > 0, let ready = order.element(from: &location) {
@@ -101,10 +136,12 @@ extension BoardMachine {
                 if slots[ready.slot].turn < found.map({ slots[$0].turn }) ?? .max { found = ready.slot }
                 if slots[ready.slot].rank == 0 { break }
             }
-            if let turn = groupInTurn(on: board, priority, named: want.name) {
-                found = job(of: turn, named: want.name, or: found)
+            if let turn = machine.groupInTurn(on: board, priority, named: want.name) {
+                found = machine.job(of: turn, named: want.name, or: found)
             }
-            if let found { return (job(in: slots[found].rank > 0 ? job(for: want, insteadOf: found) : found), true) }
+            if let found {
+                return (machine.job(in: slots[found].rank > 0 ? machine.job(for: want, insteadOf: found) : found), true)
+            }
             if order.element(from: &location) != nil { return (nil, false) }
         }
         return (nil, true)
@@ -112,9 +149,9 @@ extension BoardMachine {
 
     /// When the first of a board's delayed jobs can be claimed; nil if its timer is not among the first ones.
     private func firstDelayEnd(_ board: BoardIndex) -> JobTimestamp? {
-        var location = timers.start
-        for _ in 0..<limits.pageScan {
-            guard let timer = timers.element(from: &location) else { return nil }
+        var location = machine.timers.start
+        for _ in 0..<machine.limits.pageScan {
+            guard let timer = machine.timers.element(from: &location) else { return nil }
             if case .job(let slot, .delay) = timer.owner, slots[slot].board == board {
                 return JobTimestamp(milliseconds: timer.deadline)
             }
