@@ -111,7 +111,8 @@ extension Explainer {
     func purgeWarnings(of slot: Slot) -> [String] {
         var warnings: [String] = []
         if slots[slot].state == .complete,
-            let job = machine.callerThatNeeds(slot) ?? machine.parentIndex.holder(ofPinOn: slots[slot])
+            let job = machine.calls.caller(thatNeeds: slots[slot].position, format: machine.format)
+                ?? machine.parentIndex.holder(ofPinOn: slots[slot])
         {
             warnings.append("job \(slots[job].id) on board \(machine.boardName(of: job)) still needs its result")
         }

@@ -58,7 +58,7 @@ extension InvariantChecker {
             machine.deferred.work(like: DeferredWork(source, .release, on: slots[slot].board))
         }
         if machine.parentIndex.isNeeded(slots[slot], most: .max) || release(of: .job(slots[slot].position)) != nil { return }
-        if machine.callerThatNeeds(slot) != nil { return }
+        if machine.calls.caller(thatNeeds: slots[slot].position, format: machine.format) != nil { return }
         if let part = slots[slot].extras?.values.part, let work = release(of: .group(part.series)) {
             if work.cursor < part.number, part.number <= work.end { return }
         }

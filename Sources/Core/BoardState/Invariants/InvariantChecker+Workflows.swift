@@ -1,17 +1,16 @@
 extension InvariantChecker {
     /// Recounts the indexes of calls and of jobs that are set aside, and checks that no wake-up was lost.
     func checkWorkflows(_ special: [Slot]) throws(BrokenInvariant) {
-        var (expected, aside, ranks) = (CallIndex(), [SetAsideJob](), RankedJobs())
+        var aside: [SetAsideJob] = []
+        var ranks = RankedJobs()
         for slot in special where slots[slot].extras != nil {
             let job = slots[slot]
             if job.has(.isSetAside) { aside.append(machine.entryAside(slot)) }
             guard let values = job.workflow?.values else { continue }
-            if job.isOnBoard { expected.list(child: job, in: slot, true) }
             if job.isReady, job.rank > 0 { ranks.list(job, in: slot, isReady: true) }
             if job.state == .claimed { ranks.countClaim(of: job, 1) }
             try require(values.steps.areRacesSound, "\(job.id) has a race with two winners, or one that goes on after it was won")
-            for (offset, step) in values.steps.enumerated() {
-                expected.list(step, at: offset, of: job, in: slot, true)
+            for step in values.steps {
                 guard isWhole, step.state == .pending, let child = step.child else { continue }
                 try require(
                     machine.slot(of: child).map { slots[$0].isOnBoard } == true, "\(job.id) waits for a child that has ended")
@@ -21,7 +20,7 @@ extension InvariantChecker {
             try require(values.suspension == nil || job.state == .unclaimed && !job.isReady, "\(job.id) is suspended and active")
             try require(values.isSuspensionSound, "\(job.id) waits for steps that are not pending")
         }
-        try require(machine.calls.isEqual(to: expected), "the calls differ from a recount")
+        try machine.calls.check(against: special, in: slots)
         try require(machine.ranked.isEqual(to: ranks), "the jobs with a rank differ from a recount")
         try require(machine.setAside.all == aside.sorted(), "the jobs that are set aside differ from a recount")
     }

@@ -35,7 +35,9 @@ extension BoardMachine {
             (slot, rest) = (next.slot, work)
             rest?.cursor = next.part.number
         }
-        if let slot, slots[slot].has(.isPinned), !parentIndex.isNeeded(slots[slot]), callerThatNeeds(slot) == nil {
+        if let slot, slots[slot].has(.isPinned), !parentIndex.isNeeded(slots[slot]),
+            calls.caller(thatNeeds: slots[slot].position, format: format) == nil
+        {
             forgetRemembered(slots.completedEntry(slot))
         }
         return rest
@@ -93,7 +95,8 @@ extension BoardMachine {
         var (bytes, greatest) = ([Slot: Int](), (slot: Slot?.none, bytes: 0))
         for entry in boards[index].pinned.entries.elements().prefix(limits.pageScan) {
             let job = slots[entry.slot]
-            guard let holder = parentIndex.holder(ofPinOn: job) ?? callerThatNeeds(entry.slot) else { continue }
+            guard let holder = parentIndex.holder(ofPinOn: job) ?? calls.caller(thatNeeds: job.position, format: format)
+            else { continue }
             let sum = bytes[holder, default: 0] + Int(entry.cost)
             bytes[holder] = sum
             if sum > greatest.bytes { greatest = (holder, sum) }

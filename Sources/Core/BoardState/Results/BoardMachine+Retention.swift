@@ -34,7 +34,11 @@ extension BoardMachine {
         guard let entry = boards[board].completed.entries.first else { fatalError("no complete job is remembered") }
         leaveMemory(entry, of: board)
         let isNeeded = parentIndex.hasPins && parentIndex.isNeeded(slots[entry.slot])
-        if isNeeded || callerThatNeeds(entry.slot) != nil { pin(entry.slot) } else { forgetComplete(entry.slot) }
+        if isNeeded || calls.caller(thatNeeds: slots[entry.slot].position, format: format) != nil {
+            pin(entry.slot)
+        } else {
+            forgetComplete(entry.slot)
+        }
     }
 
     /// Forgets a complete job out of turn.

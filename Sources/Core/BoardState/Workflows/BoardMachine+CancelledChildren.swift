@@ -19,13 +19,12 @@ extension BoardMachine {
     /// Cancels the next child of a job that was trashed, unless a job on a board waits for it.
     mutating func cancelChild(_ work: DeferredWork, into events: inout [JobEvent]) {
         let caller = work.source.position
-        guard let edge = calls.child(of: caller, after: work.cursor) else { return }
+        guard let child = calls.child(of: caller, after: work.cursor) else { return }
         var rest = work
-        rest.cursor = edge.to
-        if calls.child(of: caller, after: edge.to) != nil { schedule(rest) }
-        if let call = calls.isCalled(edge.to, by: caller), slots[call.slot].isOnBoard { return }
-        guard !format.has(.sharedChildren) || !isAwaited(edge.slot) else { return }
-        _ = cancel(edge.slot, into: &events)
+        rest.cursor = slots[child].position
+        if calls.child(of: caller, after: rest.cursor) != nil { schedule(rest) }
+        if calls.outlives(child, poster: caller, in: slots, format: format) { return }
+        _ = cancel(child, into: &events)
     }
 
     /// One caller no longer waits for the job.
@@ -35,11 +34,8 @@ extension BoardMachine {
     }
 
     mutating func cancelIfUnwanted(_ work: DeferredWork, into events: inout [JobEvent]) {
-        guard let child = job(at: work.source.position, on: work.board, in: \.onBoard), !isAwaited(child) else { return }
+        guard let child = job(at: work.source.position, on: work.board, in: \.onBoard) else { return }
+        if calls.isAwaitedOnBoard(child, in: slots) { return }
         _ = cancel(child, into: &events)
-    }
-
-    private func isAwaited(_ child: Slot) -> Bool {
-        calls.pendingCalls(of: slots[child].position).contains { slots[$0.slot].isOnBoard }
     }
 }

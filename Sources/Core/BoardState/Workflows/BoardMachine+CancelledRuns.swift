@@ -45,18 +45,14 @@ extension BoardMachine {
             guard !steps.arePlain else { continue }
             left -= steps.count
             for step in steps where step.state != .done {
-                guard let child = step.child.flatMap(self.slot(of:)), isOnlyCalled(child, by: caller) else { continue }
+                guard let child = step.child.flatMap(self.slot(of:)), calls.isOnlyCalled(child, by: caller, in: slots) else {
+                    continue
+                }
                 if slots[child].ownerSeesRaces || unendedRun(of: child) != nil { return true }
                 callers.append(child)
             }
         }
         return false
-    }
-
-    private func isOnlyCalled(_ child: Slot, by caller: Slot) -> Bool {
-        guard let own = slots[child].workflow?.values.caller, own.link.position == slots[caller].position, !own.isDetached
-        else { return false }
-        return !calls.pendingCalls(of: slots[child].position).contains { $0.slot != caller && slots[$0.slot].isOnBoard }
     }
 
     /// The job that the hook has posted, if it has the longest delay for runs.

@@ -60,7 +60,7 @@ extension BoardMachine {
         let lineage = lineage(of: caller)
         for slot in joined where slots[slot].isOnBoard {
             guard !lineage.contains(slot) else { throw StoredRefusal(.callsItself, ["\(slots[slot].id)"]).error }
-            guard calls.pendingCalls(of: slots[slot].position).count(where: { _ in true }) < limits.callers else {
+            guard calls.pendingCount(of: slots[slot]) < limits.callers else {
                 throw StoredRefusal(.tooManyCallers, ["\(slots[slot].id)", "\(limits.callers)"]).error
             }
         }
@@ -150,21 +150,15 @@ extension BoardMachine {
 
     /// The job was consumed or trashed.
     mutating func settleCalls(of child: Slot, into events: inout [JobEvent]) {
-        for edge in Array(calls.pendingCalls(of: slots[child].position)) {
-            let values = slots[edge.slot].workflow?.values ?? JobWorkflow.Values()
+        for (caller, offset) in calls.pendingCalls(of: slots[child]) {
+            let values = slots[caller].workflow?.values ?? JobWorkflow.Values()
             // Another step for the same child may have won its race.
-            guard values.steps[edge.step].state == .pending else { continue }
+            guard values.steps[offset].state == .pending else { continue }
             var settled = step(
-                values.steps[edge.step], calling: .job(child), besides: values.entryBytes + excessOfUndoneSteps(of: edge.slot))
-            settled.isUnhandled = settled.state == .failed && !slots[edge.slot].isOnBoard && format.has(.sharedChildren)
-            settle([(settled, edge.step)], of: edge.slot, into: &events)
+                values.steps[offset], calling: .job(child), besides: values.entryBytes + excessOfUndoneSteps(of: caller))
+            settled.isUnhandled = settled.state == .failed && !slots[caller].isOnBoard && format.has(.sharedChildren)
+            settle([(settled, offset)], of: caller, into: &events)
         }
-    }
-
-    /// A caller for which a complete job stays in memory: it lacks the result, or would otherwise run the job again.
-    func callerThatNeeds(_ child: Slot) -> Slot? {
-        let position = slots[child].position
-        return calls.referrer(to: position) ?? (format.has(.sharedChildren) ? calls.retrier(of: position) : nil)
     }
 
     /// To be called before a job loses its steps from this offset on.
@@ -175,9 +169,8 @@ extension BoardMachine {
     }
 
     mutating func forgetCall(_ step: JobStep, at offset: Int, of slot: Slot) {
-        calls.list(step, at: offset, of: slots[slot], in: slot, false)
-        let mayPin = step.isReferenced || step.state != .done && format.has(.sharedChildren)
-        guard mayPin, let child = step.child.flatMap(self.slot(of:)), slots[child].has(.isPinned) else { return }
+        let released = calls.forget(step, at: offset, of: slots[slot], in: slot, format: format)
+        guard let child = released.flatMap(self.slot(of:)), slots[child].has(.isPinned) else { return }
         schedule(DeferredWork(.job(slots[child].position), .release, on: slots[child].board))
     }
 }

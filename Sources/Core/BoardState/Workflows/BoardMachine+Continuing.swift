@@ -19,7 +19,7 @@ extension BoardMachine {
         }
         // It lines up like a new job, so that a loop without a wait doesn't keep a worker for itself.
         changeExtras(of: slot) { [turn = lastPosition + 1] in ($0.checkpoint, $0.turn) = (nil, turn) }
-        let isAwaited = calls.pendingCalls(of: slots[slot].position).contains { _ in true }
+        let isAwaited = calls.isAwaited(slots[slot])
         if slots[slot].rank == 1 || slots[slot].workflow?.values.caller != nil && !isAwaited { setRank(0, of: slot) }
         changeRare(of: slot) { $0.lastProgress = nil }
         becomeReadyOrWait(slot)

@@ -46,7 +46,7 @@ extension BoardMachine {
     /// The rank of a job that has none from earlier.
     func plainRank(of slot: Slot) -> UInt8 {
         let job = slots[slot]
-        if job.workflow?.values.caller != nil || calls.pendingCalls(of: job.position).contains(where: { _ in true }) {
+        if job.workflow?.values.caller != nil || calls.isAwaited(job) {
             return JobRecord.awaitedRank
         }
         return job.hasWaited || !job.steps.isEmpty && job.extras?.values.turn == nil ? 1 : 0

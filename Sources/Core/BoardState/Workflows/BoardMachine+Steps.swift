@@ -79,7 +79,7 @@ extension BoardMachine {
                 values.steps[offset] = step
             }
             if step.kind != .value { values.hasWaited = true }
-            calls.list(step, at: offset, of: slots[slot], in: slot, true)
+            calls.add(step, at: offset, of: slots[slot], in: slot)
         }
         if format.has(.limitsSinceProgress) { noteProgress(made, by: want, of: slots[slot], in: &values) }
         changeWorkflow(of: slot) { $0 = values }
@@ -185,8 +185,7 @@ extension BoardMachine {
 
     /// Replaces a pending step.
     mutating func store(_ step: JobStep, at offset: Int, of slot: Slot, in values: inout JobWorkflow.Values) {
-        calls.list(values.steps[offset], at: offset, of: slots[slot], in: slot, false)
-        calls.list(step, at: offset, of: slots[slot], in: slot, true)
+        calls.replace(values.steps[offset], with: step, at: offset, of: slots[slot], in: slot)
         values.settle(step, at: offset)
     }
 
@@ -218,15 +217,12 @@ extension BoardMachine {
     mutating func moveInWorkflow(_ slot: Slot, from old: JobState?, to new: JobState?) {
         let (wasLive, isLive) = (old == .unclaimed || old == .claimed, new == .unclaimed || new == .claimed)
         ranked.countClaim(of: slots[slot], (new == .claimed ? 1 : 0) - (old == .claimed ? 1 : 0))
-        if wasLive != isLive {
-            calls.list(child: slots[slot], in: slot, isLive)
-            if let due = slots[slot].stepDeadline.map({ timer(.step, $0, of: slot) }) {
-                if isLive { timers.insert(due) } else { timers.remove(due) }
-            }
+        calls.move(slots[slot], in: slot, from: old, to: new)
+        if wasLive != isLive, let due = slots[slot].stepDeadline.map({ timer(.step, $0, of: slot) }) {
+            if isLive { timers.insert(due) } else { timers.remove(due) }
         }
         if old == nil {
             if slots[slot].isSuspended { boards[slots[slot].board].flow.suspended += 1 }
-            for (offset, step) in slots[slot].steps.enumerated() { calls.list(step, at: offset, of: slots[slot], in: slot, true) }
         } else if new == nil || new == .complete {
             forgetCalls(of: slot, from: 0)
         }
