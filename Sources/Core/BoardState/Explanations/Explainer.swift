@@ -115,14 +115,15 @@ package struct Explainer {
         for priority in JobPriority.allCases where priority < job.priority {
             higher += machine.lanes[machine.lane(board, priority)].ready.count
         }
-        let (count, isExact) = machine.countBefore(slot)
+        let ready = machine.lanes[machine.lane(of: slot)].ready
+        let (count, isExact) = machine.ranked.count(before: job, on: boards[board], ready: ready, pages: machine.limits.pageScan)
         return (higher + count, isExact && boards[board].flow.groups == 0)
     }
 
     /// The first claimable job that fits, and whether all were examined.
     private func firstClaimable(_ want: ClaimNext, _ board: BoardIndex) -> (job: Job?, isComplete: Bool) {
         let paused = boards[board].policy?.unclaimableNames ?? []
-        let isByRank = machine.goesByRank(want, on: board)
+        let isByRank = machine.ranked.goesByRank(want, on: boards[board], at: board)
         var left = machine.limits.pageScan
         for priority in JobPriority.allCases where want.includes(priority) {
             let order = machine.lanes[machine.lane(board, priority)].ready
@@ -139,8 +140,12 @@ package struct Explainer {
             if let turn = machine.groupInTurn(on: board, priority, named: want.name) {
                 found = machine.job(of: turn, named: want.name, or: found)
             }
-            if let found {
-                return (machine.job(in: slots[found].rank > 0 ? machine.job(for: want, insteadOf: found) : found), true)
+            if var found {
+                if slots[found].rank > 0 {
+                    found = machine.ranked.job(
+                        for: want, insteadOf: found, on: boards[board], ready: order, slots: slots, groups: groups)
+                }
+                return (machine.job(in: found), true)
             }
             if order.element(from: &location) != nil { return (nil, false) }
         }

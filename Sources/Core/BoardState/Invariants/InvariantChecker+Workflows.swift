@@ -2,13 +2,10 @@ extension InvariantChecker {
     /// Recounts the indexes of calls and of jobs that are set aside, and checks that no wake-up was lost.
     func checkWorkflows(_ special: [Slot]) throws(BrokenInvariant) {
         var aside: [SetAsideJob] = []
-        var ranks = RankedJobs()
         for slot in special where slots[slot].extras != nil {
             let job = slots[slot]
             if job.has(.isSetAside) { aside.append(machine.entryAside(slot)) }
             guard let values = job.workflow?.values else { continue }
-            if job.isReady, job.rank > 0 { ranks.list(job, in: slot, isReady: true) }
-            if job.state == .claimed { ranks.countClaim(of: job, 1) }
             try require(values.steps.areRacesSound, "\(job.id) has a race with two winners, or one that goes on after it was won")
             for step in values.steps {
                 guard isWhole, step.state == .pending, let child = step.child else { continue }
@@ -21,7 +18,7 @@ extension InvariantChecker {
             try require(values.isSuspensionSound, "\(job.id) waits for steps that are not pending")
         }
         try machine.calls.check(against: special, in: slots)
-        try require(machine.ranked.isEqual(to: ranks), "the jobs with a rank differ from a recount")
+        try machine.ranked.check(against: special, in: slots)
         try require(machine.setAside.all == aside.sorted(), "the jobs that are set aside differ from a recount")
     }
 }

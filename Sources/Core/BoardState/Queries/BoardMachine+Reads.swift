@@ -53,6 +53,19 @@ extension BoardMachine {
         return !unpaused.names.isEmpty || JobPriority.allCases.contains { groups.firstTurn(on: board, $0) != nil }
     }
 
+    /// The accounted size of a board's jobs that have begun, or that others wait for.
+    package func rankedBytes(on board: String) -> Int { boards.indexes[board].map { boards[$0].bytes.ranked } ?? 0 }
+
+    package func awaitedJobs(on names: [String]) -> AwaitedJobs {
+        let counts = names.compactMap { boards.indexes[$0].map(ranked.awaitedJobs(on:)) }
+        return AwaitedJobs(ready: counts.reduce(0) { $0 + $1.ready }, claimed: counts.reduce(0) { $0 + $1.claimed })
+    }
+
+    /// The number of callers above a job.
+    package func callDepth(of id: JobID, on board: String) -> Int {
+        (try? find(id, on: board)).map { lineage(of: $0).count - 1 } ?? 0
+    }
+
     /// The names of all boards, sorted.
     package var boardNames: [String] { boards.indexes.names }
 }

@@ -114,7 +114,8 @@ extension BoardMachine {
             slot = firstReady(among: want.names, board, priority)
         }
         guard let slot, slots[slot].rank > 0 else { return slot }
-        return job(for: want, insteadOf: slot)
+        return ranked.job(
+            for: want, insteadOf: slot, on: boards[board], ready: lanes[lane(of: slot)].ready, slots: slots, groups: groups)
     }
 
     mutating func firstUngrouped(_ name: String?, _ board: BoardIndex, _ priority: JobPriority) -> Slot? {
@@ -132,8 +133,14 @@ extension BoardMachine {
         if firstAside(for: want, on: board) != nil { return true }
         for priority in JobPriority.allCases where want.includes(priority) {
             if boards[board].flow.groups > 0 {
-                if want.minRank > 0, firstRankedInGroups(for: want, board, priority) != nil { return true }
-                if want.minRank == 0, openGroup(on: board, priority, named: want.name) != nil { return true }
+                if want.minRank > 0 {
+                    let first = ranked.firstInGroups(
+                        for: want, on: board, priority, policy: boards[board].policy, slots: slots, groups: groups,
+                        most: limits.pageScan)
+                    if first != nil { return true }
+                } else if openGroup(on: board, priority, named: want.name) != nil {
+                    return true
+                }
             }
             let first: Slot? =
                 if let name = want.name {

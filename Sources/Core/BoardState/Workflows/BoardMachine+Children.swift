@@ -94,7 +94,7 @@ extension BoardMachine {
             }
             return .job(slot)
         }
-        for case .job(let slot) in children { promote(slot, to: rankOfChildren(of: caller)) }
+        for case .job(let slot) in children { promote(slot, to: RankedJobs.rankOfChildren(of: slots[caller], format: format)) }
         return children
     }
 
@@ -110,7 +110,7 @@ extension BoardMachine {
                 let lead = lineage.filter { job.group.map(slots[$0].isInGroup) == true }.map { slots[$0].lead + 1 }.max()
                 let calledBy = JobCaller(
                     link(to: caller), isDetached: detached[index], lead: min(lead ?? 0, JobCaller.longestLead))
-                let rank = rankOfChildren(of: caller)
+                let rank = RankedJobs.rankOfChildren(of: slots[caller], format: format)
                 return .job(insert(job, on: boardForPost(board), caller: calledBy, rank: rank, holders: holders, events: &events))
             }
             if steps[index].hasEffect { _ = carryOut(steps[index], job, on: board, [], &events) }

@@ -69,7 +69,9 @@ extension BoardMachine {
                     return step
                 })
         }
-        if slots[slot].rank < JobRecord.awaitedRank { setRank(plainRank(of: slot), of: slot) }
+        if slots[slot].rank < JobRecord.awaitedRank {
+            setRank(RankedJobs.plainRank(of: slots[slot], isAwaited: calls.isAwaited(slots[slot])), of: slot)
+        }
         if let run = unendedRun(of: slot), run.holdsRestore { changeRare(of: slot) { $0.notBefore = run.until } }
     }
 
