@@ -34,7 +34,7 @@ import WireFormat
         #expect(try cluster.read(0..<10) == ["first"])
         #expect(try refusals(exchange(after: [0, 1], &cluster)) == [nil, nil])
         try cluster.resume(leader)
-        #expect(cluster.nodes[leader].engine.parked.journal.historyCount == 0)
+        #expect(cluster.nodes[leader].engine.journal.historyCount == 0)
         #expect(try cluster.read(0..<10) == ["first"])
     }
 

@@ -22,6 +22,7 @@ package struct Engine: Sendable {
     var leader: LeaderRequests
     var reads = PendingReads()
     var parked = ParkedRequests()
+    var journal: JournalRequests
 
     // Peers and disks.
     var routes: PeerRoutes
@@ -50,6 +51,7 @@ package struct Engine: Sendable {
         self.blockDecoder = blockDecoder
         turn = Turn(now: now)
         leader = LeaderRequests(settings)
+        journal = JournalRequests(settings)
         snapshots = Snapshots(schedule: SnapshotSchedule(settings, jobBytes: state.machine.jobBytes))
         repair = BlockRepair(peers: replica.peers)
         health = HealthMonitor(settings.replica)

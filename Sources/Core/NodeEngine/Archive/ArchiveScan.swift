@@ -31,83 +31,80 @@ extension ClientReference {
 }
 
 // A step first scans for jobs that match, and then looks up their ids, which leaves out purged and earlier runs.
-extension Engine {
-    /// Whether this node has finished jobs on disk that no plan covers yet. That lasts a moment after finalizing.
-    var awaitsArchivePlan: Bool {
-        state.machine.hasArchive && archivePlan(.finished) == nil && state.machine.finished != nil
-            && state.machine.hasForgottenJobs
-    }
-
-    static let noPlanYet = JobboardError(.unavailable, "the nodes are still comparing their archives; try again shortly")
-
-    mutating func startListing(_ query: JobsQuery, _ client: ClientReference) {
+extension ArchiveScan {
+    static func list(_ query: JobsQuery, _ client: ClientReference, _ context: JournalContext) -> JournalStep {
         do throws(JobboardError) {
-            let positions = try state.machine.storedPositions(for: query)
-            if awaitsArchivePlan { throw Self.noPlanYet }
-            var scan = FinishedScan(
-                board: query.board, filter: query.filter, time: max(state.machine.now, time), limit: min(query.limit, 1000))
-            (scan.isNewestFirst, scan.shortID) = (true, query.shortID)
-            let step = ArchiveScan(purpose: .list(client, query), scan: scan, positions: positions, lost: lostFinished)
-            wait(.scan(step), client)
+            let positions = try context.state.machine.storedPositions(for: query)
+            if context.awaitsPlan { throw JournalContext.noPlanYet }
+            let time = max(context.state.machine.now, context.time)
+            var scan = FinishedScan(board: query.board, filter: query.filter, time: time, limit: min(query.limit, 1000))
+            scan.isNewestFirst = true
+            scan.shortID = query.shortID
+            let step = ArchiveScan(purpose: .list(client, query), scan: scan, positions: positions, lost: context.lostFinished)
+            return .begin(.scan(step), client)
         } catch {
-            reply(.failed(error), to: client)
+            return .reply(.failed(error), to: client)
         }
     }
 
-    /// Nil if the scan has ended.
-    mutating func question(of step: ArchiveScan) -> JournalQuestion? {
-        let ranges = archived(.finished, in: step.positions).ranges
-        if let range = step.scan.isNewestFirst ? ranges.last : ranges.first { return .scan(step.scan, range) }
-        end(step, matching: [], newest: [], next: step.scan.isNewestFirst ? step.positions.lowerBound : step.positions.upperBound)
-        return nil
+    /// Nil if none of the positions is kept.
+    func question(_ context: JournalContext) -> JournalQuestion? {
+        let ranges = context.archived(.finished, in: positions).ranges
+        return (scan.isNewestFirst ? ranges.last : ranges.first).map { .scan(scan, $0) }
     }
 
-    mutating func take(_ answer: JournalAnswer, for step: ArchiveScan) {
-        guard case .scanned(let jobs, let next) = answer, step.positions.contains(step.scan.isNewestFirst ? next : next &- 1)
-        else { return fail(step) }
-        guard !jobs.isEmpty else { return end(step, matching: [], newest: [], next: next) }
+    func take(_ answer: JournalAnswer, _ context: JournalContext) -> JournalStep {
+        guard case .scanned(let jobs, let next) = answer, positions.contains(scan.isNewestFirst ? next : next &- 1) else {
+            return fail(context)
+        }
+        guard !jobs.isEmpty else { return end(matching: [], newest: [], next: next, context) }
         let keys = jobs.map { FinishedSearch.Key.job(.init(id: $0.job.id)) }
-        let search = FinishedSearch(board: step.scan.board, keys: keys, isOutline: !step.scan.isNewestFirst)
-        let read = FinishedRead(
-            search, before: state.machine.lastPosition + 1, for: .scanned(step, jobs, next: next), step.client)
-        parked.journal.add(.finished(read))
+        let search = FinishedSearch(board: scan.board, keys: keys, isOutline: !scan.isNewestFirst)
+        let before = context.state.machine.lastPosition + 1
+        return .resume(.finished(FinishedRead(search, before: before, for: .scanned(self, jobs, next: next), client)))
     }
 
     /// A purge waits until the positions can be read, so it never ends without them.
-    mutating func fail(_ step: ArchiveScan) {
-        guard case .purge(_, let term) = step.purpose else { return reply(.failed(unreadable(.finished)), to: step.client) }
-        if leader.term == term { leader.storedPurges.due = turn.now.monotonic + settings.archiveInterval }
+    func fail(_ context: JournalContext) -> JournalStep {
+        guard case .purge(_, let term) = purpose else { return .reply(.failed(context.unreadable(.finished)), to: client) }
+        return .end(.retryPurge(term: term))
+    }
+
+    /// For a step that has no question.
+    func end(_ context: JournalContext) -> JournalStep {
+        end(matching: [], newest: [], next: scan.isNewestFirst ? positions.lowerBound : positions.upperBound, context)
     }
 
     /// `newest`: the newest record of each matching job's id, as far as they fit into an answer.
-    mutating func end(_ step: ArchiveScan, matching jobs: [FinishedJob], newest: [FinishedJob?], next: UInt64) {
+    func end(matching jobs: [FinishedJob], newest: [FinishedJob?], next: UInt64, _ context: JournalContext) -> JournalStep {
         var next = next
-        if newest.count < jobs.count { next = jobs[newest.count].consumed + (step.scan.isNewestFirst ? 1 : 0) }
+        if newest.count < jobs.count { next = jobs[newest.count].consumed + (scan.isNewestFirst ? 1 : 0) }
         let current = zip(jobs, newest).compactMap { job, newest in newest?.consumed == job.consumed ? (job, newest) : nil }
-        switch step.purpose {
+        let lost = self.lost.union(context.lostFinished)
+        switch purpose {
         case .purge(let operation, let term):
-            if leader.term == term { propose(jobs, newest: newest, of: operation, in: step.positions.lowerBound..<next) }
+            return .end(
+                .purge(operation: operation, term: term, jobs: jobs, newest: newest, positions: positions.lowerBound..<next))
         case .preview(let client):
-            let lost = [LostRange](step.lost.union(lostFinished), in: step.positions.lowerBound..<next)
-            answerPreview(current.map(\.0.job), next: next, last: step.positions.upperBound - 1, lost: lost, client)
+            let ranges = [LostRange](lost, in: positions.lowerBound..<next)
+            return .end(.preview(current.map(\.0.job), next: next, last: positions.upperBound - 1, lost: ranges, to: client))
         case .list(let client, let query):
-            var page = JobsPage(jobs: [], cursor: nil, position: state.machine.lastPosition)
-            var (lost, searched) = (step.lost, step.positions)
-            lost.formUnion(lostFinished)
+            var page = JobsPage(jobs: [], cursor: nil, position: context.state.machine.lastPosition)
+            var searched = positions
             for record in current.compactMap(\.1) {
                 var job = record.job
-                let match = state.machine.match(of: job, at: time)
+                let match = context.state.machine.match(of: job, at: context.time)
                 guard match == .inMemory || match == .onlyStored else { continue }
                 job.dropWhatOnlyStoredCopiesHave()
                 job.mayBeOutdated = match == .onlyStored && record.consumed < lost.ranges.last?.lowerBound ?? 0
                 page.jobs.append(job)
             }
-            if !archived(.finished, in: step.scan.rest(of: step.positions, at: next)).isEmpty {
+            if !context.archived(.finished, in: scan.rest(of: positions, at: next)).isEmpty {
                 page.cursor = query.storedCursor(before: next)
                 searched = searched.clamped(to: next..<UInt64.max)
             }
             page.lostRanges = [LostRange](lost, in: searched)
-            reply(.jobs(page), to: client)
+            return .reply(.jobs(page), to: client)
         }
     }
 }

@@ -34,12 +34,7 @@ extension Engine {
         }
         switch message {
         case .report(let report): archive.take(report, from: peer, archiveContext, into: &effects)
-        case .question(let number, let question):
-            // Half of the queue is left to this node's own clients.
-            guard 2 * parked.journal.historyCount < settings.journalHistories else {
-                return effects.append(.archive(.answer(number, .unavailable), to: peer))
-            }
-            parked.journal.add(.peer(peer, number, question))
+        case .question(let number, let question): perform(journal.add(question, number: number, from: peer))
         case .answer(let number, let answer):
             if let reader = archive.take(answer, number, from: peer, into: &effects) { take(answer, for: reader) }
         }
@@ -47,27 +42,10 @@ extension Engine {
 
     // MARK: Reading
 
-    /// Where a search of these positions goes on; nil if nothing is left. It leaves out what the cluster no longer has.
-    func nextRange(of part: ArchivePart, in positions: Range<UInt64>) -> SearchRange? {
-        guard let plan = archivePlan(part) else { return positions.isEmpty ? nil : SearchRange(positions, skipsHoles: true) }
-        let run = plan.kept(before: positions.upperBound).ranges.last?.clamped(to: positions)
-        return run.flatMap { $0.isEmpty ? nil : SearchRange($0) }
-    }
-
-    /// Those of the positions that the cluster has; until there is a plan, those that this node has.
-    func archived(_ part: ArchivePart, in positions: Range<UInt64>) -> RangeSet<UInt64> {
-        let all = archivePlan(part)?.kept(before: positions.upperBound) ?? archive.holding(part, of: replica.id)?.held
-        return all?.intersection(RangeSet(positions)) ?? RangeSet()
-    }
-
-    /// For a question that starts in a hole of this node. Returns false if no peer is meant to have the answer either.
-    mutating func asksPeers(_ question: JournalQuestion, for reader: JournalReads.Reader) -> Bool {
-        if case .peer = reader { return false }
-        guard archivePlan(question.start.part)?.keeps(question.start.position) == true else { return false }
-        if !archive.ask(replica.peers, question, for: reader, now: turn.now.monotonic, into: &effects) {
-            take(.unavailable, for: reader)
-        }
-        return true
+    /// Whether this node has finished jobs on disk that no plan covers yet. That lasts a moment after finalizing.
+    var awaitsArchivePlan: Bool {
+        state.machine.hasArchive && archivePlan(.finished) == nil && state.machine.finished != nil
+            && state.machine.hasForgottenJobs
     }
 
     /// As far as this node knows, no member stores finished jobs.
@@ -107,7 +85,8 @@ extension Engine {
         switch write.call.command {
         case let command where command.feedsArchive: refuse(write.client, Self.archiveIsBehind, over: .journalQueueBytes)
         // Without a plan, it would skip the archive.
-        case .startBulk(let want) where want.purgesComplete && awaitsArchivePlan: reply(.failed(Self.noPlanYet), to: write.client)
+        case .startBulk(let want) where want.purgesComplete && awaitsArchivePlan:
+            reply(.failed(JournalContext.noPlanYet), to: write.client)
         default: return false
         }
         return true

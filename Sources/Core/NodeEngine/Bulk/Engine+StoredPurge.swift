@@ -28,7 +28,7 @@ extension Engine {
             board: operation.request.board, filter: operation.request.filter, time: operation.startedOn, limit: limit)
         let step = ArchiveScan(
             purpose: .purge(operation: operation.id, term: leader.term), scan: scan, positions: position..<operation.id)
-        if question(of: step) != nil { parked.journal.add(.scan(step)) }
+        perform(journal.startScan(step, journalContext))
     }
 
     /// `jobs`: those at these positions that match, and `newest` the newest record of each one's id.
@@ -64,8 +64,8 @@ extension Engine {
         if let refusal = state.machine.validator.validate(.startBulk(want)) { return reply(.failed(refusal), to: client) }
         let (end, time) = (min(last, state.machine.lastPosition) + 1, time)
         let scan = FinishedScan(board: want.board, filter: want.filter, time: time, limit: StoredPurgeStep.maxJobs)
-        let step = ArchiveScan(purpose: .preview(client), scan: scan, positions: min(position, end)..<end, lost: lostFinished)
-        wait(.scan(step), client)
+        let step = ArchiveScan(purpose: .preview(client), scan: scan, positions: min(position, end)..<end)
+        perform(journal.startScan(step, journalContext))
     }
 
     mutating func answerPreview(_ jobs: [Job], next: UInt64, last: UInt64, lost: [LostRange], _ client: ClientReference) {

@@ -46,13 +46,13 @@ struct JournalReads: Sendable {
     private var lastNumber: UInt64 = 0
     /// The number of histories that wait or are being read.
     private(set) var historyCount = 0
-    /// The position of the journal's oldest event behind the last gap; nil if there is none. Histories reach further back.
-    var oldest: UInt64?
-    var finished = FinishedReach()
+    /// The peers could not take a diverted reader, so no other is diverted until `takeUnasked` begins the next attempt.
+    private var hasDiversionFailed = false
 
     var runningCount: Int { running.count }
 
-    func has(_ position: UInt64) -> Bool { oldest.map { $0 <= position } ?? false }
+    /// Whether `nextReader` would return one.
+    func hasReader(limit: Int) -> Bool { !waiting.isEmpty && running.count < limit }
 
     mutating func add(_ reader: Reader) {
         waiting.append(reader)
@@ -96,6 +96,7 @@ struct JournalReads: Sendable {
 
     /// The running reads for which the peers are to be asked now.
     mutating func takeUnasked() -> [(number: UInt64, question: JournalQuestion)] {
+        hasDiversionFailed = false
         let unasked = running.filter { !$1.isAskedOfPeers && $1.reader?.isPeer == false }
         for number in unasked.keys { running[number]?.isAskedOfPeers = true }
         return unasked.map { ($0, $1.question) }
@@ -103,7 +104,9 @@ struct JournalReads: Sendable {
 
     /// Removes the next reader that peers could serve, unless `limit` are diverted already.
     mutating func nextToDivert(limit: Int) -> Reader? {
-        guard diverted.count < limit, let offset = waiting.firstIndex(where: { !$0.isPeer }) else { return nil }
+        guard !hasDiversionFailed, diverted.count < limit, let offset = waiting.firstIndex(where: { !$0.isPeer }) else {
+            return nil
+        }
         if waiting[offset].isHistory { historyCount -= 1 }
         return waiting.remove(at: offset)
     }
@@ -126,6 +129,8 @@ struct JournalReads: Sendable {
     /// No peer has answered in time. The disk may only be slow, so the reader goes on waiting.
     mutating func peersFailed(_ number: UInt64) {
         running[number]?.isAskedOfPeers = false
-        if let reader = diverted.removeValue(forKey: number) { waiting.append(reader) }
+        guard let reader = diverted.removeValue(forKey: number) else { return }
+        waiting.append(reader)
+        hasDiversionFailed = true
     }
 }

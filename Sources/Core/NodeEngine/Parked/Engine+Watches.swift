@@ -35,12 +35,18 @@ extension Engine {
         effects.append(.reply(client, .watching(after: JobEvent.Cursor(after: known))))
     }
 
+    /// The oldest position that a watch can begin with.
+    private var oldestKept: UInt64 {
+        let stored = archivePlan(.events).map { $0.lost.ranges.last?.upperBound ?? $0.first } ?? journal.oldestEvent
+        return min(state.history.oldestInMemory, stored ?? .max)
+    }
+
     /// The positions that a restore has jumped over, if this is one of them.
     private func skip(at position: UInt64) -> Range<UInt64>? {
         state.machine.archive[.events]?.skipped.ranges.first { $0.contains(position) }
     }
 
-    func compacted(_ position: UInt64) -> JobboardError {
+    private func compacted(_ position: UInt64) -> JobboardError {
         let oldest = max(oldestKept, skip(at: position)?.upperBound ?? 0)
         return JobboardError(
             .compacted, "position \(position) is no longer kept; the oldest is \(oldest)", oldest: oldest)
@@ -99,11 +105,10 @@ extension Engine {
     private mutating func send(_ slice: Watches.Slice) {
         guard slice.from >= state.history.oldestInMemory else {
             if let skip = skip(at: slice.from) { return send([], next: skip.upperBound, records: 1, to: slice) }
-            let isKept = archivePlan(.events)?.keeps(slice.from) ?? parked.journal.has(slice.from)
+            let isKept = archivePlan(.events)?.keeps(slice.from) ?? journal.hasEvent(at: slice.from)
             guard isKept else { return end(slice, compacted(slice.from)) }
             parked.watches.awaitJournal(slice.ticket)
-            parked.journal.add(.watch(slice.ticket))
-            return parked.journal.forgetEnded(parked.watches)
+            return journal.addWatch(slice.ticket, of: parked.watches)
         }
         var events: [JobEvent] = []
         let matcher = FilterMatcher(slice.filter, now: state.machine.now)
@@ -121,8 +126,23 @@ extension Engine {
         send(events, next: next, records: preparation + records, to: slice)
     }
 
+    /// The journal was read for a watch.
+    mutating func take(_ answer: JournalAnswer, forWatch ticket: UInt64) {
+        // Watches of closed connections are removed in a later turn.
+        guard let slice = parked.watches.awaitingJournal(ticket), connections.contains(slice.client.connection) else { return }
+        switch answer {
+        case .events(let events, let next):
+            // If the client stopped reading meanwhile, the events are read again when it continues.
+            let canReceive = connections.canReceive(slice.client.connection)
+            parked.watches.stopAwaitingJournal(ticket, isQueued: !canReceive)
+            if canReceive { send(events, next: next, records: events.count, to: slice) }
+        case .missing, .unfinished: end(slice, compacted(slice.from))
+        case .unavailable, .finished, .scanned, .blocks: end(slice, journalContext.unreadable(.events))
+        }
+    }
+
     /// `next`: the first position that was not examined. `records`: what it took of the turn's budget to examine the others.
-    mutating func send(_ events: [JobEvent], next: UInt64, records: Int, to slice: Watches.Slice) {
+    private mutating func send(_ events: [JobEvent], next: UInt64, records: Int, to slice: Watches.Slice) {
         turn.bytes -= events.reduce(64) { $0 + $1.byteCount }
         turn.records -= records
         // A client whose filter takes few events is told now and then how far they were examined. Otherwise it would have to
@@ -137,7 +157,7 @@ extension Engine {
         parked.watches.sent(slice.client, through: known, next: next < state.history.nextPosition ? next : nil)
     }
 
-    mutating func end(_ slice: Watches.Slice, _ error: JobboardError) {
+    private mutating func end(_ slice: Watches.Slice, _ error: JobboardError) {
         effects.append(.reply(slice.client, .failed(error)))
         _ = parked.watches.cancel(slice.client)
     }

@@ -1,9 +1,7 @@
-/// Requests that are parked at any node, leader or not: waits, watches, and what waits for the journal. The leader's parked
-/// claims are in its `ClaimQueue`.
+/// Requests that are parked at any node, leader or not: waits and watches. The leader's parked claims are in its `ClaimQueue`.
 struct ParkedRequests: Sendable {
     var waits = ParkedWaits()
     var watches = Watches()
-    var journal = JournalReads()
 
     var count: Int { waits.count + watches.count }
     var byteCount: Int { waits.byteCount + watches.byteCount }

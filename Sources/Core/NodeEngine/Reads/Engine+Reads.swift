@@ -75,17 +75,18 @@ extension Engine {
         guard reads.finish(read) else { return }
         switch read.kind {
         case .query(.digest): askForDigest(read.client)
-        case .query(.backup(.archive(let part, let positions))): startBackup(of: part, in: positions, read.client)
+        case .query(.backup(.archive(let part, let positions))):
+            perform(journal.startBackup(of: part, in: positions, read.client, journalContext))
         case .query(.backup(let step)):
             if case .read(_, _, let bytes) = step { turn.bytes -= min(Int(bytes), BackupStep.maxPieceBytes) }
             effects.append(.backup(read.client, step, stored: replica.log.summary(at: min(state.index, replica.durableIndex))))
         case .query(let query) where query.needsLeader && leader.term == 0: redirectToLeader(read.client)
         case .query(.maintenance(let step)): reply(answer(step), to: read.client)
-        case .query(.history(let query)): startHistory(query, read.client)
+        case .query(.history(let query)): perform(journal.startHistory(query, read.client, journalContext))
         case .query(.jobs(let query)) where query.isStored && (awaitsArchivePlan || archivePlan(.finished) != nil):
-            startListing(query, read.client)
+            perform(journal.startListing(query, read.client, journalContext))
         case .query(.bulkPreview(let want, _)) where want.purgesComplete && awaitsArchivePlan:
-            reply(.failed(Self.noPlanYet), to: read.client)
+            reply(.failed(JournalContext.noPlanYet), to: read.client)
         case .query(.bulkPreview(let want, let cursor))
         where state.machine.purgesArchive(want) && (cursor == nil || cursor?.archivePosition != nil):
             startPreview(want, inArchiveFrom: cursor?.archivePosition ?? 1, last: cursor?.last ?? .max, read.client)
@@ -125,6 +126,12 @@ extension Engine {
         case .park(let kind, let deadline): park(kind, deadline: deadline, read.client)
         case .watch(let board, let start, let filter): startWatch(board, start, filter, read.client)
         }
+    }
+
+    mutating func reply(_ response: Response, to client: ClientReference) {
+        guard connections.contains(client.connection) else { return }
+        turn.bytes -= response.byteCount
+        effects.append(.reply(client, response))
     }
 
     /// The number of jobs examined, at most.
@@ -225,7 +232,7 @@ extension Engine {
         status.health = healthStatus
         status.isShortOfMemory = headroom.memory.isShort
         status.budgets = budgetReadings
-        status.finishedSince = parked.journal.finished.time
+        status.finishedSince = journal.finishedReach.time
         if state.history.hasJournal { status.budgets.append(archive.queueReading) }
         if state.machine.hasArchive { addArchive(to: &status) }
         if let snapshot = replica.snapshot { (status.snapshotIndex, status.snapshotDigest) = (snapshot.index, snapshot.digest) }

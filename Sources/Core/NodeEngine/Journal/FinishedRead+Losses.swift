@@ -3,40 +3,37 @@ import WireFormat
 
 // A search passes over the lost positions of the archive. Their events are stored apart, and may still tell whether a job that
 // was found behind them has been run again or purged. Where they can't, the job is marked.
-extension Engine {
-    var lostFinished: RangeSet<UInt64> { archivePlan(.finished)?.lost ?? RangeSet() }
-
+extension FinishedRead {
     /// Settles what it can of an ended search without the journal, and leaves the rest in `doubts`.
-    func raiseDoubts(about read: inout FinishedRead) {
-        guard !read.lost.isEmpty, read.purpose.needsCurrentJobs else { return }
-        let (history, plan) = (state.history, archivePlan(.events))
-        let lost = read.lost.subtracting(plan?.skipped ?? RangeSet())
+    mutating func raiseDoubts(_ context: JournalContext) {
+        guard !lost.isEmpty, purpose.needsCurrentJobs else { return }
+        let history = context.state.history
+        let plan = context.plans.events
+        let lost = self.lost.subtracting(plan?.skipped ?? RangeSet())
         let recent = lost.intersection(RangeSet(history.firstRecent..<history.nextPosition)).ranges.flatMap { positions in
             positions.map { history[$0] }.filter { $0.kind == .consumed || $0.kind == .purged }
         }
         let kept = plan?.kept(before: history.firstRecent) ?? RangeSet()
-        for (offset, record) in read.found.enumerated() {
-            guard let record, record.fate == .complete, case .job = read.wanted.keys[offset],
-                state.machine.match(of: record.job, at: time) != .inMemory
+        for (offset, record) in found.enumerated() {
+            guard let record, record.fate == .complete, case .job = wanted.keys[offset],
+                context.state.machine.match(of: record.job, at: context.time) != .inMemory
             else { continue }
             let (id, board) = (record.job.id, record.job.board)
             let later = recent.filter { $0.job == id && $0.board == board && $0.position > record.consumed }
-            if later.reversed().contains(where: { read.withhold(offset, because: $0) }) { continue }
+            if later.reversed().contains(where: { withhold(offset, because: $0) }) { continue }
             let older = lost.intersection(RangeSet(min(record.consumed, history.firstRecent)..<history.firstRecent))
-            if !older.isSubset(of: kept) { read.markOutdated(offset) }
+            if !older.isSubset(of: kept) { markOutdated(offset) }
             // One question for each run of events, however many losses it has.
             for run in kept.ranges {
                 let ranges = older.intersection(RangeSet(run)).ranges
                 guard let first = ranges.first, let last = ranges.last else { continue }
                 let positions = max(first.lowerBound, record.consumed + 1)..<last.upperBound
-                read.doubts.append(FinishedRead.Doubt(offset: offset, job: id, board: board, positions: positions))
+                doubts.append(Doubt(offset: offset, job: id, board: board, positions: positions))
             }
         }
-        read.doubts.removeAll { $0.positions.isEmpty }
+        doubts.removeAll { $0.positions.isEmpty }
     }
-}
 
-extension FinishedRead {
     /// Takes the answer to the last of the doubts.
     mutating func settleDoubt(with answer: JournalAnswer) {
         guard var doubt = doubts.popLast() else { return }

@@ -1,0 +1,46 @@
+import BoardState
+import Consensus
+import WireFormat
+
+/// What `JournalRequests` asks the engine to do.
+enum JournalAction: Sendable {
+    /// Ask this node's files, under a number.
+    case read(UInt64, JournalQuestion)
+    /// If the peers can't be asked, the reader must be given `unavailable`.
+    case askPeers(JournalQuestion, for: JournalReads.Reader)
+    case answerPeer(NodeID, UInt64, JournalAnswer)
+
+    /// This many records count against the turn's budget.
+    case examined(Int)
+    /// It counts against the turn's budget, and is dropped if the connection is closed.
+    case reply(Response, to: ClientReference)
+    case history(HistoryPage, to: ClientReference)
+    /// Unlike a reply, it costs nothing of the turn's budget.
+    case fail(ClientReference, JobboardError)
+    /// Too many requests wait for the journal.
+    case overloaded(ClientReference)
+
+    /// The jobs that the write names have been looked up, for the leader of this term.
+    case write(Write, term: Term)
+    case continueWatch(ticket: UInt64, JournalAnswer)
+    /// The watch's client does not read, or its next events are in memory.
+    case requeueWatch(ticket: UInt64)
+    /// `jobs`: those at these positions that match, and `newest` the newest record of each one's id.
+    case purge(operation: UInt64, term: Term, jobs: [FinishedJob], newest: [FinishedJob?], positions: Range<UInt64>)
+    /// The positions of a purge's step can't be read now.
+    case retryPurge(term: Term)
+    case preview([Job], next: UInt64, last: UInt64, lost: [LostRange], to: ClientReference)
+}
+
+/// How one request goes on.
+enum JournalStep: Sendable {
+    /// A new request needs the journal. It is refused if too many wait.
+    case begin(JournalReads.Reader, ClientReference)
+    /// A request that was admitted needs a further read.
+    case resume(JournalReads.Reader)
+    case end(JournalAction)
+    /// The decision took this many records in memory.
+    indirect case examined(Int, then: JournalStep)
+
+    static func reply(_ response: Response, to client: ClientReference) -> JournalStep { .end(.reply(response, to: client)) }
+}
