@@ -107,6 +107,28 @@ import Testing
         #expect(!schedule.isBacklogDrained && !schedule.isDue(mayDefer: true))
     }
 
+    @Test func `two snapshots would make room once three quarters of a large backlog are finished`() {
+        var schedule = Self.backlog()
+        _ = schedule.applied(Self.entry(.commands), events: Self.events(.consumed), jobBytes: 500_001)
+        #expect(!schedule.wouldMakeRoom(now: 100_000))
+        _ = schedule.applied(Self.entry(.commands), events: Self.events(.consumed), jobBytes: 500_000)
+        let marks = stride(from: UInt64(100_000), to: 160_000, by: 1000).filter { now in
+            guard schedule.wouldMakeRoom(now: now) else { return false }
+            schedule.markProposed(at: 0, now: now)
+            _ = schedule.applied(Self.entry(.snapshotMark), jobBytes: 500_000)
+            return true
+        }
+        #expect(marks == [100_000, 105_000])
+    }
+
+    @Test func `no snapshot is brought forward for a purged backlog, or a small one`() {
+        var purged = Self.backlog()
+        _ = purged.applied(Self.entry(.commands), events: Self.events(.purged), jobBytes: 200_000)
+        var small = Self.backlog(on: Self.schedule(largeBacklog: 2_000_001))
+        _ = small.applied(Self.entry(.commands), events: Self.events(.consumed), jobBytes: 200_000)
+        #expect(!purged.wouldMakeRoom(now: 100_000) && !small.wouldMakeRoom(now: 100_000))
+    }
+
     /// The times at which an idle leader with a full disk logs marks.
     private static func marks(_ schedule: inout SnapshotSchedule, from start: UInt64, jobBytes: Int) -> [UInt64] {
         stride(from: start, to: start + 60_000, by: 1000).filter { now in

@@ -288,6 +288,11 @@ struct ArchiveReplicator: Sendable {
     /// The last report of a member, however old.
     func holding(_ part: ArchivePart, of node: NodeID) -> ArchiveReport.Holding? { reports.last(of: node)?[part] }
 
+    /// Whether a member has recently reported that its disk has no room for more files.
+    func isAnyMemberShort(_ context: ArchiveContext) -> Bool {
+        ArchivePart.allCases.contains { reports.survey($0, context).holdings.values.contains(where: \.isShort) }
+    }
+
     func agreedTime(among voters: [NodeID], now: Moment) -> UInt64 { reports.agreedTime(among: voters, now: now) }
 
     /// When the oldest finished job in the node's files was consumed.

@@ -24,19 +24,35 @@ extension Engine {
     private var hasLogGrownEnough: Bool {
         guard !headroom.disk.isShort else { return snapshots.schedule.isDueForSpace(now: turn.now.monotonic) }
         if keepsRoomForBacklog, snapshots.schedule.isBacklogDrained { return true }
+        if keepsRoomForBacklog, snapshots.schedule.wouldMakeRoom(now: turn.now.monotonic), isRoomWanted { return true }
         return snapshots.schedule.isDue(mayDefer: mayDeferSnapshot)
     }
 
-    /// The size of the backlog that no snapshot has yet. The disk must keep room for it.
-    package var deferredSnapshotBytes: UInt64 {
+    /// Some member is short of space or soon may be, and this node has enough for the snapshots that would help.
+    private var isRoomWanted: Bool {
+        guard let free = report.disk.freeBytes, snapshotRoom.fitsTwo(freeBytes: free) else { return false }
+        return !areDisksAmple || archive.isAnyMemberShort(archiveContext)
+    }
+
+    private var areDisksAmple: Bool {
+        replica.areFollowersDisksAmple && snapshotRoom.isAmple(freeBytes: report.disk.freeBytes ?? .max)
+    }
+
+    package var snapshotRoom: SnapshotRoom {
+        SnapshotRoom(
+            jobBytes: UInt64(state.machine.jobBytes), stateBytes: UInt64(state.machine.accountedBytes + state.history.bytes),
+            newestBytes: snapshots.schedule.newestBytes, backlogBytes: deferredSnapshotBytes)
+    }
+
+    /// The size of the backlog that no snapshot has yet, at its largest.
+    private var deferredSnapshotBytes: UInt64 {
         keepsRoomForBacklog && !replica.members.isOnlyVoter ? snapshots.schedule.deferredBytes : 0
     }
 
     /// A single voter has no peer to repair its log from, so it needs the second copy. And snapshots resume while every disk has
     /// room for them, so that keeping that room refuses no post.
     private var mayDeferSnapshot: Bool {
-        keepsRoomForBacklog && !replica.members.isOnlyVoter && replica.areFollowersDisksAmple
-            && report.disk.freeBytes ?? .max >= (1 << 30) + 4 * UInt64(state.machine.jobBytes)
+        keepsRoomForBacklog && !replica.members.isOnlyVoter && areDisksAmple
     }
 
     /// Nodes of 0.4.0 would not.

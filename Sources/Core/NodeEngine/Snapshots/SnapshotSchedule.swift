@@ -16,9 +16,11 @@ struct SnapshotSchedule: Sendable {
     /// The bytes that were put off before the last mark, until a snapshot has them: one may fail.
     private var unsavedBytes: UInt64 = 0
     /// The newest snapshot's size on disk.
-    private var newestBytes: UInt64
+    private(set) var newestBytes: UInt64
     /// One more snapshot would free much space: the one before the newest, and the log between them. Assumed after a start.
     private var isSecondUseful = true
+    /// The last mark followed a backlog that had shrunk, so the next snapshot releases that backlog's log.
+    private var followsShrunkBacklog = false
     /// When this node has last proposed a mark, in monotonic milliseconds.
     private var proposedAt: UInt64 = 0
     /// A node needs a snapshot although the log has not grown.
@@ -60,10 +62,17 @@ struct SnapshotSchedule: Sendable {
         hasUsedReserve || (isSecondUseful || haveJobsHalved) && now >= proposedAt + Self.pauses.lowerBound
     }
 
+    /// Whether this is the time for one of the two snapshots that free the space of a backlog which has shrunk.
+    func wouldMakeRoom(now: UInt64) -> Bool {
+        (hasBacklogShrunk || followsShrunkBacklog) && now >= proposedAt + Self.pauses.lowerBound
+    }
+
     /// The bytes of a backlog that are only in the log, beyond what it may grow by between two snapshots anyway.
     var deferredBytes: UInt64 { unsavedBytes + deferredSinceMark }
 
     private var hasLargeBacklog: Bool { growth.jobBytes.peak >= backlog.bytes }
+    /// At a quarter, two snapshots take half of what they free. Purged jobs count as present, so that a purge can be undone.
+    private var hasBacklogShrunk: Bool { hasLargeBacklog && growth.jobBytes.now + growth.purgedBytes <= growth.jobBytes.peak / 4 }
     private var hasUsedReserve: Bool {
         growth.bytes >= max(1, minimum / 64) || growth.entries * Self.pageBytes >= max(8 << 20, minimum / 8)
     }
@@ -96,9 +105,10 @@ struct SnapshotSchedule: Sendable {
     /// the one before is still being written.
     mutating func applied(_ entry: Entry, events: [JobEvent] = [], jobBytes: Int = 0) -> Bool {
         guard entry.kind == .snapshotMark else {
-            growth.add(entry, events: events, jobBytes: jobBytes, minBacklogBlock: backlog.minBlockBytes)
+            growth.add(entry, events: events, jobBytes: jobBytes, backlog)
             return false
         }
+        followsShrunkBacklog = hasBacklogShrunk
         unsavedBytes = deferredBytes
         isSecondUseful = hasUsedReserve || haveJobsHalved
         growth = LogGrowth(jobBytes: jobBytes)
@@ -118,5 +128,8 @@ struct SnapshotSchedule: Sendable {
     mutating func kept(storedBytes: UInt64) { (newestBytes, unsavedBytes) = (storedBytes, 0) }
 
     /// The state now comes from a fetched snapshot.
-    mutating func installed(jobBytes: Int) { growth = LogGrowth(jobBytes: jobBytes) }
+    mutating func installed(jobBytes: Int) {
+        growth = LogGrowth(jobBytes: jobBytes)
+        followsShrunkBacklog = false
+    }
 }

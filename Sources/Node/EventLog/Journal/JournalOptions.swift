@@ -16,7 +16,7 @@ package struct JournalOptions: Sendable, Equatable {
     package var maxBytes: UInt64
     /// How long events are kept, in milliseconds of log time.
     package var maxAge: UInt64
-    /// Free space that the journal leaves to the log, in bytes. Twice the size of the newest snapshot is left in addition.
+    /// Free space that the journal leaves to the log, in bytes. Room for the next snapshots is left in addition.
     package var freeBytes: UInt64
     package var kind = Kind.events
     package var maxSegmentBytes: UInt64 = 64 << 20

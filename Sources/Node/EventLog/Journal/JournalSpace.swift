@@ -4,6 +4,8 @@ struct JournalSpace {
     var snapshotBytes: UInt64 = 0
     /// The size of a backlog that no snapshot has yet.
     var deferredBytes: UInt64 = 0
+    /// The most that is left for snapshots. Both sizes above are of the past, and the state may have shrunk since.
+    var snapshotLimit = UInt64.max
     /// Its limits of size and age have removed the positions before this one.
     var retired: UInt64 = 0
     /// The disk has no room for more files.
@@ -93,10 +95,13 @@ extension EventJournal {
         space.retired = max(space.retired, end)
     }
 
-    var neededSpace: UInt64 { options.freeBytes + 2 * space.snapshotBytes + 3 * space.deferredBytes }
+    var neededSpace: UInt64 { options.freeBytes + min(2 * space.snapshotBytes + 3 * space.deferredBytes, space.snapshotLimit) }
 
     /// Leaves more room than the log asks for, so that the journal runs short first. See `EventLog.wantsSpare`.
-    package func leaveRoom(forDeferred bytes: UInt64) { space.deferredBytes = bytes }
+    package func leaveRoom(forDeferred bytes: UInt64, atMost limit: UInt64) {
+        space.deferredBytes = bytes
+        space.snapshotLimit = limit
+    }
 
     /// Throws `noSpace` while the disk is short of space. Before format 4 it first removes all files but the last, the oldest
     /// first; from then on that takes an order.

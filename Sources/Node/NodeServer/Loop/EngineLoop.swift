@@ -72,6 +72,8 @@ final class EngineLoop: PeerListener, ClientListener, NIOScheduledCallbackHandle
     func start(observer: (any EventObserver)? = nil) {
         loop.preconditionInEventLoop()
         if let observer { turns.observe(with: observer) }
+        // Until it is told, the archive judges by the newest snapshot, which may be far larger than the state.
+        storage.leave(turns.engine.snapshotRoom)
         ticks.timer = try? loop.scheduleCallback(in: .milliseconds(1), handler: self)
     }
 
@@ -86,7 +88,7 @@ final class EngineLoop: PeerListener, ClientListener, NIOScheduledCallbackHandle
         ticks.count += 1
         let count = ticks.count
         if count % 20 == 0 {
-            storage.leaveRoom(forDeferred: turns.engine.deferredSnapshotBytes)
+            storage.leave(turns.engine.snapshotRoom)
             storage.disk.addChecks()
             storage.journal?.flush()
             storage.tendBackups()

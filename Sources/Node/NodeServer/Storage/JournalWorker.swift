@@ -76,11 +76,7 @@ final class JournalWorker: @unchecked Sendable {
         }
     }
 
-    func leaveRoom(forDeferred bytes: UInt64) {
-        queue.async { [self] in
-            for part in ArchivePart.allCases { service.files(of: part)?.leaveRoom(forDeferred: bytes) }
-        }
-    }
+    func leave(_ room: SnapshotRoom) { queue.async { [self] in service.leave(room) } }
 
     var readings: [BudgetReading] { size.withLockedValue { [$0.events, $0.finished] } }
 

@@ -22,7 +22,7 @@ struct StorageWorkers {
     private var work: [DiskWorker.Work] = []
     private let combinedCandidates: Int
     /// What the log and the journal were told last.
-    private var deferredBytes: UInt64 = 0
+    private var room: SnapshotRoom?
     private var memory = MemoryReturn()
 
     init(
@@ -82,11 +82,11 @@ struct StorageWorkers {
         if releasable != nil, !backups.holdsLog, let index = releasable.take() { disk.add([.release(through: index)]) }
     }
 
-    /// Keeps room on the disk for snapshots of a backlog of this size.
-    mutating func leaveRoom(forDeferred bytes: UInt64) {
-        guard exchange(&deferredBytes, with: bytes) != bytes else { return }
-        disk.add([.leaveRoom(forDeferred: bytes)])
-        journal?.leaveRoom(forDeferred: bytes)
+    /// Keeps room on the disk for the next snapshots.
+    mutating func leave(_ new: SnapshotRoom) {
+        let old = exchange(&room, with: new)
+        if old?.deferredBytes != new.deferredBytes { disk.add([.leaveRoom(forDeferred: new.deferredBytes)]) }
+        if old != new { journal?.leave(new) }
     }
 
     /// To be called once a second.

@@ -1,6 +1,6 @@
 package import BoardRules
 package import EventLog
-import NodeEngine
+package import NodeEngine
 
 /// Keeps a node's files in line with the cluster's archive. See `Docs/Design/Archive.md`.
 extension JournalService {
@@ -13,6 +13,10 @@ extension JournalService {
 
     /// The node drops its oldest files of this part because the disk is nearly full.
     package func isShort(_ part: ArchivePart) -> Bool { files(of: part)?.isShort ?? false }
+
+    package func leave(_ room: SnapshotRoom) {
+        for part in ArchivePart.allCases { files(of: part)?.leaveRoom(forDeferred: room.deferredBytes, atMost: room.limit) }
+    }
 
     /// Does at most one long piece of work for each part, since reads wait meanwhile.
     func tend(_ orders: ArchiveOrders) -> JournalReport {
