@@ -1,14 +1,19 @@
-"""A node behind a proxy that loses answers. It works on bytes, so it serves HTTP and the binary protocol alike."""
+"""A node behind a proxy that loses answers or delays requests. It works on bytes, whatever the protocol."""
 
 import socket
 import threading
 from contextlib import contextmanager, suppress
 
-from Conformance.board import wait_for
+from Conformance.board import TIMEOUT, wait_for
 from Conformance.driver import addresses
 
 #: The node names this as its host, so a client that discovers its address still comes through the proxy.
 HOST = "127.0.0.2"
+
+
+class _Delay:
+    def __init__(self):
+        self.is_over, self.is_answered = threading.Event(), threading.Event()
 
 
 class Proxy:
@@ -20,6 +25,8 @@ class Proxy:
         self.cluster, self.variables = cluster, addresses(cluster, host=HOST) | {"no_proxy": HOST, "NO_PROXY": HOST}
         #: By a text and whether it is in an answer: the connections that have carried it, and get no more answers.
         self._muted = {}
+        #: By their texts until a request has carried it, and then by their connections.
+        self._awaited, self._delayed = {}, {}
         self._lock = threading.Lock()
         self._listeners = [socket.create_server((HOST, node[port])) for port in ("http_port", "client_port")]
         for listener in self._listeners:
@@ -47,6 +54,17 @@ class Proxy:
                 for link in self._muted.pop(key):
                     _cut(link)
 
+    @contextmanager
+    def delaying(self, text):
+        """Holds the first request with the text, as a frozen node would. When the block ends, the node gets it and answers."""
+        with self._lock:
+            delay = self._awaited[text.encode()] = _Delay()
+        try:
+            yield
+        finally:
+            delay.is_over.set()
+        wait_for(delay.is_answered.is_set, "the answer to the delayed request")
+
     def _accept(self, listener):
         with suppress(OSError):
             while True:
@@ -71,9 +89,25 @@ class Proxy:
                         if in_answer == is_answer and text in recent:
                             links.add(link)
                     is_lost = is_answer and any(link in links for links in self._muted.values())
+                    texts = [] if is_answer else [text for text in self._awaited if text in recent]
+                    if texts:
+                        self._delayed[link] = self._awaited.pop(texts[0])
+                if texts:
+                    self._delayed[link].is_over.wait()
+                if is_answer:
+                    self._note_answer(link)
                 if not is_lost:
                     target.sendall(data)
+                if texts:
+                    # The node would drop the request if it learned that its client has gone.
+                    self._delayed[link].is_answered.wait(TIMEOUT)
+        if is_answer:
+            self._note_answer(link)
         _cut(link)
+
+    def _note_answer(self, link):
+        if (delay := self._delayed.get(link)) and delay.is_over.is_set():
+            delay.is_answered.set()
 
 
 def _cut(sockets):

@@ -46,6 +46,18 @@ def test_a_post_that_met_the_holder_of_its_key(start, proxy):
 
 
 @together
+def test_a_refused_post_is_not_applied_when_its_first_copy_arrives_late(start, proxy):
+    client = start(proxy.cluster, **proxy.variables)
+    board = client.board
+    board.ask("groups/set", {"pattern": "full", "max_jobs": 1})
+    first = board.post({"name": "idle", "group": "full"})
+    with proxy.delaying(text := new_uuid()):
+        error = client.refusal("post", jobs=[{"name": "idle", "group": "full", "details": text}])
+        board.act(first, "consume")
+    assert (error.code, error.outcome, board.posts()) == ("quota_exceeded", "not_applied", [first])
+
+
+@together
 def test_signals(start, proxy):
     client = start(proxy.cluster, **proxy.variables)
     board, sent = client.board, []

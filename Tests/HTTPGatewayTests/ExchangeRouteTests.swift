@@ -200,6 +200,20 @@ import WireFormat
         }
     }
 
+    @Test func `a refusal uses up the key only on request`() async throws {
+        try await TestGateway.with { gateway in
+            let claim = [#"{"action":"claim","uuid":"\#(Self.ids[0])","lease_ms":600000}"#]
+            let (kept, other) = ("auto-\(Self.ids[1])", "auto-\(Self.ids[2])")
+            let headers = ["Idempotency-Key": kept, "Jobboard-Keep-Refusals": "1"]
+            let refused = try await gateway.send("POST", "/v1/exchange", body: Self.body(claim), headers: headers)
+            #expect(refused.headers["idempotency-replayed"] == "true" && refused.text.contains("not_applied"))
+            #expect(try await Self.exchange(claim, key: other, gateway).map { Self.error($0) } == ["not_found"])
+            _ = try await Self.exchange([#"{"action":"post","job":{"name":"a","uuid":"\#(Self.ids[0])"}}"#], gateway)
+            #expect(try await Self.exchange(claim, key: kept, gateway).map { Self.error($0) } == ["not_found"])
+            #expect(try await Self.exchange(claim, key: other, gateway).map { Self.error($0) } == [nil])
+        }
+    }
+
     @Test func `the claims of a client that has disconnected return to the board, unless it can ask again`() async throws {
         try await TestGateway.with { gateway in
             for (name, key) in [("kept", "k"), ("returned", "")] {

@@ -34,6 +34,18 @@ import WireFormat
         #expect(harness.answer(retries[1].number, expired).error(for: 2)?.code == .sessionExpired)
     }
 
+    @Test(arguments: [JobboardError.Code.unauthorized, .forbidden])
+    func `a retry that is denied access ends as unknown`(code: JobboardError.Code) throws {
+        let harness = ClientHarness()
+        let denied = Response.failed(JobboardError(code, "no"))
+        _ = try harness.open(1, .post("x"))
+        harness.disconnect()
+        let retry = try #require(harness.greet(leader: harness.node).sends.first)
+        #expect(harness.answer(retry.number, denied).error(for: 1)?.outcome == .unknown)
+        let first = try #require(harness.submit(2, .post("y")).sends.first)
+        #expect(harness.answer(first.number, denied).error(for: 2)?.outcome == .notApplied)
+    }
+
     @Test func `a retry after a lost connection stays in its old session although there is a new one`() throws {
         let harness = ClientHarness()
         _ = try harness.open(1, .post("x"))

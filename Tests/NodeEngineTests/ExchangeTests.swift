@@ -51,6 +51,35 @@ import WireFormat
         #expect(successor.engine.state.machine.claimableCount(board: "default") == 1)
     }
 
+    @Test func `a repeated exchange that is refused uses up its key`() throws {
+        var node = try LoneEngine()
+        let command = Command.exchange([Self.claim(1)])
+        func replay(isRepeated: Bool) throws -> Outcome? {
+            guard case .request(let client, .write(var call, var sending)) = node.write(command) else { return nil }
+            call.key = IdempotencyKey("auto-1", for: command)
+            sending.isRepeated = isRepeated
+            try node.turn([.request(client, .write(call, sending))])
+            guard case .replayed(let outcome)? = node.takeReplies().last?.response else { return nil }
+            return outcome
+        }
+        #expect(try replay(isRepeated: false) == nil)
+        #expect(try replay(isRepeated: true) == nil)
+        _ = try node.ask(Self.post(1))
+        #expect(try replay(isRepeated: false)?.codes == [.notFound])
+    }
+
+    @Test func `a refusal that a full disk keeps out of the log is not final for a caller's retry`() throws {
+        let token = SessionToken(high: 5, low: 6)
+        var node = try LoneEngine()
+        _ = try node.open(token)
+        try node.turn([.headroom(.exhausted)])
+        for (number, outcome) in [(1, JobboardError.Outcome.notApplied), (2, .unknown)] {
+            let answer = try node.ask(.exchange([Self.post(1)]), in: token, number: UInt64(number), isRepeated: number == 2)
+            guard case .exchanged(let outcomes) = answer else { throw JobboardError(.internal, "\(answer)") }
+            #expect(outcomes.codes == [.readOnly] && outcomes.first?.refusal?.outcome == outcome)
+        }
+    }
+
     @Test func `the token of an owning session never reaches the log`() throws {
         let secret = SessionKey(high: 5, low: 6)
         var node = try LoneEngine()

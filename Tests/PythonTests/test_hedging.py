@@ -149,6 +149,34 @@ def test_a_copy_has_the_number_of_the_first_and_a_refusal_counts_only_once_it_is
     assert [(each["number"], each["retry"]) for each in sequences] == [(1, False), (1, True), (1, True)]
 
 
+def test_a_refusal_beside_a_success_without_an_effect_is_asked_for_once_more():
+    both = reply(POSTED[:-2] + b"," + REFUSED.partition(b"[")[2])
+    request = calls.Request("POST", "/v1/exchange")
+    assert hedging._may_be_overtaken(request, both) and not hedging._may_be_overtaken(request, reply(POSTED))
+
+
+@pytest.mark.parametrize(("headers", "outcome"), [({"idempotency-replayed": "true"}, "not_applied"), ({}, "unknown")])
+def test_the_refusal_of_a_copy_is_certain_only_if_the_cluster_has_kept_it(three, headers, outcome):
+    three.script((NEVER, reply()), (0, reply(REFUSED)), (0, Reply.of(200, REFUSED, {"jobboard-cluster": OURS} | headers)))
+    with pytest.raises(errors.QuotaExceeded) as raised:
+        three.client.post("x")
+    assert (raised.value.outcome, three.asked) == (outcome, "abb")
+    assert len({flight.step.headers["Idempotency-Key"] for flight in three.flights}) == 1
+    assert ["Jobboard-Keep-Refusals" in flight.step.headers for flight in three.flights] == [False, False, True]
+
+
+@pytest.mark.parametrize(
+    ("code", "is_copied", "outcome"),
+    [("quota_exceeded", True, "unknown"), ("quota_exceeded", False, "not_applied"), ("too_large", True, "not_applied")],
+)
+def test_a_refusal_under_the_callers_key_is_certain_unless_a_copy_could_still_succeed(three, code, is_copied, outcome):
+    refusal = reply(json.dumps({"error": {"code": code, "message": "no", "outcome": "not_applied"}}).encode(), 409)
+    three.script((NEVER if is_copied else 0, refusal), (0, refusal))
+    with pytest.raises(errors.JobboardError) as raised:
+        three.client.post_many([jobboard.NewJob("x")], idempotency_key="order-1")
+    assert (raised.value.code, raised.value.outcome) == (code, outcome)
+
+
 def test_what_is_not_safe_to_repeat_gets_no_copy(three):
     three.client._cluster.nodes.lack_exchanges_until = NEVER
     three.script((2, reply(b'{"jobs":[]}')))

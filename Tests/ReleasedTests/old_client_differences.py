@@ -13,4 +13,11 @@ ALLOWED_IN_CLIENTS = [
         )
         for language in ("python", "go", "typescript")
     ),
+    *(
+        ("0.5.0", tests, "not_applied", "a cancel whose copy is unanswered may still succeed, so its outcome is now unknown")
+        for tests in (
+            "GoTests/*::TestARefusalThatACopyCouldOvertakeIsAskedForOnceMore",
+            "TypeScriptTests*a refusal that a copy could overtake is asked for once more",
+        )
+    ),
 ]

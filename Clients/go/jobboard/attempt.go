@@ -174,6 +174,9 @@ func (a *attempt) outgoing(ctx context.Context, token string, wait time.Duration
 	if r.key != "" {
 		header["Idempotency-Key"] = []string{r.key}
 	}
+	if r.keepsRefusals {
+		header["Jobboard-Keep-Refusals"] = []string{"1"}
+	}
 	outgoing.Header = header
 	return outgoing, nil
 }
@@ -209,6 +212,7 @@ func (a *attempt) roundTrip(outgoing *http.Request) (*reply, error) {
 	return &reply{
 		status: response.StatusCode, body: body.Bytes(), location: get("Location"), isSick: get("Jobboard-Sick") != "",
 		history: get("Jobboard-Cluster"), node: get("Jobboard-Node"), leader: get("Jobboard-Leader"),
+		isReplayed: get("Idempotency-Replayed") != "",
 	}, nil
 }
 

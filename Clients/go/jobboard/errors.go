@@ -124,6 +124,11 @@ func (e *Error) isDenied() bool { return e.has(ErrUnauthorized, ErrForbidden) }
 
 func (e *Error) isClaimLost() bool { return e.has(ErrNotOwner, ErrNotClaimed, ErrStaleFence) }
 
+// isLasting reports whether a late copy of the request would get this refusal too.
+func (e *Error) isLasting() bool {
+	return e.isClaimLost() || e.has(ErrInvalidArgument, ErrTooLarge, ErrUnsupported, ErrIdempotencyKeyReused, ErrSessionExpired)
+}
+
 func (e *Error) mayHaveActed() bool { return e.Outcome != NotApplied || e.Code == ErrInternal }
 
 // orNil keeps a nil pointer from becoming an error that isn't nil.

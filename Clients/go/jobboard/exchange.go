@@ -77,7 +77,9 @@ func (x exchange) perform(ctx context.Context, ops []*operation) {
 			op.wasRepeated = op.wasRepeated || wasRepeated || (refusal.isTransient() && refusal.mayHaveActed())
 			isLeftOver := refusal != nil && refusal.Reason == "exchange_full"
 			mayPass := err.has(ErrSessionExpired, ErrOverloaded) || (err == nil && refusal.isTransient() && !op.handlesOverload)
-			if (isLeftOver || (mayPass && !isLate)) && !(op.needsKey && op.wasRepeated) {
+			// The caller's key is the same in every round.
+			mayRepeat := !op.needsKey || !op.wasRepeated || x.key != ""
+			if (isLeftOver || (mayPass && !isLate)) && mayRepeat {
 				again = append(again, op)
 				if !isLeftOver {
 					pause = backoff(round)
@@ -134,9 +136,14 @@ func (x exchange) send(ctx context.Context, ops []*operation) (outcomes []outcom
 	sent := time.Now()
 	r.timeout = max(x.end.Sub(sent), min(c.timeout, time.Second))
 	err = c.send(ctx, r)
-	if err == nil && r.hasLooseCopy && (s != nil || r.key != "") && !slices.ContainsFunc(answer.Outcomes, outcome.hadEffect) {
+	mayBeOvertaken := r.hasLooseCopy && (s != nil || r.key != "") && mayHaveSkippedLog(answer.Outcomes)
+	r.keepsRefusals = x.key == "" && len(r.doubtfulRefusals(answer.Outcomes)) > 0
+	if err == nil && (mayBeOvertaken || r.keepsRefusals) {
 		answer.Outcomes = nil
 		err = c.send(ctx, r)
+	}
+	for _, refusal := range r.doubtfulRefusals(answer.Outcomes) {
+		refusal.Outcome = OutcomeUnknown
 	}
 	if err == nil && len(answer.Outcomes) != len(ops) {
 		err = newError(ErrBadAnswer, "an exchange was answered without its outcomes").after(true)
@@ -165,6 +172,32 @@ func (o outcome) hadEffect() bool {
 	isEmptyClaim := o.Jobs != nil && len(o.Jobs) == 0
 	isDuplicate := len(o.Posted) > 0 && o.Posted[0].Duplicate
 	return o.Err == nil && !isEmptyClaim && !isDuplicate
+}
+
+// mayHaveSkippedLog allows for a success beside a refusal that had no effect either, such as a repeated consume.
+func mayHaveSkippedLog(outcomes []outcome) bool {
+	if slices.ContainsFunc(outcomes, func(o outcome) bool { return len(o.Jobs) > 0 }) {
+		return false
+	}
+	hasRefusal := slices.ContainsFunc(outcomes, func(o outcome) bool { return o.Err != nil })
+	return hasRefusal || !slices.ContainsFunc(outcomes, outcome.hadEffect)
+}
+
+// doubtfulRefusals are those that a late copy could contradict, since nothing shows that the key is used up.
+func (r *request) doubtfulRefusals(outcomes []outcome) (refusals []*Error) {
+	if r.key == "" || !r.wasRepeated || r.isReplayed {
+		return nil
+	}
+	for _, each := range outcomes {
+		if each.Err == nil && (each.Jobs == nil || len(each.Jobs) > 0) {
+			// Any success uses up the key.
+			return nil
+		}
+		if each.Err != nil && !each.Err.isLasting() {
+			refusals = append(refusals, each.Err)
+		}
+	}
+	return refusals
 }
 
 // fitting returns how many of the first items fit into one exchange: at least one.

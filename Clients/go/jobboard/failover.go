@@ -40,6 +40,10 @@ type request struct {
 	// hasLooseCopy is set if the answer is to an attempt that wasn't a repeat, and a copy was sent after it. The cluster
 	// doesn't keep such an answer if it had no effect, so the request must then be sent once more.
 	hasLooseCopy bool
+	// keepsRefusals asks the cluster to use up the key even for a refusal. It is never set for a caller's key.
+	keepsRefusals bool
+	// isReplayed is set if the cluster has kept the answer under the key.
+	isReplayed bool
 	// isClaim requests get no copies, which would claim other jobs. Instead, onOverdue is called if it is set, after a silence
 	// of at least threshold. isOverdue is then set, and the attempt is the last.
 	isClaim, isOverdue bool
@@ -74,7 +78,8 @@ func (c *cluster) send(ctx context.Context, r *request) *Error {
 		err.Outcome = NotApplied
 		return err
 	}
-	return err.after(r.wasRepeated && !isFinal(err))
+	// A key shows that no copy has had an effect so far, but a refusal doesn't use it up.
+	return err.after(r.wasRepeated && !(r.key != "" && err.isLasting()))
 }
 
 func (c *cluster) tryNodes(ctx context.Context, r *request) *Error {
@@ -181,6 +186,7 @@ func (c *cluster) accept(ctx context.Context, a *attempt) *Error {
 		err.Reason = "other_cluster"
 		return err
 	}
+	r.isReplayed = answer.isReplayed
 	err = answer.read(to.url, r.answer)
 	const upgrade = "the Go library needs format 4: upgrade all nodes, then run 'jobboard upgrade finalize'"
 	switch {

@@ -3,6 +3,7 @@ package jobboard_test
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -53,7 +54,8 @@ func TestAJobIsRestoredAndPurgedOnceAlthoughAnswersAreLost(t *testing.T) {
 	ctx, client := setUp(t, losingAnswers(t))
 	first := must(echo.Post(ctx, client, nil))
 	second := must(echo.Post(ctx, client, nil, jobboard.After(first.UUID)))
-	failedWith(t, client.Restore(ctx, first.UUID, jobboard.RestoreOptions{}), jobboard.ErrNotTrashed, jobboard.NotApplied)
+	// Its outcome is unknown if a slow node has made the client send a copy.
+	equal(t, errors.Is(client.Restore(ctx, first.UUID, jobboard.RestoreOptions{}), jobboard.ErrNotTrashed), true)
 	is(t, client.Purge(ctx, first.UUID), jobboard.ErrNotTrashed)
 	for _, each := range []struct {
 		options jobboard.RestoreOptions

@@ -43,12 +43,27 @@ func TestARefusalThatACopyCouldOvertakeIsAskedForOnceMore(t *testing.T) {
 	failedWith(t, client.SignalKey(ctx, "absent", "tick", nil), jobboard.ErrNotFound, jobboard.NotApplied)
 	const uuid = "0192f0c1-2f7a-4c3e-9d7b-5a1e0b6c4d21"
 	ctx, client = setUp(t, refusingLate(t, "cancel", func() {}))
-	failedWith(t, client.Cancel(ctx, uuid), jobboard.ErrNotFound, jobboard.NotApplied)
+	failedWith(t, client.Cancel(ctx, uuid), jobboard.ErrNotFound, jobboard.OutcomeUnknown)
 
 	ctx, direct := setUp(t)
 	post := func() { must(echo.Post(ctx, direct, nil, jobboard.Key("late"))) }
 	_, client = setUp(t, refusingLate(t, "signal", post))
 	equal(t, client.WithBoard(direct.Board()).SignalKey(ctx, "late", "tick", nil), nil)
+}
+
+func TestTheRefusalOfACopyIsUncertainIfTheClusterDoesNotKeepIt(t *testing.T) {
+	t.Parallel()
+	var count atomic.Int64
+	ctx, client := setUp(t, through(t, func(w http.ResponseWriter, r *http.Request, node http.Handler) {
+		if !strings.Contains(bodyOf(r), "signal") {
+			node.ServeHTTP(w, r)
+		} else if count.Add(1) == 1 {
+			hang(r)
+		} else {
+			w.Write([]byte(`{"outcomes": [{"error": {"code": "not_found", "outcome": "not_applied", "message": "no"}}]}`))
+		}
+	}))
+	failedWith(t, client.SignalKey(ctx, "absent", "tick", nil), jobboard.ErrNotFound, jobboard.OutcomeUnknown)
 }
 
 func TestAClaimMayTakeFarLongerThanItsSliceAndTheLimitOfAnAttempt(t *testing.T) {

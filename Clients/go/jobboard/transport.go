@@ -135,7 +135,7 @@ type reply struct {
 	body                  []byte
 	history, node, leader string
 	location              string
-	isSick                bool
+	isSick, isReplayed    bool
 }
 
 // release lets another answer use the body's memory. What was decoded from it has its own.

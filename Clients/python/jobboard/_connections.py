@@ -26,7 +26,7 @@ _MAX_HEAD_BYTES, _MAX_BYTES = 64 << 10, 256 << 20
 
 _UNSAFE = re.compile(r'[^!"$-~]')
 _STATUS = re.compile(r"HTTP/1\.([01])[ \t]+([1-9][0-9][0-9])\s")
-_NAMES = "content-length|transfer-encoding|connection|date|location|jobboard-(?:cluster|node|leader|sick)"
+_NAMES = "content-length|transfer-encoding|connection|date|location|idempotency-replayed|jobboard-(?:cluster|node|leader|sick)"
 _FIELDS = re.compile(rf"\n({_NAMES}):[ \t]*((?:[^\r\n]*[^ \t\r\n])?)", re.ASCII | re.IGNORECASE)
 #: The head of a node's answer to a write. Reading any other one takes several times as long.
 _USUAL_HEAD = re.compile(

@@ -90,7 +90,7 @@ test("a silent exchange stays open beside its copies, which are marked as retrie
   });
 });
 
-test("a refusal that a copy could overtake is asked for once more", async () => {
+test("a refusal that a copy could overtake is asked for once more, and is certain only if the cluster has kept it", async () => {
   /** Answers the first request once its copy has come, and those that come after that. */
   const late = (first: Answer, later: Answer): Answerer => {
     const copied = latch();
@@ -103,10 +103,12 @@ test("a refusal that a copy could overtake is asked for once more", async () => 
       return first;
     };
   };
-  const [refusal, expected] = [refused(409, "unclaimable"), { code: "unclaimable", outcome: "not_applied" }];
+  const [refusal, expected] = [refused(409, "unclaimable"), { code: "unclaimable", outcome: "unknown" }];
   await withMock(late(refusal, refusal), (app) => assert.rejects(app.handle(randomUUID()).cancel(), expected));
   const inExchange: Answer = [200, { outcomes: [refusal?.[1]] }];
   await withMock(late(inExchange, inExchange), (app) => assert.rejects(app.post("a"), expected));
+  const kept: Answer = [200, { outcomes: [refusal?.[1]] }, { "Idempotency-Replayed": "true" }];
+  await withMock(late(inExchange, kept), (app) => assert.rejects(app.post("a"), { ...expected, outcome: "not_applied" }));
   await withMock(late(inExchange, posted({ operations: [{}] })), async (app) => void (await app.post("a")));
 });
 

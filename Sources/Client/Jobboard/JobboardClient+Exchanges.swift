@@ -7,12 +7,14 @@ extension JobboardClient {
 
     /// Carries out independent operations in order, and returns the outcome of each.
     /// - Parameter number: makes a retry exact even if it comes through another gateway.
+    /// - Parameter isRepeated: without a number, has the exchange logged even if it has no effect, which uses up its key.
     /// - Throws: `unsupported` before format 4; `session_expired` if the number's session is gone.
     package func exchange(
-        _ operations: [Command], as number: CallerNumber? = nil, timeout: Duration? = nil
+        _ operations: [Command], as number: CallerNumber? = nil, isRepeated: Bool = false, timeout: Duration? = nil
     ) async throws(JobboardError) -> [Outcome] {
         func work(_ operations: [Command]) -> Work {
-            number.map { .numbered(.exchange(operations), $0) } ?? .write(.exchange(operations))
+            if let number { return .numbered(.exchange(operations), number) }
+            return isRepeated ? .repeated(.exchange(operations)) : .write(.exchange(operations))
         }
         var reply = await ask(work(operations), timeout: timeout)
         // A leader of an earlier version refuses the whole exchange for an operation that it can't decode.

@@ -42,13 +42,16 @@ class Reply:
     #: Why that node is better avoided, and where a redirect points.
     sick: str | None = None
     location: str | None = None
+    #: The cluster has kept this answer under the request's idempotency key.
+    is_replayed: bool = False
 
     @staticmethod
     def of(status: int, body: bytes, headers: Mapping[str, str]) -> Reply:
         """`headers` are looked up in lower case."""
         get = headers.get
         ids = get("jobboard-cluster"), get("jobboard-node"), get("jobboard-leader")
-        return Reply(status, body, get("date"), *ids, get("jobboard-sick"), get("location"))
+        is_replayed = get("idempotency-replayed") == "true"
+        return Reply(status, body, get("date"), *ids, get("jobboard-sick"), get("location"), is_replayed)
 
 
 @dataclass

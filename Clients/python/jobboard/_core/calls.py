@@ -15,9 +15,9 @@ from jobboard._core import default_limit, hedging, history, silence, values
 from jobboard._core.attempts import Attempt, Reply, Signal, Wait, Where
 from jobboard._core.cluster import Cluster, default_name
 from jobboard._core.requests import DENIED as DENIED
+from jobboard._core.requests import LASTING, read_answer
 from jobboard._core.requests import TRANSIENT as TRANSIENT
 from jobboard._core.requests import Request as Request
-from jobboard._core.requests import read_answer
 from jobboard.errors import CertificateError, Internal, JobboardError, Overloaded, Unauthorized, Unavailable
 
 T = TypeVar("T")
@@ -136,8 +136,9 @@ def send(cluster: Cluster, request: Request, *, timeout: float | None = None, at
             if default_limit.is_refusal(error) and not request.is_unmarked:
                 request.is_unmarked, nodes.lack_marks_until = True, time.monotonic() + default_limit.RECHECK
                 continue
-            # Access is denied before the key is looked up.
-            if request.was_repeated and request.method != "GET" and (request.key is None or isinstance(error, DENIED)):
+            # A key shows that no copy has had an effect so far, but a refusal doesn't use it up.
+            is_certain = request.key is not None and (isinstance(error, LASTING) or error.outcome == "applied")
+            if request.was_repeated and request.method != "GET" and not is_certain:
                 error.outcome = "unknown"
             raise
         now = time.monotonic()

@@ -11,7 +11,7 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from jobboard._core import calls, default_limit, values
+from jobboard._core import calls, default_limit, late_copies, values
 from jobboard._core.attempts import Attempt, Wait
 from jobboard._core.calls import Background, Call, Pause, Request
 from jobboard._core.cluster import Cluster
@@ -255,7 +255,7 @@ class _Exchange(Request):
         nodes, end, turns = cluster.nodes, time.monotonic() + timeout, 0
         while True:
             try:
-                if (outcomes := ((yield from calls.send(cluster, self, timeout=timeout)) or {}).get("outcomes")) is None:
+                if (outcomes := (yield from late_copies.send(cluster, self, timeout))) is None:
                     raise JobboardError(f"{self.node} has answered without outcomes", "unknown")
                 break
             except JobboardError as error:

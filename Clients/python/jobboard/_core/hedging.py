@@ -85,7 +85,11 @@ def _may_be_overtaken(request: Request, reply: Reply | NoReply | None) -> bool:
         answer = read_answer("", copy.copy(request), reply) or {}
     except JobboardError as error:
         return not isinstance(error, TRANSIENT)
-    return all("error" in outcome or outcome.get("jobs") == [] for outcome in answer.get("outcomes", [answer]))
+    outcomes = answer.get("outcomes", [answer])
+    if any(outcome.get("jobs") for outcome in outcomes):
+        return False
+    # What succeeds beside a refusal may have had no effect either, such as the post of a job that exists.
+    return any("error" in outcome for outcome in outcomes) or all(outcome.get("jobs") == [] for outcome in outcomes)
 
 
 class _Race(Signal):

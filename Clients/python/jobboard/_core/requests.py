@@ -14,18 +14,24 @@ from jobboard._core.attempts import Attempt, NoReply, Reply
 from jobboard._core.security import Security, without_tokens
 from jobboard.errors import (
     CertificateError,
+    ClaimLost,
     Forbidden,
+    IdempotencyKeyReused,
     Internal,
     InvalidArgument,
     JobboardError,
     Moved,
     Overloaded,
+    TooLarge,
     Unauthorized,
     Unavailable,
+    Unsupported,
 )
 
 TRANSIENT = (Unavailable, Overloaded, Moved, Internal)
 DENIED = (Unauthorized, Forbidden)
+#: Refusals that a late copy of the request would get too.
+LASTING = (InvalidArgument, TooLarge, Unsupported, IdempotencyKeyReused, ClaimLost)
 #: The routes that can claim. Without a header, they skip the jobs whose steps a worker of 0.3.0 would miss.
 _CLAIMING = ("/exchange", "/claim", "/finish")
 
@@ -70,6 +76,10 @@ class Request:
     node: str = field(default="", init=False)
     status: int = field(default=0, init=False)
     answer_bytes: int = field(default=0, init=False)
+    #: It asks the cluster to use up `key` even for a refusal.
+    keeps_refusals: bool = field(default=False, init=False)
+    #: The cluster has kept the answer under `key`.
+    is_replayed: bool = field(default=False, init=False)
     #: Seconds for which the last attempt was moving bytes.
     flowed: float = field(default=0, init=False)
 
@@ -108,6 +118,8 @@ class Request:
             if not (isinstance(self.key, str) and self.key.isascii() and self.key.isprintable()):
                 raise InvalidArgument("an idempotency key must be a string of visible ASCII characters")
             headers["Idempotency-Key"] = self.key
+            if self.keeps_refusals:
+                headers["Jobboard-Keep-Refusals"] = "1"
         return Attempt(node, self.method, target, body, headers, limit, wait + limit, security, wait)
 
 
@@ -124,6 +136,7 @@ def read_answer(node: str, request: Request, reply: Reply | NoReply) -> Any:
         raise Unavailable(reply.reason, "unknown" if reply.was_sent else "not_applied")
     request.date, request.history, request.node = reply.date, reply.history, node
     request.status, request.answer_bytes = reply.status, len(reply.body)
+    request.is_replayed = reply.is_replayed
     if reply.status == 204:
         return None
     try:

@@ -1,16 +1,17 @@
 // What a reply means, and what a call that has failed tells its caller.
 
-import { errorOf, hasCode, isDenied, isTransient, JobboardError, withOutcome } from "../values/error.js";
+import { errorOf, hasCode, isDenied, isLoss, isTransient, JobboardError, withOutcome } from "../values/error.js";
 import { parseJson } from "../values/json.js";
 import { noteStoredOutcomes } from "../values/stored-outcomes.js";
 import { isReply, type NoReply, type Reply } from "./http.js";
-import type { WireError } from "./wire.js";
+import type { WireError, WireOutcome } from "./wire.js";
 
 /** What errors need to know of a request. */
 interface Sent {
   method: string;
   key?: string | undefined;
   wasRepeated?: boolean;
+  isReplayed?: boolean;
 }
 
 /** The answer's JSON, or an error. */
@@ -60,9 +61,24 @@ export function mayHaveActed(answer: object): boolean {
   return !(answer instanceof JobboardError) || answer.outcome !== "not_applied" || answer.code === "internal";
 }
 
-/** An earlier attempt may have had an effect. A key would have shown that, unless access is denied before it is looked up. */
+/** Whether a late copy of the request would get this refusal too. */
+function isLasting(error: JobboardError): boolean {
+  return isLoss(error) || hasCode(error, "invalid_argument", "too_large", "unsupported", "idempotency_key_reused");
+}
+
+export function hadEffect(outcome: WireOutcome): boolean {
+  return !outcome.error && outcome.jobs?.length !== 0;
+}
+
+/** The refusals of an exchange that a late copy could contradict, since nothing shows that the key is used up. */
+export function doubtfulRefusals({ key, wasRepeated, isReplayed }: Sent, outcomes: WireOutcome[] = []): WireError[] {
+  if (key === undefined || !wasRepeated || isReplayed || outcomes.some(hadEffect)) return [];
+  return outcomes.flatMap(({ error }) => (error && !isLasting(errorOf(error)) ? [error] : []));
+}
+
+/** Another attempt may have an effect. A key shows that none has had one so far, but a refusal doesn't use it up. */
 export function refusal(error: JobboardError, { wasRepeated, method, key }: Sent): JobboardError {
-  const isOpen = key === undefined || isDenied(error);
+  const isOpen = key === undefined || !(isLasting(error) || error.outcome === "applied");
   return wasRepeated && method !== "GET" && isOpen ? withOutcome(error, "unknown") : error;
 }
 

@@ -37,6 +37,8 @@ export interface Request {
   /** A function is called for each attempt, with the time that the node may wait, and whether an earlier one is still open. */
   body?: string | ((wait: number, isCopy: boolean) => string);
   key?: string | undefined;
+  /** Asks the cluster to use up the key even for a refusal. Never for a caller's key. */
+  keepsRefusals?: boolean;
   /** It is safe to repeat without the key too, should the cluster have no room for that. */
   isKeyOptional?: boolean;
   /** How long the node may wait for something to happen. That doesn't count towards the timeout. */
@@ -50,6 +52,8 @@ export interface Request {
   wasRepeated?: boolean;
   url?: string;
   status?: number;
+  /** Set by `send`: the cluster has kept the answer under `key`. */
+  isReplayed?: boolean;
   /**
    * Set by `send`: the answer is to an attempt that wasn't a repeat, and a copy was sent after it. The cluster doesn't keep such
    * an answer if it had no effect, so the request must then be sent once more.
@@ -179,6 +183,7 @@ export class Cluster {
     if (isInDoubt) request.wasRepeated = true;
     request.url = finish.attempt.url;
     request.status = finish.reply.status;
+    request.isReplayed = isReply(finish.reply) && finish.reply.isReplayed;
     return finish;
   }
 
@@ -194,6 +199,7 @@ export class Cluster {
     const headers: Record<string, string> = { Accept: "application/json", "Jobboard-Steps": "1", "Jobboard-Steps-Version": "2" };
     if (token) headers.Authorization = `Bearer ${token}`;
     if (key !== undefined) headers["Idempotency-Key"] = key;
+    if (request.keepsRefusals) headers["Jobboard-Keep-Refusals"] = "1";
     if (kind !== "survey" && this.pin.history) headers["Jobboard-Cluster"] = this.pin.history.text;
     const target = method === "GET" ? path + queryText({ ...request.query, wait_ms: wait || undefined }) : path;
     const text = typeof request.body === "function" ? request.body(wait, isCopy) : request.body;

@@ -5,6 +5,7 @@ import { MARK, refusesMark, unmarked } from "../values/default-mark.js";
 import { errorOf, hasCode, isTransient, JobboardError } from "../values/error.js";
 import { after, backoff, now } from "../values/time.js";
 import { ignore } from "../values/waiting.js";
+import { doubtfulRefusals, hadEffect } from "./answers.js";
 import { automaticKey, type Cluster, type Request } from "./cluster.js";
 import { Numbering, type Sequence } from "./numbering.js";
 import { Operation, type Receiver, Repeat } from "./operation.js";
@@ -149,8 +150,11 @@ export class Exchange {
       request.body = (_, isCopy) => `{${sequence ? numbered(sequence, isCopy || request.wasRepeated === true) : ""}${members}`;
       request.timeout = Math.max(Math.min(end - now(), this.#cluster.timeout), Math.min(this.#cluster.timeout, 1000));
       let { outcomes } = await this.#cluster.send<Answers["exchange"]>(request);
-      if (request.hasLooseCopy && (sequence || request.key) && !outcomes?.some(hadEffect)) {
+      const mayBeOvertaken = request.hasLooseCopy && (sequence || request.key) && mayHaveSkippedLog(outcomes);
+      request.keepsRefusals = doubtfulRefusals(request, outcomes).length > 0;
+      if (mayBeOvertaken || request.keepsRefusals) {
         ({ outcomes } = await this.#cluster.send<Answers["exchange"]>(request));
+        for (const error of doubtfulRefusals(request, outcomes)) error.outcome = "unknown";
       }
       if (outcomes?.length !== batch.length) {
         throw new JobboardError("internal", `${request.url} has answered without outcomes`, { outcome: "unknown" });
@@ -222,7 +226,7 @@ export class Exchange {
       // An older node refuses the mark without asking whether a newer one has applied the operation.
       const mayBeSecond = wasRepeated && (!isRecognised || isOfOlderNode);
       operation.wasRepeated ||= mayBeSecond || (isTransient(error) && error.outcome !== "not_applied");
-      if (error.details.reason === "exchange_full" || (isOfOlderNode && operation.mayRepeat)) leftOver.push(operation);
+      if ((error.details.reason === "exchange_full" || isOfOlderNode) && operation.mayRepeat) leftOver.push(operation);
       else if (isTransient(error) && operation.mayRepeat && hasTime) refused.push(operation);
       else operation.fail(error);
     }
@@ -256,8 +260,10 @@ export class Exchange {
   }
 }
 
-function hadEffect(outcome: WireOutcome): boolean {
-  return !outcome.error && outcome.jobs?.length !== 0;
+/** What succeeds beside a refusal may have had no effect either, such as the post of a job that exists. */
+function mayHaveSkippedLog(outcomes: WireOutcome[] = []): boolean {
+  if (outcomes.some((outcome) => outcome.jobs?.length)) return false;
+  return outcomes.some((outcome) => outcome.error) || !outcomes.some(hadEffect);
 }
 
 function tooOld({ url = "", status }: Request): JobboardError {

@@ -48,6 +48,8 @@ export interface Reply {
   leader: string | undefined;
   /** The node says that others would serve better. */
   isSick: boolean;
+  /** The cluster has kept this answer under the request's idempotency key. */
+  isReplayed: boolean;
   location: string | undefined;
 }
 
@@ -127,7 +129,8 @@ export class Connections {
           const status = response.statusCode ?? 500;
           const text = Buffer.concat(chunks).toString();
           const sender = { history: header("cluster"), node: header("node"), leader: header("leader") };
-          end({ status, body: text, ...sender, isSick: header("sick") !== undefined, location: response.headers.location });
+          const flags = { isSick: header("sick") !== undefined, isReplayed: "idempotency-replayed" in response.headers };
+          end({ status, body: text, ...sender, ...flags, location: response.headers.location });
         });
       };
 

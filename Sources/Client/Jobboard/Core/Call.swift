@@ -70,7 +70,7 @@ package final class Call<Waiter> {
         isElsewhere = false
         addressed = AddressedTerm()
         (sharing.bytes, sharing.width) = (keyed == nil ? work.sharedBytes : nil, 1)
-        if case .write(.exchange(let operations)) = work {
+        if case .exchange(let operations)? = work.command {
             sharing.width = min(max(1, operations.count), Int(SessionLane.window))
         }
     }
@@ -100,7 +100,7 @@ package final class Call<Waiter> {
     /// The outcome to report if the call ends without an answer.
     var effect: JobboardError.Outcome {
         if let carrier = sharing.carrier { return carrier.call.effect }
-        if case .numbered(_, let given) = work, given.isRepeated { return .unknown }
+        if work.isRepeated { return .unknown }
         return work.changes && (uncertain || isOnWire) ? .unknown : .notApplied
     }
 }
@@ -109,6 +109,8 @@ package final class Call<Waiter> {
 package enum Work: Sendable {
     /// A command that the node answers at once.
     case write(Command)
+    /// A write of which other gateways may have copies. It is marked as a retry from the start.
+    indirect case repeated(Command)
     /// A command in the session of a gateway's caller, with that caller's number.
     indirect case numbered(Command, CallerNumber)
     /// Claims jobs; if none is claimable, the node parks the request.
@@ -125,10 +127,27 @@ package enum Work: Sendable {
     /// The state machine's own request: opens a session for a lane.
     case openSession(SessionLane.Name)
 
+    /// The command of a write in the client's own session.
+    var command: Command? {
+        switch self {
+        case .write(let command), .repeated(let command): command
+        default: nil
+        }
+    }
+
+    /// The caller may have sent it through another gateway too.
+    var isRepeated: Bool {
+        switch self {
+        case .repeated: true
+        case .numbered(_, let given): given.isRepeated
+        default: false
+        }
+    }
+
     /// How long the node may park the request.
     var wait: Int64 {
         switch self {
-        case .write, .numbered, .read, .heartbeat, .transferLeadership, .raiseFormat, .changeMembers, .openSession: 0
+        case .write, .repeated, .numbered, .read, .heartbeat, .transferLeadership, .raiseFormat, .changeMembers, .openSession: 0
         case .claimNext(_, let wait), .waitForClaimable(_, let wait), .waitForEnd(_, _, let wait): wait
         }
     }
@@ -137,7 +156,7 @@ package enum Work: Sendable {
     /// which a digest in the log must not reveal.
     var keyedCommand: Command? {
         switch self {
-        case .write(let command): command.facts.answer == .session ? nil : command
+        case .write(let command), .repeated(let command): command.facts.answer == .session ? nil : command
         case .claimNext(let claim, _): .claimNext(claim)
         case .numbered: nil
         case .read, .heartbeat, .transferLeadership, .raiseFormat, .changeMembers, .waitForClaimable, .waitForEnd, .openSession:
@@ -148,7 +167,7 @@ package enum Work: Sendable {
     /// Whether an answer shows that the node can reach a quorum.
     var provesQuorum: Bool {
         switch self {
-        case .write, .numbered, .claimNext, .heartbeat, .openSession: true
+        case .write, .repeated, .numbered, .claimNext, .heartbeat, .openSession: true
         case .read(_, let fresh): fresh
         case .transferLeadership, .raiseFormat, .changeMembers, .waitForClaimable, .waitForEnd: false
         }
@@ -158,7 +177,8 @@ package enum Work: Sendable {
     var claims: Bool {
         switch self {
         case .claimNext: true
-        case .write(let command): command.operations.contains { if case .claimed = $0.facts.answer { true } else { false } }
+        case .write(let command), .repeated(let command):
+            command.operations.contains { if case .claimed = $0.facts.answer { true } else { false } }
         case .numbered, .read, .heartbeat, .transferLeadership, .raiseFormat, .changeMembers, .waitForClaimable, .waitForEnd,
             .openSession:
             false
@@ -195,7 +215,7 @@ package enum Work: Sendable {
     /// Whether the request can change the state of the cluster.
     var changes: Bool {
         switch self {
-        case .write, .numbered, .claimNext, .openSession: true
+        case .write, .repeated, .numbered, .claimNext, .openSession: true
         case .read, .heartbeat, .transferLeadership, .raiseFormat, .changeMembers, .waitForClaimable, .waitForEnd: false
         }
     }

@@ -124,6 +124,8 @@ extension ClientStateMachine {
             if error.code == .unsupported, let refusal = calls[number].work.keyedCommand?.refusalBeforeFormatFive {
                 error.message = refusal.message
             }
+            // Access is denied before the node looks for the answer to an earlier copy.
+            if calls[number].uncertain, error.code == .unauthorized || error.code == .forbidden { error.outcome = .unknown }
             settle(number, .failed(error), actions: &actions)
         }
     }
@@ -224,11 +226,10 @@ extension ClientStateMachine {
         lanes[lane.rawValue].parked.removeAll()
         let fallback = JobboardError(.internal, "unexpected response to a request to open a session")
         for number in parked where calls.contains(number) {
-            if case .failed = reply {
-                finish(number, reply, actions: &actions)
-            } else {
-                finish(number, .failed(fallback), actions: &actions)
-            }
+            var error = if case .failed(let failure) = reply { failure } else { fallback }
+            // A command with an idempotency key may have been sent in an earlier session.
+            error.outcome = calls[number].effect
+            finish(number, .failed(error), actions: &actions)
         }
     }
 

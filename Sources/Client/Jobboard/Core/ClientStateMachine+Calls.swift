@@ -207,12 +207,12 @@ extension ClientStateMachine {
     private mutating func request(_ call: Call<Waiter>, _ number: UInt64, to term: UInt64, wait: Int64, now: Moment) -> Request? {
         let milliseconds = UInt32((wait + 999_999) / 1_000_000)
         switch call.work {
-        case .write(let command):
+        case .write(let command), .repeated(let command):
             guard let numbered = identified(call, number, readable(toSend(command, of: call, now: now)), now: now) else {
                 return nil
             }
             call.addressed.sent(to: term)
-            return .write(numbered, Sending(term: term, isRepeated: call.uncertain))
+            return .write(numbered, Sending(term: term, isRepeated: call.uncertain || call.work.isRepeated))
         case .numbered(let command, let given):
             call.addressed.sent(to: term)
             return .write(

@@ -52,7 +52,7 @@ extension ClientStateMachine {
 extension Work {
     /// Whether it is a write for which the leader may first have to search the archive.
     var mayReadArchive: Bool {
-        guard case .write(let command) = self else { return false }
+        guard let command else { return false }
         if case .purge = command { return true }
         return command.operations.contains { $0.facts.newJobs.contains { !$0.after.isEmpty } }
     }

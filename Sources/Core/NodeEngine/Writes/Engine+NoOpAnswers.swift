@@ -11,7 +11,18 @@ extension Engine {
         // A further copy of an exchange is sent only if this answer is lost, and is then logged.
         if case .exchanged = outcome, !write.isRepeated { return answerSettled(write, outcome) }
         remember(outcome, of: write.call)
-        answerSettled(write, outcome)
+        answerSettled(write, write.callerSession == nil ? outcome : Self.openToLateCopies(outcome))
+    }
+
+    /// A repeated exchange that a full disk keeps out of the log: another gateway may still bring a copy to another leader.
+    private static func openToLateCopies(_ outcome: Outcome) -> Outcome {
+        guard case .exchanged(let outcomes) = outcome else { return outcome }
+        return .exchanged(
+            outcomes.map { outcome in
+                guard case .refused(var error) = outcome else { return outcome }
+                error.outcome = .unknown
+                return .refused(error)
+            })
     }
 
     mutating func remember(_ outcome: Outcome, of call: SessionCommand) {

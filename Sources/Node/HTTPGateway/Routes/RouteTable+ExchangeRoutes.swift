@@ -4,11 +4,15 @@ import NIOHTTP1
 import WireFormat
 
 extension RouteTable {
+    private static let keepRefusals = Parameter(
+        "Jobboard-Keep-Refusals", .number(0...1),
+        "1 to use up the idempotency key even without an effect. Refusals are then final if `Idempotency-Replayed` is set.")
+
     static let exchanges: [Route] = [
         Route(
             method: .POST, path: "/v1/exchange", operation: "exchange", access: .node,
             summary: "Posts, claims, extends and ends many jobs in order. Each operation has its own outcome.",
-            headers: stepSupport, body: Schemas.exchange(of: Schemas.anyOperation), readsBody: true,
+            headers: stepSupport + [keepRefusals], body: Schemas.exchange(of: Schemas.anyOperation), readsBody: true,
             answers: [.json("The outcomes, even if some operations were malformed or refused.", Schemas.outcomes)],
             refusals: ["session_expired", "unsupported", "unavailable"], handler: exchange),
         Route(
@@ -37,7 +41,15 @@ extension RouteTable {
     private static func exchange(_ request: RouteRequest, _ services: Services) async throws -> RouteResponse {
         let exchange = try ExchangeRequest(request.body.text, key: request.idempotencyKey, request.reader(services))
         let client = services.client
-        let outcomes = exchange.commands.isEmpty ? [] : try await client.leading.exchange(exchange.commands, as: exchange.number)
+        let isKept = request.idempotencyKey != nil && request.head[.keepRefusals].flatMap { Spelling.wholeNumber($0) } == 1
+        var outcomes: [Outcome] = []
+        if !exchange.commands.isEmpty {
+            outcomes = try await client.leading.exchange(exchange.commands, as: exchange.number, isRepeated: isKept)
+            // Only a replay proves that the key is used up: a full disk keeps the exchange out of the log.
+            if isKept, outcomes.allSatisfy({ $0.refusal != nil || $0 == .claimed([]) }) {
+                outcomes = try await client.leading.exchange(exchange.commands, isRepeated: true)
+            }
+        }
         var response = RouteResponse(body: .bytes(exchange.answer(outcomes)))
         // With a number, a client that has disconnected can ask again.
         if exchange.number == nil { response.abandonIfUnsent(outcomes.flatMap(\.claimedJobs), client) }

@@ -213,7 +213,8 @@ final class Responder: Sendable {
                 (
                     "Access-Control-Allow-Headers",
                     "Authorization, Content-Type, Idempotency-Key, Last-Event-ID, If-None-Match, X-Request-Id, "
-                        + "Jobboard-Cluster, Jobboard-Steps, Jobboard-Steps-Version, traceparent, tracestate, Prefer"
+                        + "Jobboard-Cluster, Jobboard-Steps, Jobboard-Steps-Version, traceparent, tracestate, Prefer, "
+                        + "Jobboard-Keep-Refusals"
                 ),
                 ("Access-Control-Max-Age", "600"),
             ], body: .bytes([]))
