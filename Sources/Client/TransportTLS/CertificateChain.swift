@@ -30,6 +30,12 @@ struct CertificateChain {
         "\(path) has an intermediate authority but not its root; add the root certificate to it"
     }
 
+    /// Whether the certificate and the authorities above it are within their dates. Without a file of authorities only the
+    /// nearest one counts, since clients may know another way to a root than the one that is presented.
+    func isValid(at now: Int) -> Bool {
+        links.prefix(authorityPath.isEmpty ? 2 : links.count).allSatisfy { $0.facts.certificate.isValid(at: now) }
+    }
+
     /// Why nodes refuse the certificate.
     func causeOfRefusal(now: Int) -> String {
         if isTrusted, links.last?.facts.isRoot == false { return Self.lacksRoot(authorityPath) }
@@ -74,5 +80,5 @@ struct CertificateChain {
 }
 
 extension NIOSSLCertificate {
-    fileprivate func isValid(at now: Int) -> Bool { notValidBefore <= now && now <= notValidAfter }
+    func isValid(at now: Int) -> Bool { notValidBefore <= now && now <= notValidAfter }
 }

@@ -26,6 +26,7 @@ package final class TLSIdentity: Sendable {
     package let doubts: [String]
     let node: NodeName?
     private let authorities: Set<NIOSSLCertificate>
+    private let files: (own: CertificateChain.File, authorities: CertificateChain.File?)
     private let contexts: [Use: NIOSSLContext]
 
     /// Throws unless other nodes with the same authorities would accept the certificate now.
@@ -57,9 +58,19 @@ package final class TLSIdentity: Sendable {
         authorities = Set(trusted)
         certificateEnd = UInt64(clamping: chain.map(\.notValidAfter).min() ?? 0)
         authorityEnd = UInt64(clamping: trusted.map(\.notValidAfter).min() ?? 0)
-        let way = CertificateChain((certificate.path, chain), authorities: node.map { ($0.authorities.path, trusted) }, now: now)
+        files = ((certificate.path, chain), node.map { ($0.authorities.path, trusted) })
+        let way = CertificateChain(files.own, authorities: files.authorities, now: now)
         doubts = way.doubts
         if node != nil, !acceptsItself { throw TLSFailure(way.causeOfRefusal(now: now)) }
+    }
+
+    /// False if a handshake would fail for a date. An expired authority counts only if the certificate depends on it.
+    /// - Parameter now: in seconds since 1970.
+    package func isValid(at now: Int) -> Bool {
+        if files.own.certificates.allSatisfy({ $0.isValid(at: now) }), authorities.allSatisfy({ $0.isValid(at: now) }) {
+            return true
+        }
+        return CertificateChain(files.own, authorities: files.authorities, now: now).isValid(at: now)
     }
 
     /// False if an authority that `earlier` trusted has been removed. Connections that were verified with it must then end.

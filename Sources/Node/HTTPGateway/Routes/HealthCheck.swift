@@ -1,4 +1,6 @@
+import BoardRules
 import Primitives
+import TransportTLS
 import WireFormat
 
 /// One thing that must be so for a node to be live or ready.
@@ -19,6 +21,12 @@ struct HealthCheck: Sendable, Equatable {
 
     static func ready(_ status: NodeStatus?, isClosing: Bool) -> [HealthCheck] {
         current(status, isClosing: isClosing) + (status?.reasonToAvoid.map { [HealthCheck(name(for: $0), false)] } ?? [])
+    }
+
+    /// Fails while no client can make a new connection. Those that may use plain text still can.
+    static func certificate(_ security: GatewaySecurity, now: JobTimestamp) -> [HealthCheck] {
+        guard security.requiresTLS, security.identity?().isValid(at: Int(now.milliseconds / 1000)) == false else { return [] }
+        return [HealthCheck("certificate valid", false)]
     }
 
     /// Those that show that the node's state is current, as a sick node's may be.
@@ -42,6 +50,7 @@ struct HealthCheck: Sendable, Equatable {
         "not shutting down": "shutting down", "node answers": "the node does not answer",
         "not repairing": "waiting for the other nodes, or for data from them", "log applied": "applying the log",
         "leader heard": "no leader", "voter": "not a voter: it is being added or removed",
+        "certificate valid": "its certificate, or an authority that signed it, has expired or is not valid yet",
     ].merging(Sickness.allCases.map { (name(for: $0), "sick: \($0.text)") }) { first, _ in first }
 
     static func response(_ checks: [HealthCheck], _ request: RouteRequest) throws(Problem) -> RouteResponse {

@@ -24,7 +24,9 @@ extension RouteTable {
             answers: answers, refusals: ["unavailable"]
         ) { request, services in
             let status = try? await services.client.near.status(timeout: .seconds(1))
-            let checks = HealthCheck.ready(status, isClosing: services.activity.isClosing)
+            // First, since an invalid certificate also costs a node its peers once their connections break.
+            var checks = HealthCheck.certificate(services.settings.security, now: Clock.now)
+            checks += HealthCheck.ready(status, isClosing: services.activity.isClosing)
             return try HealthCheck.response(checks.filter { $0.isLocal || request.flag("local") != true }, request)
         },
         Route(

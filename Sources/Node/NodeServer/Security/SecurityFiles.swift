@@ -54,7 +54,13 @@ package final class SecurityFiles: Sendable {
     /// Looks at the files every second, until the task is cancelled.
     package func watch(_ logger: Logger) async {
         logDoubts(logger)
-        while (try? await Task.sleep(for: .seconds(1))) != nil { await reload(logger, isAsked: false) }
+        var wasValid = true
+        while (try? await Task.sleep(for: .seconds(1))) != nil {
+            await reload(logger, isAsked: false)
+            let isValid = identity.isValid(at: time(nil))
+            if wasValid, !isValid { logger.error("the certificate is not valid now: new TLS connections fail") }
+            wasValid = isValid
+        }
     }
 
     /// `isAsked`: report a bad file even if it has been reported before.

@@ -50,7 +50,10 @@ struct LiveCheck: Check {
 struct ReadyCheck: Check {
     static let configuration = CommandConfiguration(
         commandName: "readyz", abstract: "CRITICAL if a node can't serve clients.",
-        discussion: "A node is ready when it hears the leader, has applied what it knows to be committed, and is not sick.")
+        discussion: """
+            A node is ready when it hears the leader, has applied what it knows to be committed, is not sick, and has no expired \
+            certificate.
+            """)
 
     @OptionGroup var probe: ProbeOptions
     @OptionGroup var output: CheckOutput
