@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import shutil
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -123,6 +124,19 @@ class TestAStoppedNode:
             wait_for(lambda: new.statuses()[1].get("archive") and finished(new)["first_position"] > 1, "retention")
             assert finished(new)["first_position"] == int(dropped[1]) + 1
 
+    @pytest.mark.parametrize("gone", [slice(None), slice(1), slice(1, None)], ids=["all", "oldest", "newest"])
+    def test_log_verify_finds_missing_finished_jobs(self, old: Flowing, tmp_path: Path, gone: slice) -> None:
+        copy = shutil.copytree(old.folder / "n1", tmp_path / "n1")
+        files = sorted(copy.glob("finished-0*"))
+        for file in files[gone]:
+            file.unlink()
+        done, (report,) = old.succeed("log", "verify", copy), old.ask("log", "verify", copy)
+        (missing,) = report["archive"]["finished"]["missing"]
+        assert f"missing: no file has the finished jobs of positions {missing['first']} to {missing['last']}\n" in done.stdout
+        assert done.stdout.endswith("the log is whole, but the archive is not\n")
+        first, second, *_ = (int(file.name.removeprefix("finished-")) for file in files)
+        assert missing["first"] == (second if gone.start else first) and (missing["last"] == second - 1) == (gone.stop == 1)
+
     def test_log_verify_finds_damage_and_holes_in_the_archive(self, old: Flowing) -> None:
         assert old.ask("log", "verify", "n1")[0]["archive"]["whole"]
         files = sorted((old.folder / "n1").glob("finished-0*"))
@@ -138,6 +152,41 @@ class TestAStoppedNode:
         assert f"hole: no file has the finished jobs of positions {starts[3]} to {starts[4] - 1}\n" in text
         assert report["whole"] and text.endswith("the log is whole, but the archive is not\n")
         assert contents(old.folder / "n1") == before
+
+
+@pytest.mark.long
+def test_log_verify_misses_nothing_that_a_nodes_own_limits_have_removed() -> None:
+    with Flowing(3, snapshot_bytes=1 << 16) as cluster:
+        started(cluster)
+        for node, limit in ((2, SMALL), (3, 0)):
+            cluster.stop(node)
+            cluster.settings["finished_bytes"] = limit
+            cluster.write_file(hangup=[])
+            cluster.start(node)
+        finish_large_jobs(cluster)
+        await_snapshots(cluster)
+
+        def archive(node: int) -> Any:
+            return cluster.ask("log", "verify", f"n{node}")[0]["archive"]
+
+        wait_for(lambda: archive(2)["finished"]["held"][0]["first"] > 1, "retention")
+        # The leader may have yet to log the new limits.
+        wait_for(lambda: all(archive(node)["whole"] for node in cluster.nodes), "whole archives")
+        assert finished(cluster)["first_position"] == 1
+
+
+def test_log_verify_tells_files_that_a_start_rebuilds_from_those_that_it_does_not() -> None:
+    with Flowing(journal_bytes=SMALL) as cluster:
+        pass_through(started(cluster), range(5))
+        cluster.call("jobs", [{"name": os.urandom(16).hex()} for _ in range(2000)], "fillers")
+        await_archives(cluster)
+        cluster.stop(1)
+        oldest, second, *_ = sorted(cluster.folder.glob("n1/events-0*"))
+        for file in (oldest, *cluster.folder.glob("n1/finished-*")):
+            file.unlink()
+        text = cluster.succeed("log", "verify", "n1").stdout
+        assert "finished jobs: no files; a start rebuilds any that the node keeps\n" in text
+        assert f"missing: no file has the events of positions 1 to {int(second.name.removeprefix('events-')) - 1}\n" in text
 
 
 @pytest.mark.long

@@ -111,6 +111,23 @@ class StoredClusters(StoredCase):
                 self.check_restore(new, file, expected_of(archive))
 
     @pytest.mark.long
+    def test_log_verify_misses_no_file_of_a_stored_cluster(self) -> None:
+        for archive in [archive for release in NUMBERED + FORMATS for archive in sorted(release.glob("*.tar.xz"))]:
+            with self.subTest(archive=archive), Cluster.stored(program(), archive) as cluster:
+                for superblock in cluster.folder.glob("n*/superblock"):
+                    done = cluster.run(["log", "verify", superblock.parent])
+                    self.assertEqual((done.returncode, "missing:" in done.stdout), (0, False), done)
+
+    def test_log_verify_misses_the_snapshots_of_a_compacted_log_once_the_last_is_gone(self) -> None:
+        with Cluster.stored(program(), NEWEST / "compacted.tar.xz") as cluster:
+            snapshots = sorted(cluster.folder.glob("n1/snapshot-*"))
+            for snapshot in snapshots:
+                snapshot.unlink()
+                done, is_last = cluster.run(["log", "verify", "n1"]), snapshot == snapshots[-1]
+                self.assertEqual((done.returncode, "missing: a snapshot with" in done.stdout), (int(is_last), is_last), done)
+            self.assertTrue(snapshots)
+
+    @pytest.mark.long
     def test_a_stopped_node_stays_stopped_until_it_is_resumed(self):
         for archive in (release / "stopped/node.tar.xz" for release in SINCE_0_3):
             with self.subTest(archive=archive), Cluster.stored(program(), archive) as cluster:

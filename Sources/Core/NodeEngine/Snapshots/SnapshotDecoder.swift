@@ -9,6 +9,17 @@ import WireFormat
 ///
 /// It can also check whether a state can be read from the bytes, with memory for a small part of the jobs at a time.
 package struct SnapshotDecoder: Sendable {
+    /// What is known of the state even if it is only checked.
+    package struct Outline: Sendable {
+        fileprivate var index: UInt64 = 0
+        fileprivate var configuration: Configuration?
+        /// The position of the last event.
+        package fileprivate(set) var position: UInt64 = 0
+        /// The position of the first event that the snapshot has, or else of the next one.
+        package fileprivate(set) var firstEvent: UInt64 = 0
+        package fileprivate(set) var archive: [ArchivePart: ArchivePlan] = [:]
+    }
+
     private enum Stage {
         case start
         case state
@@ -37,8 +48,7 @@ package struct SnapshotDecoder: Sendable {
     private var stage = Stage.start
     /// Known after the first bytes.
     package private(set) var format = DataFormat.one
-    /// From the first record.
-    private var last: (index: UInt64, position: UInt64, configuration: Configuration?) = (0, 0, nil)
+    package private(set) var outline = Outline()
     private var restorer: BoardRestorer?
     private var history: EventHistory
     /// The received part of an incomplete record.
@@ -101,7 +111,7 @@ package struct SnapshotDecoder: Sendable {
         do throws(BrokenInvariant) {
             let machine = try restorer.finish()
             if checksFingerprint { try check(Fingerprint.of(machine)) }
-            return AppliedState(machine: machine, history: history, index: last.index, configuration: last.configuration)
+            return AppliedState(machine: machine, history: history, index: outline.index, configuration: outline.configuration)
         } catch {
             throw SnapshotError(error.description)
         }
@@ -112,7 +122,7 @@ package struct SnapshotDecoder: Sendable {
         var restorer = try takeRestorer()
         do throws(BrokenInvariant) {
             try check(try restorer.finishCheck())
-            return last.index
+            return outline.index
         } catch {
             throw SnapshotError(error.description)
         }
@@ -129,7 +139,7 @@ package struct SnapshotDecoder: Sendable {
     }
 
     /// Known after the first record.
-    package var configuration: Configuration? { last.configuration }
+    package var configuration: Configuration? { outline.configuration }
 
     private func check(_ found: UInt64) throws(BrokenInvariant) {
         guard found == fingerprint else { throw BrokenInvariant("the restored state differs from the saved state") }
@@ -185,14 +195,14 @@ package struct SnapshotDecoder: Sendable {
         switch stage {
         case .state:
             try expect(SnapshotFormat.stateKind, try reader.u8())
-            last.index = try reader.varint()
+            outline.index = try reader.varint()
             let counters = try reader.savedCounters()
-            last.position = counters.lastPosition
+            outline.position = counters.lastPosition
             accounted = (counters.accountedBytes, try reader.varint())
             if reader.remaining > 0 {
                 accounted.state &+= UInt64(reader.remaining)
-                last.configuration = Configuration(bytes: ArraySlice(try reader.view(reader.remaining)))
-                guard let found = last.configuration, found.index <= last.index, found.format == format,
+                outline.configuration = Configuration(bytes: ArraySlice(try reader.view(reader.remaining)))
+                guard let found = outline.configuration, found.index <= outline.index, found.format == format,
                     format.has(.memberChanges)
                 else {
                     throw SnapshotError("the snapshot's configuration is invalid")
@@ -220,8 +230,9 @@ package struct SnapshotDecoder: Sendable {
             let count = try reader.varint()
             if section.isOptional, count == 0 { throw SnapshotError("an empty section of kind \(kind)") }
             if section == .events {
-                guard count <= last.position else { throw SnapshotError("more events than the event counter allows") }
-                history = EventHistory(capacity: rememberedEvents, nextPosition: last.position - count + 1)
+                guard count <= outline.position else { throw SnapshotError("more events than the event counter allows") }
+                outline.firstEvent = outline.position - count + 1
+                history = EventHistory(capacity: rememberedEvents, nextPosition: outline.firstEvent)
             }
             goOn(section, left: count)
         case .items(let section, let left):
@@ -268,7 +279,10 @@ package struct SnapshotDecoder: Sendable {
         case .completed: try restorer?.addCompleted(try reader.savedJob())
         case .keys: try restorer?.add(try reader.savedKey())
         case .bulkOperations: try restorer?.add(try reader.bulkOperation())
-        case .flow: try restorer?.add(try reader.savedFlow())
+        case .flow:
+            let flow = try reader.savedFlow()
+            if case .result(.archive(let part, let plan)) = flow { outline.archive[part] = plan }
+            try restorer?.add(flow)
         case .sessions:
             try restorer?.add(try reader.savedSession())
             return goOnWithOutcomes(try reader.varint(), sessions: left)

@@ -13,6 +13,8 @@ package struct JournalInspection: Sendable, Equatable {
     package var damage: [Damage] = []
     /// The positions between two files that neither covers.
     package var holes = RangeSet<UInt64>()
+    /// The positions before the first file and after the last one that the node should have. Only its log can tell.
+    package var missing = RangeSet<UInt64>()
 
     package init() {}
 }
@@ -48,6 +50,15 @@ extension EventJournal {
             }
         }
         return found
+    }
+
+    /// From the start of the first file to the end of the last one; nil without files.
+    package var span: Range<UInt64>? { segments.first.map { $0.first..<max($0.first, next) } }
+
+    /// Whether these limits may have removed a file before the first one. A file can end with a block of any size.
+    package func mayHaveDroppedFiles(under limits: JournalOptions, at time: UInt64) -> Bool {
+        guard let first = segments.first, let largest = segments.map(\.bytes).max() else { return false }
+        return bytes + largest + 3 * limits.reservedBytes > limits.maxBytes || time - min(time, first.time) > limits.maxAge
     }
 
     private func fileNames() throws(EventLogError) -> [String] {

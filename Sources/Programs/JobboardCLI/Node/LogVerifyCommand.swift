@@ -30,9 +30,8 @@ struct LogVerifyCommand: AsyncParsableCommand {
         let check = try LogCheck(disk: PosixDisk(path: folder, access: .reader))
         try output.print(check.linesWithArchive, ids: ["\(check.report.identity.node)"]) { check.write(to: &$0) }
         guard !check.isWhole else { return }
-        throw CommandFailure(
-            .failed, code: "damaged", check.report.damage == nil ? "a snapshot is damaged" : "acknowledged entries are missing"
-        )
+        let snapshot = check.lacksSnapshot ? "a snapshot is missing" : "a snapshot is damaged"
+        throw CommandFailure(.failed, code: "damaged", check.report.damage == nil ? snapshot : "acknowledged entries are missing")
     }
 }
 
@@ -43,6 +42,8 @@ struct LogCheck {
     private(set) var entries: UInt64 = 0
     private(set) var bytes: UInt64 = 0
     private(set) var snapshots: [SnapshotCheck]
+    /// The start of the log was released for a snapshot that is gone.
+    let lacksSnapshot: Bool
     private let affected: AffectedJobs?
     private let archive: ArchiveFilesCheck
 
@@ -54,17 +55,19 @@ struct LogCheck {
             return true
         }
         (self.entries, self.bytes) = (entries, bytes)
-        snapshots = try Self.snapshots(on: disk, of: report)
+        let store = SnapshotStore(
+            on: disk, cluster: BlockCodec.clusterTag(report.identity.cluster), chunkBytes: SnapshotContents.usualChunkBytes)
+        let indexes = try store.indexes()
+        lacksSnapshot = indexes.max() ?? 0 < report.base.index
+        snapshots = Self.snapshots(indexes, in: store, of: report)
         affected = try AffectedJobs(of: report, on: disk)
         archive = ArchiveFilesCheck(disk: disk, log: report)
     }
 
     /// Reads each snapshot. It must belong to this log, as far as the log can show that.
-    private static func snapshots(on disk: any Disk, of report: LogReport) throws -> [SnapshotCheck] {
-        let store = SnapshotStore(
-            on: disk, cluster: BlockCodec.clusterTag(report.identity.cluster), chunkBytes: SnapshotContents.usualChunkBytes)
+    private static func snapshots(_ indexes: [LogIndex], in store: SnapshotStore, of report: LogReport) -> [SnapshotCheck] {
         var checks: [SnapshotCheck] = []
-        for index in try store.indexes() {
+        for index in indexes {
             // A running node may have removed the snapshot meanwhile.
             guard var check = try? store.check(index) else { continue }
             if let known = report.summary(at: index), let last = check.snapshot?.last, last != known {
@@ -76,7 +79,7 @@ struct LogCheck {
     }
 
     /// No acknowledged entry is missing, and every snapshot is intact.
-    var isWhole: Bool { report.damage == nil && snapshots.allSatisfy(\.faults.isEmpty) }
+    var isWhole: Bool { report.damage == nil && !lacksSnapshot && snapshots.allSatisfy(\.faults.isEmpty) }
 
     /// The result as text; the first line says what was checked.
     var lines: [String] {
@@ -92,6 +95,9 @@ struct LogCheck {
         lines += snapshots.filter(\.faults.isEmpty).map {
             "snapshot up to entry \($0.index): \(counted($0.chunks, "chunk")) (\(Figures.bytes($0.bytes)))"
         }
+        if lacksSnapshot {
+            lines.append("missing: a snapshot with entries 1 to \(report.base.index), which the log no longer has")
+        }
         lines += missing
         lines += snapshots.flatMap(\.faults).map { "damaged: \($0)" }
         lines += report.corruptLocations.map {
@@ -102,7 +108,8 @@ struct LogCheck {
             lines.append(
                 "torn tail: \(torn.bytes) bytes in \(torn.file) starting at offset \(torn.offset); they were never acknowledged")
         }
-        lines.append(!isWhole ? "DAMAGED" : archive.isWhole ? "nothing is missing" : "the log is whole, but the archive is not")
+        let verdict = archive.isCertain ? "nothing is missing" : "the log is whole, but the archive may not be"
+        lines.append(!isWhole ? "DAMAGED" : archive.isWhole ? verdict : "the log is whole, but the archive is not")
         return lines
     }
 
