@@ -1,4 +1,5 @@
 import Consensus
+import WireFormat
 
 /// Exchanges health reports with the peers, and decides which voters are sick. Every node does so for itself, so that it knows
 /// when it is the sick one. See `Docs/Design/Health.md`. Times are in milliseconds.
@@ -39,6 +40,8 @@ struct HealthMonitor: Sendable {
     private(set) var findings: [Finding] = []
     /// The nodes of `findings` if the other voters are a majority; otherwise none, since the cluster needs them.
     private(set) var avoided: [NodeID] = []
+    /// According to the fresh reports, this node's included.
+    private(set) var brokenLinks: [BrokenLink] = []
 
     init(_ settings: ReplicaSettings) { timeout = settings.electionTimeout }
 
@@ -76,6 +79,9 @@ struct HealthMonitor: Sendable {
         for voter in voters { verdicts.note(diagnosis.symptom(of: voter), of: voter, now: now, timeout: timeout) }
         findings = voters.compactMap { voter in verdicts[voter].map { Finding(node: voter, sickness: $0) } }
         avoided = configuration.isQuorum { verdicts[$0] == nil } ? findings.map(\.node) : []
+        brokenLinks = configuration.members.flatMap { member in
+            (reports[member]?.links ?? []).filter { !$0.isHeard }.map { BrokenLink(from: $0.node.rawValue, to: member.rawValue) }
+        }
         return own
     }
 

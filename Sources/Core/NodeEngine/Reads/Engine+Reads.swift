@@ -230,6 +230,7 @@ extension Engine {
         status.headroom = replica.headroom
         status.clusterHeadroom = replica.clusterHeadroom
         status.health = healthStatus
+        status.brokenLinks = health.brokenLinks
         status.isShortOfMemory = headroom.memory.isShort
         status.budgets = budgetReadings
         status.finishedSince = journal.finishedReach.time

@@ -34,6 +34,14 @@ extension ByteWriter {
         }
     }
 
+    mutating func brokenLinks(_ links: [BrokenLink]) {
+        varint(UInt64(links.count))
+        for link in links {
+            varint(link.from)
+            varint(link.to)
+        }
+    }
+
     mutating func clocks(_ status: ClockStatus) {
         varint(status.logTimeAhead)
         varint(UInt64(status.offsets.count))
@@ -71,6 +79,15 @@ extension ByteReader {
         }
         guard !status.sick.isEmpty else { throw WireError("no sick nodes") }
         return status
+    }
+
+    mutating func brokenLinks() throws(WireError) -> [BrokenLink] {
+        var links: [BrokenLink] = []
+        for _ in 0..<(try count(minimumSize: 2, maximum: AnswerBounds.members * AnswerBounds.members)) {
+            links.append(BrokenLink(from: try varint(), to: try varint()))
+        }
+        guard !links.isEmpty else { throw WireError("no broken links") }
+        return links
     }
 
     mutating func clocks() throws(WireError) -> ClockStatus {

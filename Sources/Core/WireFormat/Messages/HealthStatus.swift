@@ -29,11 +29,13 @@ extension NodeStatus {
 }
 
 extension HealthStatus.SickNode {
-    /// The cluster's sick voters: those that its leader finds, and those that find themselves sick.
-    package static func all(in statuses: [NodeStatus]) -> [Self] {
+    /// The cluster's sick voters: those that its leader finds, and those that find themselves sick. A silent voter is
+    /// rather down or being repaired, unless it has a status here or is among the `hidden` ones, which are known to run.
+    package static func all(in statuses: [NodeStatus], hidden: [UInt64] = []) -> [Self] {
         let leader = statuses.filter { $0.role == .leader }.max { $0.term < $1.term }
         let own = statuses.flatMap { status in status.health.sick.filter { $0.node == status.node } }
         let found = leader?.health.sick.filter { other in !own.contains { $0.node == other.node } } ?? []
-        return (own + found).sorted { $0.node < $1.node }
+        let running = statuses.map(\.node) + hidden
+        return (own + found).filter { running.contains($0.node) || $0.sickness != .silent }.sorted { $0.node < $1.node }
     }
 }

@@ -71,6 +71,14 @@ extension NodeStatus {
             && (members.isEmpty || members.contains { $0.node == node })
     }
 
+    /// The node that knows the newest members: the leader, if there is one.
+    package static func bestInformed(among serving: [NodeStatus]) -> NodeStatus? {
+        func rank(_ status: NodeStatus) -> (UInt64, Int, UInt64, Int) {
+            (status.term, status.role == .leader ? 1 : 0, status.membership?.index ?? 0, status.members.count)
+        }
+        return serving.max { rank($0) < rank($1) }
+    }
+
     /// The addresses of all members for clients, learners included.
     package var memberAddresses: [(node: UInt64, address: String)] {
         membership?.nodes.filter(\.role.isMember).map { ($0.id, $0.clientAddress) } ?? members.map { ($0.node, $0.clientAddress) }

@@ -103,6 +103,8 @@ package struct NodeStatus: Sendable, Equatable {
     package var finishedSince: JobTimestamp?
     package var archive = ArchiveStatus()
     package var health = HealthStatus()
+    /// The node's own, and those of which its peers' health reports tell. Nodes before 0.6.0 name none.
+    package var brokenLinks: [BrokenLink] = []
 
     /// Whether this node leads and refuses posts.
     package var isReadOnly: Bool { clusterHeadroom.isShort || isShortOfMemory }

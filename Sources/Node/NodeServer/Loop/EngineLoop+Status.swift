@@ -5,6 +5,7 @@ extension EngineLoop {
     func completed(_ status: NodeStatus) -> NodeStatus {
         var status = status
         peers.markReachable(in: &status)
+        peers.addMissingStreams(to: &status)
         (status.history, status.rivals) = (history, peers.histories.rivals)
         status.commitTimes = turns.commits.times
         status.budgets += connections.readings

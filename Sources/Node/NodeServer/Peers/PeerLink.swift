@@ -176,10 +176,10 @@ final class PeerLink {
     }
 
     /// Whether a stream is open in either direction: then the peer was heard in the last few seconds.
-    var isOpen: Bool {
-        if case .open = state { return true }
-        return incoming != nil
-    }
+    var isOpen: Bool { canSend || canReceive }
+
+    var canSend: Bool { if case .open = state { true } else { false } }
+    var canReceive: Bool { incoming != nil }
 
     var isStopped: Bool { if case .stopped = state { true } else { false } }
 

@@ -90,6 +90,18 @@ final class PeerPorts {
         }
     }
 
+    /// A missing stream shows sooner than missing health reports, and also with a peer whose version sends none.
+    func addMissingStreams(to status: inout NodeStatus) {
+        let peers = Set(status.memberAddresses.map(\.node) + links.keys.map(\.rawValue)).subtracting([status.node])
+        for peer in peers.sorted() {
+            let link = links[NodeID(peer)]
+            var missing: [BrokenLink] = []
+            if link?.canSend != true { missing.append(BrokenLink(from: status.node, to: peer)) }
+            if link?.canReceive != true { missing.append(BrokenLink(from: peer, to: status.node)) }
+            status.brokenLinks += missing.filter { !status.brokenLinks.contains($0) }
+        }
+    }
+
     func stop() {
         meetings.stop()
         for link in links.values { link.stop() }

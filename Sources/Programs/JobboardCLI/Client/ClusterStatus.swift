@@ -2,6 +2,7 @@ import CommandSupport
 import Consensus
 import BoardRules
 import Jobboard
+import NodeEngine
 import WireFormat
 
 /// The status of each node of a cluster, or the reason why it is not known.
@@ -30,13 +31,7 @@ enum ClusterStatus {
         var troubleText: String? { trouble.map { isHidden ? ClusterStatus.hiddenText : $0.rawValue } }
     }
 
-    /// The node that knows the newest members: the leader, if there is one.
-    static func bestInformed(_ serving: [NodeStatus]) -> NodeStatus? {
-        func rank(_ status: NodeStatus) -> (UInt64, Int, UInt64, Int) {
-            (status.term, status.role == .leader ? 1 : 0, status.membership?.index ?? 0, status.members.count)
-        }
-        return serving.max { rank($0) < rank($1) }
-    }
+    static func bestInformed(_ serving: [NodeStatus]) -> NodeStatus? { NodeStatus.bestInformed(among: serving) }
 
     /// Leaves out the nodes that were removed or are yet to be added.
     static func ofMembers(_ reports: [Report]) -> [Report] {
@@ -48,8 +43,14 @@ enum ClusterStatus {
 
     /// The sick voters, without those that are down or being repaired, which are reported as such.
     static func sick(_ reports: [Report]) -> [HealthStatus.SickNode] {
-        let running = serving(reports).map(\.node) + hidden(reports)
-        return HealthStatus.SickNode.all(in: serving(reports)).filter { running.contains($0.node) || $0.sickness != .silent }
+        HealthStatus.SickNode.all(in: serving(reports), hidden: hidden(reports))
+    }
+
+    /// A line for each broken link between members that serve, unless one of them is already reported as silent.
+    static func brokenLinks(_ reports: [Report]) -> [String] {
+        let silent = sick(reports).filter { $0.sickness == .silent }.map(\.node)
+        let members = serving(ofMembers(reports))
+        return ClusterLinks(members).faults(among: members.map(\.node).filter { !silent.contains($0) })
     }
 
     /// A line for each voter that has no address for a member, and so can't reach it.
@@ -180,7 +181,7 @@ enum ClusterStatus {
             table.add(cells + (hasDigests ? [digest] : []))
         }
         let doFilesDiffer = Set(reports.compactMap(\.status?.security?.accessDigest)).count > 1
-        let sick = sick(reports).map { "\($0.text)\n" }
+        let sick = (sick(reports).map(\.text) + brokenLinks(reports)).map { "\($0)\n" }
         let notes: [String] = sick + reports.compactMap(finished) + archive(reports) + reports.compactMap(security)
         return table.text + notes.joined() + (doFilesDiffer ? "the nodes' access files differ\n" : "")
             + histories(reports) + changes(reports)

@@ -2,6 +2,7 @@ import ArgumentParser
 import BoardRules
 import CommandSupport
 import Jobboard
+import NodeEngine
 import WireFormat
 
 /// The options and the steps that all changes of members share.
@@ -69,8 +70,9 @@ struct MemberChangeOptions: ParsableArguments {
             + (down.isEmpty ? "" : ", although there is no contact with \(down.asNodes)")
     }
 
-    /// Throws if the leader would refuse the change, or if a running voter is not connected to a new node: that one could
-    /// neither follow it nor vote for it. First waits for the new nodes, unless another change is in the way.
+    /// Throws if the leader would refuse the change, if it would leave no successor, or if a running voter is not connected to a
+    /// new node: that one could neither follow it nor vote for it. First waits for the new nodes, unless another change is in
+    /// the way.
     private func check(_ change: MemberChange, adding added: [UInt64], within limit: Duration, _ watch: inout Watch) async throws
     {
         let start = ContinuousClock.now
@@ -78,10 +80,14 @@ struct MemberChangeOptions: ParsableArguments {
         while true {
             do {
                 try await send(MemberChange(voters: change.voters, seen: change.seen, isDryRun: true), watch.client)
-                if let (voter, node) = Self.missingLink(to: added, await watch.serving()) {
+                let serving = await watch.serving()
+                if let (voter, node) = Self.missingLink(to: added, serving) {
                     throw JobboardError(
                         MemberChange.refused,
                         "node \(voter) is not connected to node \(node); update its cluster file and send it SIGHUP")
+                }
+                if let reason = Self.obstacleToElection(among: change.voters, serving) {
+                    throw JobboardError(MemberChange.refused, reason)
                 }
                 return
             } catch let error as JobboardError where error.code == MemberChange.refused {
@@ -97,6 +103,15 @@ struct MemberChangeOptions: ParsableArguments {
                 try await Task.sleep(for: Self.pause * 4)
             }
         }
+    }
+
+    /// The leader checks only its own links, which are of no use once it has left.
+    static func obstacleToElection(among wanted: [UInt64], _ serving: [NodeStatus]) -> String? {
+        guard let leader = ClusterStatus.bestInformed(serving)?.leader, !wanted.contains(leader) else { return nil }
+        let links = ClusterLinks(serving)
+        guard !links.canElect(among: wanted, majority: wanted.count / 2 + 1) else { return nil }
+        let reason = "without node \(leader), too few of \(wanted.asNodes) would hear each other to elect a leader"
+        return ([reason] + links.faults(among: wanted)).joined(separator: "; ")
     }
 
     private static func missingLink(to added: [UInt64], _ serving: [NodeStatus]) -> (voter: UInt64, node: UInt64)? {

@@ -46,8 +46,11 @@ struct LagCheck: Check {
         }
         absent += ClusterStatus.sick(reports).map { "; \($0.text)" }
         absent += (serving.compactMap(\.archiveCopying) + ClusterStatus.unlisted(reports)).map { "; \($0)" }
+        // All nodes may serve despite these. Whether one can be stopped is for `check quorum` to say.
+        let links = ClusterStatus.brokenLinks(reports).map { "; \($0)" }
+        let summary = "\(count) of \(reports.count) nodes serve, lag \(lag)" + remark + (absent + links).joined()
         return CheckResult(
-            absent.isEmpty ? .ok : .warning, "\(count) of \(reports.count) nodes serve, lag \(lag)" + remark + absent.joined(),
+            absent.isEmpty ? .ok : .warning, summary,
             [
                 .init(name: "lag", value: lag, warning: warning, critical: critical),
                 .init(name: "serving", value: UInt64(count)),

@@ -1,6 +1,7 @@
 import BoardRules
 import CommandSupport
 import Jobboard
+import NodeEngine
 import WireFormat
 
 /// A completed leadership transfer.
@@ -20,13 +21,8 @@ struct LeaderTransfer {
         (old, new, term) = (leader, leader, status.term)
         guard wanted != leader else { return }
         try Self.check(wanted, in: status)
-        // The leader refuses such a node too, but the client would retry until its timeout.
         let address = status.members.first { $0.node == leader }?.clientAddress
-        if let wanted, let members = try? await client.status(of: address, timeout: .seconds(1)).members,
-            members.contains(where: { $0.node == wanted && !$0.reachable })
-        {
-            throw Self.unavailable("the leader can't reach node \(wanted)")
-        }
+        if let wanted { try await Self.awaitLinks(of: wanted, leaderAt: address, client, until: deadline) }
         try await client.beginLeadershipTransfer(of: term, to: wanted)
         let start = ContinuousClock.now
         guard let (after, next) = try await Self.leader(after: term, client, until: start + timeout) else {
@@ -44,6 +40,30 @@ struct LeaderTransfer {
             let known = ids.map { "\($0)" }.joined(separator: ", ")
             throw .usage("node \(wanted) is not in cluster \"\(status.cluster)\"; its ids are \(known)")
         }
+    }
+
+    /// The links of a node that has just started look like broken ones, so they get time.
+    private static func awaitLinks(
+        of wanted: UInt64, leaderAt address: String?, _ client: JobboardClient, until deadline: ContinuousClock.Instant
+    ) async throws {
+        while let leader = try? await client.status(of: address, timeout: .seconds(1)) {
+            // The leader refuses such a node too, but the client would retry until its timeout.
+            if leader.members.contains(where: { $0.node == wanted && !$0.reachable }) {
+                throw unavailable("the leader can't reach node \(wanted)")
+            }
+            guard let reason = obstacleToElection(of: wanted, leader) else { return }
+            guard .now < deadline else { throw unavailable(reason) }
+            try await Task.sleep(for: .milliseconds(100))
+        }
+    }
+
+    /// A node without links to a majority would depose the leader, and then be unable to lead.
+    static func obstacleToElection(of wanted: UInt64, _ leader: NodeStatus) -> String? {
+        let links = ClusterLinks([leader])
+        let voters = leader.members.map(\.node)
+        guard !links.connects(wanted, toMajority: voters.count / 2 + 1, among: voters) else { return nil }
+        let faults = voters.flatMap { links.faults(among: [wanted, $0]) }
+        return (["node \(wanted) is not connected to a majority"] + faults).joined(separator: "; ")
     }
 
     /// Waits for a working leader of a term after this one. Nil if there is none in time.

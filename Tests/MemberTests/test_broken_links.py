@@ -1,0 +1,58 @@
+"""Nodes get new addresses, and some of the others aren't told."""
+
+import pytest
+from Harness.members import Changing
+from jobboard._nodes import wait_for
+
+pytestmark = pytest.mark.long
+CHECK = ("check", "quorum", "--config", "cluster.json", "--node")
+
+
+def move(cluster, node, told):
+    cluster.stop(node)
+    cluster.list_nodes(node)
+    cluster.write_file(hangup=told)
+    cluster.start(node)
+
+
+def await_status(cluster, status, text, *arguments):
+    """Waits until a command ends like this while node 1 leads. A refusal must never be preceded by a success."""
+
+    def has_ended_so():
+        if cluster.run(["transfer-leader", 1]).returncode:
+            return False
+        done = cluster.run(arguments)
+        assert done.returncode or not status, done
+        return done.returncode == status and text in done.stdout + done.stderr
+
+    wait_for(has_ended_so, text)
+
+
+def test_the_leader_must_stay_while_its_followers_cannot_hear_each_other():
+    link = "node 2 can't reach node 3"
+    with Changing(3) as cluster:
+        await_status(cluster.start(), 0, "2 of 3 voters would serve", *CHECK, 1)
+        move(cluster, 3, told=[1])
+        await_status(cluster, 2, link, *CHECK, 1)
+        await_status(cluster, 0, "2 of 3 voters would serve", *CHECK, 2)
+        await_status(cluster, 0, link, "status", "-o", "table")
+        await_status(cluster, 0, link, "check", "lag")
+        cluster.hangup(2, "reloaded the nodes")
+        await_status(cluster, 0, "2 of 3 voters would serve", *CHECK, 1)
+        cluster.stop(1)
+        wait_for(lambda: cluster.run(["post", "work"]).returncode == 0, "a post without node 1")
+
+
+def test_the_leadership_stays_with_the_only_node_that_hears_a_majority():
+    # On a busy machine, five nodes would keep electing with the default timeout.
+    with Changing(5, election_timeout_ms=2000) as cluster:
+        await_status(cluster.start(), 0, "4 of 5 voters would serve", *CHECK, 1)
+        move(cluster, 3, told=[1])
+        move(cluster, 4, told=[1])
+        await_status(cluster, 2, "node 3 can't reach node 4", *CHECK, 1)
+        await_status(cluster, 0, "4 of 5 voters would serve", *CHECK, 5)
+        await_status(cluster, 5, "node 4 is not connected to a majority", "transfer-leader", 4, "--timeout", "3s")
+        await_status(cluster, 4, "node 2 can't reach node 3", "members", "remove", 1, 5, "--yes")
+        cluster.hangup(2, "reloaded the nodes")
+        wait_for(lambda: cluster.run(["members", "remove", 1, 5, "--yes"]).returncode == 0, "the removal")
+        wait_for(lambda: cluster.run(["post", "work"]).returncode == 0, "a post without node 1")
