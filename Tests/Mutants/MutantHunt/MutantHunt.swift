@@ -8,6 +8,7 @@ import Simulation
 ///     MutantHunt flow NODES SEEDS [FIRST]        the same, but only those with groups, schedules and dependencies
 ///     MutantHunt archive NODES SEEDS [FIRST]     the same, but only those with journals and finished jobs
 ///     MutantHunt workflows NODES SEEDS [FIRST]   the same, but only those with workflows
+///     MutantHunt stops NODES SEEDS [FIRST]       the stops that `check quorum` approves under random cuts
 ///     MutantHunt log SEEDS [FIRST]               one log on one disk, with the same seeds
 ///     MutantHunt search NAME                     all states within the bounds of that name
 ///
@@ -32,6 +33,10 @@ import Simulation
                 var cluster = SimulatedCluster(seed: seed, nodes: nodes)
                 _ = try cluster.run(milliseconds: milliseconds)
             }
+        case ("stops", 3...4):
+            guard let nodes = Int(words[1]), (3...15).contains(nodes) else { usage() }
+            var tally = StopTrial.Tally()
+            sweep(words[2...]) { try StopTrial(seed: $0, nodes: nodes).run(into: &tally) }
         case ("log", 2...3):
             sweep(words[1...]) { try LogTrial.run(seed: $0) }
         case ("search", 2):
@@ -75,7 +80,8 @@ import Simulation
     }
 
     private static func usage() -> Never {
-        say("usage: MutantHunt simulator|members|flow|archive|workflows NODES SEEDS [FIRST] | log SEEDS [FIRST] | search NAME")
+        say("usage: MutantHunt simulator|members|flow|archive|workflows|sickness|stops NODES SEEDS [FIRST]")
+        say("       MutantHunt log SEEDS [FIRST] | search NAME")
         exit(64)
     }
 

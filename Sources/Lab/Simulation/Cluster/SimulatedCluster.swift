@@ -112,14 +112,18 @@ package struct SimulatedCluster {
         try run(.milliseconds(milliseconds))
     }
 
-    /// Runs `length` with faults, then ends them and checks the result. Throws the first violation.
-    package mutating func run(_ length: Length) throws -> SimulationReport {
+    mutating func planStarts() {
         var starts = SplitMix64(seed: report.seed ^ plan.lateStarts)
         for node in nodes.indices {
             let delay = plan.lateStarts > 0 ? 1000 * starts.below(plan.lateStarts) : 0
             queue.plan(.start(node: node), at: random.below(1000) + delay)
             queue.plan(.tick(node: node), at: 1000 + random.below(10_000))
         }
+    }
+
+    /// Runs `length` with faults, then ends them and checks the result. Throws the first violation.
+    package mutating func run(_ length: Length) throws -> SimulationReport {
+        planStarts()
         for client in clients.indices { queue.plan(.clientTurn(client), at: 5000 + random.below(5000)) }
         for client in clients.indices where clients[client].owning != nil { queue.plan(.heartbeatTurn(client), at: 10_000) }
         for watcher in watchers.all.indices { queue.plan(.watchTurn(watcher), at: 5000 + random.below(500_000)) }
