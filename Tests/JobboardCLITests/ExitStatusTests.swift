@@ -37,7 +37,7 @@ import Testing
         ["count", "--nodes", "a:1", "--config", "f"], ["bench", "--concurrency", "1,0"], ["bench", "--nodes-own", "2"],
         ["demo", "--nodes", "2"], ["signal", "go"], ["signal", "--key", "k", "a", "b"], ["step", "run", "a"],
         ["step", "sleep", "a"], ["step", "wait", "a\nb"], ["post", "n", "--on-trash-details", "1"],
-        ["restore", "--where", "name=a", "--afresh"],
+        ["restore", "--where", "name=a", "--afresh", "--keep-steps"],
         ["restore", "00000000-0000-0000-0000-000000000001", "--afresh", "--keep-steps"],
         ["log", "dump", "d", "--all", "--through", "4"],
     ])

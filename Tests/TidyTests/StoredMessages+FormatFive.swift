@@ -9,6 +9,7 @@ extension StoredMessages {
         "%; cancel one of them", ", ", "a cancelled run can only record results and errors",
         "first needs at least one step, and takes only sleeps, signals and children",
         "give at least one step, or say that the run has ended",
+        "it will repeat the work of its % %, which was compensated by job %", "child", "descendant",
         "its caller % was compensated by job %, which won't undo this job's work", "its error",
         "its on_trash job % still needs its steps", "its timeout", "its worker lost the claim", "job % has no run to wind up",
         "job % on board % still needs its result", "max_failures_is_default goes with max_failures", "settled_after",

@@ -1,4 +1,4 @@
-"""The models of boards, groups and schedules. `jobboard.models` exports them."""
+"""The models of boards, groups, schedules and bulk notices. `jobboard.models` exports them."""
 
 from __future__ import annotations
 
@@ -137,3 +137,14 @@ class ScheduleTimes(Model):
 
     times: tuple[datetime, ...] = field(default=(), metadata=_read(lambda texts: tuple(map(_time, texts))))
     warning: str | None
+
+
+@dataclass(frozen=True, kw_only=True)
+class BulkNotice(Model):
+    """A warning or a refusal that one job of a bulk operation gets."""
+
+    uuid: str
+    kind: str
+    text: str
+    #: How many notices of this kind were left out after this one.
+    more: int

@@ -9,6 +9,7 @@ from typing import Any, Literal
 
 from jobboard._board_models import Board as Board
 from jobboard._board_models import BoardSettings as BoardSettings
+from jobboard._board_models import BulkNotice as BulkNotice
 from jobboard._board_models import Group as Group
 from jobboard._board_models import GroupPolicy as GroupPolicy
 from jobboard._board_models import Pause as Pause
@@ -23,7 +24,9 @@ State = Literal["UNCLAIMED", "CLAIMED", "COMPLETE", "TRASHED"]
 Priority = Literal["VERY_HIGH", "HIGH", "NORMAL", "LOW", "VERY_LOW"]
 
 # Pickles must name this module, where earlier releases look for the classes.
-for _class in (Model, Board, BoardSettings, Group, GroupPolicy, Pause, Rate, Schedule, ScheduleOutcome, ScheduleTimes):
+for _class in (
+    Model, Board, BoardSettings, BulkNotice, Group, GroupPolicy, Pause, Rate, Schedule, ScheduleOutcome, ScheduleTimes,
+):
     _class.__module__ = __name__
 
 
@@ -304,6 +307,9 @@ class BulkOperation(Model):
     ended_on: datetime | None = field(metadata=_TIME)
     with_dependants: bool = False
     lost_ranges: tuple[LostRange, ...] = field(default=(), metadata=_many(LostRange))
+    warnings: tuple[BulkNotice, ...] = field(default=(), metadata=_many(BulkNotice))
+    refusals: tuple[BulkNotice, ...] = field(default=(), metadata=_many(BulkNotice))
+    partly_checked: bool = False
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -313,6 +319,8 @@ class BulkPreview(Model):
     skipped: int
     sample: tuple[Job, ...] = field(default=(), metadata=_many(Job))
     lost_ranges: tuple[LostRange, ...] = field(default=(), metadata=_many(LostRange))
+    warnings: tuple[BulkNotice, ...] = field(default=(), metadata=_many(BulkNotice))
+    refusals: tuple[BulkNotice, ...] = field(default=(), metadata=_many(BulkNotice))
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -6,7 +6,8 @@ extension JobboardClient {
     /// Begins to change all jobs that match a filter, and returns at once.
     ///
     /// Each job is changed at most once. Claimed jobs are never touched, and neither are jobs that are posted after the call.
-    /// `restore` and `retry` also restore cancelled jobs, whose `lastFailure` is "cancelled".
+    /// `restore` and `retry` also restore cancelled jobs, whose `lastFailure` is "cancelled". To get the warnings and refusals
+    /// of single jobs, call `previewBulk` first.
     ///
     ///     var retry = BulkRequest(board: "mail", filter: try JobFilter("failure~timeout"), action: .retry)
     ///     retry.rate = 50
@@ -82,27 +83,83 @@ extension JobboardClient {
 
     /// Looks at all jobs that a request is about, and changes nothing.
     /// - Parameter progress: called again and again with what is known so far.
-    /// - Returns: how many jobs match, and the first ones.
+    /// - Returns: how many jobs match, the first ones, and their warnings and refusals.
     /// - Throws: `not_found` if there is no such board; `invalid_argument`, `too_large`.
     public func previewBulk(
         _ request: BulkRequest, consistency: ReadConsistency = .linearizable, progress: (BulkPreview) -> Void = { _ in }
     ) async throws(JobboardError) -> BulkPreview {
-        var all = try await previewBulk(request, from: nil, consistency: consistency)
-        while let cursor = all.cursor {
-            progress(all)
-            all.add(try await previewBulk(request, from: cursor, consistency: consistency))
+        try await previewParts(of: request, from: nil, consistency: consistency) { found in
+            progress(found)
+            return true
+        }
+    }
+
+    /// Adds up parts from a cursor on, as long as `goesOn` returns true for the sum.
+    package func previewParts(
+        of request: BulkRequest, from cursor: BulkPreview.Cursor?, consistency: ReadConsistency = .linearizable,
+        timeout: Duration? = nil, goesOn: (BulkPreview) -> Bool
+    ) async throws(JobboardError) -> BulkPreview {
+        var all = try await previewBulk(request, from: cursor, consistency: consistency, timeout: timeout)
+        var rest = request
+        while let next = all.cursor, goesOn(all) {
+            rest.limit = request.limit.map { max(1, $0 - all.changeable) }
+            var part = try await previewBulk(rest, from: next, consistency: consistency, timeout: timeout)
+            if all.changeable >= request.limit ?? .max { part.notices = BulkNotices() }
+            all.add(part)
+            if part.cursor == next { break }
         }
         return all
     }
 
+    /// The warnings and refusals of an operation that starts without a dry run. Errors are for the start to report.
+    ///
+    /// The archive may take minutes to search and has only warnings of copies, so it gets half a second at most. `time`: for all.
+    package func notices(before request: BulkRequest, within time: Duration? = nil) async -> BulkNotices {
+        let totalTime: Duration?
+        switch request.action {
+        // These may be urgent. A cancel takes every job that it selects, and the others only skip claimed ones.
+        case .cancel: return BulkNotices()
+        case .trash, .set: totalTime = .milliseconds(100)
+        case .restore, .retry, .purge: totalTime = time
+        }
+        let (start, limit) = (ContinuousClock.now, request.limit ?? .max)
+        let archiveTime: Duration = totalTime.map { $0 / 2 } ?? .milliseconds(500)
+        // Without a leader, the start is going to wait for a whole timeout too.
+        let timeout = configuration.timeouts.call / 5
+        func check(from cursor: BulkPreview.Cursor?, timeout: Duration) async -> (notices: BulkNotices, isInArchive: Bool) {
+            let found = try? await previewParts(of: request, from: cursor, timeout: timeout) { found in
+                let allowed: Duration? = found.cursor?.archivePosition == nil ? totalTime : archiveTime
+                return found.changeable < limit && allowed.map { ContinuousClock.now < start + $0 } ?? true
+            }
+            var notices = found?.notices ?? BulkNotices()
+            notices.isPartial = found.map { $0.cursor != nil && $0.changeable < limit } ?? true
+            return (notices, found.map { $0.cursor?.archivePosition != nil } ?? request.purgesComplete)
+        }
+        let first = await check(from: nil, timeout: request.purgesComplete ? min(timeout, archiveTime * 4) : timeout)
+        guard first.notices.isPartial, first.isInArchive else { return first.notices }
+        // With the greatest position as its last, a search on a node of 0.5.0 would never be complete.
+        var notices = await check(from: BulkPreview.Cursor(onlyMemoryAfter: 0, last: .max - 1), timeout: timeout).notices
+        for stored in first.notices.warnings {
+            let isKnown = notices.warnings.contains { $0.job == stored.job && $0.text == stored.text }
+            if !isKnown { notices.warnings.tally(BulkNotice(job: stored.job, kind: stored.kind, text: stored.text)) }
+        }
+        notices.isPartial = true
+        return notices
+    }
+
     /// The same for the next part of the jobs, about 2,000.
-    /// - Parameter cursor: that of the part before; nil for the first.
+    /// - Parameter cursor: that of the part before; nil for the first. The request's `limit` counts from there.
     public func previewBulk(
         _ request: BulkRequest, from cursor: BulkPreview.Cursor?, consistency: ReadConsistency = .linearizable,
         timeout: Duration? = nil
     ) async throws(JobboardError) -> BulkPreview {
-        guard case .bulkPreview(let preview) = try await read(.bulkPreview(request, from: cursor), consistency, timeout) else {
+        guard case .bulkPreview(var preview) = try await read(.bulkPreview(request, from: cursor), consistency, timeout) else {
             throw Self.unexpectedResponse
+        }
+        preview.notices.refusals = preview.notices.refusals.map { refusal in
+            var shown = refusal
+            shown.text = JobboardError(.init(rawValue: refusal.kind), refusal.text).reworded.message
+            return shown
         }
         return preview
     }

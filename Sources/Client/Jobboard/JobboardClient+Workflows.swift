@@ -100,9 +100,8 @@ extension JobboardClient {
     /// What to know before purging a job: which jobs still need it, and which may have copies. It is empty if that can't be found
     /// out.
     public func warnings(beforePurging id: JobID, board: String? = nil) async -> [String] {
-        let known = (try? await explain(id, board: board))?.purgeWarnings ?? []
-        // Only the stored copy of a complete job has its steps.
-        let copies = (try? await related(.stored(id), board, .seconds(2)))?.jobs.first?.warningsOfCopies ?? []
-        return known + copies.filter { !known.contains($0) }
+        let explanation = try? await explain(id, board: board)
+        let stored = (try? await related(.stored(id), board, .seconds(2)))?.jobs.first
+        return JobExplanation.purgeWarnings(of: explanation, stored: stored)
     }
 }

@@ -115,12 +115,24 @@ def start_bulk(
 
     `with_dependants`: "restore" and "retry" also restore the jobs that were trashed because of those.
     Both restore cancelled jobs too, and log a warning if any match.
+    The operation's `warnings` and `refusals`, which are those of single jobs, are logged too.
     """
     fields = _bulk_fields(action, filter, with_dependants, changes)
     fields |= {"limit": limit, "rate": rate, "reason": reason, "who": default_name()}
     if fields["action"] in ("restore", "retry"):
         yield from _warn_of_cancelled(cluster, action, filter)
-    return BulkOperation.from_json((yield from calls.post_once(cluster, f"{cluster.path}/bulk", fields)))
+    operation = BulkOperation.from_json((yield from calls.post_once(cluster, f"{cluster.path}/bulk", fields)))
+    _log_notices(operation)
+    return operation
+
+
+def _log_notices(operation: BulkOperation) -> None:
+    for notices, fate in ((operation.warnings, ""), (operation.refusals, " is skipped")):
+        for notice in notices:
+            more = f" (and {notice.more} more of this kind)" if notice.more else ""
+            calls.log.warning("job %s%s: %s%s", notice.uuid, fate, notice.text, more)
+    if operation.partly_checked and (operation.warnings or operation.refusals):
+        calls.log.warning("not all jobs of bulk operation %d were checked for warnings; preview_bulk checks all", operation.id)
 
 
 def _warn_of_cancelled(cluster: Cluster, action: BulkAction, filter: str) -> Call[None]:
@@ -141,18 +153,30 @@ def _warn_of_cancelled(cluster: Cluster, action: BulkAction, filter: str) -> Cal
 def preview_bulk(
     cluster: Cluster, action: BulkAction, filter: str, *, with_dependants: bool = False, **changes: Unpack[jobs.JobChanges]
 ) -> Call[BulkPreview]:
-    """Counts the jobs that `start_bulk` would change."""
+    """Counts the jobs that `start_bulk` would change, and collects their `warnings` and `refusals`."""
     fields = _bulk_fields(action, filter, with_dependants, changes) | {"dry_run": True}
-    total: dict[str, Any] = {"examined": 0, "matched": 0, "skipped": 0, "sample": [], "lost_ranges": []}
+    total: dict[str, Any] = {"examined": 0, "matched": 0, "skipped": 0}
+    total |= {"sample": [], "lost_ranges": [], "warnings": [], "refusals": []}
     while True:
         # The server examines jobs for up to 2 s per request.
         answer = yield from calls.send(cluster, Request("POST", f"{cluster.path}/bulk", fields, is_lengthy=True), attempt=5)
-        answer.setdefault("lost_ranges", [])
-        total = {key: total[key] + answer[key] for key in total}
+        total = {key: total[key] + answer.get(key, []) for key in total}
         del total["sample"][10:]
+        total |= {key: _first_of_each_kind(total[key]) for key in ("warnings", "refusals")}
         if answer["complete"]:
             return BulkPreview.from_json(total)
         fields["cursor"] = answer["cursor"]
+
+
+def _first_of_each_kind(notices: list[dict[str, Any]]) -> list[dict[str, Any]]:
+    """Keeps ten notices of each kind, and counts the others in the last of those, as the nodes do."""
+    kept: list[dict[str, Any]] = []
+    for notice in notices:
+        if len(alike := [each for each in kept if each["kind"] == notice["kind"]]) < 10:
+            kept.append(notice)
+        else:
+            alike[-1]["more"] += 1 + notice["more"]
+    return kept
 
 
 def bulk(cluster: Cluster, operation: int) -> Call[BulkOperation]:

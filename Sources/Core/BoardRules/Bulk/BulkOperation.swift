@@ -37,7 +37,7 @@ public struct BulkOperation: Sendable, Equatable {
     public package(set) var examined = 0
     /// How many it has changed.
     public package(set) var changed = 0
-    /// How many match and were left as they are: they are claimed, or another job has their key by now.
+    /// How many match and were left as they are, since a command for the single job would be refused.
     public package(set) var skipped = 0
     /// For a purge of complete jobs: the parts of the archive from before its start that all nodes have lost. It skips them.
     public package(set) var lostRanges: [LostRange] = []
@@ -46,6 +46,8 @@ public struct BulkOperation: Sendable, Equatable {
     package var cursor: UInt64 = 0
     /// Not before this time does it go on, so that it keeps to its rate.
     package var resumesOn: JobTimestamp
+    /// What a gateway has found before the start. Only its answer to that request has them.
+    package var notices = BulkNotices()
 
     package init(id: UInt64, _ request: BulkRequest, startedOn: JobTimestamp, expected: Int) {
         self.id = id

@@ -6,7 +6,7 @@ public struct BulkPreview: Sendable, Equatable {
     public package(set) var expected: Int
     /// How many of those that were looked at match.
     public package(set) var matched: Int
-    /// How many of these can't be changed: they are claimed, or another job has their key by now.
+    /// How many of these can't be changed, for the reasons in `notices`.
     public package(set) var skipped: Int
     /// The first jobs that would be changed, at most 10, without details and results.
     public package(set) var sample: [Job]
@@ -16,6 +16,8 @@ public struct BulkPreview: Sendable, Equatable {
     public let position: UInt64
     /// The parts of the archive that were not looked at, since all nodes have lost them.
     public package(set) var lostRanges: [LostRange] = []
+    /// The warnings and refusals of the jobs up to the request's `limit`.
+    public package(set) var notices = BulkNotices()
 
     package init(
         examined: Int, expected: Int, matched: Int, skipped: Int, sample: [Job], cursor: Cursor?, position: UInt64
@@ -28,6 +30,9 @@ public struct BulkPreview: Sendable, Equatable {
         self.cursor = cursor
         self.position = position
     }
+
+    /// How many of the jobs that match can be changed.
+    package var changeable: Int { matched - skipped }
 
     /// The maximum number of jobs in `sample`.
     package static let maxSamples = 10
@@ -44,7 +49,13 @@ public struct BulkPreview: Sendable, Equatable {
 
         package var archivePosition: UInt64? { after & Self.archiveFlag == 0 ? nil : after & ~Self.archiveFlag }
 
+        /// For a check that gives up on the archive: goes through the memory, with the jobs that the archive has too.
+        package init(onlyMemoryAfter position: UInt64, last: UInt64) { self.init(after: position | Self.memoryFlag, last: last) }
+
+        package var onlyMemoryPosition: UInt64? { after & Self.memoryFlag == 0 ? nil : after & ~Self.memoryFlag }
+
         private static let archiveFlag: UInt64 = 1 << 62
+        private static let memoryFlag: UInt64 = 1 << 61
 
         /// The cursor as a text, from which `init(text:)` makes it again.
         public var text: String { "\(after)-\(last)" }
@@ -66,5 +77,6 @@ public struct BulkPreview: Sendable, Equatable {
         sample += next.sample.prefix(Self.maxSamples - min(sample.count, Self.maxSamples))
         cursor = next.cursor
         lostRanges.merge(next.lostRanges)
+        notices.add(next.notices)
     }
 }

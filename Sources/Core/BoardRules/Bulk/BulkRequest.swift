@@ -14,6 +14,8 @@ public struct BulkRequest: Sendable, Equatable {
     public var includesDependants = false
     package var maxJobs: UInt64?
     package var perSecond: UInt32?
+    /// For the preview of restores that the client sends itself. No command carries it.
+    package var reset: StepReset?
 
     /// Creates a request for all jobs that match, as fast as the cluster can beside its other work.
     public init(board: String, filter: JobFilter, action: BulkAction) {

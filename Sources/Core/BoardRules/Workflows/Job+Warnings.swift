@@ -22,4 +22,10 @@ extension JobExplanation {
     public func restoreWarnings(for reset: StepReset) -> [String] {
         restoreWarnings.filter { reset == .keepSteps || !$0.hasPrefix(Self.stepWarningPrefix) }
     }
+
+    /// All warnings before a purge. Only a job in memory has an explanation, and only a complete job's stored copy has its steps.
+    package static func purgeWarnings(of explanation: JobExplanation?, stored: Job?) -> [String] {
+        let known = explanation?.purgeWarnings ?? []
+        return known + (stored?.warningsOfCopies ?? []).filter { !known.contains($0) }
+    }
 }

@@ -77,7 +77,7 @@ extension BoardMachine {
                 return true
             }
             // A job that this step restored before it may have taken the key.
-            guard holderOfLostKey(slot) == nil else { return false }
+            guard refusal(of: slot, by: want) == nil else { return false }
             _ = want.includesDependants ? revive(slot, into: &events) : restore(slot, into: &events)
         case .cancel: _ = cancel(slot, into: &events)
         case .trash: trashUnclaimed(slot, because: want.reason, into: &events)
@@ -139,22 +139,32 @@ extension BoardMachine {
         _ want: BulkRequest, from cursor: BulkPreview.Cursor?, at time: JobTimestamp
     ) throws(JobboardError) -> BulkPreview {
         try validator.check(want)
-        let last = min(cursor?.last ?? lastPosition, want.filter.lastPosition)
-        let position = cursor?.last ?? lastPosition
+        let onlyMemory = cursor?.onlyMemoryPosition
+        let position = min(cursor?.last ?? lastPosition, onlyMemory == nil ? .max : lastPosition)
+        let last = min(position, want.filter.lastPosition)
         guard let board = try board(of: want) else {
             return BulkPreview(examined: 0, expected: 0, matched: 0, skipped: 0, sample: [], cursor: nil, position: position)
         }
-        var search = search(
-            want, on: board, after: cursor?.after ?? 0, through: last, at: max(now, time), most: limits.pageScan)
-        if purgesArchive(want) {
-            // The archive's part of the preview has counted these. It misses pinned jobs that the board's settings hide there.
-            search.slots.removeAll { isArchived($0, through: position) && deletion(of: job(in: $0), at: time) == nil }
+        // The archive's part of the preview has counted these. It misses pinned jobs that the board's settings hide there.
+        let followsArchive = purgesArchive(want) && onlyMemory == nil
+        func wasCounted(_ slot: Slot) -> Bool {
+            followsArchive && isArchived(slot, through: position) && deletion(of: job(in: slot), at: time) == nil
         }
-        return BulkPreview(
+        var review = BulkReview(want, in: self, at: max(now, time))
+        var search = search(
+            want, on: board, after: onlyMemory ?? cursor?.after ?? 0, through: last, at: max(now, time), most: limits.pageScan
+        ) { job, slot, refusal in wasCounted(slot) ? 0 : review.add(job, in: slot, refusal: refusal) }
+        search.slots.removeAll(where: wasCounted)
+        let next =
+            onlyMemory == nil
+            ? BulkPreview.Cursor(after: search.cursor, last: purgesArchive(want) ? position : last)
+            : BulkPreview.Cursor(onlyMemoryAfter: search.cursor, last: position)
+        var preview = BulkPreview(
             examined: search.examined, expected: recordCount(of: want, on: board), matched: search.slots.count + search.skipped,
             skipped: search.skipped,
             sample: search.slots.prefix(BulkPreview.maxSamples).map { job(in: $0).withoutBody },
-            cursor: search.isComplete ? nil : .init(after: search.cursor, last: purgesArchive(want) ? position : last),
-            position: position)
+            cursor: search.isComplete ? nil : next, position: position)
+        preview.notices = review.notices
+        return preview
     }
 }

@@ -3,8 +3,10 @@ extension BoardMachine {
     /// its properties that never changes, so each job is met once. Looks at `pageScan` records at most.
     ///
     /// `time`: by which the age of jobs counts. `most`: the number of jobs to change at which it stops.
+    /// `review`: gets each job that matches with its refusal, and returns its own work in records.
     func search(
-        _ want: BulkRequest, on board: BoardIndex, after position: UInt64, through last: UInt64, at time: JobTimestamp, most: Int
+        _ want: BulkRequest, on board: BoardIndex, after position: UInt64, through last: UInt64, at time: JobTimestamp, most: Int,
+        review: (Job, Slot, JobboardError?) -> Int = { _, _, _ in 0 }
     ) -> BulkSearch {
         var walks = orders(of: want, on: board).map { JobWalk($0, after: position, wanted: true) }
         let matcher = FilterMatcher(want.filter, now: time)
@@ -20,7 +22,9 @@ extension BoardMachine {
             let job = job(in: found.slot)
             left -= matcher.records(toSearch: job.lastFailure)
             guard states.contains(job.state), matcher.takes(job), concerns(want.action, found.slot) else { continue }
-            if canChange(found.slot, by: want.action) { search.slots.append(found.slot) } else { search.skipped += 1 }
+            let refusal = self.refusal(of: found.slot, by: want)
+            if refusal == nil { search.slots.append(found.slot) } else { search.skipped += 1 }
+            left -= review(job, found.slot, refusal)
         }
         search.isComplete = walks.allSatisfy { $0.position > last }
         return search
@@ -51,13 +55,30 @@ extension BoardMachine {
             && (slots[slot].failureCount > 0 || slots[slot].lostClaimCount > 0)
     }
 
-    /// False for a claimed job, and for one that can't come back from the trash since another has its key by now, or
-    /// since its hook has fired.
-    private func canChange(_ slot: Slot, by action: BulkAction) -> Bool {
-        switch (slots[slot].state, action) {
-        case (.claimed, _): action == .cancel
-        case (.trashed, .restore), (.trashed, .retry): holderOfLostKey(slot) == nil && !slots[slot].hasFiredHook
-        default: true
+    /// Why an operation skips a job: the refusal of the command that does the same to this job alone.
+    func refusal(of slot: Slot, by want: BulkRequest) -> JobboardError? {
+        do throws(JobboardError) {
+            _ = try plan(checked: singleCommand(for: slot, of: want), in: 0)
+            return nil
+        } catch {
+            return error
+        }
+    }
+
+    private func singleCommand(for slot: Slot, of want: BulkRequest) -> Command {
+        let (board, id) = (want.board, slots[slot].id)
+        switch want.action {
+        case .restore, .retry:
+            guard slots[slot].state == .trashed else { return .set(board: board, job: id, JobChanges()) }
+            if let reset = want.reset {
+                return .workflow(.restore(board: board, job: id, reset, revives: want.includesDependants))
+            }
+            return want.includesDependants ? .revive(board: board, job: id) : .restore(board: board, job: id)
+        case .cancel: return .cancel(board: board, job: id)
+        // No owner has an empty name, so an operation holds no claim.
+        case .trash: return .trash(ClaimCredential(board: board, job: id, who: "", fence: nil), reason: want.reason)
+        case .purge: return .purge(board: board, job: id)
+        case .set(let changes): return .set(board: board, job: id, changes)
         }
     }
 }

@@ -38,7 +38,9 @@ package struct Explainer {
         }
         if job.extras != nil, job.isOnBoard { explanation.reasons += obstacles(of: slot) }
         if !job.isOnBoard { explanation.purgeWarnings = purgeWarnings(of: slot) }
-        if job.state == .trashed { explanation.restoreWarnings = restoreWarnings(of: slot) }
+        if job.state == .trashed {
+            explanation.restoreWarnings = restoreWarnings(of: slot) + repeatedWork(of: slot).warnings
+        }
         return explanation
     }
 

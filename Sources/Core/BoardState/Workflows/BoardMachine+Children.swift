@@ -48,7 +48,7 @@ extension BoardMachine {
         return planned
     }
 
-    private func mayCallAgain(_ child: Slot, from caller: Slot) -> Bool {
+    func mayCallAgain(_ child: Slot, from caller: Slot) -> Bool {
         slots[child].workflow?.values.caller?.link.position == slots[caller].position && holderOfLostKey(child) == nil
     }
 

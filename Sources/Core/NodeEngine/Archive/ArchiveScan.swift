@@ -6,7 +6,8 @@ import WireFormat
 struct ArchiveScan: Sendable {
     enum Purpose: Sendable {
         case purge(operation: UInt64, term: Term)
-        case preview(ClientReference)
+        /// `limit`: that of the operation.
+        case preview(ClientReference, limit: Int)
         case list(ClientReference, JobsQuery)
     }
 
@@ -20,7 +21,16 @@ struct ArchiveScan: Sendable {
     var client: ClientReference {
         switch purpose {
         case .purge: .own
-        case .preview(let client), .list(let client, _): client
+        case .preview(let client, _), .list(let client, _): client
+        }
+    }
+
+    /// A preview warns of children, which only a job's steps name.
+    func needsBodies(of jobs: [FinishedJob]) -> Bool {
+        switch purpose {
+        case .purge: false
+        case .preview: jobs.contains { $0.job.omittedSteps > 0 }
+        case .list: true
         }
     }
 }
@@ -59,7 +69,7 @@ extension ArchiveScan {
         }
         guard !jobs.isEmpty else { return end(matching: [], newest: [], next: next, context) }
         let keys = jobs.map { FinishedSearch.Key.job(.init(id: $0.job.id)) }
-        let search = FinishedSearch(board: scan.board, keys: keys, isOutline: !scan.isNewestFirst)
+        let search = FinishedSearch(board: scan.board, keys: keys, isOutline: !needsBodies(of: jobs))
         let before = context.state.machine.lastPosition + 1
         return .resume(.finished(FinishedRead(search, before: before, for: .scanned(self, jobs, next: next), client)))
     }
@@ -85,9 +95,10 @@ extension ArchiveScan {
         case .purge(let operation, let term):
             return .end(
                 .purge(operation: operation, term: term, jobs: jobs, newest: newest, positions: positions.lowerBound..<next))
-        case .preview(let client):
+        case .preview(let client, let limit):
             let ranges = [LostRange](lost, in: positions.lowerBound..<next)
-            return .end(.preview(current.map(\.0.job), next: next, last: positions.upperBound - 1, lost: ranges, to: client))
+            let found = current.map { scanned, newest in scanned.job.omittedSteps > 0 ? newest?.job ?? scanned.job : scanned.job }
+            return .end(.preview(found, next: next, last: positions.upperBound - 1, lost: ranges, limit: limit, to: client))
         case .list(let client, let query):
             var page = JobsPage(jobs: [], cursor: nil, position: context.state.machine.lastPosition)
             var searched = positions

@@ -64,19 +64,25 @@ extension Engine {
         if let refusal = state.machine.validator.validate(.startBulk(want)) { return reply(.failed(refusal), to: client) }
         let (end, time) = (min(last, state.machine.lastPosition) + 1, time)
         let scan = FinishedScan(board: want.board, filter: want.filter, time: time, limit: StoredPurgeStep.maxJobs)
-        let step = ArchiveScan(purpose: .preview(client), scan: scan, positions: min(position, end)..<end)
+        let step = ArchiveScan(
+            purpose: .preview(client, limit: want.limit ?? .max), scan: scan, positions: min(position, end)..<end)
         perform(journal.startScan(step, journalContext))
     }
 
-    mutating func answerPreview(_ jobs: [Job], next: UInt64, last: UInt64, lost: [LostRange], _ client: ClientReference) {
+    mutating func answerPreview(
+        _ jobs: [Job], next: UInt64, last: UInt64, lost: [LostRange], limit: Int, _ client: ClientReference
+    ) {
         let matches = jobs.map { state.machine.match(of: $0, at: time) }
         let matched = matches.count { $0 != .deleted }
         let purged = zip(jobs, matches).filter { $1 != .superseded && $1 != .deleted }.map(\.0)
         var preview = BulkPreview(
             examined: matched, expected: 0, matched: matched, skipped: matched - purged.count,
-            sample: Array(purged.prefix(BulkPreview.maxSamples)),
+            sample: purged.prefix(BulkPreview.maxSamples).map(\.withoutBody),
             cursor: next > last ? .init(after: 0, last: last) : .init(archive: next, last: last), position: last)
         preview.lostRanges = lost
+        for job in purged.prefix(limit) {
+            preview.notices.add(purging: job, Explainer(state.machine).explain(job.id, on: job.board))
+        }
         reply(.bulkPreview(preview), to: client)
     }
 }

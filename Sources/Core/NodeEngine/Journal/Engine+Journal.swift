@@ -95,8 +95,8 @@ extension Engine {
             if leader.term == term { propose(jobs, newest: newest, of: operation, in: positions) }
         case .retryPurge(let term):
             if leader.term == term { leader.storedPurges.due = turn.now.monotonic + settings.archiveInterval }
-        case .preview(let jobs, let next, let last, let lost, let client):
-            answerPreview(jobs, next: next, last: last, lost: lost, client)
+        case .preview(let jobs, let next, let last, let lost, let limit, let client):
+            answerPreview(jobs, next: next, last: last, lost: lost, limit: limit, client)
         }
     }
 }

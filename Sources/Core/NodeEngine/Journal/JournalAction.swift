@@ -29,7 +29,7 @@ enum JournalAction: Sendable {
     case purge(operation: UInt64, term: Term, jobs: [FinishedJob], newest: [FinishedJob?], positions: Range<UInt64>)
     /// The positions of a purge's step can't be read now.
     case retryPurge(term: Term)
-    case preview([Job], next: UInt64, last: UInt64, lost: [LostRange], to: ClientReference)
+    case preview([Job], next: UInt64, last: UInt64, lost: [LostRange], limit: Int, to: ClientReference)
 }
 
 /// How one request goes on.

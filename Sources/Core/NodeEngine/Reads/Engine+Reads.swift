@@ -282,7 +282,8 @@ extension Response {
         case .events(let batch): batch.events.reduce(64) { $0 + $1.byteCount }
         case .history(let page): page.events.reduce(64) { $0 + $1.byteCount }
         case .bulkOperations(let operations, _): operations.reduce(64) { $0 + $1.cost }
-        case .bulkPreview(let preview): preview.sample.reduce(64) { $0 + $1.answerBytes }
+        case .bulkPreview(let preview):
+            preview.sample.reduce(64) { $0 + $1.answerBytes } + 256 * (preview.notices.warnings + preview.notices.refusals).count
         case .flow(let answer): answer.byteCount
         case .backup(let piece): 64 + piece.count
         case .alive(_, _, _, let jobs): jobs.reduce(64) { $0 + 32 + $1.board.utf8.count }

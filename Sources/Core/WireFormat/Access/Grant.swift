@@ -75,6 +75,7 @@ package struct Grant: Sendable, Equatable {
             return boards.map { Self.confined(cancels, to: $0) } ?? cancels
         case .bulkPreview(var preview):
             preview.sample = []
+            preview.notices = BulkNotices()
             return .bulkPreview(preview)
         // Without `work`, this is the answer to a cancel or a signal.
         case .outcome(.changed(let job)) where !roles.contains(.work): return .outcome(.changed(Self.forPoster(job, sent: nil)))

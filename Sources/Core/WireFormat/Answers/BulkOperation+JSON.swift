@@ -21,6 +21,10 @@ extension BulkOperation: JSONObject {
         .key("ended_on") { $0.endedOn },
         .ifSet("with_dependants", "Omitted unless true.") { $0.request.includesDependants ? true : nil },
         .lostRanges { $0.lostRanges },
+        .keys(of: BulkNotices.jsonTable) { $0.notices },
+        .ifSet("partly_checked", "True if the check before the start has not seen all jobs. A dry run does.") {
+            $0.notices.isPartial ? true : nil
+        },
     ]).named("BulkOperation")
 }
 
@@ -44,5 +48,24 @@ extension BulkPreview: JSONObject {
         .key("position", "Jobs posted after this position were not examined.") { $0.position },
         .key("sample", as: .array(Schemas.job, count: 0...maxSamples), "The first jobs that would be changed.") { $0.sample },
         .lostRanges { $0.lostRanges },
+        .keys(of: BulkNotices.jsonTable) { $0.notices },
     ])
+}
+
+extension BulkNotices: JSONObject {
+    package static let jsonTable = JSONTable<Self>([
+        .ifSet("warnings", "In a dry run and at the start: the first ten of each kind that single jobs would get.") {
+            $0.warnings.unlessEmpty
+        },
+        .ifSet("refusals", "The same for the reasons why jobs are skipped.") { $0.refusals.unlessEmpty },
+    ])
+}
+
+extension BulkNotice: JSONObject {
+    package static let jsonTable = JSONTable<Self>([
+        .key("uuid", as: Schemas.uuid) { $0.job },
+        .key("kind", "An error's code, or compensated, called_again, step, key, needed or copy. More may be added.") { $0.kind },
+        .key("text") { $0.text },
+        .key("more", "The number of notices of this kind that were left out after this one.") { $0.more },
+    ]).named("BulkNotice")
 }

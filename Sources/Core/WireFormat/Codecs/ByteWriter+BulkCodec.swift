@@ -11,6 +11,11 @@ private enum ActionTag: UInt8 {
     case set = 5
 }
 
+extension StepReset {
+    /// The step that it names.
+    var step: String? { if case .fromStep(let name) = self { name } else { nil } }
+}
+
 extension ByteWriter {
     mutating func changes(_ changes: JobChanges) {
         varint(
@@ -76,13 +81,15 @@ extension ByteWriter {
     }
 
     mutating func bulkPreview(_ want: BulkRequest, from cursor: BulkPreview.Cursor?) {
-        varint(flag(cursor != nil, 0))
+        let step = want.reset?.step
+        varint(flag(cursor != nil, 0) | flag(want.reset == .keepSteps, 1) | flag(want.reset == .afresh, 2) | flag(step != nil, 3))
         bulkRequest(want)
         if let cursor { self.cursor(cursor) }
+        if let step { string(step) }
     }
 
     mutating func bulkPreview(_ preview: BulkPreview) {
-        varint(flag(preview.cursor != nil, 0) | flag(!preview.lostRanges.isEmpty, 1))
+        varint(flag(preview.cursor != nil, 0) | flag(!preview.lostRanges.isEmpty, 1) | flag(!preview.notices.isEmpty, 2))
         varint(UInt64(preview.examined))
         varint(UInt64(preview.expected))
         varint(UInt64(preview.matched))
@@ -91,6 +98,19 @@ extension ByteWriter {
         if let cursor = preview.cursor { self.cursor(cursor) }
         jobs(preview.sample)
         lostRanges(preview.lostRanges)
+        guard !preview.notices.isEmpty else { return }
+        notices(preview.notices.warnings)
+        notices(preview.notices.refusals)
+    }
+
+    private mutating func notices(_ notices: [BulkNotice]) {
+        varint(UInt64(notices.count))
+        for notice in notices {
+            jobID(notice.job)
+            string(notice.kind)
+            string(notice.text)
+            varint(UInt64(notice.more))
+        }
     }
 
     private mutating func cursor(_ cursor: BulkPreview.Cursor) {
@@ -171,12 +191,18 @@ extension ByteReader {
     }
 
     mutating func bulkPreviewQuery() throws(WireError) -> Query {
-        let flags = try flags(known: 0b1)
-        return .bulkPreview(try bulkRequest(), from: try flags.has(0) ? cursor() : nil)
+        let flags = try flags(known: 0b1111)
+        guard (1...3).count(where: { flags.has($0) }) <= 1 else { throw WireError("a preview with two resets") }
+        var want = try bulkRequest()
+        let cursor = try flags.has(0) ? cursor() : nil
+        if flags.has(1) { want.reset = .keepSteps }
+        if flags.has(2) { want.reset = .afresh }
+        if flags.has(3) { want.reset = .fromStep(try name()) }
+        return .bulkPreview(want, from: cursor)
     }
 
     mutating func bulkPreview() throws(WireError) -> BulkPreview {
-        let flags = try flags(known: 0b11)
+        let flags = try flags(known: 0b111)
         let (examined, expected, matched, skipped) = (try number(), try number(), try number(), try number())
         let position = try varint()
         let cursor = try flags.has(0) ? cursor() : nil
@@ -184,7 +210,17 @@ extension ByteReader {
             examined: examined, expected: expected, matched: matched, skipped: skipped, sample: try jobs(), cursor: cursor,
             position: position)
         if flags.has(1) { preview.lostRanges = try lostRanges() }
+        guard flags.has(2) else { return preview }
+        preview.notices.warnings = try notices()
+        preview.notices.refusals = try notices()
+        guard !preview.notices.isEmpty else { throw WireError("a field for no notices") }
         return preview
+    }
+
+    private mutating func notices() throws(WireError) -> [BulkNotice] {
+        try (0..<count(minimumSize: 1, maximum: AnswerBounds.bulkNotices)).map { _ throws(WireError) in
+            BulkNotice(job: try jobID(), kind: try string(), text: try string(), more: Int(try varint32()))
+        }
     }
 
     private mutating func cursor() throws(WireError) -> BulkPreview.Cursor {

@@ -51,7 +51,7 @@ extension CommandCodec {
             writer.string(name)
             writer.byteString(value)
         case .restore(let board, let job, let reset, let revives):
-            let step: String? = if case .fromStep(let name) = reset { name } else { nil }
+            let step = reset.step
             writer.varint(flag(revives, 0) | flag(reset == .afresh, 1) | flag(step != nil, 2))
             writer.string(board)
             writer.jobID(job)

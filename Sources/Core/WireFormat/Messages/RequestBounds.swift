@@ -49,6 +49,8 @@ package enum AnswerBounds {
     /// The maximum number of budgets in a status.
     static let budgets = 256
     static let bulkOperations = limits.bulkOperations + limits.endedBulkOperations
+    /// Leaves room for new kinds.
+    static let bulkNotices = 32 * BulkNotice.maxOfKind
     static let sessionClaims = limits.sessionClaims
     static let sessions = Int(limits.pageSessions)
     /// A page ends with the last entity of a session.
@@ -170,7 +172,8 @@ extension Request {
             board.utf8.count
         case .read(.flow(let board, let query), _): max(board.utf8.count, query.longestName)
         case .read(.history(let query), _): query.board.utf8.count
-        case .read(.bulkPreview(let want, _), _): Command.startBulk(want).facts.longestName
+        case .read(.bulkPreview(let want, _), _):
+            max(Command.startBulk(want).facts.longestName, want.reset?.step?.utf8.count ?? 0)
         case .write, .session, .read, .heartbeat, .transferLeadership, .raiseFormat, .changeMembers, .cancel: 0
         }
     }

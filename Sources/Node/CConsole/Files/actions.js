@@ -4,7 +4,7 @@ import { address, boardPath, caller, exactly, known, now, post, settings, useDat
 import { commandLine, count, duration, escaped, html, milliseconds, plural, wholeNumber, words } from './format.js';
 import { Command, Field, Lost, Problem, lossesOf, note, openDialog, options } from './ui.js';
 import { hookFields, hookOf, hookWarning } from './hook.js';
-import { useWarnings, warningsOf } from './warnings.js';
+import { Notices, tally, useWarnings, warningsOf } from './warnings.js';
 
 // MARK: What is wrong with the text of a field, if anything
 
@@ -266,7 +266,7 @@ const mostUnconfirmed = 100;
 
 /** Counts what would change: the leader looks at the jobs in parts, so this goes on until it has seen all. */
 function usePreview(boards, body) {
-  const [preview, setPreview] = useState({ number: 0, examined: 0, expected: 0, boards: [], sample: [] });
+  const [preview, setPreview] = useState({ number: 0, examined: 0, expected: 0, boards: [], sample: [], warnings: [], refusals: [] });
   useEffect(() => {
     let isOver = false, sum = preview;
     async function look(board, cursor) {
@@ -276,6 +276,7 @@ function usePreview(boards, body) {
         number: sum.number + found, examined: sum.examined + part.examined, expected: sum.expected + (cursor ? 0 : part.expected),
         position: sum.position ?? part.position, boards: [...new Set([...sum.boards, ...(found ? [board] : [])])],
         sample: [...sum.sample, ...part.sample].slice(0, 100), lost_ranges: lossesOf(sum, part),
+        warnings: tally(sum.warnings, part.warnings), refusals: tally(sum.refusals, part.refusals),
       };
       setPreview(sum);
       if (part.cursor && !isOver) await look(board, part.cursor);
@@ -301,7 +302,6 @@ function BulkForm({ action, boards, filter, changed, close }) {
   const cancelled = usePreview(action.bulk.action === 'restore' ? boards : [], { action: 'restore', filter: `${filter} failure~cancelled` });
   const unseen = cancelled.number - cancelled.sample.length;
   const isCounted = preview.isComplete && Boolean(cancelled.isComplete || cancelled.error);
-  const { isChecked, warnings } = useWarnings(action, preview.isComplete ? preview.sample : null, number);
   const affected = number ? preview.boards : boards.slice(0, 1);
   const place = number || boards.length === 1 ? affected.join(', ') : 'any board';
   // What is posted from now on is no part of what the count showed.
@@ -322,7 +322,7 @@ function BulkForm({ action, boards, filter, changed, close }) {
   };
   if (preview.error) return html`<${Problem} error=${preview.error} /><div class="buttons"><button onClick=${close}>Close</button></div>`;
   return html`
-    <${Form} label=${action.label} isDangerous=${action.isDangerous} isReady=${isCounted && isChecked && number > 0} fields=${fields}
+    <${Form} label=${action.label} isDangerous=${action.isDangerous} isReady=${isCounted && number > 0} fields=${fields}
       command=${command} send=${send} close=${close}>
       <p role="status">
         ${isCounted ? html`<b>${plural(number, 'job')}</b> of ${place} ${number === 1 ? 'matches' : 'match'} <code>${filter}</code>. ` : html`
@@ -330,7 +330,7 @@ function BulkForm({ action, boards, filter, changed, close }) {
         ${action.effect({ length: number })}
       </p>
       <${Lost} ranges=${preview.lost_ranges} />
-      ${warnings}
+      <${Notices} warnings=${preview.warnings} refusals=${preview.refusals} />
       <${Revived} number=${cancelled.sample.filter(isCancelled).length + unseen} isBound=${unseen > 0} /><//>`;
 }
 

@@ -46,6 +46,8 @@ extension RouteTable {
 
     /// The time after which a dry run answers with what it has found so far.
     private static let longestPreview = Duration.seconds(2)
+    /// The time after which an operation starts with the warnings that were found so far.
+    private static let longestCheck = Duration.milliseconds(250)
 
     private static func start(_ request: RouteRequest, _ services: Services) async throws -> RouteResponse {
         let want = try request.bulkRequest()
@@ -53,7 +55,9 @@ extension RouteTable {
             guard request.body.string("cursor") == nil else {
                 throw Problem.invalid("\"cursor\" requires \"dry_run\"", key: "cursor")
             }
-            let operation = try await services.client.leading.startBulk(want)
+            let notices = await services.client.leading.notices(before: want, within: longestCheck)
+            var operation = try await services.client.leading.startBulk(want)
+            operation.notices = notices
             return .json(operation, status: 202)
         }
         var cursor: BulkPreview.Cursor?
@@ -62,11 +66,7 @@ extension RouteTable {
             if cursor == nil { throw Problem.invalid("invalid cursor; use one returned by a dry run", key: "cursor") }
         }
         let end = ContinuousClock.now + longestPreview
-        var preview = try await services.client.leading.previewBulk(want, from: cursor)
-        while let next = preview.cursor, ContinuousClock.now < end {
-            preview.add(try await services.client.leading.previewBulk(want, from: next))
-        }
-        let found = preview
+        let found = try await services.client.leading.previewParts(of: want, from: cursor) { _ in ContinuousClock.now < end }
         return .json(found)
     }
 }

@@ -161,7 +161,7 @@ extension Schemas {
         .optional("who", name, "Who started the operation; informational."),
         .optional("with_dependants", .bool, "With restore or retry: also restores the jobs that were trashed because of these."),
         .optional("dry_run", .bool, "Count the matching jobs without changing them."),
-        .optional("cursor", .text(bytes: 1...64), "Continues an incomplete dry run."),
+        .optional("cursor", .text(bytes: 1...64), "Continues an incomplete dry run. The limit counts from there."),
     ])
 
     // MARK: Groups and schedules

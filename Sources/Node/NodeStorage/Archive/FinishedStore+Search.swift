@@ -49,7 +49,10 @@ extension FinishedStore {
                 guard record.fate == .complete, record.job.board == scan.board, matcher.takes(record.job),
                     scan.shortID ?? record.job.id.shortForm == record.job.id.shortForm
                 else { continue }
+                let steps = record.job.workflow?.values.steps
                 record.job = record.job.withoutBody
+                // A preview reads the whole record only if that may name children.
+                if let steps, !steps.arePlain { record.job.changeWorkflow { $0.omitted = steps.count } }
                 found.append(record)
                 if found.count >= scan.limit { return .scanned(found, next: record.consumed + (scan.isNewestFirst ? 0 : 1)) }
             }

@@ -30,7 +30,8 @@ struct BulkRestoreCommand: AsyncParsableCommand {
         abstract: "Restore all matching jobs from the trash.",
         discussion: """
             Each job returns to its original position, as with 'jobboard restore'. Jobs whose --on-trash job was posted are \
-            skipped.
+            skipped, unless you choose --afresh, --from-step or --keep-steps. With those, this command restores the jobs one \
+            by one and prints them, so it must run to its end.
 
             Example:
               jobboard bulk restore 'name=resize failures>=5' --board media --rate 100
@@ -43,7 +44,11 @@ struct BulkRestoreCommand: AsyncParsableCommand {
     @Flag(help: "Also restore the jobs that were trashed because these had failed.")
     var withDependants = false
 
-    func run() async throws { try await bulk.run(.restore, withDependants: withDependants) }
+    @OptionGroup var steps: ResetOptions
+
+    func validate() throws { try steps.validate(forMany: bulk.options) }
+
+    func run() async throws { try await bulk.run(.restore, withDependants: withDependants, reset: steps.reset) }
 }
 
 /// `jobboard bulk retry`.

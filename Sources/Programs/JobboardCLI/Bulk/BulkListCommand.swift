@@ -9,8 +9,8 @@ struct BulkListCommand: AsyncParsableCommand {
         commandName: "list",
         abstract: "List running and recently finished bulk operations.",
         discussion: """
-            Newest first. SKIPPED counts matching jobs that could not be changed because they are claimed or another job now has \
-            their key.
+            Newest first. SKIPPED counts matching jobs that could not be changed: they are claimed, another job now has their \
+            key, or their --on-trash job was posted.
 
             Example:
               jobboard bulk list -o jsonl | jq 'select(.state == "RUNNING")'

@@ -38,42 +38,50 @@ struct BulkOptions: ParsableArguments {
         return request
     }
 
-    func run(_ request: BulkRequest, withDependants: Bool) async throws {
+    func run(_ request: BulkRequest, withDependants: Bool, reset: StepReset?) async throws {
         var request = request
         request.includesDependants = withDependants
+        request.reset = reset
         try await cluster.withClient(board: request.board, key: idempotency.key) { client in
             if let warning = try await CancelledJobs.warning(before: request, client) { Console.warn(warning) }
-            var noted: [LostRange] = []
-            if !confirmation.yes {
-                var preview = try await look(request, client)
-                if let limit = request.limit { preview.sample = Array(preview.sample.prefix(limit)) }
-                let hasEffect = preview.matched > preview.skipped || request.purgesDisks
-                Self.explain(skipped: preview.skipped, by: request.action)
-                noted = preview.lostRanges
-                LossNote.note(skipped: noted)
-                guard hasEffect, try confirmation.allows(deed(request, preview)) else {
-                    if preview.sample.isEmpty, !request.purgesDisks { Console.note("no jobs to \(request.action.name)") }
-                    return try BulkPrinter.print(preview, output.format)
-                }
+            let preview = confirmation.yes ? nil : try await look(request, client)
+            let notices = if let preview { preview.notices } else { await client.notices(before: request) }
+            NoticePrinter.print(warnings: notices.warnings)
+            NoticePrinter.print(refusals: notices.refusals, of: request.action)
+            if let preview {
+                guard try confirms(request, preview) else { return }
                 // What was posted since was not counted. But a request that is made again under its key must be the same.
                 if idempotency.key == nil, !request.purgesDisks, request.filter.terms.count < BoardLimits().filterTerms {
                     try? request.filter.add(.position(atMost: preview.position))
                 }
             }
+            if let reset {
+                let restore = SerialRestore(request: request, reset: reset, client: client)
+                return try await restore.run(told: notices.refusals, output.format)
+            }
             let operation = try await client.startBulk(request)
+            // Only these checks have no limit of time, so they have failed if they are partial.
+            let wantedAll = request.states.contains(.trashed) && !request.purgesComplete
+            if notices.isPartial, wantedAll || !notices.warnings.isEmpty {
+                Console.note("not all jobs were checked for warnings; --dry-run checks all")
+            }
             let last = wait ? try await end(of: operation, client) : operation
             try BulkPrinter.printOne(last, output.format)
-            if confirmation.yes { Self.explain(skipped: last.skipped, by: request.action) }
-            if last.lostRanges != noted { LossNote.note(skipped: last.lostRanges) }
+            if confirmation.yes { NoticePrinter.print(skipped: last.skipped - notices.calledAgain, by: request.action) }
+            if last.lostRanges != preview?.lostRanges ?? [] { LossNote.note(skipped: last.lostRanges) }
         }
     }
 
-    private static func explain(skipped: Int, by action: BulkAction) {
-        guard skipped > 0, action == .restore || action == .retry else { return }
-        Console.note(
-            "skipping \(PostingTally.count(skipped, "job")): \(action == .retry ? "it is claimed, " : "")"
-                + "another job has its key, or its on_trash has fired "
-                + "(for the last, use 'jobboard restore ID' with --afresh, --from-step or --keep-steps)")
+    /// Says what was counted, and asks. Prints the preview unless the operation is to start.
+    private func confirms(_ request: BulkRequest, _ preview: BulkPreview) throws -> Bool {
+        var preview = preview
+        if let limit = request.limit { preview.sample = Array(preview.sample.prefix(limit)) }
+        if request.reset == nil { NoticePrinter.print(skipped: preview.leftAlone, by: request.action) }
+        LossNote.note(skipped: preview.lostRanges)
+        if preview.changeable > 0 || request.purgesDisks, try confirmation.allows(deed(request, preview)) { return true }
+        if preview.sample.isEmpty, !request.purgesDisks { Console.note("no jobs to \(request.action.name)") }
+        try BulkPrinter.print(preview, output.format)
+        return false
     }
 
     /// Counts what matches.
@@ -86,12 +94,19 @@ struct BulkOptions: ParsableArguments {
     }
 
     private func deed(_ request: BulkRequest, _ preview: BulkPreview) -> String {
-        let count = min(preview.matched - preview.skipped, request.limit ?? .max)
-        let left = preview.skipped > 0 ? " (\(Figures.grouped(preview.skipped)) more match but can't be changed)" : ""
+        let count = min(preview.changeable, request.limit ?? .max)
+        let left = preview.leftAlone > 0 ? " (\(Figures.grouped(preview.leftAlone)) more match but can't be changed)" : ""
         let end = request.action == .purge ? " permanently" : request.includesDependants ? ", and their dependants" : ""
         let scope = "board \(request.board)" + (request.filter.isEmpty ? "" : " that match '\(request.filter)'")
+        let steps =
+            switch request.reset {
+            case .keepSteps?: " with their steps"
+            case .fromStep(let name)?: " from step '\(name)'"
+            case .afresh?: " afresh"
+            case nil: ""
+            }
         let disks = request.purgesDisks ? ", and all its finished jobs on the nodes' disks" : ""
-        return "\(request.action.name) \(Figures.grouped(count)) jobs on \(scope)\(end)\(disks)\(left)"
+        return "\(request.action.name) \(Figures.grouped(count)) jobs on \(scope)\(steps)\(end)\(disks)\(left)"
     }
 
     private func end(of operation: BulkOperation, _ client: JobboardClient) async throws -> BulkOperation {
@@ -102,6 +117,14 @@ struct BulkOptions: ParsableArguments {
                 bar.draw(now.examined, of: now.expected, "\(Figures.grouped(now.changed)) jobs changed")
             }
         }
+    }
+}
+
+extension BulkPreview {
+    /// The skipped jobs that no restored caller brings back. If a warning allows for that, only the refusals are certain.
+    fileprivate var leftAlone: Int {
+        notices.warnings.contains { $0.kind == BulkNotice.compensated || $0.kind == BulkNotice.calledAgain }
+            ? notices.refusals.total : skipped
     }
 }
 

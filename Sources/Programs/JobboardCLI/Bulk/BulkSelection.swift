@@ -18,7 +18,7 @@ struct BulkSelection: ParsableArguments {
 
     func request(_ action: BulkAction) throws(JobboardError) -> BulkRequest { try options.request(action, on: filter.read()) }
 
-    func run(_ action: BulkAction, withDependants: Bool = false) async throws {
-        try await options.run(request(action), withDependants: withDependants)
+    func run(_ action: BulkAction, withDependants: Bool = false, reset: StepReset? = nil) async throws {
+        try await options.run(request(action), withDependants: withDependants, reset: reset)
     }
 }

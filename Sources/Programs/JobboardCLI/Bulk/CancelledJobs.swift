@@ -9,7 +9,8 @@ enum CancelledJobs {
     static func warning(before request: BulkRequest, _ client: JobboardClient) async throws(JobboardError) -> String? {
         guard request.action == .restore || request.action == .retry, request.states.contains(.trashed) else { return nil }
         let terms: [JobFilter.Term] = [.state([.trashed]), .failure(containing: BoardMachine.cancelled)]
-        let narrowed = BulkRequest(board: request.board, filter: JobFilter(request.filter.terms + terms), action: .restore)
+        var narrowed = BulkRequest(board: request.board, filter: JobFilter(request.filter.terms + terms), action: .restore)
+        narrowed.reset = request.reset
         guard narrowed.filter.terms.count <= BoardLimits().filterTerms else { return nil }
         let found: BulkPreview
         do {
@@ -20,7 +21,7 @@ enum CancelledJobs {
             return nil
         }
         // The filter also matches failures that merely contain the word.
-        let unseen = found.matched - found.skipped - found.sample.count
+        let unseen = found.changeable - found.sample.count
         let cancelled = found.sample.filter(\.isCancelled)
         guard cancelled.count + unseen > 0 else { return nil }
         let bound = unseen > 0 || request.limit != nil ? "up to " : ""

@@ -1,6 +1,5 @@
 import ArgumentParser
 import BoardRules
-import CommandSupport
 import Jobboard
 
 /// `jobboard restore`.
@@ -24,32 +23,16 @@ struct RestoreCommand: AsyncParsableCommand, SelectingCommand {
     @Flag(help: "Also restore the jobs that were trashed because this one had failed.")
     var withDependants = false
 
-    @Option(help: ArgumentHelp("Drop this step and all later ones, so that they run again.", valueName: "step"))
-    var fromStep: String?
-
-    @Flag(help: "Drop all steps, the checkpoint and the last progress.")
-    var afresh = false
-
-    @Flag(help: "Keep the steps, even if the --on-trash job was posted.")
-    var keepSteps = false
-
-    private var resets: [StepReset] {
-        let all: [StepReset?] = [fromStep.map { .fromStep($0) }, afresh ? .afresh : nil, keepSteps ? .keepSteps : nil]
-        return all.compactMap(\.self)
-    }
+    @OptionGroup var steps: ResetOptions
 
     func validate() throws {
-        if resets.count > 1 { throw ValidationError("specify only one of --from-step, --afresh and --keep-steps") }
-        if !resets.isEmpty, jobs.job == nil {
-            throw ValidationError("--from-step, --afresh and --keep-steps can't be used with --where")
-        }
+        if jobs.job == nil { try steps.validate(forMany: jobs.options) }
         try jobs.refuseReasonForOneJob()
     }
 
     func run() async throws {
-        try await jobs.run(.restore, withDependants: withDependants) { client, job in
-            for warning in await client.warnings(beforeRestoring: job, resets.first ?? .keepSteps) { Console.warn(warning) }
-            if let reset = resets.first { return try await client.restore(job, reset, withDependants: withDependants) }
+        try await jobs.run(.restore, withDependants: withDependants, reset: steps.reset) { client, job in
+            if let reset = steps.reset { return try await client.restore(job, reset, withDependants: withDependants) }
             do {
                 return try await withDependants ? client.flowControl().restoreWithDependants(job) : client.restore(job)
             } catch var error as JobboardError where error.code == .invalidArgument {

@@ -43,13 +43,20 @@ struct JobSelection: ParsableArguments {
     }
 
     /// Begins the bulk operation, or does `change` to the one job. Of single jobs, only a purge asks first.
-    func run(_ action: BulkAction, withDependants: Bool = false, change: (JobboardClient, JobID) async throws -> Job) async throws
-    {
-        if let request = try request(action) { return try await options.run(request, withDependants: withDependants) }
+    func run(
+        _ action: BulkAction, withDependants: Bool = false, reset: StepReset? = nil,
+        change: (JobboardClient, JobID) async throws -> Job
+    ) async throws {
+        if let request = try request(action) {
+            return try await options.run(request, withDependants: withDependants, reset: reset)
+        }
         guard let job else { return }
         let (confirmation, isPurge) = (options.confirmation, action == .purge)
         let changed = try await options.cluster.withClient(board: options.board.board, key: options.idempotency.key) { client in
-            for warning in isPurge ? await client.warnings(beforePurging: job) : [] { Console.warn(warning) }
+            var warnings: [String] = []
+            if isPurge { warnings = await client.warnings(beforePurging: job) }
+            if action == .restore { warnings = await client.warnings(beforeRestoring: job, reset ?? .keepSteps) }
+            for warning in warnings { Console.warn(warning) }
             if confirmation.dryRun || (isPurge && !confirmation.yes) {
                 let found = try await client.job(job)
                 let subject = "job \(found.id) (\(found.name), \(found.state.name))"

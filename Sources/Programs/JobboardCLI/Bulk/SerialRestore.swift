@@ -1,0 +1,54 @@
+import BoardRules
+import CommandSupport
+import Jobboard
+
+/// Restores all matching jobs with a reset, which no logged bulk operation can carry, by a request for each.
+struct SerialRestore {
+    let request: BulkRequest
+    let reset: StepReset
+    let client: JobboardClient
+
+    /// Prints the restored jobs, also after an error. `told`: the refusals that the user has seen already.
+    func run(told: [BulkNotice], _ format: OutputFormat) async throws {
+        var printer = JobPrinter(format, isList: true)
+        var refusals: [BulkNotice] = []
+        var failure: (any Error)?
+        do {
+            var left = request.limit ?? .max
+            for id in try await matchingJobs() where left > 0 {
+                let began = ContinuousClock.now
+                guard let job = try await restore(id, refusals: &refusals) else { continue }
+                try printer.add(job)
+                left -= 1
+                if let rate = request.rate, left > 0 { try await Task.sleep(until: began + .seconds(1) / rate) }
+            }
+        } catch {
+            failure = error
+        }
+        try printer.finish()
+        NoticePrinter.print(refusals: refusals.filter { !told.contains($0) }, of: .restore)
+        if let failure { throw failure }
+    }
+
+    /// In posting order. All are listed first, so a job that fails again meanwhile is restored only once.
+    private func matchingJobs() async throws -> [JobID] {
+        let filter = JobFilter(request.filter.terms + [.state([.trashed])])
+        var jobs: [(position: UInt64, id: JobID)] = []
+        for try await job in client.jobs(matching: JobsQuery(board: request.board, filter: filter, limit: 1000)) {
+            jobs.append((job.position, job.id))
+        }
+        return jobs.sorted { $0.position < $1.position }.map(\.id)
+    }
+
+    /// Nil if the job is refused, or has left the trash.
+    private func restore(_ id: JobID, refusals: inout [BulkNotice]) async throws(JobboardError) -> Job? {
+        do {
+            return try await client.restore(id, reset, withDependants: request.includesDependants, board: request.board)
+        } catch {
+            if error.code == .notFound || error.code == .notTrashed { return nil }
+            guard error.code == .duplicate || error.code == .invalidArgument else { throw error }
+            refusals.tally(BulkNotice(job: id, kind: error.code.rawValue, text: error.message))
+            return nil
+        }
+    }
+}
