@@ -17,7 +17,7 @@ LAYERS = {
     "clients": "_client _async_client _transport _async_transport _connections _async_connections _transfers _lookups",
     "tasks": "_app _task _context _checkpoint _convert _definitions _handle _rules _step _journal _waits _parking _recorder"
     " _arguments _parents _run_state _defaults _reach _askers _matching _members _order _polling _versions _wait _waiting"
-    " _wait_journal _waiting_threads _workflow _suspendable _kept_errors",
+    " _wait_journal _waiting_threads _workflow _suspendable _kept_errors _signatures",
     "worker": "_worker _worker.* _cli __init__ __main__",
     "frameworks": "celery celery.* django django.* testing pytest_plugin _nodes",
 }

@@ -11,7 +11,7 @@ from contextlib import AbstractAsyncContextManager, AbstractContextManager
 from typing import TYPE_CHECKING, Any, ClassVar, Generic, ParamSpec, TypeVar, cast, overload
 from uuid import UUID
 
-from jobboard import _convert
+from jobboard import _convert, _signatures
 from jobboard._arguments import bind_details, by_name
 from jobboard._client import Client
 from jobboard._context import Context
@@ -274,7 +274,7 @@ class Task(Generic[_P, _R]):
         self._converter = _convert.Converter(function) if rules.convert else None
         #: Gets an entry when another function takes the name. The variants of `using` share it.
         self._replaced: list[str] = []
-        self._signature = inspect.signature(function)
+        self._signature = _signatures.for_binding(function)
         for parameter in self._signature.parameters.values():
             if parameter.kind in (parameter.POSITIONAL_ONLY, parameter.VAR_POSITIONAL):
                 raise TypeError(f"the parameter {parameter} of {self.name} can't be passed by keyword, as a job's details are")

@@ -16,7 +16,7 @@ from contextlib import suppress
 from enum import Enum
 from typing import TYPE_CHECKING, Any
 
-from jobboard import _defaults
+from jobboard import _defaults, _signatures
 from jobboard._core import values
 from jobboard._rules import warn_once
 from jobboard.errors import InvalidArgument, JobboardError
@@ -229,7 +229,7 @@ def annotated(function: Callable[..., Any], annotation: Any, what: str) -> Type:
 def result_of(function: Callable[..., Any], what: str) -> Type:
     """The type that a function says it returns."""
     try:
-        annotation = function if isinstance(function, type) else inspect.signature(function).return_annotation
+        annotation = function if isinstance(function, type) else _signatures.for_converting(function).return_annotation
     except ValueError:
         annotation = inspect.Parameter.empty
     return annotated(function, annotation, what)
@@ -241,7 +241,7 @@ class Converter:
     def __init__(self, function: Callable[..., Any], takes_context: bool = False) -> None:
         require_pydantic()
         self._function = function
-        self.signature = inspect.Signature(list(inspect.signature(function).parameters.values())[takes_context:])
+        self.signature = inspect.Signature(list(_signatures.for_binding(function).parameters.values())[takes_context:])
 
     @functools.cached_property
     def result(self) -> Type:
@@ -251,10 +251,11 @@ class Converter:
     def _types(self) -> dict[object, Type]:
         """By position and by name. `int` stands for all other positions, and `str` for all other names."""
         found: dict[object, Type] = {}
+        resolved = _signatures.for_converting(self._function).parameters
         for index, (name, each) in enumerate(self.signature.parameters.items()):
             # In the order of the kinds, which is that of a signature.
             keys = ((index,), (index, name), (int,), (name,), (str,))[each.kind]
-            found |= dict.fromkeys(keys, kind := annotated(self._function, each.annotation, name))
+            found |= dict.fromkeys(keys, kind := annotated(self._function, resolved[name].annotation, name))
             kind.reader = self._function
         return found
 
