@@ -15,7 +15,7 @@ from jobboard._core.running import running
 from jobboard._parents import Parents
 from jobboard._rules import Exceptions, warn_once
 from jobboard._run_state import in_thread
-from jobboard._step import StepCall, running_step
+from jobboard._step import StepCall, current_step
 from jobboard._workflow import Workflow
 from jobboard.errors import ClaimLost, InvalidArgument, JobboardError, TooLarge
 
@@ -210,7 +210,7 @@ class Context(Workflow):
         that holds 63 outcomes saves further ones as steps at once, if they fit.
         """
         with self._finals.marking((InvalidArgument, TooLarge, TypeError)):
-            if (step := running_step.get()) is not None:
+            if (step := current_step(self)) is not None:
                 raise InvalidArgument(f"a follow-up in the step {step.name!r} would be lost when a run skips it; post it after")
             if not hasattr(task, "job"):
                 # Not final: a newer worker may have the task that this one failed to look up.

@@ -19,7 +19,7 @@ from jobboard._core.default_limit import counted_failures
 from jobboard._core.posts import NewJob
 from jobboard._polling import Poller
 from jobboard._rules import DEFAULT, FinalErrors, is_group, warn_of_refusal, with_members
-from jobboard._step import StepCall, running_step
+from jobboard._step import StepCall, current_step
 from jobboard._versions import Versions
 from jobboard._wait_journal import WaitJournal
 from jobboard._waits import Waits
@@ -139,7 +139,7 @@ class RunState:
         if not self._is_over and self._session.holds(self.job):
             return False
         if not str(sys._getframe(1).f_globals.get("__name__")).startswith("jobboard."):
-            own, thread = running_step.get(), threading.current_thread()
+            own, thread = current_step(self), threading.current_thread()
             is_in_pool = thread is not self._thread and pool_call() is not None
             for step in list(self._steps.values()) if own is None else [own]:
                 # A pool's thread, or one that the step may have started, can work for it without its context.

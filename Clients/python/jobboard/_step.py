@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import inspect
 import math
+import sys
 import threading
 import time
 from collections.abc import Awaitable, Callable, Sequence
@@ -12,7 +13,7 @@ from contextvars import ContextVar
 from typing import Any, Protocol
 
 from jobboard import _convert, _kept_errors, _recorder
-from jobboard._askers import Askers
+from jobboard._askers import Askers, pool_call
 from jobboard._core.steps import NewStep
 from jobboard._journal import Journal, value_of
 from jobboard._rules import Exceptions, FinalErrors, Rules, classes, of_steps, summary
@@ -22,6 +23,7 @@ from jobboard.errors import ClaimLost, InvalidArgument, StepFailed, TooLarge, Un
 from jobboard.models import Step
 
 running_step: ContextVar[StepCall | None] = ContextVar("jobboard_step", default=None)
+_THREADS_INHERIT = getattr(sys.flags, "thread_inherit_context", False)
 
 #: Its `caller` is set in the event loop's threads.
 this_thread = threading.local()
@@ -51,6 +53,15 @@ class _Run(Protocol):
     def _function(self) -> object: ...
     def _leave_to_another(self, problem: str) -> None: ...
     def _begin_work(self) -> None: ...
+
+
+def current_step(run: object) -> StepCall | None:
+    """The step of this run whose function has led to the caller."""
+    if (step := running_step.get()) is None or not _THREADS_INHERIT:
+        return step
+    # In free-threaded Python, a pool's thread keeps the context of the step that has started it.
+    is_stale = step._context is not run or (step._has_ended and not step.is_open and pool_call() is not None)
+    return None if is_stale else step
 
 
 class StepCall:
@@ -91,7 +102,7 @@ class StepCall:
                 self._type.reader = context._function
 
     def __enter__(self) -> StepCall:
-        context, self.is_nested = self._context, running_step.get() is not None
+        context, self.is_nested = self._context, current_step(self._context) is not None
         self.older_threads = threading.enumerate()
         if context._is_suspending and not self.is_nested:
             raise Suspended

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 from jobboard._askers import Asker
 from jobboard._matching import Asking
 from jobboard._run_state import RunState, in_thread
-from jobboard._step import running_step
+from jobboard._step import current_step
 from jobboard._wait import Wait
 from jobboard._waiting_threads import WaitingThreads
 from jobboard._waits import Suspended, Waits
@@ -50,7 +50,7 @@ class Waiting(RunState):
     def _check_outside_step(self, what: str) -> None:
         if self._is_suspending:
             raise Suspended
-        if (step := running_step.get()) is not None:
+        if (step := current_step(self)) is not None:
             problem = f"a job can't {what} inside the step {step.name!r}, whose work would be repeated; {what} after"
             raise self._finals.mark(InvalidArgument(problem))
 

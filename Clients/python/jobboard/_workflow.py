@@ -12,7 +12,7 @@ from jobboard._core.endings import Abandon, Ending
 from jobboard._core.posts import NewJob, new_jobs
 from jobboard._core.workflows import Continue
 from jobboard._members import Call, Member
-from jobboard._step import running_step
+from jobboard._step import current_step
 from jobboard._waiting import MakeWait, Waiting
 from jobboard._waits import Suspended
 from jobboard.errors import InvalidArgument, TooLarge, Unsupported
@@ -154,7 +154,7 @@ class Workflow(Waiting):
 
     async def aversion(self, name: str) -> bool:
         """`version` for coroutines."""
-        step, asker, is_nested = self._checked(self._versions.ask, name), self._askers.current(), running_step.get() is not None
+        step, asker, is_nested = self._checked(self._versions.ask, name), self._askers.current(), current_step(self) is not None
         if (found := self._versions.find(step)) is None:
             if self._versions.has_passed(asker) and self._askers.has_company(asker):
                 await self._parking().replayed(by_all=True)
@@ -165,7 +165,7 @@ class Workflow(Waiting):
         return bool(found)
 
     def _record_version(self, step: str, asker: Asker) -> bool:
-        if self._is_suspending and running_step.get() is None:
+        if self._is_suspending and current_step(self) is None:
             raise Suspended
         self._check_claim(step)
         self._note_step(False)
