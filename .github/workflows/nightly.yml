@@ -21,6 +21,7 @@ jobs:
           - Scripts/prove sweeps
           - Scripts/prove mutants
           - Scripts/prove releases
+          - Scripts/prove python-versions
           # Other seeds each night. A failure names its seed.
           - Scripts/lab simulate --nodes 1,3,5,7 --seeds 2000 --seed ${{ github.run_number }}0000
     uses: ./.github/workflows/run.yml
