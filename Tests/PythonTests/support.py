@@ -97,6 +97,8 @@ class Proxy(ThreadingHTTPServer):
         self.drops = lambda *_: False
         #: Answers in place of the node if it returns a status and a body.
         self.answers = lambda *_: None
+        #: The same, by the request's body.
+        self.refuses = lambda _: None
         #: A header that is not passed on to the node.
         self.omitted = ""
         self.requests, self.dropped = [], 0
@@ -149,7 +151,7 @@ class _Forward(BaseHTTPRequestHandler):
         self.server.requests.append((self.command, self.path, dict(self.headers), body))
         del self.headers[self.server.omitted]
         headers = []
-        if (own := self.server.answers(self.command, self.path)) is not None:
+        if (own := self.server.answers(self.command, self.path) or self.server.refuses(body)) is not None:
             status, answer = own
         else:
             with contextlib.closing(self.server.connect(timeout=TIMEOUT)) as node:

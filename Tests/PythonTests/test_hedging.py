@@ -95,7 +95,8 @@ def test_behind_one_address_copies_take_new_connections_until_one_is_answered(on
 
 
 @pytest.mark.parametrize(
-    "useless", [reply(b"", 503), reply(b"", 404), reply(b'{"count":0}', history="2.5.8.0.1.1"), NoReply("refused", False)]
+    "useless",
+    [*(reply(b"", each) for each in (503, 404, 413)), reply(b'{"count":0}', history="2.5.8.0.1.1"), NoReply("refused", False)],
 )
 def test_a_useless_answer_to_a_copy_does_not_end_the_first_attempt(three, useless):
     three.script((2, reply()), (0, useless))
@@ -221,6 +222,14 @@ def test_an_answer_of_a_proxy_is_named(one, status, text):
     with pytest.raises(errors.JobboardError, match=text) as raised:
         one.client.count()
     assert (type(raised.value), raised.value.outcome, one.asked) == (errors.JobboardError, "unknown", "a")
+
+
+@pytest.mark.parametrize(("copy", "outcome"), [((0, reply(b"", 413)), "not_applied"), ((NEVER, reply()), "unknown")])
+def test_a_post_that_a_proxy_refuses_late_has_had_no_effect_unless_a_copy_is_unanswered(one, copy, outcome):
+    one.script((0.4, reply(b"", 413)), copy, (0, reply(b"", 413)))
+    with pytest.raises(errors.TooLarge) as raised:
+        one.client.post("x")
+    assert raised.value.outcome == outcome
 
 
 def test_a_proxy_that_cuts_waits_short_is_named(one):

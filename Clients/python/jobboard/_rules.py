@@ -15,6 +15,7 @@ from typing import Any, TypedDict, cast
 from jobboard._core import values
 from jobboard._core.calls import log
 from jobboard._core.posts import JobOptions, NewJob, option_fields
+from jobboard._core.requests import is_proxy_limit
 from jobboard._core.values import Duration
 from jobboard.errors import InvalidArgument, JobboardError
 from jobboard.models import Claim, Job
@@ -135,7 +136,9 @@ class Rules:
 
     def rejects(self, error: BaseException) -> bool:
         errors = list(with_members(error))
-        if any(isinstance(each, self.reject_on) or hasattr(each, _FINAL) for each in errors):
+        # `reject_on=ValueError` is about the job's values, and not about a proxy's limit.
+        named = (JobboardError(str(each)) if is_proxy_limit(each) else each for each in errors)
+        if any(isinstance(each, self.reject_on) or hasattr(each, _FINAL) for each in named):
             return True
         return self.retry_on is not None and not any(isinstance(each, self.retry_on) for each in errors)
 
@@ -173,6 +176,8 @@ class FinalErrors(set[str]):
     """The summaries of those among a run's final errors that are mistakes, which the task should not catch."""
 
     def mark(self, error: Exception) -> Exception:
+        if is_proxy_limit(error):
+            return error
         self.add(summary(error))
         return final(error)
 

@@ -14,6 +14,7 @@ from typing import Any, Protocol
 
 from jobboard import _convert, _kept_errors, _recorder
 from jobboard._askers import Askers, pool_call
+from jobboard._core.requests import is_proxy_limit
 from jobboard._core.steps import NewStep
 from jobboard._journal import Journal, value_of
 from jobboard._rules import Exceptions, FinalErrors, Rules, classes, of_steps, summary
@@ -193,6 +194,8 @@ class StepCall:
                 raise ClaimLost(f"the step {self.name!r} will run again, since it may have stopped early when its claim ended")
             self._journal.store(self.name, state, result, is_own=self._is_own)
         except (InvalidArgument, TooLarge) as error:
+            if is_proxy_limit(error):
+                raise
             # It is replaced by one that says more.
             self._finals.discard(summary(error))
             with suppress(TooLarge):

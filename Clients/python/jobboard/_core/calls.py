@@ -15,7 +15,7 @@ from jobboard._core import default_limit, hedging, history, silence, values
 from jobboard._core.attempts import Attempt, Reply, Signal, Wait, Where
 from jobboard._core.cluster import Cluster, default_name
 from jobboard._core.requests import DENIED as DENIED
-from jobboard._core.requests import LASTING, read_answer
+from jobboard._core.requests import LASTING, is_of_proxy, read_answer
 from jobboard._core.requests import TRANSIENT as TRANSIENT
 from jobboard._core.requests import Request as Request
 from jobboard.errors import CertificateError, Internal, JobboardError, Overloaded, Unauthorized, Unavailable
@@ -137,7 +137,8 @@ def send(cluster: Cluster, request: Request, *, timeout: float | None = None, at
                 request.is_unmarked, nodes.lack_marks_until = True, time.monotonic() + default_limit.RECHECK
                 continue
             # A key shows that no copy has had an effect so far, but a refusal doesn't use it up.
-            is_certain = request.key is not None and (isinstance(error, LASTING) or error.outcome == "applied")
+            is_lasting = isinstance(error, LASTING) and not is_of_proxy(error)
+            is_certain = request.key is not None and (is_lasting or error.outcome == "applied")
             if request.was_repeated and request.method != "GET" and not is_certain:
                 error.outcome = "unknown"
             raise

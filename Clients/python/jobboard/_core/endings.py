@@ -14,6 +14,7 @@ from jobboard._core.calls import Call, Pause, Request
 from jobboard._core.claims import credential
 from jobboard._core.cluster import Cluster, default_name
 from jobboard._core.posts import NewJob, new_jobs
+from jobboard._core.requests import is_of_proxy, is_proxy_limit
 from jobboard._core.values import Duration
 from jobboard.errors import (
     ClaimLost,
@@ -79,6 +80,8 @@ class Ending:
 
     def _is_refused_by(self, error: JobboardError) -> bool:
         """The result or a follow-up job is not acceptable, and the claim still stands."""
+        if is_proxy_limit(error):
+            return False
         # A missing dependency has the same code as a missing job. If it was the job, the next request shows that.
         return isinstance(error, _REFUSALS) or (self._has_dependencies and isinstance(error, NotFound))
 
@@ -299,6 +302,7 @@ def _finish_batch(
                 result.claim_error = error
             if isinstance(error, InvalidArgument | TooLarge | NotFound) or error is result.claim_error:
                 # One invalid item refuses the whole request, and a node of 0.1.0 lacks the route.
+                uncertain.update(batch if request.was_repeated and is_of_proxy(error) else ())
                 yield from _end_singly(cluster, batch, result, uncertain)
             else:
                 result.errors |= dict.fromkeys(batch, error)

@@ -17,6 +17,7 @@ from jobboard._core.calls import Background, Call, Pause, Request
 from jobboard._core.cluster import Cluster
 from jobboard._core.exchange_sessions import open_session
 from jobboard._core.numbering import Sequence
+from jobboard._core.requests import is_of_proxy
 from jobboard._core.security import Security
 from jobboard._core.sharing import MAX_ITEMS, Part
 from jobboard.errors import (
@@ -297,7 +298,7 @@ class _Exchange(Request):
         if isinstance(self.error, Unsupported) or self._lacks_route():
             nodes.lack_exchanges_until = time.monotonic() + RECHECK
             self.was_repeated &= nodes.has_exchanges and not isinstance(self.error, Unsupported)
-        elif isinstance(self.error, InvalidArgument | TooLarge):
+        elif isinstance(self.error, InvalidArgument | TooLarge) and not is_of_proxy(self.error):
             # Every copy was refused, perhaps for a single operation. But a session that has dropped an answer says the same.
             self.was_repeated &= self.number > 0 and isinstance(self.error, InvalidArgument)
         else:

@@ -16,7 +16,7 @@ from jobboard._core.attempts import Attempt, NoReply, Reply, Signal, Wait
 from jobboard._core.cluster import Cluster
 from jobboard._core.flights import TICK, Flight
 from jobboard._core.pace import PROMPT, Pace
-from jobboard._core.requests import DENIED, TRANSIENT, Request, read_answer
+from jobboard._core.requests import DENIED, NOT_PASSED_ON, TRANSIENT, Request, is_of_proxy, read_answer
 from jobboard.errors import JobboardError
 
 #: Open copies of one request, and requests of one client that have copies.
@@ -186,9 +186,11 @@ class _Race(Signal):
             return False
         except JobboardError as error:
             # What stands at another address may not know the token, or may be no node at all.
-            return flight is self._first or not (isinstance(error, DENIED) or type(error) is JobboardError)
+            return flight is self._first or not (isinstance(error, DENIED) or is_of_proxy(error) or type(error) is JobboardError)
         return True
 
 
 def _may_have_acted(flight: Flight) -> bool:
-    return flight.result.was_sent if isinstance(flight.result, NoReply) else flight.was_sent or flight.result is not None
+    if isinstance(flight.result, Reply):
+        return flight.result.status not in NOT_PASSED_ON
+    return flight.was_sent if flight.result is None else flight.result.was_sent

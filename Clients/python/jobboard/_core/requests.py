@@ -34,6 +34,9 @@ DENIED = (Unauthorized, Forbidden)
 LASTING = (InvalidArgument, TooLarge, Unsupported, IdempotencyKeyReused, ClaimLost)
 #: The routes that can claim. Without a header, they skip the jobs whose steps a worker of 0.3.0 would miss.
 _CLAIMING = ("/exchange", "/claim", "/finish")
+#: A proxy that answers with one of these has not passed the request on.
+NOT_PASSED_ON = (407, 413)
+_OF_PROXY = {"reason": "proxy"}
 
 
 @dataclass
@@ -146,15 +149,30 @@ def read_answer(node: str, request: Request, reply: Reply | NoReply) -> Any:
     if isinstance(data, dict):
         if 200 <= reply.status < 300:
             return data
-        if isinstance(error := data.get("error"), dict) and "code" in error:
+        # Some proxies answer in this form too, with the status as the code.
+        if isinstance(error := data.get("error"), dict) and isinstance(error.get("code"), str):
             raise JobboardError.from_json(error)
     if reply.status == 407:
-        raise JobboardError(f"the proxy for {node} asks for a valid user name and password (HTTP status 407)", "not_applied")
+        text = f"the proxy for {node} asks for a valid user name and password (HTTP status 407)"
+        raise JobboardError(text, "not_applied", _OF_PROXY)
+    if reply.status == 413:
+        raise TooLarge(f"the request is too large for the proxy at {node} (HTTP status 413)", "not_applied", _OF_PROXY)
     if reply.status == 504 and request.wait_until is not None:
         raise Unavailable("HTTP status 504 from a proxy; waits need a read timeout of at least 5 s there", "unknown")
     if reply.status in (408, 429) or reply.status >= 500:
         raise Unavailable(f"HTTP status {reply.status} from a proxy", "unknown")
-    raise JobboardError(f"{node} sent HTTP status {reply.status} without a jobboard answer; {_advice(reply)}", "unknown")
+    text = f"{node} sent HTTP status {reply.status} without a jobboard answer; {_advice(reply)}"
+    raise JobboardError(text, "unknown", _OF_PROXY)
+
+
+def is_of_proxy(error: JobboardError) -> bool:
+    """No node has answered, so the error says nothing about other attempts or other addresses."""
+    return error.details.get("reason") == _OF_PROXY["reason"]
+
+
+def is_proxy_limit(error: BaseException) -> bool:
+    """Unlike any other `TooLarge`, it is not final: the limit may be raised, and another worker may have no proxy."""
+    return isinstance(error, TooLarge) and is_of_proxy(error)
 
 
 def _advice(reply: Reply) -> str:

@@ -12,6 +12,7 @@ from collections.abc import Iterable, Mapping
 from jobboard._core import calls
 from jobboard._core.endings import Abandon, Ending
 from jobboard._core.outbox import Outbox
+from jobboard._core.requests import is_proxy_limit
 from jobboard._worker import watch
 from jobboard._worker.actions import Action, Activity, Work, WorkerSettings
 from jobboard._worker.logs import log
@@ -328,6 +329,6 @@ def _may_pass(error: JobboardError, has_started: bool) -> bool:
     """A certificate may be renewed, and a proxy may answer anything for a while. At the start, both mean a wrong setting."""
     if isinstance(error, calls.DENIED):
         return False
-    if isinstance(error, CertificateError):
+    if isinstance(error, CertificateError) or is_proxy_limit(error):
         return has_started
     return isinstance(error, (*calls.TRANSIENT, SessionExpired)) or (has_started and error.outcome == "unknown")

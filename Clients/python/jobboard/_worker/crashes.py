@@ -6,12 +6,12 @@ own checkpoint or can't be stored, it wraps the progress, as it always did in 0.
 
 from __future__ import annotations
 
-from contextlib import suppress
 from typing import Any
 
 from jobboard._checkpoint import STEPS, own_checkpoint
 from jobboard._client import Client
 from jobboard._core.endings import Abandon, Ending, Trash
+from jobboard._core.requests import is_proxy_limit
 from jobboard.errors import InvalidArgument, JobboardError, TooLarge, Unsupported
 from jobboard.models import Claim, Job
 
@@ -63,10 +63,10 @@ def marked(client: Client, ending: Crashed) -> Ending:
         # Only those that crash again and again reach this limit. After a restore, they start over.
         is_spent = is_spent and (count > 0 or ending._fields["failure"] is not None)
         _store(client, ending.claim, job, 1 if is_spent else count + 1)
-    except (InvalidArgument, TooLarge):
-        # The progress leaves no room for the mark, so only a failure can bound the crashes.
-        return Abandon(ending.claim, failure=ending.cause)
-    except JobboardError:
+    except JobboardError as error:
+        if isinstance(error, InvalidArgument | TooLarge) and not is_proxy_limit(error):
+            # The progress leaves no room for the mark, so only a failure can bound the crashes.
+            return Abandon(ending.claim, failure=ending.cause)
         # The report meets the same problem, and handles it.
         return ending
     ending.is_marked = True
@@ -76,8 +76,11 @@ def marked(client: Client, ending: Crashed) -> Ending:
 def _store(client: Client, claim: Claim | Job, job: Job, count: int) -> None:
     envelope = {STEPS: {}} if job.checkpoint is None else own_checkpoint(job)
     if isinstance(envelope, dict) and STEPS in envelope and not _count(job.last_progress):
-        # Until format 3 there are no checkpoints.
-        with suppress(InvalidArgument, TooLarge, Unsupported):
+        try:
             client.extend(claim, checkpoint=envelope | {_COUNT: count})
             return
+        except (InvalidArgument, TooLarge, Unsupported) as error:
+            # Until format 3 there are no checkpoints.
+            if is_proxy_limit(error):
+                raise
     client.extend(claim, progress={_COUNT: count, "progress": _own(job.last_progress if job.progress is None else job.progress)})

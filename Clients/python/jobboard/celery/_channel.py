@@ -13,6 +13,7 @@ from amqp.protocol import queue_declare_ok_t
 from jobboard._core import values
 from jobboard._core.calls import log
 from jobboard._core.endings import Abandon, Consume, Ending, Trash
+from jobboard._core.requests import is_proxy_limit
 from jobboard.celery import _celery
 from jobboard.celery._claims import Held
 from jobboard.celery._intake import Consumer, Intake, Shared, tag_of
@@ -166,7 +167,7 @@ class Channel(StdChannel):
             consumer.callback(message)
         except (TypeError, ValueError, AttributeError, LookupError) as error:
             # A malformed task would end one worker after the other.
-            if not _celery.is_worker() or message.headers.get("task") is None:
+            if not _celery.is_worker() or message.headers.get("task") is None or is_proxy_limit(error):
                 raise
             log.exception("moving %r to the trash, since Celery can't read it", held.job)
             self.intake.settle(message.delivery_tag, partial(Trash, reason=f"Celery can't read it: {error!r}"))

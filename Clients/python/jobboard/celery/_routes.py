@@ -11,6 +11,7 @@ from uuid import UUID, uuid5
 from jobboard._client import Client, Session
 from jobboard._core import values
 from jobboard._core.calls import log
+from jobboard._core.requests import is_proxy_limit
 from jobboard.celery import _celery
 from jobboard.celery._bindings import Binding, Bindings
 from jobboard.celery._messages import Address, Outgoing, Unroutable
@@ -136,7 +137,7 @@ class Routes:
         try:
             self._post_copies(message, uuid, is_mandatory)
         except (ReadOnly, Paused, QuotaExceeded, TooLarge) as error:
-            if message.command().get("method") == "hello":
+            if message.command().get("method") == "hello" and not is_proxy_limit(error):
                 # It would keep the worker from starting.
                 log.warning("can't exchange revoked tasks with the other workers: %s", error)
             elif isinstance(error, TooLarge):

@@ -9,6 +9,7 @@ from typing import Any
 from celery import beat
 from celery.utils.log import get_logger
 from jobboard._core.calls import TRANSIENT
+from jobboard._core.requests import is_proxy_limit
 from jobboard.celery import _entries
 from jobboard.celery._settings import Settings, fitted
 from jobboard.errors import Forbidden, InvalidArgument, NotFound, TooLarge
@@ -68,6 +69,8 @@ class Scheduler(beat.PersistentScheduler):  # type: ignore[misc]
                 settings.client.using(board=board).set_schedule(schedule, job, **timing)
                 stored.add((board, schedule))
             except (InvalidArgument, TooLarge) as error:
+                if is_proxy_limit(error):
+                    raise
                 left[name] = str(error)
         for board, schedule in set(self._schedules(settings, {board for board, _ in stored})) - stored:
             if schedule.startswith(owner):
