@@ -122,10 +122,19 @@ func (e *Error) isTransient() bool {
 
 func (e *Error) isDenied() bool { return e.has(ErrUnauthorized, ErrForbidden) }
 
+// refusedByProxy is the Reason of a request that has reached no node.
+const refusedByProxy = "proxy"
+
+// isOfProxy reports a refusal that says nothing about the request's other attempts.
+func (e *Error) isOfProxy() bool { return e != nil && e.Reason == refusedByProxy }
+
 func (e *Error) isClaimLost() bool { return e.has(ErrNotOwner, ErrNotClaimed, ErrStaleFence) }
 
 // isLasting reports whether a late copy of the request would get this refusal too.
 func (e *Error) isLasting() bool {
+	if e.isOfProxy() {
+		return false
+	}
 	return e.isClaimLost() || e.has(ErrInvalidArgument, ErrTooLarge, ErrUnsupported, ErrIdempotencyKeyReused, ErrSessionExpired)
 }
 

@@ -162,6 +162,10 @@ func (x exchange) send(ctx context.Context, ops []*operation) (outcomes []outcom
 			err = newError(ErrSessionExpired, "%s", err.Message).after(true)
 		}
 	}
+	if r.wasRepeated && err.isOfProxy() && len(ops) > 1 {
+		// An earlier copy may have been applied, and the cluster wouldn't recognise the exchange in parts.
+		err = newError(ErrSessionExpired, "%s", err.Message).after(true)
+	}
 	if err != nil {
 		return nil, err.mayHaveActed(), err
 	}

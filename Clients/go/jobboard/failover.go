@@ -64,9 +64,9 @@ func (c *cluster) send(ctx context.Context, r *request) *Error {
 		return err
 	}
 	defer leave()
-	// A key makes the cluster repeat its first answer, but access is denied before the key is looked up.
+	// A key makes the cluster repeat its first answer, but a denial or a proxy's refusal comes before it is looked up.
 	isFinal := func(err *Error) bool {
-		return r.key != "" && !err.isTransient() && !err.isDenied() && !err.has(ErrInterrupted, ErrClosed)
+		return r.key != "" && !err.isTransient() && !err.isDenied() && !err.isOfProxy() && !err.has(ErrInterrupted, ErrClosed)
 	}
 	if err = c.tryNodes(ctx, r); err != nil && r.hasLooseCopy && r.wasRepeated && isFinal(err) {
 		err = c.tryNodes(ctx, r)

@@ -188,7 +188,9 @@ func (r *reply) read(url string, target any) *Error {
 	case r.status == http.StatusRequestTimeout || r.status == http.StatusTooManyRequests || r.status >= 500:
 		return newError(ErrUnavailable, "HTTP status %d from a proxy", r.status).after(true)
 	case r.status == http.StatusRequestEntityTooLarge:
-		return newError(ErrTooLarge, "the request is too large for the proxy at %s", url)
+		err := newError(ErrTooLarge, "the request is too large for the proxy at %s", url)
+		err.Reason = refusedByProxy
+		return err
 	case r.status/100 == 3 && r.location != "":
 		const text = "%s redirects to %.200q with HTTP status %d; redirects are not followed, so correct the URL or the proxy"
 		target, _, _ := strings.Cut(sessionToken.ReplaceAllString(r.location, "/sessions/<token>"), "?")

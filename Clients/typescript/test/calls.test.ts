@@ -118,3 +118,26 @@ test("a wait for a result whose time ran out before its turn doesn't wait again"
     assert.doesNotMatch(paths.find((path) => path.includes(last.uuid)) as string, /wait_ms/);
   });
 });
+
+test("a proxy's 413 leaves the outcome of an earlier attempt unknown", async () => {
+  for (const isLost of [false, true]) {
+    let requests = 0;
+    const answer = (): Answer | undefined => (requests++ === 0 && isLost ? undefined : [413, {}]);
+    await withMock(answer, async (app) => {
+      await assert.rejects(app.post("a"), { code: "too_large", outcome: isLost ? "unknown" : "not_applied" });
+    });
+  }
+});
+
+test("a shared request that a proxy refuses after a lost answer is split, but no signal is sent twice", async () => {
+  const sent: string[] = [];
+  const answer = ({ operations }: AnyJson): Answer | undefined =>
+    sent.push(operations.map(({ action }: AnyJson) => action).join()) === 1 ? undefined : [413, {}];
+  await withMock(answer, async (app) => {
+    await Promise.all([
+      assert.rejects(app.post("a"), { code: "too_large", outcome: "unknown" }),
+      assert.rejects(app.handle(randomUUID()).signal("s"), { code: "unavailable", outcome: "unknown" }),
+    ]);
+  });
+  assert.deepEqual([...new Set(sent)], ["post,signal", "post"]);
+});

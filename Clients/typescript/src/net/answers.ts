@@ -33,7 +33,10 @@ export function answerOf(url: string, reply: Reply | NoReply): object {
   }
   const error = (data as { error?: WireError | null } | null | undefined)?.error;
   if (typeof error?.code === "string") return errorOf(error);
-  if (reply.status === 413) return new JobboardError("too_large", `a proxy at ${url} has refused the request as too large`);
+  if (reply.status === 413) {
+    const message = `a proxy at ${url} has refused the request as too large`;
+    return new JobboardError("too_large", message, { details: { reason: "proxy" } });
+  }
   return new JobboardError("unavailable", describeForeign(reply), { outcome: "unknown" });
 }
 
@@ -61,8 +64,14 @@ export function mayHaveActed(answer: object): boolean {
   return !(answer instanceof JobboardError) || answer.outcome !== "not_applied" || answer.code === "internal";
 }
 
+/** No node has seen that attempt, so the error says nothing about the others. */
+export function isOfProxy(error: unknown): boolean {
+  return error instanceof JobboardError && error.details.reason === "proxy";
+}
+
 /** Whether a late copy of the request would get this refusal too. */
 function isLasting(error: JobboardError): boolean {
+  if (isOfProxy(error)) return false;
   return isLoss(error) || hasCode(error, "invalid_argument", "too_large", "unsupported", "idempotency_key_reused");
 }
 

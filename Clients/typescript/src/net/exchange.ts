@@ -5,7 +5,7 @@ import { MARK, refusesMark, unmarked } from "../values/default-mark.js";
 import { errorOf, hasCode, isTransient, JobboardError } from "../values/error.js";
 import { after, backoff, now } from "../values/time.js";
 import { ignore } from "../values/waiting.js";
-import { doubtfulRefusals, hadEffect } from "./answers.js";
+import { doubtfulRefusals, hadEffect, isOfProxy } from "./answers.js";
 import { automaticKey, type Cluster, type Request } from "./cluster.js";
 import { Numbering, type Sequence } from "./numbering.js";
 import { Operation, type Receiver, Repeat } from "./operation.js";
@@ -169,7 +169,9 @@ export class Exchange {
       }
       // A session that has had to drop an answer refuses the retry as invalid.
       const isDropped = sequence !== undefined && request.wasRepeated === true && hasCode(error, "invalid_argument");
-      this.#refused(batch, error, request, isDropped || hasCode(error, "session_expired"));
+      // An earlier copy may have been applied, and the cluster wouldn't recognise the exchange in parts.
+      const isSplit = batch.length > 1 && request.wasRepeated === true && isOfProxy(error);
+      this.#refused(batch, error, request, isDropped || isSplit || hasCode(error, "session_expired"));
     }
     if (sequence) this.#numbering.release(sequence);
     this.#inFlight.delete(controller);
