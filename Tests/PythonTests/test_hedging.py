@@ -232,6 +232,14 @@ def test_a_post_that_a_proxy_refuses_late_has_had_no_effect_unless_a_copy_is_una
     assert raised.value.outcome == outcome
 
 
+@pytest.mark.parametrize(("status", "asked"), [(302, "ab"), (404, "ab"), (413, "aa")])
+def test_the_next_call_leaves_a_proxy_that_has_no_node_for_it(three, status, asked):
+    three.script((0, reply(b"<html>", status)), (0, reply()))
+    with pytest.raises(errors.JobboardError):
+        three.client.count()
+    assert three.client.count() == 7 and three.asked == asked
+
+
 def test_a_proxy_that_cuts_waits_short_is_named(one):
     one.script((2, reply(b"", 504)))
     with pytest.raises(errors.Unavailable, match="read timeout"):

@@ -18,7 +18,7 @@ from jobboard._core.requests import DENIED as DENIED
 from jobboard._core.requests import LASTING, is_of_proxy, read_answer
 from jobboard._core.requests import TRANSIENT as TRANSIENT
 from jobboard._core.requests import Request as Request
-from jobboard.errors import CertificateError, Internal, JobboardError, Overloaded, Unauthorized, Unavailable
+from jobboard.errors import CertificateError, Internal, JobboardError, Overloaded, TooLarge, Unauthorized, Unavailable
 
 T = TypeVar("T")
 log = logging.getLogger("jobboard")
@@ -136,6 +136,9 @@ def send(cluster: Cluster, request: Request, *, timeout: float | None = None, at
             if default_limit.is_refusal(error) and not request.is_unmarked:
                 request.is_unmarked, nodes.lack_marks_until = True, time.monotonic() + default_limit.RECHECK
                 continue
+            if is_of_proxy(error) and not isinstance(error, TooLarge):
+                # The next call begins at another address.
+                nodes.failed(node)
             # A key shows that no copy has had an effect so far, but a refusal doesn't use it up.
             is_lasting = isinstance(error, LASTING) and not is_of_proxy(error)
             is_certain = request.key is not None and (is_lasting or error.outcome == "applied")
