@@ -12,7 +12,7 @@ import pytest
 from Harness.cluster import Cluster, contents, program
 from jobboard._nodes import wait_for
 from releases import COMPACTED, FORMATS, NUMBERED, SINCE_0_3, SINCE_0_4, SINCE_FORMAT_3, UNNUMBERED, data_format, load
-from scenarios import get
+from scenarios import get, post
 from steps import Conversation
 
 # The last release, unless a later format has been recorded since.
@@ -46,10 +46,20 @@ def conversion(cluster, *nodes):
 class StoredCase(unittest.TestCase):
     def check_answers(self, cluster, reads, writes, node=None):
         talk = Conversation(cluster, node and cluster.nodes[node]["http_port"])
+        self.renew_sessions(talk, writes)
         with ThreadPoolExecutor(3) as pool:
             found = [line for lines in pool.map(talk.check, reads) for line in lines]
         found += [line for step in writes for line in talk.check(step)]
         self.assertEqual(len(found), 0, "\n" + "\n".join(found[:20]))
+
+    def renew_sessions(self, talk, writes):
+        """In an upgraded cluster they have under a minute left. A retry is logged, and so renews one, even if it is refused."""
+        bodies = [step["body"] for step in writes if "/v1/exchange" in step.get("http", ()) and "sequence" in step["body"]]
+        for session in {body["sequence"]["session"] for body in bodies}:
+            sequence = {"session": session, "number": 9, "acknowledged": 0, "retry": True}
+            refused = {"action": "signal", "board": "nowhere", "key": "nothing", "name": "renew"}
+            answer = talk.perform(post("/v1/exchange", {"sequence": sequence, "operations": [refused]}, until="not_found"))
+            self.assertEqual(answer["exit"], 200, answer)
 
     def check_whole(self, cluster, expected):
         if "mark" in expected:
