@@ -148,7 +148,7 @@ extension JobboardClient {
     }
 
     /// The same for the next part of the jobs, about 2,000.
-    /// - Parameter cursor: that of the part before; nil for the first. The request's `limit` counts from there.
+    /// - Parameter cursor: from the previous part; nil for the first. The request's `limit` counts from there.
     public func previewBulk(
         _ request: BulkRequest, from cursor: BulkPreview.Cursor?, consistency: ReadConsistency = .linearizable,
         timeout: Duration? = nil

@@ -119,7 +119,7 @@ extension BoardMachine {
         slots[slot].state == .trashed && cascades.isFollower(slots[slot], marksAfter: lastPositionOfOldFormats)
     }
 
-    /// Whether a dependant comes back from the trash. `fate`: that of the edge's source.
+    /// Whether a dependant comes back from the trash. `fate`: what became of the edge's source.
     private func mayRevive(_ edge: Dependencies.Edge, _ fate: Fate) -> Bool {
         guard followsDependency(edge.slot), holderOfLostKey(edge.slot) == nil, !slots[edge.slot].hasFiredHook else {
             return false

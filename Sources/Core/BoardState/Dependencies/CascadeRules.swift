@@ -12,7 +12,7 @@ protocol CascadeRules {
     static func isFollower(_ job: JobRecord, marksAfter: UInt64) -> Bool
     /// Whether a group's dependants may take it for free of failures.
     static func isGroupWhole(trashedParts: Int) -> Bool
-    /// Whether no dependency keeps the edge's dependant in the trash. `fate`: that of the edge's source.
+    /// Whether no dependency keeps the edge's dependant in the trash. `fate`: what became of the edge's source.
     static func areSourcesRestored(_ edge: Dependencies.Edge, _ fate: BoardMachine.Fate, in machine: BoardMachine) -> Bool
 }
 

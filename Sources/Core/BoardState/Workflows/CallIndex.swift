@@ -39,7 +39,7 @@ struct CallIndex: Sendable {
 
     func pendingCount(of child: JobRecord) -> Int { pendingEdges(of: child).count { _ in true } }
 
-    /// Whether any step waits for the child, even that of a job in the trash.
+    /// Whether any step waits for the child, even a step of a trashed job.
     func isAwaited(_ child: JobRecord) -> Bool { pendingEdges(of: child).contains { _ in true } }
 
     /// Whether an unclaimed or claimed job waits for the child.

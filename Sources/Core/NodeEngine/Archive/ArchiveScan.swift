@@ -6,7 +6,7 @@ import WireFormat
 struct ArchiveScan: Sendable {
     enum Purpose: Sendable {
         case purge(operation: UInt64, term: Term)
-        /// `limit`: that of the operation.
+        /// `limit`: the most jobs that the operation would change.
         case preview(ClientReference, limit: Int)
         case list(ClientReference, JobsQuery)
     }
