@@ -47,12 +47,12 @@ def test_commits_choose_every_slice_and_new_seeds(monkeypatch, tmp_path):
 
     monkeypatch.setitem(sweeps.choice_of.__globals__, "ROOT", tmp_path)
     git("init", "--quiet")
-    for number in range(30):
+    for number in range(100):
         (tmp_path / "file").write_text(str(number))
         git("add", "file")
         git("commit", "--quiet", "--no-gpg-sign", "--message", "change")
-    slices, seeds = zip(*(sweeps.choice_of(f"HEAD~{number}") for number in range(30)), strict=True)
-    assert set(slices) == {(number + 1, sweeps.SLICES) for number in range(sweeps.SLICES)} and len(set(seeds)) == 30
+    slices, seeds = zip(*(sweeps.choice_of(f"HEAD~{number}") for number in range(100)), strict=True)
+    assert set(slices) == {(number + 1, sweeps.SLICES) for number in range(sweeps.SLICES)} and len(set(seeds)) == 100
     git("commit", "--quiet", "--no-gpg-sign", "--amend", "--message", "reworded")
     assert sweeps.choice_of("HEAD") == (slices[0], seeds[0])
 
