@@ -12,8 +12,10 @@ package enum DataFormat: UInt16, Sendable, Comparable, CustomStringConvertible {
     /// Remembers purges until every member has erased them, and which losses an operator has acknowledged. Adds `max_bytes`,
     /// and races, ranks and cancelled runs for workflows.
     case five = 5
+    /// Lets results that the archive has leave memory.
+    case six = 6
 
-    package static let newest = DataFormat.five
+    package static let newest = DataFormat.six
 
     package static func < (left: DataFormat, right: DataFormat) -> Bool { left.rawValue < right.rawValue }
 
