@@ -144,11 +144,11 @@ import WireFormat
         let outcomes = try node.exchange([Self.post(1), large, Self.next])
         #expect(outcomes.codes == [nil, shortage == .archive ? .overloaded : .readOnly, nil])
         #expect(try outcomes[1] == node.ask(large) && outcomes[2].claimedJobs.count == 1)
-        #expect(node.engine.headroom.memory.inFlight == 0)
+        #expect(node.engine.room.memory.inFlight == 0)
 
         let index = node.engine.state.index
         #expect(try node.exchange([large, large]) == [outcomes[1], outcomes[1]])
-        #expect(node.engine.state.index == index && node.engine.headroom.memory.inFlight == 0)
+        #expect(node.engine.state.index == index && node.engine.room.memory.inFlight == 0)
     }
 
     @Test(arguments: [Shortage.memory, .archive])

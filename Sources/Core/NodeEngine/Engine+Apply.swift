@@ -44,7 +44,7 @@ extension Engine {
     /// Applies an entry that this node proposed, and sends the outcomes to its clients.
     private mutating func apply(_ entry: Entry, _ proposal: inout Proposal) -> [JobEvent] {
         var writes = exchange(&proposal.writes, with: [])
-        headroom.memory.settled(proposal.growth)
+        room.memory.settled(proposal.growth)
         // The fast path: an outcome is an answer and needs no further decision, unless it is a claim's.
         if !Self.haveClaims(writes) {
             state.begin(entry)

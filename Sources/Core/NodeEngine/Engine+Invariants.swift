@@ -17,7 +17,7 @@ extension Engine {
         leader.writes.recount()
         let unapplied = leader.writes.unapplied
         let growth = unapplied.reduce(0) { $0 + $1.call.command.facts.growth }
-        invariant(headroom.memory.inFlight == UInt64(growth), "the memory in flight differs from a recount")
+        invariant(room.memory.inFlight == UInt64(growth), "the memory in flight differs from a recount")
         leader.claims.recount(unapplied, in: state.machine, mayServe: replica.isTermStartCommitted && turn.acceptsWrites)
         parked.waits.checkInvariants()
         parked.watches.checkInvariants(nextPosition: state.history.nextPosition)

@@ -30,7 +30,7 @@ package struct Engine: Sendable {
     var archive: ArchiveReplicator
     /// Repairs corrupt blocks of this node's log with the help of the peers.
     var repair: BlockRepair
-    var headroom = Headroom()
+    var room = Room()
     var health: HealthMonitor
     var report = OperatorReport()
 
@@ -73,8 +73,7 @@ package struct Engine: Sendable {
         swap(&effects, &buffer)
         defer { swap(&effects, &buffer) }
         turn.begin(at: moment, acceptsWrites: replica.acceptsWrites, settings)
-        headroom.disk = replica.clusterHeadroom
-        refreshMemory()
+        refreshRoom()
         reviewHolds()
         for offset in inputs.indices { take(exchange(&inputs[offset], with: .tick)) }
         inputs.removeAll(keepingCapacity: true)
@@ -222,9 +221,9 @@ package struct Engine: Sendable {
         requestSnapshotIdentity()
         advanceFetch { [now = turn.now] in $0.tick(now: now.monotonic, &$1) }
         let leads = replica.isLeader && !replica.isTransferringLeadership
-        if let notice = headroom.readOnlyNotice(leads: leads) { effects.append(.notice(notice)) }
+        if let notice = room.readOnlyNotice(leads: leads) { effects.append(.notice(notice)) }
         if let notice = report.logTimeNotice(replica.logTimeAhead, now: turn.now.monotonic) { effects.append(.notice(notice)) }
-        if let notice = headroom.memoryNotice() { effects.append(.notice(notice)) }
+        if let notice = room.memoryNotice() { effects.append(.notice(notice)) }
         for notice in routes.notices() { effects.append(.notice(notice)) }
     }
 
@@ -247,7 +246,7 @@ package struct Engine: Sendable {
         guard own != replica.headroom else { return }
         if own != .ample, snapshots.wasSkipped { snapshots.schedule.requestMark() }
         drive(.headroom(own))
-        headroom.disk = replica.clusterHeadroom
+        room.disk = replica.clusterHeadroom
         effects.append(.notice(.headroom(own)))
     }
 

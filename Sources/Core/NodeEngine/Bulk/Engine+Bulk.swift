@@ -6,7 +6,7 @@ import WireFormat
 extension Engine {
     /// Whether this leader may propose a command of its own.
     var mayProposeStep: Bool {
-        replica.isTermStartCommitted && turn.acceptsWrites && !replica.isTransferringLeadership && headroom.disk > .exhausted
+        replica.isTermStartCommitted && turn.acceptsWrites && !replica.isTransferringLeadership && room.disk > .exhausted
             && replica.log.lastIndex - replica.commit < settings.uncommittedBlocks
     }
 
@@ -17,7 +17,7 @@ extension Engine {
             let changes = leader.bulk.nextChanges(applied: state.index, at: turn.now.monotonic, state.machine.limits),
             let operation = state.machine.nextBulk(
                 after: leader.bulk.last, at: JobTimestamp(milliseconds: Int64(clamping: replica.stamp())),
-                hasRoom: { headroom.memory.hasRoom(for: UInt64($0) * UInt64(changes), hasHeavyPins: hasHeavyPins($1)) })
+                hasRoom: { room.memory.hasRoom(for: UInt64($0) * UInt64(changes), hasHeavyPins: hasHeavyPins($1)) })
         else { return }
         leader.bulk.proposed(operation, in: replica.log.lastIndex + 1, at: turn.now.monotonic)
         let step = SessionCommand(

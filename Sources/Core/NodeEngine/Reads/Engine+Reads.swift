@@ -231,7 +231,7 @@ extension Engine {
         status.clusterHeadroom = replica.clusterHeadroom
         status.health = healthStatus
         status.brokenLinks = health.brokenLinks
-        status.isShortOfMemory = headroom.memory.isShort
+        status.isShortOfMemory = room.memory.isShort
         status.budgets = budgetReadings
         status.finishedSince = journal.finishedReach.time
         if state.history.hasJournal { status.budgets.append(archive.queueReading) }

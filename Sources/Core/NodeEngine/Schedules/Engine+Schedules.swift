@@ -14,7 +14,7 @@ extension Engine {
     mutating func proposeScheduleSteps() {
         guard leader.term > 0, let due = state.machine.nextScheduleTime, leader.schedules.entry <= state.index else { return }
         let now = JobTimestamp(milliseconds: Int64(clamping: replica.stamp()))
-        guard due <= now, turn.now.monotonic >= leader.schedules.pausedUntil, mayProposeStep, !headroom.disk.isShort else {
+        guard due <= now, turn.now.monotonic >= leader.schedules.pausedUntil, mayProposeStep, !room.disk.isShort else {
             return
         }
         if leader.schedules.planner == nil || turn.now.monotonic >= leader.schedules.since + ScheduleSteps.refreshAfter {
@@ -33,14 +33,14 @@ extension Engine {
         var (steps, work, growth) = ([ScheduleStep](), 0, 0)
         state.machine.forEachSchedule(dueBy: now) { board, status in
             let (isSmall, isHeavy) = (state.machine.isSmall(board: board), hasHeavyPins(board))
-            guard !stuck.contains(status.revision), isSmall || !headroom.memory.refusesPosts(hasHeavyPins: isHeavy) else {
+            guard !stuck.contains(status.revision), isSmall || !room.memory.refusesPosts(hasHeavyPins: isHeavy) else {
                 return true
             }
             do throws(JobboardError) {
                 let step = try planner.step(of: status, on: board, at: now)
                 let bytes = step.runs.count * status.schedule.costOfRun
                 work += 1 + step.runs.count + min(Int(step.missed), SchedulePlanner.timesPerStep) / 20
-                if headroom.memory.hasRoomForPost(of: UInt64(growth + bytes), isOfSmallBoard: isSmall, hasHeavyPins: isHeavy) {
+                if room.memory.hasRoomForPost(of: UInt64(growth + bytes), isOfSmallBoard: isSmall, hasHeavyPins: isHeavy) {
                     growth += bytes
                     steps.append(step)
                 }

@@ -38,7 +38,7 @@ extension Engine {
             return leader.heartbeats.interrupt()
         }
         leader.heartbeats.tick(at: turn.now.monotonic, in: state.machine)
-        guard headroom.disk > .exhausted, replica.log.lastIndex - replica.commit < settings.uncommittedBlocks else { return }
+        guard room.disk > .exhausted, replica.log.lastIndex - replica.commit < settings.uncommittedBlocks else { return }
         let silent = leader.heartbeats.silentSessions(
             at: turn.now.monotonic, in: state.machine, applied: state.index, slots: settings.watchedSessions,
             claims: settings.claimedJobs)

@@ -11,8 +11,9 @@ extension Engine {
     /// The leader logs a snapshot mark when the log has grown enough, or when the snapshot that it would offer to a lagging
     /// node is unrecoverable: on an idle cluster no other mark would follow, and that node would wait indefinitely.
     mutating func proposeMarkWhenDue() {
+        guard leader.term > 0 else { return }
         let newestIsLost = snapshots.repair.unrecoverable != nil && snapshots.repair.unrecoverable == replica.snapshot
-        let isDue = newestIsLost || snapshots.schedule.isMarkWanted || hasLogGrownEnough
+        let isDue = newestIsLost || snapshots.schedule.isMarkWanted || wantsSnapshot
         guard isDue, replica.isTermStartCommitted, turn.acceptsWrites, !replica.isTransferringLeadership,
             snapshots.schedule.allowsMark(applied: state.index)
         else { return }
@@ -20,43 +21,6 @@ extension Engine {
         snapshots.repair.replaceUnrecoverable()
         drive(.propose(kind: .snapshotMark, payload: [], commandCount: 0))
     }
-
-    private var hasLogGrownEnough: Bool {
-        guard !headroom.disk.isShort else { return snapshots.schedule.isDueForSpace(now: turn.now.monotonic) }
-        if keepsRoomForBacklog, snapshots.schedule.isBacklogDrained { return true }
-        if keepsRoomForBacklog, snapshots.schedule.wouldMakeRoom(now: turn.now.monotonic), isRoomWanted { return true }
-        return snapshots.schedule.isDue(mayDefer: mayDeferSnapshot)
-    }
-
-    /// Some member is short of space or soon may be, and this node has enough for the snapshots that would help.
-    private var isRoomWanted: Bool {
-        guard let free = report.disk.freeBytes, snapshotRoom.fitsTwo(freeBytes: free) else { return false }
-        return !areDisksAmple || archive.isAnyMemberShort(archiveContext)
-    }
-
-    private var areDisksAmple: Bool {
-        replica.areFollowersDisksAmple && snapshotRoom.isAmple(freeBytes: report.disk.freeBytes ?? .max)
-    }
-
-    package var snapshotRoom: SnapshotRoom {
-        SnapshotRoom(
-            jobBytes: UInt64(state.machine.jobBytes), stateBytes: UInt64(state.machine.accountedBytes + state.history.bytes),
-            newestBytes: snapshots.schedule.newestBytes, backlogBytes: deferredSnapshotBytes)
-    }
-
-    /// The size of the backlog that no snapshot has yet, at its largest.
-    private var deferredSnapshotBytes: UInt64 {
-        keepsRoomForBacklog && !replica.members.isOnlyVoter ? snapshots.schedule.deferredBytes : 0
-    }
-
-    /// A single voter has no peer to repair its log from, so it needs the second copy. And snapshots resume while every disk has
-    /// room for them, so that keeping that room refuses no post.
-    private var mayDeferSnapshot: Bool {
-        keepsRoomForBacklog && !replica.members.isOnlyVoter && areDisksAmple
-    }
-
-    /// Nodes of 0.4.0 would not.
-    private var keepsRoomForBacklog: Bool { state.machine.format.has(.roomForBacklog) }
 
     /// For a node that lacks blocks. If peers have released them it will never get them, but a new snapshot makes them
     /// unnecessary.

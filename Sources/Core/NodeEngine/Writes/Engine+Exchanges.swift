@@ -28,10 +28,10 @@ extension Engine {
             growth = write.call.command.facts.growth
         }
         guard needsEntry(write), !answeredAsNoOp(write, waited: false) else { return }
-        if !headroom.disk.isShort, !archive.holdsBackWrites, !state.machine.hasUnbuiltNames,
-            headroom.memory.hasRoomForAnyPost(of: UInt64(growth))
+        if !room.disk.isShort, !archive.holdsBackWrites, !state.machine.hasUnbuiltNames,
+            room.memory.hasRoomForAnyPost(of: UInt64(growth))
         {
-            headroom.memory.reserve(UInt64(growth))
+            room.memory.reserve(UInt64(growth))
             return queue(write, growth: UInt64(growth))
         }
         if write.original == nil { write.original = Write.Original(write.call) }
@@ -43,7 +43,7 @@ extension Engine {
             if prospect == .effect { isStateKnown = false }
         }
         let reserved = UInt64(write.call.command.facts.growth)
-        if needsEntry(write) { queue(write, growth: reserved) } else { headroom.memory.settled(reserved) }
+        if needsEntry(write) { queue(write, growth: reserved) } else { room.memory.settled(reserved) }
     }
 
     /// Answers the exchange unless it must go through the log. A repeated one does even without an effect: its copies may come
@@ -51,7 +51,7 @@ extension Engine {
     private mutating func needsEntry(_ write: Write) -> Bool {
         switch state.machine.precheck(write.call) {
         case .effect: return true
-        case .none(.exchanged) where write.isRepeated && headroom.disk > .exhausted: return true
+        case .none(.exchanged) where write.isRepeated && room.disk > .exhausted: return true
         case .none(let outcome): answerNoOp(write, outcome)
         case .answered: answerAgain(write)
         }
@@ -76,7 +76,7 @@ extension Engine {
         case .none(.refused) where state.machine.validator.validate(operation) != nil:
             return state.machine.validator.validate(operation)
         case .none(.posted), .none(.changed), .none(.claimed):
-            headroom.memory.reserve(growth)
+            room.memory.reserve(growth)
             return nil
         default: return waitsForArchive ? counted(refusal, over: .journalQueueBytes) : refusal
         }

@@ -42,28 +42,11 @@ extension Engine {
         queue(write, growth: growth)
     }
 
-    /// Why disks or memory can't take the command. If they can, its growth counts as in flight.
-    @inline(__always)
-    mutating func reserveRoom(for command: Command, _ facts: CommandFacts, growth: UInt64) -> JobboardError? {
-        // During a leadership transfer the write waits for the next leader's decision. The rare condition is tested first,
-        // since the replica's computed properties copy the replica.
-        if headroom.disk.isShort, !replica.isTransferringLeadership,
-            let refusal = headroom.diskRefusal(of: facts, own: replica.headroom)
-        {
-            return refusal
-        }
-        guard headroom.memory.hasRoomForAnyPost(of: growth) else {
-            return refusalToSpareReserve(command, growth: growth) ?? reserveScarceMemory(for: facts, growth: growth)
-        }
-        headroom.memory.reserve(growth)
-        return nil
-    }
-
     /// Queues an accepted write for the log. Its growth must count as in flight.
     @inline(__always)
     mutating func queue(_ write: Write, growth: UInt64) {
         guard leader.writes.add(write, growth: growth) else {
-            headroom.memory.settled(growth)
+            room.memory.settled(growth)
             return refuse(write.client, Self.tooManyWaiting, over: .waitingBytes)
         }
         if case .claimNext(let want) = write.call.command { leader.claims.queued(write, want, in: state.machine) }
@@ -156,7 +139,7 @@ extension Engine {
 
     /// Logs the time alone if a deadline has passed and there is nothing else to log.
     mutating func proposeTickWhenDue() {
-        guard replica.isTermStartCommitted, turn.acceptsWrites, !replica.isTransferringLeadership, headroom.disk > .exhausted,
+        guard replica.isTermStartCommitted, turn.acceptsWrites, !replica.isTransferringLeadership, room.disk > .exhausted,
             replica.isReadyToPropose, leader.writes.isEmpty,
             state.index == replica.log.lastIndex, let deadline = state.machine.nextDeadline,
             deadline.milliseconds <= Int64(clamping: replica.stamp())
@@ -172,7 +155,7 @@ extension Engine {
         let unknown = JobboardError(
             .unavailable, "the leader changed before the request was committed; retry to learn the outcome", outcome: .unknown)
         for client in ended.proposed { effects.append(.reply(client, .failed(unknown))) }
-        headroom.memory.nothingIsInFlight()
+        room.memory.nothingIsInFlight()
         for read in reads.endRepeated() where reads.finish(read) { redirectToLeader(read.client) }
         for client in ended.waiting { redirectToLeader(client) }
     }

@@ -7,31 +7,14 @@ extension Engine {
     /// The size of a large result.
     private static let resultBytes: UInt64 = 1 << 20
 
-    mutating func refreshMemory() {
-        headroom.memory.refresh(
-            used: state.machine.accountedBytes, limit: replica.clusterMemory, pinned: state.machine.pinnedBytes,
-            sharedResults: settings.limits.completedBytes, isCurrent: replica.isTermStartCommitted)
-    }
-
     /// Whether so much is pinned on a board that it gets no overdraft.
     func hasHeavyPins(_ board: String) -> Bool {
-        headroom.memory.overdraft > 0 && headroom.memory.isHeavy(state.machine.pinnedBytes(on: board))
-    }
-
-    /// Decides on a command that not every board would have room for.
-    mutating func reserveScarceMemory(for facts: CommandFacts, growth: UInt64) -> JobboardError? {
-        let isHeavy = facts.board.map { hasHeavyPins($0) } == true
-        let isSmall = facts.board.map { state.machine.isSmall(board: $0) } == true
-        guard var refusal = headroom.memory.refusal(of: facts, growth: growth, isOfSmallBoard: isSmall, hasHeavyPins: isHeavy)
-        else { return nil }
-        report.refused(over: .memory)
-        if isHeavy { refusal.message += "; this board's pinned results take much of it, see 'jobboard explain'" }
-        return refusal
+        room.memory.overdraft > 0 && room.memory.isHeavy(state.machine.pinnedBytes(on: board))
     }
 
     /// Why an unfinished job, or the child that it waits for, can't store its result; nil if pins are not the cause.
     func pinnedResultsReason(for job: Job) -> WaitReason? {
-        guard job.state == .unclaimed || job.state == .claimed, headroom.memory.refusesPinnedResult(of: Self.resultBytes),
+        guard job.state == .unclaimed || job.state == .claimed, room.memory.refusesPinnedResult(of: Self.resultBytes),
             let board = [job.board, job.suspension?.step.child?.board ?? job.board].first(where: { hasHeavyPins($0) })
         else { return nil }
         var text = "memory is full, and board \(board) can't store more results, since unfinished jobs pin its earlier ones. "

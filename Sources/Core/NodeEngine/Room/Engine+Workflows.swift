@@ -10,32 +10,32 @@ extension Engine {
     }
 
     private func minRank(on board: String) -> UInt8 {
-        guard headroom.memory.isTight, state.machine.format.has(.ranks) else { return 0 }
+        guard room.memory.isTight, state.machine.format.has(.ranks) else { return 0 }
         let bytes = holds.bytes(ofWorkflowsOn: board, in: state.machine)
         let growth = bytes - (holds.earlierBytes[board] ?? bytes)
         let awaited = state.machine.awaitedJobs(on: holds.boards(calledFrom: board))
-        return headroom.memory.minRank(besideWorkflowsOf: bytes, growth: growth, awaited: awaited)
+        return room.memory.minRank(besideWorkflowsOf: bytes, growth: growth, awaited: awaited)
     }
 
     /// Gives the claims of a command the least rank of their boards.
     @inline(__always)
     mutating func holdBackNewWork(for command: inout Command) {
         if case .claimNext(let want) = command, want.minRank > 0 || want.prefersRanks { return applyHolds(to: &command) }
-        if headroom.memory.isTight { applyHolds(to: &command) }
+        if room.memory.isTight { applyHolds(to: &command) }
     }
 
     private mutating func applyHolds(to command: inout Command) {
         command.changeOperations { operation in
             if case .workflow(.record(let want)) = operation, let board = want.childBoard,
                 case let own = state.machine.rankedBytes(on: want.claim.board), own > 0,
-                headroom.memory.areHeavy(workflows: own + holds.bytes(ofWorkflowsOn: board, in: state.machine))
+                room.memory.areHeavy(workflows: own + holds.bytes(ofWorkflowsOn: board, in: state.machine))
             {
                 holds.noteCall(from: want.claim.board, to: board)
             }
             guard case .claimNext(var want) = operation else { return }
             let bytes = holds.bytes(ofWorkflowsOn: want.board, in: state.machine)
-            let prefersRanks = headroom.memory.mayBeFilled(byWorkflowsOf: bytes)
-            if prefersRanks, headroom.memory.isNearlyFull, holds.earlierBytes[want.board] == nil {
+            let prefersRanks = room.memory.mayBeFilled(byWorkflowsOf: bytes)
+            if prefersRanks, room.memory.isNearlyFull, holds.earlierBytes[want.board] == nil {
                 holds.earlierBytes[want.board] = bytes
             }
             reviewHold(on: want.board)
@@ -47,8 +47,8 @@ extension Engine {
 
     /// Called at the beginning of each turn.
     mutating func reviewHolds() {
-        if !headroom.memory.isTight, !holds.childBoards.isEmpty { holds.childBoards = [:] }
-        if !holds.earlierBytes.isEmpty, !headroom.memory.isNearlyFull { holds.earlierBytes = [:] }
+        if !room.memory.isTight, !holds.childBoards.isEmpty { holds.childBoards = [:] }
+        if !holds.earlierBytes.isEmpty, !room.memory.isNearlyFull { holds.earlierBytes = [:] }
         guard !holds.minRanks.isEmpty else { return }
         for board in holds.minRanks.keys.sorted() { reviewHold(on: board) }
     }
@@ -75,7 +75,7 @@ extension Engine {
             let isModest = unread == 0 && value.count <= 1024 || state.machine.isSmall(board: name)
             (thousandths, board, what) = (isModest ? 950 : 900, name, "signals that no job waits for yet")
         case .workflow(.record(let want)) where !want.steps.isEmpty:
-            guard headroom.memory.areHeavy(workflows: holds.bytes(ofWorkflowsOn: want.claim.board, in: state.machine)) else {
+            guard room.memory.areHeavy(workflows: holds.bytes(ofWorkflowsOn: want.claim.board, in: state.machine)) else {
                 return nil
             }
             // Each level of calls gets room that the levels above can't take, and waits get room that results can't.
@@ -84,7 +84,7 @@ extension Engine {
             (thousandths, board, what) = (990 - 20 >> UInt64(hasResult ? level : level + 1), want.claim.board, "this job's steps")
         default: return nil
         }
-        guard let limit = headroom.memory.limit(ifExceeding: thousandths, by: growth, hasHeavyPins: hasHeavyPins(board)) else {
+        guard let limit = room.memory.limit(ifExceeding: thousandths, by: growth, hasHeavyPins: hasHeavyPins(board)) else {
             return nil
         }
         report.refused(over: .memory)
