@@ -1,11 +1,20 @@
 extension Replica {
     /// The headroom of the whole cluster: the lower of the leader's own headroom and the one that a majority of the voters has
-    /// reached. A follower that has not reported yet counts as ample. `ample` if this node does not lead.
+    /// reached. `ample` if this node does not lead.
+    ///
+    /// A voter that stores nothing, since it is silent or its disk hangs, can't stand in for one that is short of space. It
+    /// counts as the shortest that any has reported, so that silence alone refuses nothing. A follower that has yet to report to a new
+    /// leader counts as ample.
     package var clusterHeadroom: DiskHeadroom {
         guard case .leader(let leadership) = role else { return .ample }
-        let reached = members.quorumValue(own: UInt64(headroom.rawValue)) {
-            UInt64((leadership.followers[$0].headroom ?? .ample).rawValue)
+        if areFollowersDisksAmple { return headroom }
+        func reported(_ slot: Int) -> DiskHeadroom? {
+            let follower = leadership.followers[slot]
+            return now.monotonic - follower.lastContact <= settings.electionTimeout ? follower.headroom ?? .ample : nil
         }
+        // A follower whose reserve is used up stores nothing either, and so seems silent.
+        let least = members.voterOffsets.compactMap { leadership.followers[$0].headroom }.min() ?? .ample
+        let reached = members.quorumValue(own: UInt64(headroom.rawValue)) { UInt64((reported($0) ?? least).rawValue) }
         return min(headroom, DiskHeadroom(rawValue: UInt8(reached))!)
     }
 
