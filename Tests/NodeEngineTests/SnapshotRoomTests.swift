@@ -60,6 +60,13 @@ import WireFormat
         #expect(cluster.nodes.flatMap(\.snapshots).isEmpty, "that needs no help from the leader, which may be of 0.5.0")
     }
 
+    @Test func `a disk that suddenly gets tight waits for the snapshots that release the log of a shrunk backlog`() throws {
+        var cluster = try backlog()
+        try shrinkToATenth(&cluster)
+        try limit(&cluster, [0, 1, 2], toFree: cluster.nodes[0].engine.snapshotRoom.deferredBytes * 3 + (80 << 10))
+        for node in 0..<3 { #expect(try cluster.stored(0..<11, at: node) == Array(0..<11)) }
+    }
+
     @Test func `results still give way to the snapshots of a backlog that is there`() throws {
         var cluster = try backlog()
         try limit(&cluster, [0, 1, 2], toFree: 1 << 20)

@@ -51,7 +51,8 @@ extension Engine {
     package var snapshotRoom: SnapshotRoom {
         SnapshotRoom(
             jobBytes: UInt64(state.machine.jobBytes), stateBytes: UInt64(state.machine.accountedBytes + state.history.bytes),
-            newestBytes: snapshots.schedule.newestBytes, backlogBytes: deferredSnapshotBytes)
+            newestBytes: snapshots.schedule.newestBytes, backlogBytes: deferredSnapshotBytes,
+            releasableBytes: state.machine.format.has(.roomForBacklog) ? snapshots.schedule.releasableBytes : 0)
     }
 
     /// The size of the backlog that no snapshot has yet, at its largest.

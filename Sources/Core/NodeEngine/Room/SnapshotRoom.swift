@@ -9,6 +9,8 @@ package struct SnapshotRoom: Sendable, Equatable {
     var newestBytes: UInt64 = 0
     /// What a backlog has added to the log while snapshots were postponed. Its jobs may have ended since.
     var backlogBytes: UInt64 = 0
+    /// The log of a backlog that has shrunk, which the next two snapshots release. No result is deleted for this space.
+    package var releasableBytes: UInt64 = 0
 
     /// The part of the backlog that a snapshot may still have to hold.
     package var deferredBytes: UInt64 { min(backlogBytes, stateBytes) }

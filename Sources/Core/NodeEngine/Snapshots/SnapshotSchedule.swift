@@ -19,8 +19,8 @@ struct SnapshotSchedule: Sendable {
     private(set) var newestBytes: UInt64
     /// One more snapshot would free much space: the one before the newest, and the log between them. Assumed after a start.
     private var isSecondUseful = true
-    /// The last mark followed a backlog that had shrunk, so the next snapshot releases that backlog's log.
-    private var followsShrunkBacklog = false
+    /// The log before the last mark, if that followed a backlog which had shrunk. The next snapshot releases it.
+    private var shrunkBacklogBytes: UInt64 = 0
     /// When this node has last proposed a mark, in monotonic milliseconds.
     private var proposedAt: UInt64 = 0
     /// A node needs a snapshot although the log has not grown.
@@ -64,8 +64,11 @@ struct SnapshotSchedule: Sendable {
 
     /// Whether this is the time for one of the two snapshots that free the space of a backlog which has shrunk.
     func wouldMakeRoom(now: UInt64) -> Bool {
-        (hasBacklogShrunk || followsShrunkBacklog) && now >= proposedAt + Self.pauses.lowerBound
+        releasableBytes > 0 && now >= proposedAt + Self.pauses.lowerBound
     }
+
+    /// The log that these two snapshots would release.
+    var releasableBytes: UInt64 { shrunkBacklogBytes + (hasBacklogShrunk ? growth.bytes : 0) }
 
     /// The bytes of a backlog that are only in the log, beyond what it may grow by between two snapshots anyway.
     var deferredBytes: UInt64 { unsavedBytes + deferredSinceMark }
@@ -108,7 +111,7 @@ struct SnapshotSchedule: Sendable {
             growth.add(entry, events: events, jobBytes: jobBytes, backlog)
             return false
         }
-        followsShrunkBacklog = hasBacklogShrunk
+        shrunkBacklogBytes = hasBacklogShrunk ? growth.bytes : 0
         unsavedBytes = deferredBytes
         isSecondUseful = hasUsedReserve || haveJobsHalved
         growth = LogGrowth(jobBytes: jobBytes)
@@ -130,6 +133,6 @@ struct SnapshotSchedule: Sendable {
     /// The state now comes from a fetched snapshot.
     mutating func installed(jobBytes: Int) {
         growth = LogGrowth(jobBytes: jobBytes)
-        followsShrunkBacklog = false
+        shrunkBacklogBytes = 0
     }
 }

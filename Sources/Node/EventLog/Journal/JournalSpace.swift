@@ -6,6 +6,8 @@ struct JournalSpace {
     var deferredBytes: UInt64 = 0
     /// The most that is left for snapshots. Both sizes above are of the past, and the state may have shrunk since.
     var snapshotLimit = UInt64.max
+    /// The log that snapshots are about to release.
+    var releasableBytes: UInt64 = 0
     /// Its limits of size and age have removed the positions before this one.
     var retired: UInt64 = 0
     /// The disk has no room for more files.
@@ -95,12 +97,17 @@ extension EventJournal {
         space.retired = max(space.retired, end)
     }
 
-    var neededSpace: UInt64 { options.freeBytes + min(2 * space.snapshotBytes + 3 * space.deferredBytes, space.snapshotLimit) }
+    /// Log that will be released counts as free, but only for half of the margin: the log needs the rest until then.
+    var neededSpace: UInt64 {
+        let margin = options.freeBytes - min(options.freeBytes / 2, space.releasableBytes)
+        return margin + min(2 * space.snapshotBytes + 3 * space.deferredBytes, space.snapshotLimit)
+    }
 
     /// Leaves more room than the log asks for, so that the journal runs short first. See `EventLog.wantsSpare`.
-    package func leaveRoom(forDeferred bytes: UInt64, atMost limit: UInt64) {
+    package func leaveRoom(forDeferred bytes: UInt64, atMost limit: UInt64, releasable: UInt64 = 0) {
         space.deferredBytes = bytes
         space.snapshotLimit = limit
+        space.releasableBytes = releasable
     }
 
     /// Throws `noSpace` while the disk is short of space. Before format 4 it first removes all files but the last, the oldest

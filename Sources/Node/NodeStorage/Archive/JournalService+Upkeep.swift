@@ -15,7 +15,9 @@ extension JournalService {
     package func isShort(_ part: ArchivePart) -> Bool { files(of: part)?.isShort ?? false }
 
     package func leave(_ room: SnapshotRoom) {
-        for part in ArchivePart.allCases { files(of: part)?.leaveRoom(forDeferred: room.deferredBytes, atMost: room.limit) }
+        for part in ArchivePart.allCases {
+            files(of: part)?.leaveRoom(forDeferred: room.deferredBytes, atMost: room.limit, releasable: room.releasableBytes)
+        }
     }
 
     /// Does at most one long piece of work for each part, since reads wait meanwhile.
