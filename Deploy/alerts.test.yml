@@ -125,6 +125,19 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: c, node: "1", severity: critical}
             exp_annotations: {summary: "Node 1 has met another cluster named c."}
+  # Refused work alerts, unless it lasts only a moment.
+  - interval: 1m
+    input_series:
+      - {series: 'jobboard_refuses_work{cluster="stuck", node="1"}', values: "1x5"}
+      - {series: 'jobboard_refuses_work{cluster="stuck", node="2"}', values: "0x5"}
+      - {series: 'jobboard_refuses_work{cluster="busy", node="1"}', values: "0 0 0 1 0 0"}
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: JobboardWorkRefused
+        exp_alerts:
+          - exp_labels: {cluster: stuck, severity: critical}
+            exp_annotations: {summary: "Cluster stuck refuses its workers' results or steps because memory is full; 'jobboard check memory' says how to free it."}
+
   # A full journal is normal, and so are a short peak and one burst of refusals.
   - interval: 1m
     input_series:

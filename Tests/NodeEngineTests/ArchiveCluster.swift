@@ -192,7 +192,8 @@ struct ArchiveCluster {
     mutating func ask(_ node: Int, _ wanted: Request) throws -> Response { try ask(node, wanted) { _ in true }[0] }
 
     /// Throws a refusal.
-    mutating func write(_ command: Command) throws {
+    @discardableResult
+    mutating func write(_ command: Command) throws -> Outcome {
         try wait { $0.leader != nil }
         let node = try #require(leader)
         _ = try ask(node, .session(local: 1, SessionToken(high: 1, low: 1), ttlMilliseconds: 3_600_000, resumed: false))
@@ -200,7 +201,9 @@ struct ArchiveCluster {
         let call = SessionCommand(session: 1, sequence: sequence, acknowledgedBelow: sequence, command: command)
         let response = try ask(node, .write(call, Sending(term: nodes[node].engine.ledTerm, waitMilliseconds: 0)))
         if case .failed(let error) = response { throw error }
-        if case .refused(let error) = try #require(response.commandOutcome) { throw error }
+        let outcome = try #require(response.commandOutcome)
+        if case .refused(let error) = outcome { throw error }
+        return outcome
     }
 
     /// Repeats an operator's request as the command does, for ten seconds. Throws a refusal.

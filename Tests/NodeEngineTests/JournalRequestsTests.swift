@@ -82,7 +82,7 @@ import WireFormat
                     "fail \(client.request): \(error.reason?.rawValue ?? error.code.rawValue)"
                 case .reply(_, let client): "reply to \(client.request)"
                 case .history(let page, _): "history \(page.events.map(\.position))" + (page.mayBeOutdated ? ", outdated" : "")
-                case .overloaded(let client): "refuse \(client.request)"
+                case .overloaded(let client, _): "refuse \(client.request)"
                 case .examined: nil
                 default: "\(action)"
                 }

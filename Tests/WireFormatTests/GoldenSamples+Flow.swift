@@ -95,6 +95,10 @@ extension GoldenSamples {
             "stepStoredPurgeWithEarlierRuns", .stepStoredPurge(stepWithEarlierRun),
             "9200ac02050109010600010300020200112233445546778899aabbccddeeff0164016e000a0a010000"
         ),
+        (
+            "moveResults", .moveResults([JobLink(board: "d", id: id, position: 9)]),
+            "9300ac02050101016400112233445546778899aabbccddeeff09"
+        ),
     ]
 
     private static var archivePlan: ArchivePlan {

@@ -11,6 +11,7 @@ extension Engine {
                 return effects.append(.halt("entry \(next) is committed and not in memory"))
             }
             guard apply(entry) else { return }
+            noteMovedResults()
         }
         var ignored: [ReplicaOutput] = []
         replica.step(.applied(index), at: turn.now, into: &ignored)

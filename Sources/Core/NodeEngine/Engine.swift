@@ -73,6 +73,7 @@ package struct Engine: Sendable {
         swap(&effects, &buffer)
         defer { swap(&effects, &buffer) }
         turn.begin(at: moment, acceptsWrites: replica.acceptsWrites, settings)
+        let firstEffect = effects.count
         refreshRoom()
         reviewHolds()
         for offset in inputs.indices { take(exchange(&inputs[offset], with: .tick)) }
@@ -87,6 +88,7 @@ package struct Engine: Sendable {
         sealBatches()
         proposeBulkStep()
         proposeScheduleSteps()
+        if room.memory.isCrowded { proposeMoveWhenDue() }
         startReads()
         answerWaits()
         answerReads()
@@ -94,6 +96,7 @@ package struct Engine: Sendable {
         startJournalReads()
         // A write whose lookup needed no read may have been refused just now.
         if reads.hasUnstarted { startReads() }
+        if room.hasMovedResults { fillAnswers(from: firstEffect) }
         replica.checkInvariants()
         checkInvariants()
         #if DEBUG
@@ -106,7 +109,7 @@ package struct Engine: Sendable {
         !reads.answers.isEmpty || parked.watches.hasLagging || parked.waits.hasDue
             || parked.waits.hasExpired(at: turn.now.monotonic)
             || leader.claims.parked.hasExpired(at: turn.now.monotonic) || hasAbandonedParked || mayServeParkedClaims
-            || state.machine.hasUnbuiltNames
+            || state.machine.hasUnbuiltNames || journal.canStartRead
     }
 
     private mutating func take(_ input: consuming EngineInput) {

@@ -48,6 +48,8 @@ package struct EngineSettings: Sendable {
     package var archiveOverflowBytes = 8 * Budget.journalQueueBytes.limit
     /// Purges rewrite a file at most once in this many milliseconds, unless an operator asks for it.
     package var erasurePause: UInt64 = 600_000
+    /// Smaller results stay in memory, since moving them to the archive would free next to nothing.
+    package var leastMovedResult = 64
     /// Claims held while an index of names is built, at most; then `overloaded`.
     package var heldClaims = Budget.heldClaims.limit
     /// Sessions that one tick examines for their silence.

@@ -12,7 +12,7 @@ package enum DataFormat: UInt16, Sendable, Comparable, CustomStringConvertible {
     /// Remembers purges until every member has erased them, and which losses an operator has acknowledged. Adds `max_bytes`,
     /// and races, ranks and cancelled runs for workflows.
     case five = 5
-    /// Lets results that the archive has leave memory.
+    /// Lets results that the archive has leave a memory that is nearly full.
     case six = 6
 
     package static let newest = DataFormat.six

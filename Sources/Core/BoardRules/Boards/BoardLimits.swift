@@ -80,6 +80,8 @@ package struct BoardLimits: Sendable, Equatable {
     package var tombstones = 8192
     /// Purges that the cluster lists until every member has erased them.
     package var listedPurges = 1 << 16
+    /// The most results that one command moves from memory to the archive.
+    package static let movedResults = 1024
     /// If a change of a policy concerns at most this many groups, it takes effect at once. Otherwise they follow in turn.
     package var groupsAtOnce = 2000
     /// The maximum number of timers that fire at the start of a block; the others fire in the next blocks.

@@ -51,6 +51,8 @@ package struct CommandFacts: Sendable {
     package var fixedGrowth = 0
     /// The command brings new work and no other work nearer to its end. It is refused first when memory gets short.
     package var onlyAddsWork = false
+    /// The command completes a job, and adds nothing but its result.
+    package var onlyAddsResult = false
 }
 
 extension Command {
@@ -107,7 +109,7 @@ extension Command {
                 answer: .bulk, table: .bulkOperations, board: want.board, who: want.worker, name: want.filter.longestValue,
                 tags: want.tags, textBytes: want.reason?.utf8.count ?? 0, fixedGrowth: StateCost.bulkOperation + want.textBytes)
         case .cancelBulk: CommandFacts(answer: .bulk)
-        case .stepBulk, .planArchive, .stepStoredPurge: CommandFacts(answer: .done)
+        case .stepBulk, .planArchive, .stepStoredPurge, .moveResults: CommandFacts(answer: .done)
         case .openOwningSession(_, let who, _):
             CommandFacts(
                 answer: .session, table: .owningSessions, who: who, fixedGrowth: StateCost.owningSession + who.utf8.count)
@@ -132,7 +134,7 @@ extension Command {
     /// Only a leader proposes it, and it is refused from clients. There is no `default`, so that a new command must decide.
     package var isInternal: Bool {
         switch self {
-        case .expireSession, .stepBulk, .stepSchedule, .planArchive, .stepStoredPurge: true
+        case .expireSession, .stepBulk, .stepSchedule, .planArchive, .stepStoredPurge, .moveResults: true
         case .openSession, .closeSession, .post, .claim, .claimNext, .extend, .abandon, .consume, .trash, .restore, .purge, .set,
             .release, .pause, .resume, .configure, .startBulk, .cancelBulk, .openOwningSession, .closeOwningSession, .register,
             .revive, .cancel, .purgeFinished, .flow, .abandonUnstarted, .exchange, .refuse, .workflow:
@@ -159,7 +161,7 @@ extension CommandFacts {
                 ? 0
                 : StateCost.rareFields + FollowUps.bytes(of: followUps.count)
                     + followUps.count * (StateCost.extras + StateCost.parent))
-        if !followUps.isEmpty { answer = .consumed(followUps.count) }
+        if followUps.isEmpty { onlyAddsResult = true } else { answer = .consumed(followUps.count) }
     }
 
     /// The size of everything in the command that can be large: details, results, failures and reasons.

@@ -117,7 +117,7 @@ extension Command {
     /// Whether the command has a tag or a field that format 1 lacks.
     package var needsFormatTwo: Bool {
         switch self {
-        case .flow, .stepSchedule, .revive, .cancel, .purgeFinished, .planArchive, .stepStoredPurge: true
+        case .flow, .stepSchedule, .revive, .cancel, .purgeFinished, .planArchive, .stepStoredPurge, .moveResults: true
         case .abandonUnstarted, .exchange, .refuse, .workflow: true
         case .post(_, let jobs), .consume(_, _, let jobs): jobs.indices.contains { jobs[$0].extras != nil }
         case .configure(_, let settings, _): settings.maxJobs != nil || settings.retryOrder != nil
@@ -131,7 +131,8 @@ extension Command {
     /// Whether the command has a tag or a field that format 2 lacks.
     package var needsFormatThree: Bool {
         switch self {
-        case .cancel, .purgeFinished, .planArchive, .stepStoredPurge, .abandonUnstarted, .exchange, .refuse, .workflow: true
+        case .cancel, .purgeFinished, .planArchive, .stepStoredPurge, .moveResults: true
+        case .abandonUnstarted, .exchange, .refuse, .workflow: true
         case .flow(_, .setSchedule(let schedule)): schedule.job.needsFormatThree
         case .post(_, let jobs), .consume(_, _, let jobs): jobs.indices.contains { jobs[$0].needsFormatThree }
         case .extend(_, _, _, let checkpoint): checkpoint != nil

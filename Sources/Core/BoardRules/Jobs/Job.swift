@@ -89,6 +89,8 @@ package final class RareFields: Sendable, Equatable {
         package var lastFailure: String?
         package var lostClaims: UInt32 = 0
         package var maxLostClaims: UInt32?
+        /// The length of a result that has left memory for the archive; otherwise 0. No client ever gets such a job.
+        package var movedResultBytes: UInt32 = 0
         /// The JSON text given when the job was consumed.
         package var result: [UInt8]?
         package var tags: [String] = []
@@ -162,6 +164,7 @@ extension Job {
     public var lastFailure: String? { rare?.values.lastFailure }
     /// The JSON text given when the job was consumed.
     public var result: [UInt8]? { rare?.values.result }
+    package var hasMovedResult: Bool { rare?.values.movedResultBytes ?? 0 > 0 }
     /// Words to find the job by.
     public var tags: [String] { rare?.values.tags ?? [] }
     /// How far the owner has come, as the JSON text that it gave when it last extended its lease.
@@ -198,5 +201,5 @@ extension NewJob {
 extension RareFields.Values {
     fileprivate static let fieldBytes = 96
 
-    fileprivate var byteCount: Int { Self.fieldBytes + textBytes }
+    fileprivate var byteCount: Int { Self.fieldBytes + textBytes + Int(movedResultBytes) }
 }

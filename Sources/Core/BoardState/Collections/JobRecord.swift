@@ -162,6 +162,7 @@ extension JobRecord {
     var expiresOn: JobTimestamp? { rare?.values.expiresOn }
     var leaseMilliseconds: UInt32? { rare?.values.leaseMilliseconds }
     var maxFailures: UInt32? { rare?.values.maxFailures }
+    var movedResultBytes: Int { Int(rare?.values.movedResultBytes ?? 0) }
     var lastFailure: String? { rare?.values.lastFailure }
     var lostClaimCount: UInt32 { rare?.values.lostClaims ?? 0 }
     /// The failures and lost claims that count towards their limits and backoffs. Default limits count from the last new step.

@@ -7,6 +7,8 @@ struct JobSlots: Sendable {
     private(set) var index = JobIndex()
     /// The accounted size of all jobs (`StateCost`): on boards, in the trash and remembered.
     var bytes = 0
+    /// The length of their results that have moved to the archive, which are not part of `bytes`.
+    var movedResultBytes = 0
 
     /// All slots, in use or free.
     var indices: Range<Slot> { Slot(0)..<Slot(records.count) }
@@ -42,6 +44,7 @@ struct JobSlots: Sendable {
         texts.release(self[slot].nameNumber)
         if self[slot].hasOwner { texts.release(self[slot].ownerNumber) }
         _ = details.take(from: slot)
+        if movedResultBytes > 0 { movedResultBytes -= self[slot].movedResultBytes }
         self[slot] = JobRecord.vacant
         free.append(slot)
     }

@@ -85,6 +85,9 @@ package enum FormatFeature {
     /// A claim that is abandoned unstarted doesn't count against its group's rates.
     case rateRefunds
 
+    /// A leader that is short of memory leaves results to the archive.
+    case movedResults
+
     /// The first format with the feature. There is no `default`, so that a new feature must name its own.
     package var since: DataFormat {
         switch self {
@@ -100,6 +103,8 @@ package enum FormatFeature {
             .stepOrder, .races, .cancelledRuns, .ranks, .sharedChildren, .stepsForHooks, .limitsSinceProgress, .droppedOutcomes,
             .rateRefunds:
             .five
+        case .movedResults:
+            .six
         }
     }
 }

@@ -245,6 +245,7 @@ extension Mixer {
         combine(rare.lastFailure)
         combine(rare.result == nil ? 0 : 1 as UInt64)
         if let result = rare.result { combine(result) }
+        if rare.movedResultBytes > 0 { combine(UInt64(rare.movedResultBytes)) }
         if let end = rare.keyEnd { combine(end) }
         combine(UInt64(rare.tags.count))
         for tag in rare.tags { combine(tag) }

@@ -16,6 +16,18 @@ extension InvariantChecker {
         try require(boards.reduce(0) { $0 + $1.pinned.bytes } == boards.pinnedBytes, "the pinned bytes differ from a recount")
         let complete = special.count { slots[$0].state == .complete }
         try require(complete == remembered, "a complete job is not in the list of remembered ones")
+        try checkMovedResults(special)
+    }
+
+    private func checkMovedResults(_ special: [Slot]) throws(BrokenInvariant) {
+        var bytes = 0
+        for slot in special where slots[slot].movedResultBytes > 0 {
+            let job = slots[slot]
+            let isPossible = machine.format.has(.movedResults) && job.state == .complete && job.rare?.values.result == nil
+            try require(isPossible, "the result of \(job.id) can't have moved")
+            bytes += job.movedResultBytes
+        }
+        try require(bytes == slots.movedResultBytes, "the bytes of the moved results differ from a recount")
     }
 
     private func check(_ memory: CompletedMemory, of board: BoardIndex, isPinned: Bool) throws(BrokenInvariant) {

@@ -102,7 +102,11 @@ extension BoardMachine {
                 found = found.withoutSteps
                 found.changeWorkflow { ($0.steps, $0.suspension) = (StepList(undone), nil) }
             }
-            if found.steps.contains(where: \.isReferenced) { found.changeWorkflow { $0.steps = withResults($0) } }
+            if stored.isEmpty, let query = movedResults(referencedBy: found) {
+                guard page.jobs.isEmpty else { break }
+                return .needs(query)
+            }
+            if found.steps.contains(where: \.isReferenced) { found.changeWorkflow { $0.steps = withResults($0, stored: stored) } }
             page.jobs.append(found)
             (index, bytes) = (index + 1, bytes + found.answerBytes)
         }
@@ -148,7 +152,7 @@ extension BoardMachine {
             case .part(let part):
                 parentIndex.part(after: BatchPart(series: part.series, number: part.number - 1)).map { job(in: $0.slot) }
             }
-        if let near, fits(near.id, near.position, near.extras?.values.part) { return near }
+        if let near, !near.hasMovedResult, fits(near.id, near.position, near.extras?.values.part) { return near }
         let record = stored.first { fits($0.job.id, $0.job.position, $0.job.extras?.values.part) }
         if let record, record.fate == .purgedFromTrash {
             return Job(goneWith: record.job.id, board: board, position: record.job.position, state: .trashed)

@@ -33,12 +33,14 @@ extension BoardMachine {
     private mutating func forgetOldest(on board: BoardIndex) {
         guard let entry = boards[board].completed.entries.first else { fatalError("no complete job is remembered") }
         leaveMemory(entry, of: board)
-        let isNeeded = parentIndex.hasPins && parentIndex.isNeeded(slots[entry.slot])
-        if isNeeded || calls.caller(thatNeeds: slots[entry.slot].position, format: format) != nil {
-            pin(entry.slot)
-        } else {
-            forgetComplete(entry.slot)
-        }
+        if isNeeded(entry.slot) { pin(entry.slot) } else { forgetComplete(entry.slot) }
+    }
+
+    /// Whether a dependant or a caller may read the job's result.
+    @inline(__always)
+    func isNeeded(_ slot: Slot) -> Bool {
+        parentIndex.hasPins && parentIndex.isNeeded(slots[slot])
+            || calls.caller(thatNeeds: slots[slot].position, format: format) != nil
     }
 
     /// Forgets a complete job out of turn.

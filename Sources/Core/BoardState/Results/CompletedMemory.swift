@@ -36,8 +36,9 @@ struct CompletedMemory: Sendable {
 extension JobSlots {
     /// The entry of a complete job, whose last event is its CONSUMED event.
     func completedEntry(_ slot: Slot) -> CompletedMemory.Entry {
-        // The approximate memory for a remembered job.
+        // The approximate memory for a remembered job. A moved result counts, so that moving doesn't change what is remembered.
         let texts = name(of: slot).utf8.count + (owner(of: slot)?.utf8.count ?? 0) + (self[slot].rare?.values.textBytes ?? 0)
-        return CompletedMemory.Entry(consumed: self[slot].lastEvent, slot: slot, cost: Int32(clamping: 256 + texts))
+        let cost = 256 + texts + (movedResultBytes > 0 ? self[slot].movedResultBytes : 0)
+        return CompletedMemory.Entry(consumed: self[slot].lastEvent, slot: slot, cost: Int32(clamping: cost))
     }
 }

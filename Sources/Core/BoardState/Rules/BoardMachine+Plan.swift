@@ -71,6 +71,7 @@ extension BoardMachine {
             guard let operation = bulk[id], operation.isRunning else { return .noOp(.done) }
             return .stepBulk(operation, changes: changes)
         case .stepStoredPurge(let step): return operation(of: step).map { .stepStoredPurge($0, step) } ?? .noOp(.done)
+        case .moveResults(let jobs): return .moveResults(jobs)
         case .flow(let board, let command): return try plan(command, on: board)
         case .workflow(let command): return try plan(command)
         case .stepSchedule(let step): return schedule(of: step).map { .stepSchedule($0, step) } ?? .noOp(.done)
@@ -134,6 +135,7 @@ extension BoardMachine {
         case .purge(let slot): return .changed(purge(slot, byID: true, into: &events))
         case .purgeFinished(let job): return .changed(purge(job, into: &events))
         case .planArchive(let part, let plan): adopt(plan, for: part)
+        case .moveResults(let jobs): moveResults(of: jobs)
         case .set(let slot, let changes): return .changed(change(slot, changes, into: &events))
         case .release(let slot, let reason, let toTrash):
             return .changed(release(slot, because: reason, toTrash: toTrash, into: &events))

@@ -23,6 +23,7 @@ enum Plan {
     case purge(Slot)
     indirect case purgeFinished(FinishedJob)
     indirect case planArchive(ArchivePart, ArchivePlan)
+    case moveResults([JobLink])
     case set(Slot, JobChanges)
     case release(Slot, reason: String, toTrash: Bool)
 

@@ -157,8 +157,8 @@ extension Job {
         if !details.isEmpty { details = [] }
         if extras != nil { dropCheckpointAndSteps() }
         if onTrash != nil { changeWorkflow { $0.hook = nil } }
-        guard let rare = rare?.values, rare.result != nil || rare.followUps != nil else { return }
-        changeRare { ($0.result, $0.followUps) = (nil, nil) }
+        guard let rare = rare?.values, rare.result != nil || rare.followUps != nil || rare.movedResultBytes > 0 else { return }
+        changeRare { ($0.result, $0.followUps, $0.movedResultBytes) = (nil, nil, 0) }
     }
 }
 

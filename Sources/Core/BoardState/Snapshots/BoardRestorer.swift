@@ -241,6 +241,7 @@ package struct BoardRestorer: Sendable {
         let record = JobRecord(job, content: saved.content, board: board, lastEvent: saved.lastEvent)
         let slot = machine.slots.insert(record, name: job.name, owner: job.owner, details: job.details, isPrefetched: true)
         machine.slots.bytes += machine.slots.cost(of: slot)
+        machine.slots.movedResultBytes += record.movedResultBytes
         if record.isOnBoard { machine.countBytes(of: slot, 1) }
         try requireWithinCount()
         return slot

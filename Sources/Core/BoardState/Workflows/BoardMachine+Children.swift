@@ -135,7 +135,7 @@ extension BoardMachine {
             // Copies take at most a third of the room, so that a child's end always fits and leaves room for other steps.
             let fits = value.count <= limits.copiedResultBytes && bytes + value.count <= limits.stepBytes / 3
             step.settle(as: isComplete ? .done : .failed, value: fits ? value : [], at: now)
-            step.isReferenced = isComplete && !fits && !value.isEmpty
+            step.isReferenced = isComplete && !fits && !value.isEmpty || slots[slot].movedResultBytes > 0
         }
         return step
     }

@@ -49,12 +49,14 @@ extension BoardMachine {
         return .page(page)
     }
 
-    /// The steps with the results that they refer to, as far as these are in memory and fit into a job.
-    func withResults(_ values: JobWorkflow.Values) -> StepList {
+    /// The steps with the results that they refer to, as far as these are in memory or `stored`, and fit into a job.
+    func withResults(_ values: JobWorkflow.Values, stored: [FinishedJob]) -> StepList {
         var (steps, room) = (values.steps, limits.stepBytes - values.entryBytes - values.undoneBytes)
         for offset in steps.indices where steps[offset].isReferenced {
             var step = steps[offset]
-            guard let result = step.child.flatMap(slot(of:)).flatMap({ slots[$0].rare?.values.result }), result.count <= room
+            guard let child = step.child.flatMap(slot(of:)).map({ slots[$0] }),
+                let result = child.rare?.values.result ?? stored.first(where: { $0.job.position == child.position })?.job.result,
+                result.count <= room
             else { continue }
             (step.value, step.isReferenced) = (result, false)
             steps[offset] = step
@@ -63,9 +65,20 @@ extension BoardMachine {
         return steps
     }
 
+    /// The children on one board that the job's steps refer to, and whose results had moved before they were called.
+    func movedResults(referencedBy job: Job) -> FinishedQuery? {
+        guard movedResultBytes > 0 else { return nil }
+        let links = job.steps.filter(\.isReferenced).compactMap(\.child).filter { link in
+            slot(of: link).map { slots[$0].movedResultBytes > 0 } ?? false
+        }
+        guard let board = links.first?.board else { return nil }
+        let wanted = links.filter { $0.board == board }.prefix(Int(FinishedQuery.partsPerRun))
+        return FinishedQuery(board: board, jobs: wanted.map { .init(id: $0.id, position: $0.position) })
+    }
+
     /// Nil if the child may be on a disk. Throws if it was deleted.
     private func result(of link: JobLink, stored: [Job], at time: JobTimestamp) throws(JobboardError) -> [UInt8]? {
-        if let slot = slot(of: link) { return slots[slot].rare?.values.result ?? [] }
+        if let slot = slot(of: link), slots[slot].movedResultBytes == 0 { return slots[slot].rare?.values.result ?? [] }
         guard let child = stored.first(where: { $0.position == link.position }) else { return nil }
         guard deletion(of: child, at: time) == nil else {
             throw JobboardError(.notFound, "the result of child \(link.id) is forgotten: it was deleted", reason: .forgotten)

@@ -3,8 +3,8 @@ extension Replica {
     /// reached. `ample` if this node does not lead.
     ///
     /// A voter that stores nothing, since it is silent or its disk hangs, can't stand in for one that is short of space. It
-    /// counts as the shortest that any has reported, so that silence alone refuses nothing. A follower that has yet to report to a new
-    /// leader counts as ample.
+    /// counts as having the least headroom that any follower has reported, so silence alone refuses nothing. A follower that has
+    /// yet to report to a new leader counts as ample.
     package var clusterHeadroom: DiskHeadroom {
         guard case .leader(let leadership) = role else { return .ample }
         if areFollowersDisksAmple { return headroom }

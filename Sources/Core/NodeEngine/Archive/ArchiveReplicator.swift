@@ -293,6 +293,8 @@ struct ArchiveReplicator: Sendable {
         ArchivePart.allCases.contains { reports.survey($0, context).holdings.values.contains(where: \.isShort) }
     }
 
+    func reliablePositions(_ context: ArchiveContext) -> RangeSet<UInt64> { reports.survey(.finished, context).reliable }
+
     func agreedTime(among voters: [NodeID], now: Moment) -> UInt64 { reports.agreedTime(among: voters, now: now) }
 
     /// When the oldest finished job in the node's files was consumed.

@@ -43,6 +43,13 @@ struct ArchiveSurvey: Sendable {
     /// No reachable node has room, so the oldest history goes.
     var isShort: Bool { reporting.contains(where: \.isShort) && nodesWithRoom.isEmpty }
 
+    /// The positions that a member with room holds or is about to store. Empty if no such member is heard.
+    var reliable: RangeSet<UInt64> {
+        let roomy = nodesWithRoom.compactMap { holdings[$0] }
+        guard let plan, plan.isKept, let end = roomy.map(\.end).max() else { return RangeSet() }
+        return roomy.reduce(RangeSet(end..<UInt64.max)) { $0.union($1.held) }.intersection(plan.kept(before: .max))
+    }
+
     /// The members that a change of voters must wait for, since it would otherwise cost copies.
     func lacking(among reachable: [NodeID]) -> [NodeID] {
         func held(by isMeant: (NodeID, Holding) -> Bool) -> RangeSet<UInt64> {

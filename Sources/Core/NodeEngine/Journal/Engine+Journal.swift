@@ -85,9 +85,7 @@ extension Engine {
             turn.bytes -= Response.history(page).byteCount
             effects.append(.reply(client, .history(page)))
         case .fail(let client, let error): effects.append(.reply(client, .failed(error)))
-        case .overloaded(let client):
-            let error = JobboardError(.overloaded, "too many requests for histories and old jobs on this node; try again shortly")
-            refuse(client, error, over: .journalHistories)
+        case .overloaded(let client, let error): refuse(client, error, over: .journalHistories)
         case .write(let write, let term): if leader.term == term { takeWrite(write) } else { redirectToLeader(write.client) }
         case .continueWatch(let ticket, let answer): take(answer, forWatch: ticket)
         case .requeueWatch(let ticket): parked.watches.stopAwaitingJournal(ticket, isQueued: true)

@@ -35,6 +35,7 @@ extension FinishedRead {
         default:
             if case .scanned(let scan, _, _) = purpose { return scan.fail(context) }
             var error = context.unreadable(.finished)
+            if case .fill(let answer) = purpose { error = answer.failure(error) }
             guard case .write(let write, _) = purpose else { return .reply(.failed(error), to: client) }
             // The other operations of an exchange go on.
             read.isCutShort = true
@@ -48,6 +49,8 @@ extension FinishedRead {
     }
 
     func endSearch(_ context: JournalContext) -> JournalStep {
+        // Memory has these jobs, so no lost position hides a later run.
+        if case .fill = purpose { return finish(context) }
         var read = self
         read.raiseDoubts(context)
         return read.finishUnlessInDoubt(context)
@@ -84,7 +87,17 @@ extension FinishedRead {
         case .parents(let job, let query): return Self.related(query, of: job, client, context, stored: (records, reach))
         case .scanned(let scan, let jobs, let next): return scan.end(matching: jobs, newest: found, next: next, context)
         case .write(let write, let term): return .end(.write(resolve(write, with: complete, context), term: term))
+        case .fill(var answer):
+            answer.take(found)
+            return Self.fill(answer, client, context)
         }
+    }
+
+    /// Searches for the next results that the answer lacks, or gives it.
+    static func fill(_ answer: UnfilledAnswer, _ client: ClientReference, _ context: JournalContext) -> JournalStep {
+        guard let search = answer.nextSearch, context.mayFindFinished else { return .reply(answer.finished, to: client) }
+        return .resume(
+            .finished(FinishedRead(search, before: context.state.machine.lastPosition + 1, for: .fill(answer), client)))
     }
 
     private func resolve(_ write: Write, with complete: [FinishedJob], _ context: JournalContext) -> Write {

@@ -60,6 +60,8 @@ struct FinishedRead: Sendable {
         case write(Write, term: Term)
         /// The newest records of the jobs that a scan has found before `next`.
         case scanned(ArchiveScan, [FinishedJob], next: UInt64)
+        /// The results that an answer lacks.
+        case fill(UnfilledAnswer)
     }
 
     /// The events at these positions may show that a job which was found has been run again or purged.

@@ -18,7 +18,7 @@ enum JournalAction: Sendable {
     /// Unlike a reply, it costs nothing of the turn's budget.
     case fail(ClientReference, JobboardError)
     /// Too many requests wait for the journal.
-    case overloaded(ClientReference)
+    case overloaded(ClientReference, JobboardError)
 
     /// The jobs that the write names have been looked up, for the leader of this term.
     case write(Write, term: Term)

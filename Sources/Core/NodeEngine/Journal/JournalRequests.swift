@@ -8,6 +8,9 @@ import WireFormat
 struct JournalRequests: Sendable {
     typealias Reader = JournalReads.Reader
 
+    private static let overloaded = JobboardError(
+        .overloaded, "too many requests for histories and old jobs on this node; try again shortly")
+
     private let maxReads: Int
     private let maxHistories: Int
     /// After this many milliseconds, a read of this node's disk is overdue.
@@ -51,6 +54,11 @@ struct JournalRequests: Sendable {
         follow(FinishedRead.related(query, of: job, client, context))
     }
 
+    mutating func fill(_ answer: UnfilledAnswer, _ client: ClientReference, _ context: JournalContext) -> [JournalAction] {
+        guard reads.historyCount >= maxHistories else { return follow(FinishedRead.fill(answer, client, context)) }
+        return [.overloaded(client, answer.failure(Self.overloaded))]
+    }
+
     mutating func startListing(_ query: JobsQuery, _ client: ClientReference, _ context: JournalContext) -> [JournalAction] {
         follow(ArchiveScan.list(query, client, context))
     }
@@ -86,7 +94,7 @@ struct JournalRequests: Sendable {
 
     private mutating func follow(_ step: JournalStep?) -> [JournalAction] {
         switch step {
-        case .begin(_, let client) where reads.historyCount >= maxHistories: return [.overloaded(client)]
+        case .begin(_, let client) where reads.historyCount >= maxHistories: return [.overloaded(client, Self.overloaded)]
         case .begin(let reader, _), .resume(let reader):
             reads.add(reader)
             return []

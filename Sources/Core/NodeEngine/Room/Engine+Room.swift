@@ -6,6 +6,7 @@ import WireFormat
 extension Engine {
     /// Called at the beginning of each turn.
     mutating func refreshRoom() {
+        noteMovedResults()
         room.disk = replica.clusterHeadroom
         room.memory.refresh(
             used: state.machine.accountedBytes, limit: replica.clusterMemory, pinned: state.machine.pinnedBytes,
@@ -34,6 +35,7 @@ extension Engine {
         let isSmall = facts.board.map { state.machine.isSmall(board: $0) } == true
         guard var refusal = room.memory.refusal(of: facts, growth: growth, isOfSmallBoard: isSmall, hasHeavyPins: isHeavy)
         else { return nil }
+        if mayMoveResult(of: facts), room.memory.admitsMovableResult(growth: growth) { return nil }
         report.refused(over: .memory)
         if isHeavy { refusal.message += "; this board's pinned results take much of it, see 'jobboard explain'" }
         return refusal

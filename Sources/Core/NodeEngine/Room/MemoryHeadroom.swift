@@ -74,6 +74,25 @@ struct MemoryHeadroom: Sendable {
         return "jobs have reached the memory limit (\(limit) bytes)"
     }
 
+    /// Admits a result that was refused, and that can move to the archive as soon as it is applied. The limit may be exceeded by
+    /// a quarter, so that a burst of results needn't wait for the moves.
+    mutating func admitsMovableResult(growth: UInt64) -> Bool {
+        guard let limit, total(overdrawing: true) + growth <= limit + limit / 4 else { return false }
+        inFlight += growth
+        return true
+    }
+
+    /// Whether results should leave memory. That begins before any post is refused for their sake.
+    var isCrowded: Bool { limit.map { total >= Self.part($0, 875) } ?? false }
+
+    /// What should be freed of a state of this size. A quiet board's few results may outlast the archive, so they move last.
+    func resultsToMove(used: Int, leastOfResult: Int) -> ResultSearch.Wanted? {
+        guard let limit, case let total = UInt64(used) + inFlight, total >= Self.part(limit, 875) else { return nil }
+        return ResultSearch.Wanted(
+            bytes: Int(clamping: total - Self.part(limit, 825)), leastOfResult: leastOfResult,
+            leastOfBoard: total < Self.part(limit, 940) ? Int(clamping: limit / 100) : 0)
+    }
+
     /// Whether a command of the leader itself may add `growth` bytes. It does not count as in flight.
     func hasRoom(for growth: UInt64, hasHeavyPins: Bool) -> Bool {
         growth == 0 || limit.map { total(overdrawing: !hasHeavyPins) + growth <= $0 } ?? true

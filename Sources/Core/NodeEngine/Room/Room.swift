@@ -1,8 +1,8 @@
 import BoardRules
 import Consensus
 
-/// Decides what the cluster's disks and the nodes' memory admit, and when a snapshot should free space. See
-/// `Docs/Design/Room.md`.
+/// Decides what the cluster's disks and the nodes' memory admit, and what is freed next: copies of results in memory, and log
+/// that a snapshot would replace. See `Docs/Design/Room.md`.
 struct Room: Sendable {
     /// What a leader knows of the disks, apart from the cluster's headroom.
     struct Disks: Sendable {
@@ -20,6 +20,9 @@ struct Room: Sendable {
     /// Asked of the replica once a turn.
     var disk = DiskHeadroom.ample
     var memory = MemoryHeadroom()
+    var moves = ResultMoves()
+    /// This process has seen a job whose result has moved. An answer that waits may have one long after the job has gone.
+    var hasMovedResults = false
     private var reportedReadOnly = false
     private var reportedMemoryIsShort = false
 
@@ -35,6 +38,12 @@ struct Room: Sendable {
         }
         guard !command.newJobs.isEmpty else { return nil }
         return JobboardError(.readOnly, "\(fullDisk) full; posts are refused until space is freed")
+    }
+
+    /// This node no longer leads.
+    mutating func loseLeadership() {
+        memory.nothingIsInFlight()
+        moves = ResultMoves()
     }
 
     // MARK: Freeing

@@ -191,6 +191,7 @@ extension Engine {
         let storesFinished = state.machine.finished != nil
         storeFinished(atLeast: 1)
         state = fetched
+        noteMovedResults()
         state.continueRecording(of: history, storesFinished: storesFinished)
         archive.installedSnapshot(before: state.history.nextPosition)
         snapshots.fetchedState = nil

@@ -63,10 +63,12 @@ extension ByteWriter {
 
     package mutating func saved(_ saved: SavedJob) {
         varint(UInt64(saved.board))
-        varint(flag(saved.isReady, 0) | flag(saved.expiryArmed, 1) | flag(saved.hasLostKey, 2))
+        let moved = saved.job.rare?.values.movedResultBytes ?? 0
+        varint(flag(saved.isReady, 0) | flag(saved.expiryArmed, 1) | flag(saved.hasLostKey, 2) | flag(moved > 0, 3))
         u64(saved.content)
         varint(saved.lastEvent)
         job(saved.job, withBoard: false)
+        if moved > 0 { varint(UInt64(moved)) }
     }
 
     package mutating func saved(_ session: SavedSession) {
@@ -215,11 +217,17 @@ extension ByteReader {
 
     package mutating func savedJob() throws(WireError) -> SavedJob {
         let board = try varint32()
-        let flags = try flags(known: 0b111)
+        let flags = try flags(known: 0b1111)
         let content = try u64()
         let lastEvent = try varint()
+        var job = try job(on: "")
+        if flags.has(3) {
+            let moved = try varint32()
+            guard moved > 0 else { throw WireError("a moved result of 0 bytes") }
+            job.changeRare { $0.movedResultBytes = moved }
+        }
         return SavedJob(
-            board: board, job: try job(on: ""), content: content, isReady: flags.has(0), expiryArmed: flags.has(1),
+            board: board, job: job, content: content, isReady: flags.has(0), expiryArmed: flags.has(1),
             hasLostKey: flags.has(2), lastEvent: lastEvent)
     }
 

@@ -155,7 +155,7 @@ extension Engine {
         let unknown = JobboardError(
             .unavailable, "the leader changed before the request was committed; retry to learn the outcome", outcome: .unknown)
         for client in ended.proposed { effects.append(.reply(client, .failed(unknown))) }
-        room.memory.nothingIsInFlight()
+        room.loseLeadership()
         for read in reads.endRepeated() where reads.finish(read) { redirectToLeader(read.client) }
         for client in ended.waiting { redirectToLeader(client) }
     }

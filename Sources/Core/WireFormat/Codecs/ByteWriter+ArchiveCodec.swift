@@ -35,6 +35,11 @@ extension ByteWriter {
         for run in step.earlierRuns { finished(run) }
     }
 
+    mutating func movedResults(_ jobs: [JobLink]) {
+        varint(UInt64(jobs.count))
+        for job in jobs { link(job) }
+    }
+
     mutating func archiveStatus(_ status: ArchiveStatus) {
         for part in ArchivePart.allCases.map({ status[$0] }) {
             varint(flag(part.isShort, 0) | flag(part.isClusterShort, 1) | flag(part.isLimited, 2))
@@ -123,6 +128,12 @@ extension ByteReader {
         var step = StoredPurgeStep(operation: try varint(), positions: try positions(), jobs: [])
         for _ in 0..<(try count(minimumSize: 17, maximum: StoredPurgeStep.maxJobs)) { step.jobs.append(try finished()) }
         return step
+    }
+
+    mutating func movedResults() throws(WireError) -> [JobLink] {
+        var jobs: [JobLink] = []
+        for _ in 0..<(try count(minimumSize: 18, maximum: BoardLimits.movedResults)) { jobs.append(try link()) }
+        return jobs
     }
 
     mutating func storedPurgeStepWithEarlierRuns() throws(WireError) -> StoredPurgeStep {

@@ -80,7 +80,7 @@ extension ByteWriter {
         for offset in suspension.awaited { varint(UInt64(offset)) }
     }
 
-    private mutating func link(_ link: JobLink) {
+    mutating func link(_ link: JobLink) {
         string(link.board)
         jobID(link.id)
         varint(link.position)
@@ -179,7 +179,7 @@ extension ByteReader {
         return suspension
     }
 
-    private mutating func link() throws(WireError) -> JobLink {
+    mutating func link() throws(WireError) -> JobLink {
         JobLink(board: try name(), id: try jobID(), position: try varint())
     }
 }

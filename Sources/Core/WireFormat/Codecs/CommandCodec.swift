@@ -45,6 +45,7 @@ package enum CommandCodec {
         case stepStoredPurge = 144
         case planFullArchive = 145
         case stepStoredPurgeWithEarlierRuns = 146
+        case moveResults = 147
     }
 
     /// The size of the smallest command in bytes: its tag, the flags and the three session numbers.
@@ -181,6 +182,7 @@ package enum CommandCodec {
         case .stepSchedule(let step): writer.scheduleStep(step)
         case .planArchive(let part, let plan): writer.archivePlan(plan, of: part)
         case .stepStoredPurge(let step): writer.storedPurgeStep(step)
+        case .moveResults(let jobs): writer.movedResults(jobs)
         }
     }
 
@@ -231,6 +233,7 @@ package enum CommandCodec {
         case .stepSchedule: .stepSchedule
         case .planArchive(_, let plan): plan.needsFormatFive ? .planFullArchive : .planArchive
         case .stepStoredPurge(let step): step.earlierRuns.isEmpty ? .stepStoredPurge : .stepStoredPurgeWithEarlierRuns
+        case .moveResults: .moveResults
         }
     }
 
@@ -321,6 +324,7 @@ package enum CommandCodec {
         case .stepStoredPurge: return .stepStoredPurge(try reader.storedPurgeStep())
         case .planFullArchive: return .planArchive(try reader.archivePart(), try reader.fullArchivePlan())
         case .stepStoredPurgeWithEarlierRuns: return .stepStoredPurge(try reader.storedPurgeStepWithEarlierRuns())
+        case .moveResults: return .moveResults(try reader.movedResults())
         }
     }
 }

@@ -31,6 +31,8 @@ struct ClusterChecker {
     var discards = DiscardCheck()
     /// In runs with sessions that own claims.
     var sessions: SessionCheck?
+    /// The most jobs that were ever in the trash.
+    private(set) var mostTrashed = 0
 
     init(limits: BoardLimits, clients: Int, founders: [NodeID]) {
         members = MembersCheck(founders: founders)
@@ -199,6 +201,7 @@ struct ClusterChecker {
             committed.append(digest)
             guard let entry = entries[digest] else { throw Violation("entry \(index) was committed and never written") }
             try reference.apply(entry, &coverage)
+            mostTrashed = max(mostTrashed, reference.state.machine.totals(state: .trashed))
             guard let configuration = entry.configuration else { continue }
             try members.commit(configuration)
             if configuration.phase == .joint { coverage.add(.jointConfigurations) }

@@ -45,13 +45,20 @@ enum BackupText {
         json.field("commit", header.commit)
     }
 
-    /// Warns of what the cluster had in its archive, but the backup lacks.
-    static func warnOfGaps(in backup: BackupReplay.Contents) {
+    /// Warns of what the cluster had in its archive, but the backup lacks, or a restore leaves out.
+    static func warnOfGaps(in backup: BackupReplay.Contents, skipsArchive: Bool = false) {
+        if skipsArchive || !backup.header.hasArchive { warnOfMovedResults(bytes: UInt64(backup.state.machine.movedResultBytes)) }
         for part in ArchivePart.allCases {
             guard let gaps = backup.archive[part]?.gaps, !gaps.isEmpty else { continue }
             let source = backup.header.isFromFolder ? "another node's folder" : "an older backup"
             Console.warn("the backup lacks the \(part.contents) of \(gaps.asPositions); \(source) may have them")
         }
+    }
+
+    static func warnOfMovedResults(bytes: UInt64) {
+        guard bytes > 0 else { return }
+        Console.warn(
+            "--no-archive leaves out \(Figures.bytes(bytes)) of recent results, which a full memory has left to the archive")
     }
 
     /// Such as "12 unclaimed, 3 claimed, 40 complete, 0 trashed".

@@ -114,7 +114,7 @@ struct RestoreBackupCommand: AsyncParsableCommand {
             [noArchive] () throws(EventLogError) in
             noArchive ? nil : try folder.beginArchive(for: configuration)
         }
-        BackupText.warnOfGaps(in: backup)
+        BackupText.warnOfGaps(in: backup, skipsArchive: noArchive)
         for warning in noArchive ? [] : RestoreCost.warnings(for: backup, on: configuration) { Console.warn(warning) }
         let erased = backup.erased
         let time = try rewind(&backup.state)
