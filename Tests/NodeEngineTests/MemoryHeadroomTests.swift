@@ -26,6 +26,16 @@ import Testing
         #expect(!headroom.isShort && headroom.refusal(of: post) == nil)
     }
 
+    @Test func `what cancelling a full board has added doesn't count against workers and small boards`() {
+        var headroom = MemoryHeadroom()
+        headroom.refresh(used: 90_000 + 200 * StateCost.trashing, limit: 100_000, trashed: 200)
+        let result = Command.consume(credential, result: [49], followUps: []).facts
+        #expect(headroom.refusal(of: result, growth: 3000) == nil)
+        #expect(headroom.refusal(of: post.facts, growth: 1000, isOfSmallBoard: true) == nil)
+        #expect(headroom.refusal(of: post.facts, growth: 1000) != nil && !headroom.hasRoom(for: 1, hasHeavyPins: false))
+        #expect(headroom.refusal(of: result, growth: 7000) != nil, "the reserve is no larger than before")
+    }
+
     @Test func `results, failures and follow-ups draw on the reserve, and the rest is always taken`() {
         var headroom = headroom(used: 95_000, limit: 100_000)
         let job = NewJob(name: "n")

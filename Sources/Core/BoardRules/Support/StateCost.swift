@@ -7,6 +7,8 @@ package enum StateCost {
     package static let job = 384
     /// The fields that most jobs leave empty, without their texts.
     package static let rareFields = 224
+    /// About what a job without such fields gains in the trash, where it has a reason.
+    package static let trashing = rareFields + 32
     /// A job's extras without their texts.
     static let extras = 256
     /// Each job that it waits for.

@@ -10,7 +10,8 @@ extension Engine {
         room.disk = replica.clusterHeadroom
         room.memory.refresh(
             used: state.machine.accountedBytes, limit: replica.clusterMemory, pinned: state.machine.pinnedBytes,
-            sharedResults: settings.limits.completedBytes, isCurrent: replica.isTermStartCommitted)
+            sharedResults: settings.limits.completedBytes, isCurrent: replica.isTermStartCommitted,
+            trashed: state.machine.totals(state: .trashed))
     }
 
     /// Why disks or memory can't take the command. If they can, its growth counts as in flight.

@@ -11,6 +11,9 @@ import BoardState
 ///
 /// Pinned results can't be worked off while the job that needs them waits for more. So the boards that have few of them get an
 /// *overdraft*: pinned bytes don't count against their commands, up to a bound.
+///
+/// Trashing makes a job larger, and no limit refuses a cancel, an expiry or a cascade. That growth must not use up the reserve,
+/// so it counts only against ordinary posts and bulk operations.
 struct MemoryHeadroom: Sendable {
     /// The bytes that each node can hold; nil for no limit.
     private(set) var limit: UInt64?
@@ -26,13 +29,19 @@ struct MemoryHeadroom: Sendable {
     private var pinned: UInt64 = 0
     /// What is left of the reserve to the boards with heavy pins. The overdraft of others must not take it from them.
     private var reserveForPins: UInt64 = 0
+    /// What trashing has added to the state.
+    private var trashGrowth: UInt64 = 0
 
     /// Called at the beginning of each turn.
     /// - Parameters:
     ///   - sharedResults: the most bytes of complete jobs that boards share. Each byte that other boards keep there pushes one
     ///     into the pins, and frees nothing.
     ///   - isCurrent: false while a new leader may lack entries, and so can't tell whether memory is short.
-    mutating func refresh(used: Int, limit: UInt64?, pinned: Int = 0, sharedResults: Int = 0, isCurrent: Bool = true) {
+    ///   - trashed: the number of jobs in the trash.
+    mutating func refresh(
+        used: Int, limit: UInt64?, pinned: Int = 0, sharedResults: Int = 0, isCurrent: Bool = true, trashed: Int = 0
+    ) {
+        trashGrowth = UInt64(trashed * StateCost.trashing)
         let released = self.pinned - min(self.pinned, UInt64(pinned))
         (self.used, self.pinned) = (UInt64(used), UInt64(pinned))
         self.limit = limit
@@ -51,10 +60,10 @@ struct MemoryHeadroom: Sendable {
     ) -> JobboardError? {
         guard growth > 0 else { return nil }
         let mayOverdraw = !hasHeavyPins || !command.onlyAddsWork && growth <= reserveForPins
+        let total = command.onlyAddsWork ? total(overdrawing: mayOverdraw) : totalOfWork(overdrawing: mayOverdraw)
         if let limit, !isOfSmallBoard || !hasRoomForPost(of: growth, isOfSmallBoard: true, hasHeavyPins: hasHeavyPins),
             let reason = Self.refusal(
-                of: command, total: total(overdrawing: mayOverdraw) + growth, isShort: refusesPosts(hasHeavyPins: hasHeavyPins),
-                limit: limit)
+                of: command, total: total + growth, isShort: refusesPosts(hasHeavyPins: hasHeavyPins), limit: limit)
         {
             if command.onlyAddsWork { isShort = true }
             return JobboardError(.readOnly, reason)
@@ -77,7 +86,7 @@ struct MemoryHeadroom: Sendable {
     /// Admits a result that was refused, and that can move to the archive as soon as it is applied. The limit may be exceeded by
     /// a quarter, so that a burst of results needn't wait for the moves.
     mutating func admitsMovableResult(growth: UInt64) -> Bool {
-        guard let limit, total(overdrawing: true) + growth <= limit + limit / 4 else { return false }
+        guard let limit, totalOfWork(overdrawing: true) + growth <= limit + limit / 4 else { return false }
         inFlight += growth
         return true
     }
@@ -102,15 +111,14 @@ struct MemoryHeadroom: Sendable {
     func refusesPinnedResult(of bytes: UInt64) -> Bool {
         guard let limit else { return false }
         let bytes = min(bytes, limit / 20)
-        return total(overdrawing: bytes <= reserveForPins) + bytes > limit
+        return totalOfWork(overdrawing: bytes <= reserveForPins) + bytes > limit
     }
 
     /// Like `hasRoom`, for jobs that the leader posts, which must leave room to work others off.
     func hasRoomForPost(of growth: UInt64, isOfSmallBoard: Bool, hasHeavyPins: Bool) -> Bool {
         guard let limit, growth > 0 else { return true }
-        let total = total(overdrawing: !hasHeavyPins) + growth
-        return isOfSmallBoard
-            ? total <= Self.part(limit, 950) : !refusesPosts(hasHeavyPins: hasHeavyPins) && total <= Self.part(limit, 900)
+        if isOfSmallBoard { return totalOfWork(overdrawing: !hasHeavyPins) + growth <= Self.part(limit, 950) }
+        return !refusesPosts(hasHeavyPins: hasHeavyPins) && total(overdrawing: !hasHeavyPins) + growth <= Self.part(limit, 900)
     }
 
     /// Whether every board has room for such a post, so that none needs to be looked at.
@@ -124,7 +132,7 @@ struct MemoryHeadroom: Sendable {
 
     /// The limit, if this growth would take the state beyond a part of it.
     func limit(ifExceeding thousandths: UInt64, by growth: UInt64, hasHeavyPins: Bool) -> UInt64? {
-        limit.flatMap { total(overdrawing: !hasHeavyPins) + growth > Self.part($0, thousandths) ? $0 : nil }
+        limit.flatMap { totalOfWork(overdrawing: !hasHeavyPins) + growth > Self.part($0, thousandths) ? $0 : nil }
     }
 
     /// False as long as `minRank` is certainly 0.
@@ -173,6 +181,12 @@ struct MemoryHeadroom: Sendable {
     private var total: UInt64 { used + inFlight }
 
     private func total(overdrawing: Bool) -> UInt64 { overdrawing ? total - min(total, overdraft) : total }
+
+    /// The same for those that may use the reserve.
+    private func totalOfWork(overdrawing: Bool) -> UInt64 {
+        let total = total(overdrawing: overdrawing)
+        return total - min(total, trashGrowth)
+    }
 
     private static func part(_ limit: UInt64, _ thousandths: UInt64) -> UInt64 {
         limit / 1000 * thousandths + limit % 1000 * thousandths / 1000

@@ -11,14 +11,16 @@ extension SimulatedCluster {
     /// The size of a job that a hook posts, which no limit refuses.
     private static let hookBytes = 1280
 
-    /// The accounted state never exceeds the largest memory limit of any node by more than the overdraft for pinned jobs, and a
-    /// leader respects each follower's limit as soon as the follower has reported it.
+    /// The accounted state never exceeds the largest memory limit of any node by more than its overdrafts, and a leader
+    /// respects each follower's limit as soon as the follower has reported it.
     func checkMemory(_ engine: Engine, after inputs: [EngineInput], wasLeader: Bool, in term: Term) throws(Violation) {
         guard let most = nodes.indices.lazy.map({ nodes[$0].installed.memoryBytes }).max(), most > 0 else { return }
         let machine = engine.state.machine
         let unlimited = machine.sessionCount * StateCost.session + machine.owningSessionBytes + machine.idempotencyBytes
         let used = machine.accountedBytes - unlimited - machine.retainedBytes - checker.reference.workflows.hooks * Self.hookBytes
-        let overdraft = min(machine.pinnedBytes, Int(most) / 5 + machine.limits.completedBytes)
+        var overdraft = min(machine.pinnedBytes, Int(most) / 5 + machine.limits.completedBytes)
+        overdraft += checker.reference.mostTrashed * StateCost.trashing
+        if machine.format.has(.movedResults), machine.archive[.finished] != nil { overdraft += Int(most) / 4 }
         guard used <= Int(most) + overdraft + Self.unlimitedBytes else {
             throw Violation("node \(engine.replica.id) holds \(used) bytes, but the largest limit is \(most)")
         }

@@ -27,6 +27,8 @@ struct ReferenceBoard {
     private var keyEffects: [IdempotencyKey.Name: UInt64] = [:]
     /// Sessions that owned claims and were silent for too long.
     private var endedSessions: [UInt64] = []
+    /// The most jobs that were ever in the trash.
+    private(set) var mostTrashed = 0
     private static let blockDecoder = BlockDecoder { try? BlockCodec.payload(of: $0) }
 
     init(limits: BoardLimits) {
@@ -78,6 +80,7 @@ struct ReferenceBoard {
         try results.checkTimeLimits(in: state.machine)
         try workflows.endEntry(in: state.machine, &coverage)
         events += new
+        mostTrashed = max(mostTrashed, state.machine.totals(state: .trashed))
     }
 
     private func count(_ call: SessionCommand, _ coverage: inout Coverage) {
