@@ -93,7 +93,12 @@ groups:
         expr: max by (cluster) (jobboard_read_only) == 1
         for: 1m
         labels: {severity: critical}
-        annotations: {summary: "Cluster {{ $labels.cluster }} refuses posts because disk space or memory is nearly used up."}
+        annotations: {summary: "Cluster {{ $labels.cluster }} refuses posts because disk space or memory is nearly used up; 'jobboard status' says what takes it."}
+      - alert: JobboardWorkRefused
+        expr: max by (cluster) (jobboard_refuses_work) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "Cluster {{ $labels.cluster }} refuses its workers' results or steps because memory is full; 'jobboard check memory' says how to free it."}
       - alert: JobboardRoomLow
         expr: jobboard_log_headroom < 3
         for: 5m

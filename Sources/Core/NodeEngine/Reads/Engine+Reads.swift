@@ -232,6 +232,7 @@ extension Engine {
         status.health = healthStatus
         status.brokenLinks = health.brokenLinks
         status.isShortOfMemory = room.memory.isShort
+        status.memory = memoryStatus
         status.budgets = budgetReadings
         status.finishedSince = journal.finishedReach.time
         if state.history.hasJournal { status.budgets.append(archive.queueReading) }

@@ -38,8 +38,16 @@ extension Engine {
         else { return nil }
         if mayMoveResult(of: facts), room.memory.admitsMovableResult(growth: growth) { return nil }
         report.refused(over: .memory)
+        if !facts.onlyAddsWork { room.memory.refusesWork = true }
         if isHeavy { refusal.message += "; this board's pinned results take much of it, see 'jobboard explain'" }
         return refusal
+    }
+
+    var memoryStatus: MemoryStatus? {
+        room.memory.limit.map { limit in
+            let refused: MemoryStatus.Refused = room.memory.refusesWork ? .work : room.memory.isShort ? .posts : .nothing
+            return MemoryStatus(refused: refused, limit: limit, use: state.machine.memoryUse)
+        }
     }
 
     // MARK: Snapshots

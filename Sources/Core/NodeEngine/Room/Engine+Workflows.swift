@@ -88,6 +88,7 @@ extension Engine {
             return nil
         }
         report.refused(over: .memory)
+        if case .workflow(.record) = command { room.memory.refusesWork = true }
         return JobboardError(.readOnly, "jobs use nearly all of the memory limit (\(limit) bytes); \(what) are refused for now")
     }
 }

@@ -23,6 +23,8 @@ struct MemoryHeadroom: Sendable {
     private(set) var inFlight: UInt64 = 0
     /// Posts are refused. This ends slightly below the limit at which it begins, so that it does not change with each job.
     private(set) var isShort = false
+    /// A command of a worker was refused, and the reserve has not recovered since.
+    var refusesWork = false
     /// By how many bytes the state may exceed each threshold.
     private(set) var overdraft: UInt64 = 0
     /// The size of all pinned jobs.
@@ -45,7 +47,8 @@ struct MemoryHeadroom: Sendable {
         let released = self.pinned - min(self.pinned, UInt64(pinned))
         (self.used, self.pinned) = (UInt64(used), UInt64(pinned))
         self.limit = limit
-        guard let limit else { return (isShort, overdraft, reserveForPins) = (false, 0, 0) }
+        guard let limit else { return (isShort, refusesWork, overdraft, reserveForPins) = (false, false, 0, 0) }
+        if refusesWork { refusesWork = totalOfWork(overdrawing: false) >= Self.part(limit, 950) }
         isShort = total >= (isShort ? Self.part(limit, 875) : Self.part(limit, 900))
         overdraft = isHeavy(pinned) ? min(self.pinned, limit / 5 + UInt64(sharedResults)) : 0
         reserveForPins = !isShort && isCurrent ? limit / 10 : min(limit / 10, reserveForPins + released)
@@ -93,6 +96,8 @@ struct MemoryHeadroom: Sendable {
 
     /// Whether results should leave memory. That begins before any post is refused for their sake.
     var isCrowded: Bool { limit.map { total >= Self.part($0, 875) } ?? false }
+
+    var isOverLimit: Bool { limit.map { total > $0 } ?? false }
 
     /// What should be freed of a state of this size. A quiet board's few results may outlast the archive, so they move last.
     func resultsToMove(used: Int, leastOfResult: Int) -> ResultSearch.Wanted? {

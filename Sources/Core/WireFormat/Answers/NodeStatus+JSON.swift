@@ -8,6 +8,9 @@ extension NodeStatus: JSONObject {
         For events and finished, each: how many positions are lost, unacknowledged, unavailable, under_replicated and missing \
         here; the lost_ranges; and whether this node is backlogged or holds_back_writes.
         """
+    private static let memoryNote = """
+        From the leader: what is refused (nothing, posts or work), the limit, the bytes used by each part, a summary and a remedy.
+        """
 
     package static let jsonTable = JSONTable<Self>([
         .key("cluster") { $0.cluster },
@@ -55,6 +58,7 @@ extension NodeStatus: JSONObject {
             $0.health.sick.isEmpty ? nil : $0.health.sick
         },
         .ifSet("archive", as: open, archiveNote) { $0.archive == ArchiveStatus() ? nil : $0.archive },
+        .ifSet("memory", as: open, memoryNote) { $0.memory },
     ])
     .documented(
         inOrder: """
@@ -74,6 +78,18 @@ extension NodeStatus.Member: JSONObject {
         .key("reachable") { $0.reachable },
         .key("datagrams") { $0.datagrams },
         .key("durable") { $0.durable },
+    ])
+}
+
+extension MemoryStatus: JSONObject {
+    package static let jsonTable = JSONTable<Self>([
+        .key("refused") { "\($0.refused)" },
+        .key("limit") { $0.limit },
+        .key("used") { status in JSONMap(members: MemoryUse.Part.allCases.map { ($0.rawValue, status.use[$0]) }) },
+        .key("moved_result_bytes") { $0.use.movedResultBytes },
+        .key("largest_board") { $0.use.largestBoard },
+        .key("summary") { $0.summary },
+        .key("remedy") { $0.remedy },
     ])
 }
 

@@ -105,6 +105,8 @@ package struct NodeStatus: Sendable, Equatable {
     package var health = HealthStatus()
     /// The node's own, and those of which its peers' health reports tell. Nodes before 0.6.0 name none.
     package var brokenLinks: [BrokenLink] = []
+    /// Nil unless this node leads, has a memory limit, and is of 0.6.0 or later.
+    package var memory: MemoryStatus?
 
     /// Whether this node leads and refuses posts.
     package var isReadOnly: Bool { clusterHeadroom.isShort || isShortOfMemory }

@@ -63,6 +63,10 @@ export function health(members, since) {
     };
   }
   if (!leader) return { level: 'warning', word: 'No leader', text: 'The nodes are electing a leader. Requests wait until there is one.' };
+  const memory = leader.status.memory;
+  if (memory && memory.refused !== 'nothing') {
+    return { level: 'bad', word: 'Read-only', text: `The memory is nearly used up: ${memory.summary}. To go on, ${memory.remedy}.` };
+  }
   if (leader.status.read_only) {
     return {
       level: 'bad', word: 'Read-only',

@@ -80,6 +80,12 @@ package enum ClusterMetrics {
         .gauge("read_only", "1 while the leader refuses posts because disk space or memory is low.") {
             $0.isReadOnly ? 1 : 0
         },
+        .gauge("refuses_work", "1 while the leader also refuses results, follow-ups or steps because memory is full.") {
+            $0.memory?.refused == .work ? 1 : 0
+        },
+        Metric(name: "memory_used_bytes", kind: "gauge", help: "What counts against memory_bytes, by part; from the leader.") {
+            status in MemoryUse.Part.allCases.map { ([("part", $0.rawValue)], Double(status.memory?.use[$0] ?? 0)) }
+        },
         .gauge("repairing", "1 while the node repairs itself and serves no clients.") { $0.role == .repairing ? 1 : 0 }
             .ofRepair,
         .gauge("log_missing_blocks", "Blocks of the node's log that are damaged and not yet fetched.") {
