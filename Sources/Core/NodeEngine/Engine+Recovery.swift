@@ -79,11 +79,16 @@ extension Engine {
             journal.cutDamage(events: state.history.firstRecent, finished: state.history.nextPosition)
             state.record(in: journal)
         }
+        var hasWarned = settings.replica.memoryBytes == 0
         while state.index < commit {
             for entry in try read(state.index + 1, commit) {
                 let events = try state.replay(entry, blockDecoder: blockDecoder)
                 schedule.replayed(entry, events: events, jobBytes: state.machine.jobBytes)
                 if let journal { state.record(in: journal) }
+                if !hasWarned, state.machine.accountedBytes > settings.replica.memoryBytes {
+                    settings.replayExceedsMemory(state.machine.accountedBytes)
+                    hasWarned = true
+                }
             }
         }
         invariant(log.missing.isEmpty, "a node goes on from a whole log alone")

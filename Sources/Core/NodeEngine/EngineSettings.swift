@@ -70,6 +70,8 @@ package struct EngineSettings: Sendable {
     package var presentedSessions = Budget.presentedSessions.limit
     /// Snapshots of a larger state are refused.
     package var loadableBytes = UInt64.max
+    /// Called with the state's size when the replay at a start takes it beyond the node's memory limit.
+    package var replayExceedsMemory: @Sendable (Int) -> Void = { _ in }
     /// The one-way hash of session tokens. It must be the same on all nodes of a cluster.
     package var sessionKey: @Sendable (SessionToken) -> SessionKey = { SessionKey(mixing: $0) }
     /// Returns the TZif file of a time zone, such as `Europe/Berlin`; nil if there is none.

@@ -35,6 +35,8 @@ enum LogKey {
     static let positions = "archive.positions"
     static let memoryUsed = "memory.used"
     static let memoryLimit = "memory.limit"
+    static let memoryAllowed = "memory.allowed"
+    static let memorySource = "memory.allowed_by"
     static let commit = "log.commit"
     static let count = "count"
     static let suppressed = "suppressed"

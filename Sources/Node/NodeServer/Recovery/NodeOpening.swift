@@ -1,3 +1,4 @@
+import BoardState
 import Consensus
 import EventLog
 import Logging
@@ -38,12 +39,16 @@ enum NodeOpening {
             report(badFiles: journal?.notes ?? [], logger)
             var settings = configuration.engineSettings()
             settings.hasUnusedFinishedFiles = try journal?.finished == nil && disk.hasJournalFiles(of: .finished)
+            let memory = MemoryWarnings(limit: settings.replica.memoryBytes, system: MemoryLimit.lowest(), logger: logger)
+            memory.checkLimit()
+            settings.replayExceedsMemory = memory.loadsTooMuch
             let found = try NodeRecovery.open(
                 on: disk, node: node, voters: configuration.nodes.map { NodeID($0.id) }, settings: settings,
                 options: EventLogOptions(segmentBytes: configuration.segmentBytes, readySpares: 2), emptyLog: emptyLog,
                 lacking: lacking, journal: journal, seed: UInt64.random(in: .min ... .max),
                 now: EngineLoop.now())
             report(found, folder, logger)
+            if case .whole(let node) = found { memory.check(loaded: node.engine.state.machine.accountedBytes) }
             return found
         } catch let error where isTransient(error) {
             logger.warning(
