@@ -87,7 +87,7 @@ import Testing
             .corruptionReadBack, .corruptionRefused, .backupsRestored, .tornSnapshots, .endsLearned, .corruptRanges,
             .corruptBytes, .corruptBits, .corruptSnapshots, .snapshotCorruptionFound, .unidentifiedSnapshots,
             .snapshotsRepaired, .readOnlyRefusals, .oldCopies, .runningCopies, .oldCopiesFound, .folderErrors,
-            .readsFromPeers, .writesHeldBack, .lossesDeclared, .logsErased,
+            .readsFromPeers, .writesHeldBack, .lossesDeclared, .logsErased, .resultsMoved,
         ]
         // A lone node refuses writes before its spares run out, so it hardly ever waits for space.
         return rare + (nodes == 1 ? [.fullDiskWaits] : [])

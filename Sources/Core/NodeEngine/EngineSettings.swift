@@ -112,5 +112,7 @@ extension EngineSettings {
         package var bytes = 64 << 20
         /// A smaller block may take a page of the disk, most of which a snapshot frees.
         package var minBlockBytes = 2048
+        /// Snapshots are put off only while the leader's disk has this much free space, besides the room for them.
+        package var freeBytes: UInt64 = 1 << 30
     }
 }

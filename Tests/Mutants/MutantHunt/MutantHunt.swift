@@ -9,6 +9,7 @@ import Simulation
 ///     MutantHunt archive NODES SEEDS [FIRST]     the same, but only those with journals and finished jobs
 ///     MutantHunt workflows NODES SEEDS [FIRST]   the same, but only those with workflows
 ///     MutantHunt stops NODES SEEDS [FIRST]       the stops that `check quorum` approves under random cuts
+///     MutantHunt room SEEDS [FIRST]              backlogs that are drained with tight memory or disks
 ///     MutantHunt log SEEDS [FIRST]               one log on one disk, with the same seeds
 ///     MutantHunt search NAME                     all states within the bounds of that name
 ///
@@ -37,6 +38,9 @@ import Simulation
             guard let nodes = Int(words[1]), (3...15).contains(nodes) else { usage() }
             var tally = StopTrial.Tally()
             sweep(words[2...]) { try StopTrial(seed: $0, nodes: nodes).run(into: &tally) }
+        case ("room", 2...3):
+            var tally = RoomTrial.Tally()
+            sweep(words[1...]) { try RoomTrial(seed: $0).run(into: &tally) }
         case ("log", 2...3):
             sweep(words[1...]) { try LogTrial.run(seed: $0) }
         case ("search", 2):
@@ -81,7 +85,7 @@ import Simulation
 
     private static func usage() -> Never {
         say("usage: MutantHunt simulator|members|flow|archive|workflows|sickness|stops NODES SEEDS [FIRST]")
-        say("       MutantHunt log SEEDS [FIRST] | search NAME")
+        say("       MutantHunt room|log SEEDS [FIRST] | search NAME")
         exit(64)
     }
 

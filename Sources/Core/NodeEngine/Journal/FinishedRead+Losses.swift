@@ -58,12 +58,13 @@ extension FinishedRead {
 }
 
 extension FinishedRead.Purpose {
-    /// A purge must reach an outdated record too, or its data would stay in the files. A list only marks its jobs.
+    /// A purge must reach an outdated record too, or its data would stay in the files. A list only marks its jobs,
+    /// and memory vouches for those of an answer.
     fileprivate var needsCurrentJobs: Bool {
         switch self {
         case .job, .owner, .subject, .parents: true
         case .write(let write, _): if case .purge = write.call.command { false } else { true }
-        case .scanned: false
+        case .scanned, .fill: false
         }
     }
 }

@@ -49,8 +49,6 @@ extension FinishedRead {
     }
 
     func endSearch(_ context: JournalContext) -> JournalStep {
-        // Memory has these jobs, so no lost position hides a later run.
-        if case .fill = purpose { return finish(context) }
         var read = self
         read.raiseDoubts(context)
         return read.finishUnlessInDoubt(context)

@@ -63,7 +63,8 @@ extension Engine {
         SnapshotRoom(
             jobBytes: UInt64(state.machine.jobBytes), stateBytes: UInt64(state.machine.accountedBytes + state.history.bytes),
             newestBytes: snapshots.schedule.newestBytes, backlogBytes: deferredSnapshotBytes,
-            releasableBytes: state.machine.format.has(.roomForBacklog) ? snapshots.schedule.releasableBytes : 0)
+            releasableBytes: state.machine.format.has(.roomForBacklog) ? snapshots.schedule.releasableBytes : 0,
+            marginBytes: settings.backlog.freeBytes)
     }
 
     /// The size of the backlog that no snapshot has yet, at its largest.

@@ -11,6 +11,7 @@ package struct SnapshotRoom: Sendable, Equatable {
     var backlogBytes: UInt64 = 0
     /// The log of a backlog that has shrunk, which the next two snapshots release. No result is deleted for this space.
     package var releasableBytes: UInt64 = 0
+    var marginBytes = EngineSettings.Backlog().freeBytes
 
     /// The part of the backlog that a snapshot may still have to hold.
     package var deferredBytes: UInt64 { min(backlogBytes, stateBytes) }
@@ -20,7 +21,7 @@ package struct SnapshotRoom: Sendable, Equatable {
 
     /// Whether the leader's disk is far from needing a snapshot. The former sizes count too, since nodes of 0.5.0 keep room for
     /// them.
-    func isAmple(freeBytes: UInt64) -> Bool { freeBytes >= (1 << 30) + 4 * max(jobBytes, newestBytes + backlogBytes) }
+    func isAmple(freeBytes: UInt64) -> Bool { freeBytes >= marginBytes + 4 * max(jobBytes, newestBytes + backlogBytes) }
 
     /// Whether the two snapshots fit that it takes to release the log.
     func fitsTwo(freeBytes: UInt64) -> Bool { freeBytes >= 2 * stateBytes }

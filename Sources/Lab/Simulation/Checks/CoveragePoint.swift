@@ -75,6 +75,7 @@ package enum CoveragePoint: String, Sendable, CaseIterable {
     case scarceStarts = "scarce_starts"
     case readOnlyRefusals = "read_only_refusals"
     case memoryShort = "memory_short"
+    case resultsMoved = "results_moved"
     case leadershipTransfers = "leadership_transfers"
     case deadStreamsClosed = "dead_streams_closed"
     case corruptionRefused = "corruption_refused"

@@ -16,6 +16,8 @@ struct ClientRecord {
     private(set) var postedJobs: [JobID] = []
     /// Jobs that a client posted or tried to post.
     private(set) var knownJobs: [JobID] = []
+    /// The answers that the client of a `RoomTrial` has yet to take, by request number.
+    var trialAnswers: [UInt64: Response] = [:]
 
     init(clients: Int) {
         calls = Array(repeating: [:], count: clients)

@@ -6,8 +6,8 @@ import NodeEngine
 struct ClusterSetup {
     let voters: [NodeID]
     let workload: Workload
-    let settings: EngineSettings
-    let segmentBytes: UInt64
+    var settings: EngineSettings
+    var segmentBytes: UInt64
     let sessionTTL: UInt32
 
     init(nodes count: Int, workload: Workload, plan: FaultPlan, _ random: inout SplitMix64) {
@@ -28,6 +28,7 @@ struct ClusterSetup {
         if plan.firstFormat >= .four {
             (settings.limits.tombstones, settings.limits.listedPurges) = (1, 1 << Int(random.below(8)))
         }
+        settings.leastMovedResult = 1
         settings.limits.timersPerBlock = 4
         settings.limits.dependantsPerBlock = 2
         settings.limits.windUpMilliseconds = 800

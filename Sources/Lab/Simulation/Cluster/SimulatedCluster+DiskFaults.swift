@@ -52,7 +52,7 @@ extension SimulatedCluster {
         guard let log = nodes[node].log else { return }
         // A paused process checks later.
         guard time >= nodes[node].faults.freeAt else { return }
-        if log.wantsSpare() {
+        if log.wantsSpare(deferred: nodes[node].work.deferredBytes) {
             var failure: DiskError.Reason?
             do throws(DiskError) {
                 try SparePreparer.prepare(on: nodes[node].disk, segmentBytes: setup.segmentBytes, atMost: 2)

@@ -11,6 +11,13 @@ extension SimulatedCluster {
     /// The size of a job that a hook posts, which no limit refuses.
     private static let hookBytes = 1280
 
+    /// The encoder would send a job whose result has moved as if it had none.
+    func checkFilled(_ response: Response) throws(Violation) {
+        var unfilled: JobID?
+        response.forEachJob { if $0.hasMovedResult { unfilled = $0.id } }
+        if let unfilled { throw Violation("job \(unfilled) is served without its result, which has moved to the archive") }
+    }
+
     /// The accounted state never exceeds the largest memory limit of any node by more than its overdrafts, and a leader
     /// respects each follower's limit as soon as the follower has reported it.
     func checkMemory(_ engine: Engine, after inputs: [EngineInput], wasLeader: Bool, in term: Term) throws(Violation) {
@@ -19,7 +26,7 @@ extension SimulatedCluster {
         let unlimited = machine.sessionCount * StateCost.session + machine.owningSessionBytes + machine.idempotencyBytes
         let used = machine.accountedBytes - unlimited - machine.retainedBytes - checker.reference.workflows.hooks * Self.hookBytes
         var overdraft = min(machine.pinnedBytes, Int(most) / 5 + machine.limits.completedBytes)
-        overdraft += checker.reference.mostTrashed * StateCost.trashing
+        overdraft += checker.mostTrashed * StateCost.trashing
         if machine.format.has(.movedResults), machine.archive[.finished] != nil { overdraft += Int(most) / 4 }
         guard used <= Int(most) + overdraft + Self.unlimitedBytes else {
             throw Violation("node \(engine.replica.id) holds \(used) bytes, but the largest limit is \(most)")

@@ -189,7 +189,10 @@ extension SimulatedCluster {
             try step(node, [.loaded(for: peer, entries: try load(node, from: from, maxBytes: bytes))])
         case .reply(let client, let response) where client.connection == Self.maintenanceConnection:
             try takeMaintenanceAnswer(response, to: client.request, at: node)
+        case .reply(let client, let response) where client.connection == RoomRun.connection:
+            checker.record.trialAnswers[client.request] = response
         case .reply(let client, let response):
+            try checkFilled(response)
             try checker.freshReads.answered(response, client, at: node, index: engine.state.index)
             if case .failed(let error) = response, error.code == .overloaded { report.coverage.add(.requestsShed) }
             try reply(client, response)

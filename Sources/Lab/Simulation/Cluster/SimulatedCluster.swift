@@ -48,11 +48,17 @@ package struct SimulatedCluster {
 
     /// `plan`: replaces the plan that is drawn from the seed.
     package init(seed: UInt64, nodes count: Int, plan given: FaultPlan? = nil) {
+        let plan = given ?? FaultPlan(seed: seed)
+        self.init(seed: seed, nodes: count, plan: plan, workload: Workload(seed: seed, plan: plan)) { _ in }
+    }
+
+    init(seed: UInt64, nodes count: Int, plan: FaultPlan, workload: Workload, adjust: (inout ClusterSetup) -> Void) {
         precondition((1...15).contains(count), "a simulated cluster has 1 to 15 nodes, not \(count)")
         var random = SplitMix64(seed: seed)
-        plan = given ?? FaultPlan(seed: seed)
-        let workload = Workload(seed: seed, plan: plan)
-        setup = ClusterSetup(nodes: count, workload: workload, plan: plan, &random)
+        self.plan = plan
+        var setup = ClusterSetup(nodes: count, workload: workload, plan: plan, &random)
+        adjust(&setup)
+        self.setup = setup
         hostile = HostileClients(seed: plan.hostility ^ seed)
         nodes = []
         // An upgrade may have begun already, but not on this node.

@@ -30,7 +30,7 @@ struct SimulatedJournal {
 
     let disk = SimulatedDisk()
     let isKept: Bool
-    let options: JournalOptions
+    var options: JournalOptions
     let discards = Discards()
     /// Nil while the node is down.
     private(set) var service: JournalService?

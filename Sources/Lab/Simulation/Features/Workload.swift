@@ -26,6 +26,14 @@ struct Workload {
     /// Steps, sleeps, signals, children and hooks, beside a worker that knows none of them.
     let hasWorkflows: Bool
 
+    /// For a trial that brings its own client and limits.
+    static let archiveOnly = Workload(
+        hasFlow: false, hasNames: false, hasSettings: false, hasBulk: false, hasIdempotencyKeys: false, hasSessions: false,
+        memoryScale: 0, hasJournals: true, hasUnequalRetention: false, hasShortArchives: false, hasResults: false,
+        hasExchanges: false, hasWorkflows: false)
+}
+
+extension Workload {
     init(seed: UInt64, plan: FaultPlan) {
         func has(_ feature: String, percent: UInt64) -> Bool { SplitMix64(seed: seed, for: feature, percent: percent) != nil }
         hasFlow = has("flow", percent: 30) && plan.lastFormat >= .two

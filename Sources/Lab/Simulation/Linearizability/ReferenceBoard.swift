@@ -27,8 +27,6 @@ struct ReferenceBoard {
     private var keyEffects: [IdempotencyKey.Name: UInt64] = [:]
     /// Sessions that owned claims and were silent for too long.
     private var endedSessions: [UInt64] = []
-    /// The most jobs that were ever in the trash.
-    private(set) var mostTrashed = 0
     private static let blockDecoder = BlockDecoder { try? BlockCodec.payload(of: $0) }
 
     init(limits: BoardLimits) {
@@ -61,6 +59,10 @@ struct ReferenceBoard {
             {
                 throw Violation("entry \(entry.index) has a command that nodes before format 5 can't decode")
             }
+            if case .moveResults = call.command {
+                guard state.machine.format >= .six else { throw Violation("entry \(entry.index) moves results before format 6") }
+                coverage.add(.resultsMoved)
+            }
             let outcome = state.carryOut(call)
             guard state.machine.lastPosition > before else { continue }
             count(call, &coverage)
@@ -80,7 +82,6 @@ struct ReferenceBoard {
         try results.checkTimeLimits(in: state.machine)
         try workflows.endEntry(in: state.machine, &coverage)
         events += new
-        mostTrashed = max(mostTrashed, state.machine.totals(state: .trashed))
     }
 
     private func count(_ call: SessionCommand, _ coverage: inout Coverage) {

@@ -1,0 +1,138 @@
+import BoardState
+import Consensus
+import DiskSimulation
+import EventLog
+import NodeEngine
+import NodeStorage
+import WireFormat
+
+/// The cluster of a `RoomTrial`, with its only client. Unlike in other runs, a node's log and archive share one disk.
+struct RoomRun {
+    static let connection = SimulatedCluster.maintenanceConnection - 1
+    /// How long a request may take with its retries, in microseconds.
+    private static let timeout: UInt64 = 8_000_000
+
+    private var cluster: SimulatedCluster
+    private var capacities: [UInt64]
+    private var lastRequest: UInt64 = 0
+    private var lastSequence: UInt64 = 0
+    /// The term of the leader that knows the client's session.
+    private var sessionTerm: Term = 0
+    private var nextDiskCheck: UInt64 = 0
+
+    init(cluster: SimulatedCluster) {
+        self.cluster = cluster
+        capacities = cluster.nodes.map { _ in .max }
+    }
+
+    var runningNodes: [Int] { cluster.nodes.indices.filter { cluster.nodes[$0].isRunning } }
+    var followers: [Int] { runningNodes.filter { cluster.nodes[$0].id != cluster.leader?.id } }
+
+    mutating func start() throws {
+        cluster.planStarts()
+        try wait(for: "a plan of the archive") { $0.checker.reference.state.machine.archive[.finished] != nil }
+    }
+
+    mutating func leaderOffset() throws -> Int {
+        try wait(for: "a leader") { $0.leader != nil }
+        return cluster.nodes.firstIndex { $0.id == cluster.leader?.id }!
+    }
+
+    mutating func leader() throws -> Engine {
+        let node = try leaderOffset()
+        return cluster.nodes[node].engine!
+    }
+
+    mutating func kill(_ node: Int, forGood: Bool) throws {
+        if forGood { cluster.nodes[node].installed.isInService = false }
+        try cluster.loseProcess(node, withPower: true)
+    }
+
+    // MARK: Disks
+
+    mutating func leave(_ bytes: UInt64, freeAt node: Int) {
+        capacities[node] = cluster.nodes[node].disk.usedSpace + cluster.nodes[node].journal.disk.usedSpace + bytes
+        cluster.checker.discards.nodes[node, default: .init()].wasShort = true
+    }
+
+    /// Does what a real node's timer does: tells the log and the archive what to keep room for, and the engine what is free.
+    private mutating func checkDisk(of node: Int) throws {
+        guard let room = cluster.nodes[node].engine?.snapshotRoom else { return }
+        let (log, archive, capacity) = (cluster.nodes[node].disk, cluster.nodes[node].journal.disk, capacities[node])
+        log.capacity = capacity - min(capacity, archive.usedSpace)
+        archive.capacity = capacity - min(capacity, log.usedSpace)
+        cluster.nodes[node].journal.service?.leave(room)
+        cluster.nodes[node].journal.service?.finished?.flush()
+        cluster.nodes[node].work.deferredBytes = room.deferredBytes
+        try cluster.checkFreeSpace(at: node)
+        var report = DiskReport()
+        report.freeBytes = cluster.nodes[node].log?.freeBytes
+        try cluster.step(node, [.diskReport(report)])
+    }
+
+    // MARK: Time
+
+    mutating func pass(milliseconds: UInt64) throws {
+        let end = cluster.time + 1000 * milliseconds
+        while cluster.time < end { try advance() }
+    }
+
+    private mutating func advance() throws {
+        try cluster.advance(until: cluster.time + 1000)
+        guard cluster.time >= nextDiskCheck else { return }
+        nextDiskCheck = cluster.time + 50_000
+        for node in runningNodes { try checkDisk(of: node) }
+    }
+
+    private mutating func wait(for what: String, until condition: (SimulatedCluster) -> Bool) throws {
+        let end = cluster.time + Self.timeout
+        while !condition(cluster) {
+            guard cluster.time < end else { throw Violation("there is no end to the wait for \(what):\n\(cluster.description)") }
+            try advance()
+        }
+    }
+
+    // MARK: Requests
+
+    /// Sends the commands together, and repeats them as a library does. Returns their outcomes.
+    mutating func write(_ commands: [Command]) throws -> [Outcome] {
+        let first = lastSequence + 1
+        lastSequence += UInt64(commands.count)
+        let calls = zip(first..., commands).map {
+            SessionCommand(session: 1, sequence: $0, acknowledgedBelow: first, command: $1)
+        }
+        let end = cluster.time + Self.timeout
+        while true {
+            let node = try leaderOffset()
+            let term = cluster.nodes[node].engine!.ledTerm
+            if exchange(&sessionTerm, with: term) != term {
+                _ = try ask(
+                    [.session(local: 1, SessionToken(high: 1, low: 1), ttlMilliseconds: 600_000, resumed: false)], at: node)
+            }
+            let answers = try ask(calls.map { .write($0, Sending(term: term, waitMilliseconds: 0)) }, at: node)
+            let outcomes = answers.compactMap(\.commandOutcome)
+            if outcomes.count == calls.count { return outcomes }
+            guard cluster.time < end else {
+                throw Violation("writes keep failing: \(answers.filter { $0.commandOutcome == nil })")
+            }
+            try pass(milliseconds: 50)
+        }
+    }
+
+    mutating func read(_ queries: [Query], at node: Int) throws -> [Response] {
+        try ask(queries.map { .read($0, fresh: true) }, at: node)
+    }
+
+    private mutating func ask(_ requests: [Request], at node: Int) throws -> [Response] {
+        let numbers = lastRequest + 1..<lastRequest + 1 + UInt64(requests.count)
+        lastRequest = numbers.upperBound - 1
+        let inputs: [EngineInput] = zip(numbers, requests).map {
+            .request(ClientReference(connection: Self.connection, request: $0), $1)
+        }
+        try cluster.step(node, [.connectionOpened(Self.connection)] + inputs)
+        try wait(for: "an answer of node \(node + 1)") { cluster in
+            numbers.allSatisfy { cluster.checker.record.trialAnswers[$0] != nil }
+        }
+        return numbers.compactMap { cluster.checker.record.trialAnswers.removeValue(forKey: $0) }
+    }
+}
