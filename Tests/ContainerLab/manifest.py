@@ -50,7 +50,7 @@ def upgrade(operator):
         operator.type(*runbook("Upgrading"))
         operator.await_health()
         operator.type(*blocks("Upgrading", "Finalizing"))
-        assert '"format":5' in operator.type("jobboard status -o jsonl")
+        assert '"format":6' in operator.type("jobboard status -o jsonl")
 
 
 def restart(operator):

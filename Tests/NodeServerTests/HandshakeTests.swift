@@ -167,8 +167,8 @@ import WireFormat
         var (acceptor, dialler) = (acceptor, dialler)
         let newer = PeerCodec.encode(
             PeerHello(
-                formats: FormatRange(6, 7), cluster: "c", from: NodeID(1), to: NodeID(2), nonce: Array(repeating: 1, count: 32)))
-        let line = "no common protocol format: the other side supports formats 6 to 7, this side formats 1 to 5"
+                formats: FormatRange(7, 8), cluster: "c", from: NodeID(1), to: NodeID(2), nonce: Array(repeating: 1, count: 32)))
+        let line = "no common protocol format: the other side supports formats 7 to 8, this side formats 1 to 6"
         guard case .refuse(let answer, let reason) = try Self.body(newer).withUnsafeBytes({ try acceptor.take($0) }) else {
             Issue.record("not refused")
             return
@@ -178,7 +178,7 @@ import WireFormat
         #expect(try Self.body(answer).withUnsafeBytes { try PeerCodec.decodeHello($0) }.formats == PeerHello.formats)
         let back = PeerCodec.encode(
             PeerHello(
-                formats: FormatRange(6, 7), cluster: "c", from: NodeID(2), to: NodeID(1), nonce: Array(repeating: 1, count: 32)))
+                formats: FormatRange(7, 8), cluster: "c", from: NodeID(2), to: NodeID(1), nonce: Array(repeating: 1, count: 32)))
         #expect(throws: WireError(line)) { try Self.body(back).withUnsafeBytes { try dialler.take($0) } }
     }
 
@@ -186,7 +186,7 @@ import WireFormat
         var acceptor = acceptor
         let newer = PeerCodec.encode(
             PeerHello(
-                formats: FormatRange(1, 6), cluster: "c", from: NodeID(1), to: NodeID(2), nonce: Array(repeating: 1, count: 32),
+                formats: FormatRange(1, 7), cluster: "c", from: NodeID(1), to: NodeID(2), nonce: Array(repeating: 1, count: 32),
                 extensions: Self.facts([GreetingExtension(type: 77, value: [1, 2, 3])])))
         guard case .send = try Self.body(newer).withUnsafeBytes({ try acceptor.take($0) }) else {
             Issue.record("refused")

@@ -45,12 +45,12 @@ class FormatGate(unittest.TestCase):
             done = cluster.run(["upgrade", "finalize", "--yes"])
             self.assertEqual(done.returncode, 0, done)
             self.assertEqual(cluster.run(NEEDS_TWO).returncode, 0)
-            wait_for(lambda: superblock_formats(cluster) == {6}, "all folders to be raised")
+            wait_for(lambda: superblock_formats(cluster) == {7}, "all folders to be raised")
             for node in cluster.nodes:
                 cluster.stop(node)
             cluster.start()
             self.assertEqual(len(cluster.run(["list", "--board", "_private", "-o", "jsonl"]).stdout.splitlines()), 1)
-            self.assertEqual([progress(cluster)[key] for key in ("format", "can_go_back", "can_finalize")], [5, False, False])
+            self.assertEqual([progress(cluster)[key] for key in ("format", "can_go_back", "can_finalize")], [6, False, False])
             self.assertIn("already", cluster.run(["upgrade", "finalize", "--yes", "-o", "table"]).stdout)
 
     def test_a_new_cluster_starts_at_the_newest_format(self):

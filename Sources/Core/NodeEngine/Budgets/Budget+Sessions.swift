@@ -78,8 +78,8 @@ extension Budget {
             "Memory used by jobs, kept responses, sessions, idempotency keys and boards. The smallest `memory_bytes` of "
             + "all nodes applies.",
         whenExceeded:
-            "At 90 %, posts are refused as `read_only`; at the limit, so are follow-ups, results and failures. Boards may "
-            + "overdraw it by what other boards have pinned.")
+            "At 90 %, posts are refused as `read_only`; at the limit, so are follow-ups, failures and results that can't move "
+            + "to the archive. Boards may overdraw it by what other boards have pinned.")
 
     package static let jobs = Budget(
         "jobs", per: .cluster, BoardLimits().jobs, .count,

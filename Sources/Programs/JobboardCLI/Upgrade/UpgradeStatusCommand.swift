@@ -9,7 +9,7 @@ struct UpgradeStatusCommand: AsyncParsableCommand {
         abstract: "Show each node's version and formats, and whether going back is possible.",
         discussion: """
             A cluster keeps its format when its nodes are upgraded, until 'jobboard upgrade finalize'. With format 1 it can go \
-            back to 0.1.0, with format 2 to 0.2.0, and so on up to 0.4.0. In JSON, can_go_back_to names that release; \
+            back to 0.1.0, with format 2 to 0.2.0, and so on up to 0.5.0. In JSON, can_go_back_to names that release; \
             can_go_back is true only for 0.1.0.
 
             Example:
