@@ -34,6 +34,22 @@ import Testing
         #expect(try found.matched == 25 && found.notices == preview(want).notices)
     }
 
+    @Test mutating func `a restore that drops steps skips the children of the jobs that it restores, which are then replaced`()
+        throws
+    {
+        board.suspend(1, for: .call(101))
+        _ = board.runAndCheck(.cancel(board: "default", job: jobID(101)))
+        _ = board.runAndCheck(.cancel(board: "default", job: jobID(1)))
+        var want = BulkRequest(board: "default", filter: JobFilter(), action: .restore)
+        want.reset = .keepSteps
+        #expect(try preview(want).notices.isEmpty)
+        want.reset = .afresh
+        #expect(try preview(want).skipped == 1 && preview(want).notices.refusals.map(\.job) == [jobID(101)])
+        _ = board.runAndCheck(.workflow(.restore(board: "default", job: jobID(1), .afresh, revives: false)))
+        want.reset = nil
+        #expect(try preview(want).notices.warnings.map(\.kind) == ["replaced"])
+    }
+
     @Test mutating func `a part ends early if its jobs have many calls to examine`() throws {
         board = BoardFixture { $0.pageScan = 100 }
         for number in UInt64(1)...20 {

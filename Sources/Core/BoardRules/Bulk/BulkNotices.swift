@@ -23,7 +23,9 @@ public struct BulkNotices: Sendable, Equatable {
     package mutating func add(restoring job: JobID, _ explanation: JobExplanation, _ reset: StepReset) {
         let lasting = explanation.restoreWarnings(for: .afresh)
         for text in explanation.restoreWarnings(for: reset) {
-            warnings.tally(BulkNotice(job: job, kind: lasting.contains(text) ? BulkNotice.compensated : "step", text: text))
+            let kind =
+                text == JobExplanation.replacedWarning ? "replaced" : lasting.contains(text) ? BulkNotice.compensated : "step"
+            warnings.tally(BulkNotice(job: job, kind: kind, text: text))
         }
     }
 
@@ -40,8 +42,8 @@ public struct BulkNotices: Sendable, Equatable {
 public struct BulkNotice: Sendable, Equatable {
     /// The job.
     public let job: JobID
-    /// For a refusal, the error's code. For a warning `compensated`, `called_again`, `step`, `key`, `needed` or `copy`. New kinds
-    /// may be added.
+    /// For a refusal, the error's code. For a warning `compensated`, `called_again`, `replaced`, `step`, `key`, `needed` or
+    /// `copy`. New kinds may be added.
     public let kind: String
     /// For people.
     public package(set) var text: String
@@ -59,6 +61,13 @@ public struct BulkNotice: Sendable, Equatable {
     package static let calledAgain = "called_again"
     /// Each kind has its own limit, so that many harmless notices can't hide a grave one.
     package static let maxOfKind = 10
+}
+
+extension JobboardError {
+    /// Why a bulk restore that drops steps skips a child.
+    package static func leftToCaller(_ job: JobID, _ caller: JobID) -> JobboardError {
+        JobboardError(.invalidArgument, "job \(job) is left to its caller \(caller), whose work is repeated too")
+    }
 }
 
 extension [BulkNotice] {

@@ -17,6 +17,7 @@ extension Job {
 extension JobExplanation {
     /// Begins the `restoreWarnings` about steps that stay.
     package static let stepWarningPrefix = "step '"
+    package static let replacedWarning = "its caller no longer waits for it, and may have had the same work done by another job"
 
     /// The `restoreWarnings` that hold for a restore with this reset.
     public func restoreWarnings(for reset: StepReset) -> [String] {

@@ -57,12 +57,23 @@ extension BoardMachine {
 
     /// Why an operation skips a job: the refusal of the command that does the same to this job alone.
     func refusal(of slot: Slot, by want: BulkRequest) -> JobboardError? {
+        if want.reset != nil, let caller = replacingCaller(of: slot, in: want) { return .leftToCaller(slots[slot].id, caller) }
         do throws(JobboardError) {
             _ = try plan(checked: singleCommand(for: slot, of: want), in: 0)
             return nil
         } catch {
             return error
         }
+    }
+
+    /// The job's caller, if the request drops its steps. It then calls for the same work again.
+    private func replacingCaller(of slot: Slot, in want: BulkRequest) -> JobID? {
+        guard want.reset != .keepSteps, let link = slots[slot].workflow?.values.caller?.link, link.board == want.board,
+            let caller = self.slot(of: link), slots[caller].state == .trashed,
+            FilterMatcher(want.filter, now: now).takes(job(in: caller))
+        else { return nil }
+        let isRestored = (try? plan(checked: singleCommand(for: caller, of: want), in: 0)) != nil
+        return isRestored || replacingCaller(of: caller, in: want) != nil ? link.id : nil
     }
 
     private func singleCommand(for slot: Slot, of want: BulkRequest) -> Command {

@@ -89,6 +89,9 @@ extension Explainer {
         if let caller = values.caller.flatMap({ machine.slot(of: $0.link) }), let hook = slots[caller].workflow?.values.hookJob {
             warnings.append("its caller \(slots[caller].id) was compensated by job \(hook), which won't undo this job's work")
         }
+        if let caller = values.caller, !caller.isDetached, !hasStep(for: slot, caller.link) {
+            warnings.append(JobExplanation.replacedWarning)
+        }
         let (steps, reopened, isPassed) = (values.steps, machine.stepsToReopen(of: slot), values.steps.passedErrors)
         if let again = reopened.filter({ steps[$0].kind == .child && steps[$0].hasFailed && isPassed(steps[$0]) }).min() {
             let text = "' calls its child again, although the job has recorded other steps since that child failed"
@@ -106,6 +109,14 @@ extension Explainer {
             JobExplanation.stepWarningPrefix + "\(steps[stays].name)' keeps \(what), so the job will get that again; "
                 + "to repeat the step, restore the job from it"
         ]
+    }
+
+    /// False if the caller has ended, or has dropped the step by a restore or by continuing.
+    private func hasStep(for child: Slot, _ caller: JobLink) -> Bool {
+        guard let slot = machine.slot(of: caller), slots[slot].state != .complete else { return false }
+        let job = slots[child]
+        return machine.calls.caller(thatNeeds: job.position, format: machine.format) != nil
+            || slots[slot].steps.contains { $0.child?.position == job.position }
     }
 
     func purgeWarnings(of slot: Slot) -> [String] {

@@ -15,9 +15,17 @@ struct SerialRestore {
         var failure: (any Error)?
         do {
             var left = request.limit ?? .max
-            for id in try await matchingJobs() where left > 0 {
+            var replaced: Set<JobID> = []
+            for (id, caller) in try await matchingJobs() where left > 0 {
+                if let caller, replaced.contains(caller) {
+                    let error = JobboardError.leftToCaller(id, caller)
+                    refusals.tally(BulkNotice(job: id, kind: error.code.rawValue, text: error.message))
+                    replaced.insert(id)
+                    continue
+                }
                 let began = ContinuousClock.now
                 guard let job = try await restore(id, refusals: &refusals) else { continue }
+                if reset != .keepSteps { replaced.insert(id) }
                 try printer.add(job)
                 left -= 1
                 if let rate = request.rate, left > 0 { try await Task.sleep(until: began + .seconds(1) / rate) }
@@ -30,14 +38,15 @@ struct SerialRestore {
         if let failure { throw failure }
     }
 
-    /// In posting order. All are listed first, so a job that fails again meanwhile is restored only once.
-    private func matchingJobs() async throws -> [JobID] {
+    /// In posting order, with their callers on this board. All are listed first, so a job that fails again meanwhile is
+    /// restored only once.
+    private func matchingJobs() async throws -> [(id: JobID, caller: JobID?)] {
         let filter = JobFilter(request.filter.terms + [.state([.trashed])])
-        var jobs: [(position: UInt64, id: JobID)] = []
+        var jobs: [(position: UInt64, id: JobID, caller: JobID?)] = []
         for try await job in client.jobs(matching: JobsQuery(board: request.board, filter: filter, limit: 1000)) {
-            jobs.append((job.position, job.id))
+            jobs.append((job.position, job.id, job.calledBy.flatMap { $0.board == job.board ? $0.id : nil }))
         }
-        return jobs.sorted { $0.position < $1.position }.map(\.id)
+        return jobs.sorted { $0.position < $1.position }.map { ($0.id, $0.caller) }
     }
 
     /// Nil if the job is refused, or has left the trash.
