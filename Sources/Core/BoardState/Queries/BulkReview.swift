@@ -26,6 +26,8 @@ struct BulkReview {
         guard left > 0 else { return 0 }
         if let refusal { return add(refusal, of: job.id, in: slot) }
         if !yieldsKey(job, in: slot) { left -= 1 }
+        // A job without relatives has no warnings, unless another job needs its result.
+        guard job.extras != nil || job.state == .complete else { return 0 }
         guard !machine.slots[slot].isOnBoard, let explanation = Explainer(machine).explain(job.id, on: want.board) else {
             return 0
         }
