@@ -266,14 +266,14 @@ const mostUnconfirmed = 100;
 
 /** Counts what would change: the leader looks at the jobs in parts, so this goes on until it has seen all. */
 function usePreview(boards, body) {
-  const [preview, setPreview] = useState({ number: 0, examined: 0, expected: 0, boards: [], sample: [], warnings: [], refusals: [] });
+  const [preview, setPreview] = useState({ number: 0, skipped: 0, examined: 0, expected: 0, boards: [], sample: [], warnings: [], refusals: [] });
   useEffect(() => {
     let isOver = false, sum = preview;
     async function look(board, cursor) {
       const part = await post(`${boardPath(board)}/bulk`, { ...body, dry_run: true, cursor });
       const found = part.matched - part.skipped;
       sum = {
-        number: sum.number + found, examined: sum.examined + part.examined, expected: sum.expected + (cursor ? 0 : part.expected),
+        number: sum.number + found, skipped: sum.skipped + part.skipped, examined: sum.examined + part.examined, expected: sum.expected + (cursor ? 0 : part.expected),
         position: sum.position ?? part.position, boards: [...new Set([...sum.boards, ...(found ? [board] : [])])],
         sample: [...sum.sample, ...part.sample].slice(0, 100), lost_ranges: lossesOf(sum, part),
         warnings: tally(sum.warnings, part.warnings), refusals: tally(sum.refusals, part.refusals),
@@ -325,7 +325,7 @@ function BulkForm({ action, boards, filter, changed, close }) {
     <${Form} label=${action.label} isDangerous=${action.isDangerous} isReady=${isCounted && number > 0} fields=${fields}
       command=${command} send=${send} close=${close}>
       <p role="status">
-        ${isCounted ? html`<b>${plural(number, 'job')}</b> of ${place} ${number === 1 ? 'matches' : 'match'} <code>${filter}</code>. ` : html`
+        ${isCounted ? html`<b>${plural(number, 'job')}</b> of ${place} ${number === 1 ? 'matches' : 'match'} <code>${filter}</code>${preview.skipped ? `, besides ${count(preview.skipped)} that ${preview.skipped === 1 ? 'is' : 'are'} skipped` : ''}. ` : html`
           Counting: <b>${count(number)}</b> so far${preview.examined < preview.expected ? `, ${Math.floor((100 * preview.examined) / preview.expected)} % scanned` : ''}. `}
         ${action.effect({ length: number })}
       </p>
