@@ -6,7 +6,7 @@ import struct
 
 _LZ4 = ctypes.CDLL("liblz4.so.1")
 # For each magic: the size of the header, and the offsets of the raw and the stored length.
-_BLOCKS = {b"jblk": (112, 52, 56), b"evtb": (48, 8, 4)}
+_BLOCKS = {b"jblk": (112, 52, 56), b"evtb": (48, 8, 4), b"evtx": (48, 8, 4)}
 
 
 def _number(data, offset):

@@ -40,7 +40,10 @@ import WireFormat
     }
 
     @Test func `the seeds of the event journal are what is written`() throws {
-        for target in ["journal", "journal-sealed"] { #expect(try Corpus.holds(JournalMaker.sample, as: "file", of: target)) }
+        for target in ["journal", "journal-sealed"] {
+            #expect(try Corpus.holds(JournalMaker.sample, as: "file", of: target))
+            #expect(try Corpus.holds(JournalMaker.fastSample, as: "fast", of: target))
+        }
         #expect(try Corpus.holds(JournalMaker.sampleIndex, as: "index", of: "journal-index"))
     }
 

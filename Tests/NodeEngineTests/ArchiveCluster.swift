@@ -29,6 +29,8 @@ struct ArchiveCluster {
         /// The disk hangs at the next search for finished jobs by their ids.
         var stallsAtLookup = false
         var failsToSync = false
+        /// The writes to its log while that hangs; nil while it works.
+        var stalledWrites: [LogWrite]?
         /// How often it has searched its files for finished jobs by their ids.
         var lookups = 0
         /// How far its clock is ahead, in milliseconds.
@@ -121,6 +123,7 @@ struct ArchiveCluster {
     private mutating func carryOut(_ effect: EngineEffect, at node: Int) throws {
         if case .journal(.read(_, .finished)) = effect { nodes[node].lookups += 1 }
         switch effect {
+        case .persist(let write) where nodes[node].stalledWrites != nil: nodes[node].stalledWrites?.append(write)
         case .persist(let write):
             try nodes[node].log.append([write])
             inputs.append((node, .persisted(upTo: write.number)))
@@ -160,6 +163,7 @@ struct ArchiveCluster {
 
     /// The node's disk no longer hangs.
     mutating func resume(_ node: Int) throws {
+        for write in nodes[node].stalledWrites.take() ?? [] { try carryOut(.persist(write), at: node) }
         for work in nodes[node].stalledWork.take() ?? [] { try carryOut(.journal(work), at: node) }
         try run()
     }

@@ -109,6 +109,7 @@ package struct AppliedState: Sendable {
     /// Gives the journal all full pages that it lacks, beginning with what a snapshot contained.
     package mutating func record(in journal: any EventRecorder) {
         if machine.hasArchive { journal.beginArchive() }
+        if machine.format.has(.fastChecksums) { journal.useFastChecksums() }
         if !history.hasJournal { history.beginRecording(at: journal.next) }
         if machine.finished == nil, journal.storesFinishedJobs { beginStoring() }
         while let page = history.takePage() { journal.write(page) }

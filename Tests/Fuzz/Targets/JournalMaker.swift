@@ -3,6 +3,7 @@ import DiskSimulation
 import EventLog
 import NodeEngine
 import NodeStorage
+import Primitives
 
 /// Creates files of the event journal, and corrects their digests. Written from the description in `Docs/Formats/Journal.md`.
 package enum JournalMaker {
@@ -14,6 +15,10 @@ package enum JournalMaker {
 
     /// Three events of one job, each in a block of its own. They are too short to be compressed.
     package static let sample: [UInt8] = write([page(1, .posted, nil), page(2, .claimed, 1), page(3, .consumed, 2)])[0].bytes
+
+    /// The same with the checksums of format 6.
+    package static let fastSample: [UInt8] =
+        write([page(1, .posted, nil), page(2, .claimed, 1), page(3, .consumed, 2)], isFast: true)[0].bytes
 
     /// Two files: events that don't follow the last one begin another one.
     static let files = write([page(1, .posted, nil), page(2, .claimed, 1), page(3, .consumed, 2), page(9, .purged, 3)])
@@ -36,10 +41,11 @@ package enum JournalMaker {
         ])
     }
 
-    private static func write(_ pages: [EventPage]) -> [(name: String, bytes: [UInt8])] {
+    private static func write(_ pages: [EventPage], isFast: Bool = false) -> [(name: String, bytes: [UInt8])] {
         let disk = SimulatedDisk()
         do {
             let journal = try JournalService(on: disk, cluster: Digests.cluster, options: JournalOptions())
+            if isFast { journal.useFastChecksums() }
             for page in pages { journal.write(page) }
             return try disk.list().map { ($0, disk.contents($0) ?? []) }
         } catch {
@@ -56,8 +62,14 @@ package enum JournalMaker {
         while start + blockHeaderBytes <= file.count {
             let end = start + blockHeaderBytes + Int(file.number32(at: start + 4))
             guard end <= file.count else { break }
-            file.put(
-                digest(Array(file[start..<start + 32]), [cluster], Array(file[start + blockHeaderBytes..<end])), at: start + 32)
+            let (fields, stored) = (Array(file[start..<start + 32]), Array(file[start + blockHeaderBytes..<end]))
+            if fields.starts(with: "evtx".utf8) {
+                let ofFields = XXH64.checksum(fields, seed: cluster)
+                file.put(ofFields, at: start + 32)
+                file.put(XXH64.checksum(stored, seed: ofFields), at: start + 40)
+            } else {
+                file.put(digest(fields, [cluster], stored), at: start + 32)
+            }
             start = end
         }
         return file

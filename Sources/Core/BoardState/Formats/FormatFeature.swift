@@ -87,6 +87,8 @@ package enum FormatFeature {
 
     /// A leader that is short of memory leaves results to the archive.
     case movedResults
+    /// The blocks in a node's archive have XXH64 in place of SHA-256.
+    case fastChecksums
 
     /// The first format with the feature. There is no `default`, so that a new feature must name its own.
     package var since: DataFormat {
@@ -103,7 +105,7 @@ package enum FormatFeature {
             .stepOrder, .races, .cancelledRuns, .ranks, .sharedChildren, .stepsForHooks, .limitsSinceProgress, .droppedOutcomes,
             .rateRefunds:
             .five
-        case .movedResults:
+        case .movedResults, .fastChecksums:
             .six
         }
     }

@@ -21,6 +21,8 @@ struct ArchiveContext: Sendable {
     var hasLeader = true
     /// The log is about to need the disk's reserve.
     var isLogShort = false
+    /// The folder has the format too. A node can apply the entry that raises it before its own disk has that entry.
+    var isFormatDurable = true
 
     var hasArchive: Bool { format.has(.archive) }
     var ends: PerPart<UInt64> { PerPart(events: recorded ?? position + 1, finished: position + 1) }

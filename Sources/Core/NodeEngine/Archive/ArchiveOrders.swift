@@ -34,6 +34,8 @@ package struct ArchiveOrders: Sendable {
     package let isFetching: Bool
     /// Set when it is time to look for purged jobs.
     package let erasure: Erasure?
+    /// The state and the folder have format 6.
+    package let allowsFastChecksums: Bool
 }
 
 /// What a round of upkeep tells only its own node.

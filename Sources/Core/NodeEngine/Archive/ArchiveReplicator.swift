@@ -82,7 +82,8 @@ struct ArchiveReplicator: Sendable {
         let orders = ArchiveOrders(
             ends: context.ends, firsts: PerPart { context.plans[$0]?.first ?? 0 },
             expendable: PerPart { reports.expendable($0, context) }, time: context.time, lastEvent: context.lastEvent,
-            isFetching: questions.isFetching, erasure: erasure.takeOrders(context, hidden: hidden))
+            isFetching: questions.isFetching, erasure: erasure.takeOrders(context, hidden: hidden),
+            allowsFastChecksums: context.format.has(.fastChecksums) && context.isFormatDurable)
         // It tells the files where their jobs should end, and so that they lack the last ones.
         let end = context.ends.finished
         submit(.store(FinishedPage(positions: end..<end, jobs: [], time: context.time)), into: &effects)

@@ -15,6 +15,7 @@ extension Engine {
             state.history.count > 0
             ? UInt64(clamping: state.history[state.history.nextPosition - 1].time.milliseconds) : context.time
         (context.hasLeader, context.isLogShort) = (replica.leader != nil, replica.headroom != .ample)
+        context.isFormatDurable = replica.durableIndex >= state.configuration?.index ?? 0
         return context
     }
 

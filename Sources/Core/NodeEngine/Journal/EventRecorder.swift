@@ -12,6 +12,8 @@ package protocol EventRecorder: AnyObject {
     func cutDamage(events: UInt64, finished: UInt64)
     /// The cluster has format 4.
     func beginArchive()
+    /// The folder has format 6.
+    func useFastChecksums()
     /// The replay has ended, and reads are about to begin.
     func prepareReads()
     var storesFinishedJobs: Bool { get }

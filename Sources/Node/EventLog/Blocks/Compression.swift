@@ -17,6 +17,16 @@ enum Compression {
         }
     }
 
+    /// The `count` bytes that `stored` stands for, which is compressed only if it is shorter; nil if it doesn't decompress to as
+    /// many. The caller bounds `count`.
+    static func restored(_ stored: UnsafeRawBufferPointer, count: Int) -> [UInt8]? {
+        guard stored.count != count else { return Array(stored) }
+        let raw = [UInt8](unsafeUninitializedCapacity: count) { buffer, initialized in
+            initialized = decompress(stored, into: UnsafeMutableRawBufferPointer(buffer)) ? count : 0
+        }
+        return raw.count == count ? raw : nil
+    }
+
     /// Whether `stored` decompresses to exactly the size of `target`. Accepts any bytes.
     static func decompress(_ stored: UnsafeRawBufferPointer, into target: UnsafeMutableRawBufferPointer) -> Bool {
         guard stored.count <= Int(Int32.max), target.count <= Int(LZ4_MAX_INPUT_SIZE) else { return false }

@@ -11,6 +11,8 @@ extension EventJournal {
     // MARK: Filling holes
 
     /// Stored blocks from the start of a range on, without a hole; none if the start is in a hole. Throws only `transient`.
+    ///
+    /// They have SHA-256 in every format: a peer's folder may not be raised yet, and older programs take backups.
     package func copy(_ range: Range<UInt64>, trim: Trimmer) throws(EventLogError) -> [UInt8] {
         var (bytes, position) = ([UInt8](), range.lowerBound)
         while position < range.upperBound, bytes.count < Self.copiedBytes, let (block, stored) = try read(at: position) {
@@ -18,9 +20,9 @@ extension EventJournal {
             // Each node cuts its own blocks.
             let wanted = position..<min(block.end, range.upperBound)
             if wanted == block.first..<block.end, !block.isCut {
-                bytes += stored
+                bytes += JournalBlockHeader.converting(stored, to: .sha256, cluster: cluster)
             } else if let trimmed = trim(block, wanted) {
-                bytes += trimmed.stored(cluster: cluster)
+                bytes += trimmed.stored(cluster: cluster, checksum: .sha256)
             } else {
                 break
             }
@@ -58,7 +60,7 @@ extension EventJournal {
             }
             do throws(DiskError) {
                 if filling == nil { filling = try writer(draft: 0, first: position, time: header.time) }
-                try filling?.append(stored, end: header.end)
+                try filling?.append(JournalBlockHeader.converting(stored, to: checksum, cluster: cluster), end: header.end)
             } catch {
                 filling = nil
                 throw EventLogError(error)
@@ -71,7 +73,7 @@ extension EventJournal {
 
     /// The same for one block, which may be from another cluster, in a hole that ends at `end`.
     package func fill(_ block: JournalBlock, before end: UInt64) throws(EventLogError) {
-        _ = try fill(block.first..<end, with: block.stored(cluster: cluster))
+        _ = try fill(block.first..<end, with: block.stored(cluster: cluster, checksum: checksum))
     }
 
     package var isFilling: Bool { filling != nil }
@@ -165,7 +167,7 @@ extension EventJournal {
             let changed = change(block) ?? (block.isCut ? block : nil)
             do throws(DiskError) {
                 if writer == nil { writer = try self.writer(draft: 1, first: position, time: block.time) }
-                try writer?.append(changed?.stored(cluster: cluster) ?? stored, end: block.end)
+                try writer?.append(changed?.stored(cluster: cluster, checksum: checksum) ?? stored, end: block.end)
                 if block.end == run.upperBound { try writer?.complete() }
             } catch {
                 throw EventLogError(error)

@@ -39,6 +39,8 @@ package final class EventJournal {
     /// The cluster has format 4. The first block after a sync then begins a new page, so that a torn write can't damage durable
     /// ones.
     package var isReplicated = false
+    /// That of the blocks that it writes.
+    private(set) var checksum = JournalBlockHeader.Checksum.sha256
     /// Told before the journal lets go of any position, for the simulator to check.
     package var willDiscard: ((Discard) -> Void)?
     private var trouble: (count: UInt64, last: String?) = (0, nil)
@@ -74,13 +76,16 @@ package final class EventJournal {
 
     // MARK: Writing
 
+    /// Precondition: the folder has format 6. An older version would take the new blocks for damage.
+    package func useFastChecksums() { checksum = .xxh64 }
+
     /// Appends a block with its entries for the index. It replaces what is at its positions and after them. If it begins later
     /// than the last one ends, there is a hole. After an error it can be tried again.
     package func append(_ block: JournalBlock, entries: [JournalIndex.Entry] = []) throws(EventLogError) {
         if block.first < next { try cut(at: block.first) }
         if block.first > next || segments.last?.canIndex(upTo: block.end) == false { needsNewSegment = true }
         try leaveSpace()
-        let bytes = block.stored(cluster: cluster)
+        let bytes = block.stored(cluster: cluster, checksum: checksum)
         if isFull(for: UInt64(bytes.count), at: block.time) { try beginSegment(with: block) }
         let (last, offset) = (segments.count - 1, nextOffset)
         do throws(DiskError) {
@@ -175,7 +180,7 @@ package final class EventJournal {
 
     /// The same with the block's stored bytes, and without the cache.
     func read(at position: UInt64) throws(EventLogError) -> (block: JournalBlock, stored: [UInt8])? {
-        if let block = unwritten.block(at: position) { return (block, block.stored(cluster: cluster)) }
+        if let block = unwritten.block(at: position) { return (block, block.stored(cluster: cluster, checksum: checksum)) }
         guard let slot = slot(of: position), !segments[slot].damaged.contains(position) else { return nil }
         var reason = "it is damaged"
         do throws(DiskError) {

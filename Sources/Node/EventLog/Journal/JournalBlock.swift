@@ -24,7 +24,7 @@ package struct JournalBlock: Sendable, Equatable {
     package var positions: Range<UInt64> { first..<end }
 
     /// The block as it is stored: a header, and the payload, compressed if that makes it smaller.
-    func stored(cluster: UInt64) -> [UInt8] {
+    func stored(cluster: UInt64, checksum: JournalBlockHeader.Checksum) -> [UInt8] {
         payload.withUnsafeBytes { raw in
             Compression.withCompressed(raw, limit: raw.count - 1) { compressed in
                 let body = compressed ?? raw
@@ -32,7 +32,8 @@ package struct JournalBlock: Sendable, Equatable {
                 bytes.reserveCapacity(bytes.count + body.count)
                 bytes.append(contentsOf: body)
                 let header = JournalBlockHeader(
-                    storedBytes: UInt32(body.count), rawBytes: UInt32(raw.count), count: count, first: first, time: time)
+                    checksum: checksum, storedBytes: UInt32(body.count), rawBytes: UInt32(raw.count), count: count, first: first,
+                    time: time)
                 bytes.withUnsafeMutableBytes { header.write(to: $0, cluster: cluster) }
                 return bytes
             }
@@ -42,22 +43,31 @@ package struct JournalBlock: Sendable, Equatable {
 
 /// What precedes each block in a journal file:
 ///
-///     0  magic "evtb"   4  bytes stored   8  bytes before compression   12  number of events   16  first position
-///     24  time of the first event   32  digest of the 32 bytes before, the cluster, and the stored bytes
+///     0  magic   4  bytes stored   8  bytes before compression   12  number of events   16  first position
+///     24  time of the first event   32  checksum of the 32 bytes before, the cluster, and the stored bytes
 struct JournalBlockHeader: Equatable {
+    /// The raw value is the magic.
+    enum Checksum: UInt32 {
+        /// "evtb", which every version reads.
+        case sha256 = 0x6274_7665
+        /// "evtx", for a node's own files from format 6 on.
+        case xxh64 = 0x7874_7665
+    }
+
     static let byteCount = 48
-    private static let magic: UInt32 = 0x6274_7665
-    private static let digestOffset = 32
+    private static let checksumOffset = 32
     /// No block is larger. An event has at most some 20 KiB, and a block a few hundred events.
     static let maximumBytes: UInt32 = 16 << 20
 
+    var checksum: Checksum
     var storedBytes: UInt32
     var rawBytes: UInt32
     var count: UInt32
     var first: UInt64
     var time: UInt64
 
-    init(storedBytes: UInt32, rawBytes: UInt32, count: UInt32, first: UInt64, time: UInt64) {
+    init(checksum: Checksum, storedBytes: UInt32, rawBytes: UInt32, count: UInt32, first: UInt64, time: UInt64) {
+        self.checksum = checksum
         self.storedBytes = storedBytes
         self.rawBytes = rawBytes
         self.count = count
@@ -67,7 +77,8 @@ struct JournalBlockHeader: Equatable {
 
     /// Nil if these bytes can't be a header. Only `payload` finds out whether they are the ones that were written.
     init?(_ bytes: UnsafeRawBufferPointer) {
-        guard bytes.count >= Self.byteCount, bytes.integer(at: 0, as: UInt32.self) == Self.magic else { return nil }
+        guard bytes.count >= Self.byteCount, let checksum = Checksum(rawValue: bytes.integer(at: 0)) else { return nil }
+        self.checksum = checksum
         storedBytes = bytes.integer(at: 4)
         rawBytes = bytes.integer(at: 8)
         count = bytes.integer(at: 12)
@@ -83,35 +94,45 @@ struct JournalBlockHeader: Equatable {
 
     /// Writes the header before the stored bytes that follow it in `block`.
     fileprivate func write(to block: UnsafeMutableRawBufferPointer, cluster: UInt64) {
-        block.put(Self.magic, at: 0)
+        block.put(checksum.rawValue, at: 0)
         block.put(storedBytes, at: 4)
         block.put(rawBytes, at: 8)
         block.put(count, at: 12)
         block.put(first, at: 16)
         block.put(time, at: 24)
-        block.put(Self.digest(of: UnsafeRawBufferPointer(block), cluster: cluster), at: Self.digestOffset)
+        block.put(sum(of: UnsafeRawBufferPointer(block), cluster: cluster), at: Self.checksumOffset)
     }
 
     /// The payload of a whole block; nil if anything in the block is not what was written.
     func payload(of block: [UInt8], cluster: UInt64) -> [UInt8]? {
         block.withUnsafeBytes { bytes -> [UInt8]? in
             guard bytes.count == blockBytes, JournalBlockHeader(bytes) == self,
-                bytes.digest(at: Self.digestOffset) == Self.digest(of: bytes, cluster: cluster)
+                bytes.digest(at: Self.checksumOffset) == sum(of: bytes, cluster: cluster)
             else { return nil }
-            let stored = bytes.part(Self.byteCount..<bytes.count)
-            guard storedBytes < rawBytes else { return Array(stored) }
-            var isWhole = false
-            let raw = [UInt8](unsafeUninitializedCapacity: Int(rawBytes)) { buffer, initialized in
-                isWhole = Compression.decompress(stored, into: UnsafeMutableRawBufferPointer(buffer))
-                initialized = isWhole ? Int(rawBytes) : 0
-            }
-            return isWhole ? raw : nil
+            return Compression.restored(bytes.part(Self.byteCount..<bytes.count), count: Int(rawBytes))
         }
     }
 
-    private static func digest(of block: UnsafeRawBufferPointer, cluster: UInt64) -> Digest {
-        var head = [UInt8](block[..<digestOffset])
-        withUnsafeBytes(of: cluster.littleEndian) { head.append(contentsOf: $0) }
-        return head.withUnsafeBytes { Hashing.digest($0, block.part(byteCount..<block.count)) }
+    /// A stored block with this checksum. Precondition: it was checked, since the new checksum would cover up any damage.
+    static func converting(_ block: [UInt8], to checksum: Checksum, cluster: UInt64) -> [UInt8] {
+        guard var header = block.withUnsafeBytes({ JournalBlockHeader($0) }), header.checksum != checksum else { return block }
+        var block = block
+        header.checksum = checksum
+        block.withUnsafeMutableBytes { header.write(to: $0, cluster: cluster) }
+        return block
+    }
+
+    private func sum(of block: UnsafeRawBufferPointer, cluster: UInt64) -> Digest {
+        let (fields, stored) = (block.part(0..<Self.checksumOffset), block.part(Self.byteCount..<block.count))
+        switch checksum {
+        case .sha256:
+            var head = [UInt8](fields)
+            withUnsafeBytes(of: cluster.littleEndian) { head.append(contentsOf: $0) }
+            return head.withUnsafeBytes { Hashing.digest($0, stored) }
+        case .xxh64:
+            let ofFields = XXH64.checksum(fields, seed: cluster)
+            // A digest is stored big-endian, and these numbers little-endian like all others.
+            return Digest(high: ofFields.byteSwapped, low: XXH64.checksum(stored, seed: ofFields).byteSwapped)
+        }
     }
 }

@@ -8,15 +8,7 @@ enum SnapshotChunk {
     static func raw(_ stored: UnsafeRawBufferPointer, _ chunk: SnapshotContents.Chunk) -> [UInt8]? {
         let count = Int(chunk.length)
         guard count <= SnapshotContents.possibleChunkBytes.upperBound, stored.count <= count else { return nil }
-        if stored.count == count {
-            return Hashing.digest(stored) == chunk.digest ? Array(stored) : nil
-        }
-        var whole = false
-        let raw = [UInt8](unsafeUninitializedCapacity: count) { buffer, initialized in
-            whole = Compression.decompress(stored, into: UnsafeMutableRawBufferPointer(buffer))
-            initialized = whole ? count : 0
-        }
-        guard whole, raw.withUnsafeBytes({ Hashing.digest($0) }) == chunk.digest else { return nil }
-        return raw
+        guard let raw = Compression.restored(stored, count: count) else { return nil }
+        return raw.withUnsafeBytes { Hashing.digest($0) } == chunk.digest ? raw : nil
     }
 }

@@ -22,6 +22,7 @@ extension JournalService {
 
     /// Does at most one long piece of work for each part, since reads wait meanwhile.
     func tend(_ orders: ArchiveOrders) -> JournalReport {
+        if orders.allowsFastChecksums { useFastChecksums() }
         var (holdings, progress) = (PerPart { ArchiveReport.Holding(end: orders.ends[$0]) }, ArchiveProgress())
         // Finished jobs give way before events do.
         for part in ArchivePart.allCases.reversed() {

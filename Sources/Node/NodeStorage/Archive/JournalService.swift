@@ -43,6 +43,8 @@ package final class JournalService: EventRecorder {
 
     package func beginArchive() { for files in [journal, finished?.files] { files?.isReplicated = true } }
 
+    package func useFastChecksums() { for files in [journal, finished?.files] { files?.useFastChecksums() } }
+
     package func prepareReads() { try? finished?.files.makeLastIndex() }
 
     package func store(_ page: FinishedPage) { finished?.store(page) }
