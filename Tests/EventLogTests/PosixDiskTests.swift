@@ -42,6 +42,21 @@ import Testing
         }
     }
 
+    @Test func `details are read through a disk of their own while their file is written, closed and removed`() throws {
+        try Self.withFolder { path in
+            let folder = try DetailsFolder(on: PosixDisk(path: path, access: .owner), maxFileBytes: 10_000)
+            let disk = try PosixDisk(path: path, access: .reader)
+            let (reader, copies) = (DetailsReader(on: disk, cluster: tag), try folder.append(1...8, bytes: 3000))
+            #expect(try copies.map(reader.record) == (1...8).map { DetailsFolder.record($0, bytes: 3000) })
+            try folder.store.close()
+            let files = try DetailsFile.numbers(on: disk).map { try DetailsFile($0, on: disk, cluster: tag, reading: .records) }
+            #expect(files.count > 1 && files.flatMap(\.copies) == copies)
+            try folder.store.remove([1])
+            reader.close(1)
+            #expect(code { _ = try reader.record(copies[0]) } == .missing && code { _ = try reader.record(copies[7]) } == nil)
+        }
+    }
+
     @Test func `a folder or superblock that was replaced is noticed`() throws {
         try Self.withFolder { path in
             let disk = try PosixDisk(path: path, access: .owner)

@@ -47,6 +47,17 @@ import WireFormat
         #expect(try Corpus.holds(JournalMaker.sampleIndex, as: "index", of: "journal-index"))
     }
 
+    @Test func `the seeds of details files are what is written, and their checksums are corrected`() throws {
+        let file = DetailsMaker.sample
+        for target in ["details", "details-sealed"] {
+            #expect(try Corpus.holds(file, as: "file", of: target))
+            #expect(try Corpus.holds(Array(file.dropLast(36)), as: "no-index", of: target))
+        }
+        var changed = file
+        for offset in [16, 24, 32, 56, file.count - 1] { changed[offset] ^= 1 }
+        #expect(DetailsMaker.sealed(changed) == file && DetailsReading.check(file) == 2)
+    }
+
     @Test func `the seed of finished jobs is found by id and as parts`() throws {
         #expect(try Corpus.holds(FinishedReading.sample, as: "parts", of: "finished"))
         #expect(FinishedReading.check(FinishedReading.sample) == 3)

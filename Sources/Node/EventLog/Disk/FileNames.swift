@@ -50,6 +50,11 @@ enum FileNames {
             journalPosition(name, $0) != nil || journalIndexPosition(name, $0) != nil || journalDrafts($0).contains(name)
         }
     }
+    /// A closed file of large details, and its name while it is open.
+    static func details(_ number: UInt32) -> String { "details-" + padded(UInt64(number)) }
+    static func detailsNumber(_ name: String) -> UInt32? { number(name, after: "details-").map { UInt32($0) } }
+    static func openDetails(_ number: UInt32) -> String { "details-open-" + padded(UInt64(number)) }
+    static func openDetailsNumber(_ name: String) -> UInt32? { number(name, after: "details-open-").map { UInt32($0) } }
     /// An empty file whose name repeats the generation, in case both copies of the superblock are lost.
     static func generation(_ number: UInt64) -> String { "generation-" + padded(number) }
     static func generationNumber(_ name: String) -> UInt64? { number(name, after: "generation-", atMost: .max) }

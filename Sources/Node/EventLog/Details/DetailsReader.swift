@@ -1,0 +1,72 @@
+package import Consensus
+
+/// Reads single records from the details files, the open one included. It shares nothing with the `DetailsStore`, so with a
+/// `Disk` of its own it can run on another thread.
+///
+/// A read throws `missing` if the file is gone, `damaged` if the bytes are not the record that was asked for, `disk` if they
+/// can't be read, and `transient`. No error affects later reads.
+package final class DetailsReader {
+    private let disk: any Disk
+    private let layout: DetailsLayout
+    private let maxOpenFiles: Int
+    /// The longest unused one first.
+    private var opened: [(number: UInt32, file: FileID)] = []
+
+    package init(on disk: any Disk, cluster: UInt64, maxOpenFiles: Int = 8) {
+        invariant(maxOpenFiles > 0, "a reader needs a descriptor")
+        (self.disk, layout, self.maxOpenFiles) = (disk, DetailsLayout(cluster: cluster), maxOpenFiles)
+    }
+
+    deinit { for (_, file) in opened { disk.close(file) } }
+
+    /// Exactly the details that the reference names.
+    package func details(_ reference: DetailsReference, from copy: DetailsCopy) throws(EventLogError) -> [UInt8] {
+        let record = try record(copy)
+        guard record.reference == reference, let details = record.details() else {
+            throw Self.damage(copy, "has other details than the job's")
+        }
+        return details
+    }
+
+    /// The record with the copy's key, still compressed. A caller that has the reference compares it with the record's.
+    package func record(_ copy: DetailsCopy) throws(EventLogError) -> DetailsRecord {
+        guard DetailsLayout.copyBytes.contains(Int(copy.size)) else { throw Self.damage(copy, "has an impossible size") }
+        let bytes: [UInt8]
+        do {
+            bytes = try disk.read(try open(copy.file), at: UInt64(copy.offset), count: Int(copy.size))
+        } catch {
+            throw EventLogError(reading: error)
+        }
+        guard let record = bytes.withUnsafeBytes({ layout.record(in: $0, at: Int(copy.offset)) }),
+            record.reference.key == copy.key
+        else { throw Self.damage(copy, "is damaged") }
+        return record
+    }
+
+    /// To be called for a removed file, whose space is free only once no descriptor is left.
+    package func close(_ number: UInt32) {
+        if let slot = opened.firstIndex(where: { $0.number == number }) { disk.close(opened.remove(at: slot).file) }
+    }
+
+    private func open(_ number: UInt32) throws(DiskError) -> FileID {
+        if let slot = opened.lastIndex(where: { $0.number == number }) {
+            opened.append(opened.remove(at: slot))
+            return opened[opened.count - 1].file
+        }
+        if opened.count == maxOpenFiles { disk.close(opened.removeFirst().file) }
+        let file: FileID
+        do {
+            // In this order, a rename between the two attempts can't hide the file.
+            file = try disk.open(FileNames.openDetails(number), create: false)
+        } catch {
+            guard error.reason == .notFound else { throw error }
+            file = try disk.open(FileNames.details(number), create: false)
+        }
+        opened.append((number, file))
+        return file
+    }
+
+    private static func damage(_ copy: DetailsCopy, _ fault: String) -> EventLogError {
+        EventLogError(.damaged, "\(FileNames.details(copy.file)): the record of position \(copy.key) \(fault)")
+    }
+}
