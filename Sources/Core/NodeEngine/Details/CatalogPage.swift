@@ -1,0 +1,101 @@
+import Primitives
+
+/// A run of a `DetailsCatalog`'s copies, in the order of their keys. It allocates little more than they take.
+struct CatalogPage: Sendable {
+    /// A `DetailsCopy` in 20 bytes. A key of 64 bits would align it to 24.
+    private struct Row {
+        let (upperKey, lowerKey, file, offset, size): (UInt32, UInt32, UInt32, UInt32, UInt32)
+
+        init(_ copy: DetailsCopy) {
+            (upperKey, lowerKey) = (UInt32(copy.key >> 32), UInt32(truncatingIfNeeded: copy.key))
+            (file, offset, size) = (copy.file, copy.offset, copy.size)
+        }
+
+        var key: UInt64 { UInt64(upperKey) << 32 | UInt64(lowerKey) }
+        var copy: DetailsCopy { DetailsCopy(key: key, file: file, offset: offset, size: size) }
+    }
+
+    /// A page is split at this many copies.
+    static let limit = 256
+    /// It grows by this many at a time, where an array would double.
+    private static let step = 8
+    /// What an allocation costs besides its elements.
+    private static let overheadBytes = 48
+
+    private var rows: [Row] = []
+    /// Kept here, so that a search among pages doesn't touch their rows.
+    private(set) var lastKey: UInt64 = 0
+    /// A bit for each file that it has or had, by the number's last six bits. Work on one file skips most pages with it.
+    private var fileBits: UInt64 = 0
+
+    init() {}
+
+    /// `parts`: consecutive rows.
+    private init(_ parts: ArraySlice<Row>...) {
+        rows.reserveCapacity(parts.reduce(0) { $0 + $1.count })
+        for part in parts { rows += part }
+        lastKey = rows.last?.key ?? 0
+        fileBits = rows.reduce(0) { $0 | Self.bit(of: $1.file) }
+    }
+
+    var count: Int { rows.count }
+    var memoryBytes: Int { Self.overheadBytes + rows.capacity * MemoryLayout<Row>.stride }
+
+    func mayHave(file: UInt32) -> Bool { fileBits & Self.bit(of: file) != 0 }
+
+    func appendCopies(of key: UInt64, to found: inout [DetailsCopy]) {
+        for row in rows[firstRow(reaching: key)...].prefix(while: { $0.key == key }) { found.append(row.copy) }
+    }
+
+    func appendCopies(inFile file: UInt32, to found: inout [DetailsCopy]) {
+        for row in rows where row.file == file { found.append(row.copy) }
+    }
+
+    /// Puts it before the other copies of its key.
+    mutating func insert(_ copy: DetailsCopy) {
+        if rows.count == rows.capacity { rows.reserveCapacity(rows.count + Self.step) }
+        rows.insert(Row(copy), at: firstRow(reaching: copy.key))
+        lastKey = max(lastKey, copy.key)
+        fileBits |= Self.bit(of: copy.file)
+    }
+
+    /// Keeps the lower half, and returns the upper one.
+    mutating func splitIfFull() -> CatalogPage? {
+        guard rows.count >= Self.limit else { return nil }
+        let upper = CatalogPage(rows[(rows.count / 2)...])
+        self = CatalogPage(rows[..<(rows.count / 2)])
+        return upper
+    }
+
+    func joined(with next: CatalogPage) -> CatalogPage { CatalogPage(rows[...], next.rows[...]) }
+
+    /// Returns false if it doesn't have the copy.
+    mutating func remove(_ copy: DetailsCopy) -> Bool {
+        guard let slot = rows.firstIndex(where: { $0.copy == copy }) else { return false }
+        self = CatalogPage(rows[..<slot], rows[(slot + 1)...])
+        return true
+    }
+
+    /// Returns the number of copies that it had in the file.
+    mutating func remove(file: UInt32) -> Int {
+        let removed = rows.count { $0.file == file }
+        if removed > 0 { self = CatalogPage(rows.filter { $0.file != file }[...]) }
+        return removed
+    }
+
+    private func firstRow(reaching key: UInt64) -> Int { rows.firstIndex(bisecting: { $0.key >= key }) }
+
+    private static func bit(of file: UInt32) -> UInt64 { 1 &<< UInt64(file % 64) }
+}
+
+extension Array {
+    /// The first index whose element meets the condition, or `count`. Precondition: all later ones meet it too.
+    func firstIndex(bisecting isMet: (Element) -> Bool) -> Int {
+        var (low, high) = (0, count)
+        while low < high {
+            let middle = (low + high) / 2
+            if isMet(self[middle]) { high = middle } else { low = middle + 1 }
+        }
+        return low
+    }
+}
