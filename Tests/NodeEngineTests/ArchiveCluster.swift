@@ -237,11 +237,15 @@ struct ArchiveCluster {
     mutating func finish(_ numbers: Range<Int>, run: String = "first", group: String? = nil, padding: Int = 0) throws {
         for number in numbers {
             try post(number) { $0.group = group }
-            try write(.claim(board: "default", job: Self.id(number), who: "w", leaseMilliseconds: nil))
-            var random = SplitMix64(seed: UInt64(number))
-            let result = Array("\"\(run) \(number) ".utf8) + (0..<padding).map { _ in UInt8(97 + random.below(26)) } + [34]
-            try write(.consume(ClaimCredential(board: "default", job: Self.id(number), who: "w"), result: result, followUps: []))
+            try consume(number, run: run, padding: padding)
         }
+    }
+
+    mutating func consume(_ number: Int, run: String = "first", padding: Int = 0) throws {
+        try write(.claim(board: "default", job: Self.id(number), who: "w", leaseMilliseconds: nil))
+        var random = SplitMix64(seed: UInt64(number))
+        let result = Array("\"\(run) \(number) ".utf8) + (0..<padding).map { _ in UInt8(97 + random.below(26)) } + [34]
+        try write(.consume(ClaimCredential(board: "default", job: Self.id(number), who: "w"), result: result, followUps: []))
     }
 
     /// What each running node answers for these jobs: the run, or the reason or code of its error.

@@ -112,9 +112,9 @@ import WireFormat
     @Test func `a job is never served as if it had no result`() throws {
         var cluster = try crowded()
         try loseArchives(&cluster)
-        #expect(try cluster.read([0]).isSubset(of: ["archive", "forgotten"]))
         let error = #expect(throws: JobboardError.self) { try postAgain(0, &cluster) }
         #expect(error?.code == .unavailable && error?.outcome == .unknown)
+        #expect(try cluster.read([0]).isSubset(of: ["archive", "forgotten"]))
         try cluster.wait { $0.plan(.finished)?.lost.isEmpty == false }
         #expect(try cluster.read([0]) == ["forgotten"])
         #expect(try postAgain(0, &cluster).isGone)
@@ -128,12 +128,14 @@ import WireFormat
         }
         #expect(try status().refused == .nothing)
         for number in 0..<8 { try cluster.post(number) { $0.details = [34] + Array(repeating: 97, count: 10_000) + [34] } }
-        #expect(throws: JobboardError.self) { try cluster.finish(8..<9, padding: 30_000) }
+        for number in 8..<10 { try cluster.post(number) }
+        try cluster.consume(8, padding: 11_500)
+        #expect(throws: JobboardError.self) { try cluster.consume(9, padding: 10_000) }
         #expect(try status().refused == .work && status().use.largest == .unfinished && status().use.largestBoard == "default")
         #expect(try status().use.total == UInt64(machine(cluster).accountedBytes))
         for number in 0..<8 { try cluster.write(.cancel(board: "default", job: ArchiveCluster.id(number))) }
         #expect(try status().remedy.contains("'jobboard bulk purge --all --board default'"))
-        for number in 0..<8 { try cluster.write(.purge(board: "default", job: ArchiveCluster.id(number))) }
+        for number in 0..<9 { try cluster.write(.purge(board: "default", job: ArchiveCluster.id(number))) }
         try cluster.pass(100)
         #expect(try status().refused == .nothing)
     }
