@@ -138,6 +138,24 @@ tests:
           - exp_labels: {cluster: stuck, severity: critical}
             exp_annotations: {summary: "Cluster stuck refuses its workers' results or steps because memory is full; 'jobboard check memory' says how to free it."}
 
+  # A held job alerts, and so does a node that makes no progress in copying details.
+  - interval: 1m
+    input_series:
+      - {series: 'jobboard_jobs_held{cluster="c", node="1"}', values: "1x30"}
+      - {series: 'jobboard_details_missing{cluster="c", node="1"}', values: "9000-100x30"}
+      - {series: 'jobboard_details_missing{cluster="c", node="2"}', values: "50x30"}
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: JobboardJobsHeld
+        exp_alerts:
+          - exp_labels: {cluster: c, severity: critical}
+            exp_annotations: {summary: "Cluster c holds jobs whose details no reachable node has; 'jobboard check details' names them."}
+      - eval_time: 25m
+        alertname: JobboardDetailsMissing
+        exp_alerts:
+          - exp_labels: {cluster: c, node: "2", severity: warning}
+            exp_annotations: {summary: "Node 2 lacks the details of some jobs, and makes no progress in copying them."}
+
   # A full journal is normal, and so are a short peak and one burst of refusals.
   - interval: 1m
     input_series:

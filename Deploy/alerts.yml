@@ -99,6 +99,16 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "Cluster {{ $labels.cluster }} refuses its workers' results or steps because memory is full; 'jobboard check memory' says how to free it."}
+      - alert: JobboardJobsHeld
+        expr: max by (cluster) (jobboard_jobs_held) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "Cluster {{ $labels.cluster }} holds jobs whose details no reachable node has; 'jobboard check details' names them."}
+      - alert: JobboardDetailsMissing
+        expr: jobboard_details_missing > 0 and delta(jobboard_details_missing[10m]) >= 0
+        for: 15m
+        labels: {severity: warning}
+        annotations: {summary: "Node {{ $labels.node }} lacks the details of some jobs, and makes no progress in copying them."}
       - alert: JobboardRoomLow
         expr: jobboard_log_headroom < 3
         for: 5m

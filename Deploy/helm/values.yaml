@@ -38,6 +38,7 @@ storage:
   className: ""
 
 # A node keeps jobs in up to 40 % of the memory limit. Kubernetes also takes that limit as the request.
+# Large details go to the volume instead (Docs/Operating.md#large-details).
 resources:
   requests: {cpu: 500m}
   limits: {memory: 1Gi}

@@ -136,7 +136,7 @@ import Testing
         let (first, again) = (fixture.send(call), fixture.send(call))
         let isSame = again.isSameAnswer(as: first)
         #expect(isSame && again.answerBytes <= fixture.machine.limits.answerBytes)
-        #expect(again.claimedJobs.map(\.details.count) == Array(repeating: size + 2, count: 17))
+        #expect(again.claimedJobs.map(\.detailsBytes) == Array(repeating: size + 2, count: 17))
     }
 
     @Test func `a claim does not wait for a large index of names`() {

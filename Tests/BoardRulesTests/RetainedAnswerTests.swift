@@ -83,7 +83,7 @@ import Testing
     }
 
     @Test func `a job that has grown too large for the answer lacks what is large, and is not gone`() {
-        var limits = BoardLimits()
+        var limits = BoardLimits.withoutFiles
         limits.answerBytes = 2000
         var fixture = BoardFixture(limits: limits)
         let post = call(fixture, 1, .post(board: "default", jobs: [newJob(1) { $0.key = "k" }, newJob(2)]))

@@ -105,7 +105,7 @@ import Testing
     }
 
     @Test func `long states come in pieces of one length, and may be cut anywhere`() throws {
-        var fixture = SnapshotService(limits: BoardLimits())
+        var fixture = SnapshotService(limits: .withoutFiles)
         let open = SessionCommand(
             session: 0, sequence: 0, acknowledgedBelow: 0, command: .openSession(sessionKey(1), ttlMilliseconds: 60_000))
         _ = fixture.apply([open], at: 1)

@@ -38,7 +38,7 @@ import WireFormat
             "rare": [], "extras": [], "turn": [], "part": [], "marks": [], "parents": kin, "workflow": [], "hasWaited": [],
             "inbox": ["signals"], "suspension": ["suspended"], "caller": ["called_by"], "hook": ["on_trash"],
             "hookJob": ["on_trash_job"], "omitted": ["omitted_steps"], "overcome": ["overcome_failures"], "rank": [],
-            "needsRaces": [], "movedResultBytes": [],
+            "needsRaces": [], "movedResultBytes": [], "referencedBytes": [],
             "cancelledRun": [], "undone": [], "ownerSeesRaces": ["steps_version"],
             "isFailureLimitDefault": ["max_failures_is_default"], "isMaxFailuresDefault": ["max_failures_is_default"],
         ]

@@ -142,8 +142,8 @@ import Testing
         for copy in copies + copies.reversed() { #expect(try reader?.record(copy) == DetailsFolder.record(copy.key)) }
         #expect(watched.mostOpenFiles == 3)
         try folder.store.remove([1, 1, 2])
-        reader?.close(1)
-        #expect(watched.openFiles == 2 && code { _ = try reader?.record(copies[0]) } == .missing)
+        reader?.closeAll()
+        #expect(watched.openFiles == 0 && code { _ = try reader?.record(copies[0]) } == .missing)
         #expect(code { _ = try DetailsFile(2, on: disk, cluster: tag, reading: .records) } == .missing)
         reader = nil
         #expect(watched.openFiles == 0)

@@ -52,7 +52,7 @@ import Testing
             let files = try DetailsFile.numbers(on: disk).map { try DetailsFile($0, on: disk, cluster: tag, reading: .records) }
             #expect(files.count > 1 && files.flatMap(\.copies) == copies)
             try folder.store.remove([1])
-            reader.close(1)
+            reader.closeAll()
             #expect(code { _ = try reader.record(copies[0]) } == .missing && code { _ = try reader.record(copies[7]) } == nil)
         }
     }

@@ -23,7 +23,7 @@ import WireFormat
     }
 
     private func header(of disk: SimulatedDisk, _ end: BackupSource.End) throws -> BackupHeader {
-        let source = try BackupSource(on: disk, end: end, fromOldest: false, version: "", time: 2000)
+        let source = try BackupSource(on: disk, end: end, fromOldest: false, version: "", time: 2000) { _ in nil }
         return try replay(try source.read(maxBytes: .max)).header
     }
 
@@ -37,6 +37,20 @@ import WireFormat
             #expect(refusal(changed)?.code == .damaged && refusal(Array(file[..<offset]))?.code == .damaged, "byte \(offset)")
         }
         #expect(refusal(file + [0])?.code == .damaged)
+    }
+
+    @Test func `large details are restored, and refused if they are cut or changed at any byte`() throws {
+        let (file, disk) = (BackupMaker.withDetails, SimulatedDisk())
+        var replay = BackupReplay(settings: BackupMaker.settings, details: { disk })
+        try replay.take(file)
+        let (backup, files) = (try replay.finish(), try DetailsService(on: disk, settings: BackupMaker.settings))
+        #expect(backup.header.format == 3 && backup.lackingDetails == 0)
+        #expect(try backup.state.machine.detailsReferences.map { try files.read($0)?.last } == Array("12".utf8))
+        for offset in BackupHeader.byteCount..<file.count {
+            var changed = file
+            changed[offset] ^= 1
+            #expect(refusal(changed)?.code == .damaged && refusal(Array(file[..<offset]))?.code == .damaged, "byte \(offset)")
+        }
     }
 
     private func cluster() throws -> NewFolder {

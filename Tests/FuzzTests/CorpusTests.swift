@@ -1,5 +1,6 @@
 import BoardRules
 import FuzzTargets
+import Primitives
 import Testing
 import WireFormat
 
@@ -98,10 +99,24 @@ import WireFormat
     }
 
     /// These are golden bytes too.
+    @Test func `the seeds of messages about details are what is written`() throws {
+        let details = LargeDetails(key: 300, bytes: Array("[1,2,3]".utf8))
+        let messages: [String: DetailsMessage] = [
+            "report": .report(DetailsCondition(isWhole: true, hasLosses: false, isNearlyFull: true)),
+            "question": .question(7, [details.reference]), "answer": .answer(7, position: 400, [details]),
+        ]
+        for (name, message) in messages {
+            #expect(try Corpus.holds(message.bytes, as: name, of: "details-message"))
+            #expect(try message.bytes.withUnsafeBytes { try DetailsMessage.decode($0) } == message)
+        }
+    }
+
+    /// These are golden bytes too.
     @Test func `the seeds of backups are what is written`() throws {
         for target in ["backup", "backup-sealed"] {
             #expect(try Corpus.holds(BackupMaker.withSnapshot, as: "snapshot", of: target))
             #expect(try Corpus.holds(BackupMaker.logOnly, as: "log", of: target))
+            #expect(try Corpus.holds(BackupMaker.withDetails, as: "details", of: target))
         }
         #expect(try Corpus.holds(BackupMaker.withArchive, as: "archive", of: "backup"))
     }

@@ -32,7 +32,7 @@ final class TestGateway: Sendable {
         let ports = try await freePorts(2)
         var configuration = ClusterConfiguration.singleNode(clientPort: ports[0], peerPort: ports[1])
         if isSmall {
-            configuration.memoryBytes = 64 << 20
+            configuration.room.memoryBytes = 64 << 20
             configuration.journal.bytes = 0
         }
         let logger = Logger(label: "test", factory: { _ in SwiftLogNoOpLogHandler() })

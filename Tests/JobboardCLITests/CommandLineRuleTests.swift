@@ -13,7 +13,7 @@ import Testing
         "bench", "check backlog", "check disk", "check lag", "check livez", "check readyz", "completion", "demo", "gateway",
         "secret new", "serve", "work", "certs ca", "certs gateway", "certs node", "tokens add", "tokens revoke",
         "resume-node", "retire-generation", "step call", "step call-all", "step run", "step sleep", "step wait", "check quorum",
-        "check archive", "check memory", "step first", "step continue-with", "step version",
+        "check archive", "check memory", "check details", "step first", "step continue-with", "step version",
     ]
 
     /// They destroy something, take it away from others, or change very many jobs.
@@ -35,7 +35,7 @@ import Testing
         "members list", "group list", "group set", "group show", "schedule list", "schedule next", "schedule pause",
         "schedule resume", "schedule run", "schedule set", "schedule show", "resume-node", "signal", "steps", "step call",
         "step call-all", "step run", "step sleep", "step wait", "check quorum", "check archive", "step first",
-        "step continue-with", "step version", "check memory",
+        "step continue-with", "step version", "check memory", "check details",
     ]
 
     /// The options that say where and how, by the names of their variables.

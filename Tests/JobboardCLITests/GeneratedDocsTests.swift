@@ -56,7 +56,8 @@ import Testing
             "journal_bytes": "\(read.journal.bytes)",
             "finished_bytes": "journal_bytes",
             "journal_days": "\(read.journal.days)",
-            "memory_bytes": read.memoryBytes?.description ?? memory,
+            "memory_bytes": read.room.memoryBytes?.description ?? memory,
+            "backlog_bytes": read.room.backlogBytes?.description ?? "no limit, or a part of `memory_bytes` if that is set",
             "snapshot_bytes": "\(read.snapshotBytes)",
         ]
     }

@@ -16,6 +16,7 @@ struct ArchiveCluster {
         let log: EventLog
         let files: SimulatedDisk
         let service: JournalService
+        let details: DetailsService
         /// It neither runs nor gets messages.
         var isDown = false
         /// What it should store is lost on the way to its files.
@@ -67,7 +68,7 @@ struct ArchiveCluster {
                 on: SimulatedDisk(), node: id, voters: ids, settings: settings, options: EventLogOptions(segmentBytes: 1 << 20),
                 emptyLog: .beginning, journal: options == nil ? nil : service, seed: id.rawValue, now: moment)
             guard case .whole(let node) = found else { throw JobboardError(.unavailable, "an empty disk is damaged") }
-            nodes.append(Node(engine: node.engine, log: node.log, files: files, service: service))
+            nodes.append(Node(engine: node.engine, log: node.log, files: files, service: service, details: node.details))
             inputs += (ids.map { .peerOffers($0, format) } + [.connectionOpened(1)]).map { (nodes.count - 1, $0) }
         }
         try wait { $0.leader != nil }
@@ -150,6 +151,7 @@ struct ArchiveCluster {
             inputs.append((node, .snapshotTaken(nil, storedBytes: 0)))
         case .journal(.fill) where nodes[node].losesCopies: inputs.append((node, .journal(.filled(nil))))
         case .journal(let work): inputs.append((node, .journal(nodes[node].service.carryOut(work))))
+        case .details(let work): inputs += try nodes[node].details.carryOut(work).map { (node, .details($0)) }
         case .notice(.archive(.finished, let change)): nodes[node].notices.append(change)
         case .halt(let reason): throw JobboardError(.unavailable, "node \(node + 1) halts: \(reason)")
         default: break

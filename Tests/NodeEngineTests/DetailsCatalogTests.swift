@@ -18,7 +18,6 @@ import Testing
             for key in keys {
                 let expected = Array(byKey[key, default: []].reversed())
                 try #require(catalog.copies(of: key) == expected, "key \(key)")
-                try #require(catalog.isDurable(key) == expected.contains { $0.file != open }, "key \(key)")
             }
             for file in catalog.files {
                 let (found, expected) = (catalog.copies(inFile: file.number), byFile[file.number, default: []])

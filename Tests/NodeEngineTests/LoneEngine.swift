@@ -22,6 +22,9 @@ struct LoneEngine {
     private(set) var replies: [Reply] = []
     private(set) var digestsAsked: [AppliedState] = []
     private let journal: JournalService?
+    private let details: DetailsService
+    /// The work for the details files while they hang; nil while they work.
+    var stalledDetails: [DetailsWork]?
     /// Reads of the journal are not answered while it is stalled.
     var journalIsStalled = false
     private(set) var journalReads: [(number: UInt64, question: JournalQuestion)] = []
@@ -48,6 +51,7 @@ struct LoneEngine {
         guard case .whole(let recovery) = found else { throw JobboardError(.unavailable, "an empty disk is damaged") }
         engine = recovery.engine
         log = recovery.log
+        details = recovery.details
         self.journal = journal
         guard leads else { return }
         try lead()
@@ -134,6 +138,9 @@ struct LoneEngine {
                 case .journal(let work):
                     guard let journal else { break }
                     inputs += [.journal(journal.carryOut(work)), .journal(.oldest(journal.oldest))]
+                case .details(.tend): break
+                case .details(let work) where stalledDetails != nil: stalledDetails?.append(work)
+                case .details(let work): inputs += try details.carryOut(work).map { .details($0) }
                 case .halt(let reason): throw JobboardError(.unavailable, "the engine halts: \(reason)")
                 default: break
                 }
@@ -150,6 +157,11 @@ struct LoneEngine {
             if inputs.isEmpty, !finishing || !engine.hasDeferredWork { return }
         }
         throw JobboardError(.unavailable, "the engine never finishes")
+    }
+
+    /// The details files no longer hang.
+    mutating func resumeDetails() throws {
+        try turn(try (stalledDetails.take() ?? []).flatMap(details.carryOut).map { .details($0) })
     }
 
     mutating func takeReplies() -> [Reply] {

@@ -16,6 +16,7 @@ import WireFormat
         try ArchiveCluster(Array(repeating: archive, count: 3), format: format) { settings in
             settings.replica.memoryBytes = 100_000
             settings.limits.completedJobs = 1000
+            settings.limits.largeDetailsBytes = .max
         }
     }
 
@@ -127,9 +128,9 @@ import WireFormat
             return try #require(cluster.nodes[leader].engine.status.memory)
         }
         #expect(try status().refused == .nothing)
-        for number in 0..<8 { try cluster.post(number) { $0.details = [34] + Array(repeating: 97, count: 10_000) + [34] } }
         for number in 8..<10 { try cluster.post(number) }
-        try cluster.consume(8, padding: 11_500)
+        for number in 0..<8 { try cluster.post(number) { $0.details = [34] + Array(repeating: 97, count: 9900) + [34] } }
+        try cluster.consume(8, padding: 11_000)
         #expect(throws: JobboardError.self) { try cluster.consume(9, padding: 10_000) }
         #expect(try status().refused == .work && status().use.largest == .unfinished && status().use.largestBoard == "default")
         #expect(try status().use.total == UInt64(machine(cluster).accountedBytes))

@@ -99,6 +99,7 @@ private struct FanIn {
 
     init(parts count: Int) throws {
         node = try LoneEngine {
+            $0.limits = .withoutFiles
             ($0.replica.memoryBytes, $0.limits.completedBytes) = (UInt64(Self.limit), Self.limit / 2)
         }
         try node.tick()

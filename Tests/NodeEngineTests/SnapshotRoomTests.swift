@@ -13,6 +13,7 @@ import WireFormat
     /// Three nodes with ten results, and then a backlog of 800 KB that is only in the log.
     private func backlog() throws -> ArchiveCluster {
         var cluster = try ArchiveCluster(Array(repeating: JournalOptions(maxBytes: 4 << 20, freeBytes: 100 << 10), count: 3)) {
+            $0.limits.largeDetailsBytes = .max
             $0.snapshotBytes = 100 << 10
             $0.backlog.bytes = 50 << 10
         }

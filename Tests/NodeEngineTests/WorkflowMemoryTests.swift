@@ -13,7 +13,10 @@ import WireFormat
     private var machine: BoardMachine { node.engine.state.machine }
 
     init() throws {
-        node = try LoneEngine { ($0.replica.memoryBytes, $0.limits.completedBytes) = (UInt64(Self.limit), Self.limit / 50) }
+        node = try LoneEngine {
+            $0.limits = .withoutFiles
+            ($0.replica.memoryBytes, $0.limits.completedBytes) = (UInt64(Self.limit), Self.limit / 50)
+        }
         try node.tick()
     }
 

@@ -33,12 +33,15 @@ import WireFormat
             send: { _, _ in }, noted: { _, _ in }, failed: { _ in })
         let snapshots = try SnapshotWorker(
             folder: folder, settings: settings, logger: logger, report: { _ in }, send: { _, _ in })
-        let backups = BackupServer(loop: loop, folder: folder, version: "", reserveBytes: 0, logger: logger, reply: { _, _ in })
+        let backups = BackupServer(
+            loop: loop, folder: folder, version: "", reserveBytes: 0, details: recovery.details.catalog, logger: logger,
+            reply: { _, _ in })
+        let details = try DetailsWorker(recovery.details, folder: folder, cluster: 0, report: { _ in }, failed: { _ in })
         let context = PeerContext(
             cluster: "c", own: NodeID(1), membership: Membership(voters: [1]), secret: ClusterSecret("s", cluster: "c"), epoch: 1)
         let node = EngineLoop(
             loop: loop, engine: recovery.engine,
-            storage: StorageWorkers(disk: disk, snapshots: snapshots, backups: backups, settings: settings),
+            storage: StorageWorkers(disk: disk, snapshots: snapshots, details: details, backups: backups, settings: settings),
             connections: connections, logger: logger, context: context, ended: { _ in })
         return (node, disk)
     }

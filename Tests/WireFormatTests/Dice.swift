@@ -331,7 +331,7 @@ struct Dice: RandomNumberGenerator {
                 index: number(), digest: digest(), BlockCopy(bytes: [1, 2, 3, 4, 5], unreadable: [0..<1, 3..<5])),
             .askContentsAt(number()), .askLogEnd(nonce: small()),
             .logEnd(nonce: small(), term: term(), last: maybe { $0.snapshot().last }, members: membersInLog()),
-            .grewOlder(OpeningMark(number: small(), stamp: small())), .archive(bytes()),
+            .grewOlder(OpeningMark(number: small(), stamp: small())), .archive(bytes()), .details(bytes()),
         ]
     }
 

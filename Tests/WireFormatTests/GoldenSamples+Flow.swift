@@ -99,6 +99,10 @@ extension GoldenSamples {
             "moveResults", .moveResults([JobLink(board: "d", id: id, position: 9)]),
             "9300ac02050101016400112233445546778899aabbccddeeff09"
         ),
+        (
+            "holdJobs", .holdJobs([JobHold(JobLink(board: "d", id: id, position: 9), key: 11, isHeld: true, fence: 12)]),
+            "9400ac02050101016400112233445546778899aabbccddeeff090b010c"
+        ),
     ]
 
     private static var archivePlan: ArchivePlan {

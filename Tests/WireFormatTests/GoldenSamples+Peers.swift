@@ -129,6 +129,7 @@ extension GoldenSamples {
         transfer("logEnd of a node that lost it", .logEnd(nonce: 7, term: 5, last: nil), "050000004a02070500"),
         transfer("grewOlder", .grewOlder(OpeningMark(number: 300, chance: 0x0102, age: 5)), "080000004e02ac0202010500"),
         transfer("archive", .archive([19, 7]), "080000005002020000001307"),
+        transfer("details", .details([1, 1, 0, 0]), "0a00000051020400000001010000"),
     ]
 
     static let handshakes = [

@@ -11,9 +11,9 @@
 {{- if lt (int64 (dig "election_timeout_ms" 500 $settings)) (mul 4 (dig "heartbeat_ms" 50 $settings)) -}}
 {{- fail "settings.election_timeout_ms (default 500) must be at least four times settings.heartbeat_ms (default 50)" -}}
 {{- end -}}
-{{- range $key := list "journal_bytes" "finished_bytes" "memory_bytes" -}}
+{{- range $key := list "journal_bytes" "finished_bytes" "memory_bytes" "backlog_bytes" -}}
 {{- $bytes := int64 (dig $key 0 $settings) -}}
-{{- $least := ternary 67108864 1048576 (eq $key "memory_bytes") -}}
+{{- $least := ternary 67108864 1048576 (has $key (list "memory_bytes" "backlog_bytes")) -}}
 {{- if and (hasKey $settings $key) (lt $bytes $least) (or $bytes (eq $key "memory_bytes")) -}}
 {{- fail (printf "settings.%s must be at least %d" $key $least) -}}
 {{- end -}}

@@ -36,7 +36,7 @@ struct InMemoryState: Sendable {
         var continuation: AsyncThrowingStream<JobEvent, any Error>.Continuation
     }
 
-    private var machine = BoardMachine()
+    private var machine = BoardMachine(limits: .withoutFiles)
     private var planner = SchedulePlanner(timeZoneFile: systemTimeZoneFile)
     private var now: Duration
     /// How far the board's date is ahead of the clock.

@@ -27,31 +27,30 @@ extension BoardMachine {
     }
 
     /// Looks at every board. The line between complete and trashed jobs is an estimate, since only their sum is counted.
-    package var memoryUse: MemoryUse {
+    package func memoryUse(withLargeDetails: Bool) -> MemoryUse {
         var use = MemoryUse()
-        let unfinished = boards.reduce(0) { $0 + $1.bytes.all }
+        let large = boards.reduce(0) { $0 + $1.bytes.large }
+        let unfinished = boards.reduce(-large) { $0 + $1.bytes.all }
         let pinned = min(pinnedBytes, slots.bytes - unfinished)
         let rest = slots.bytes - unfinished - pinned
         let remembered = boards.reduce(-movedResultBytes) { $0 + $1.completed.bytes + $1.completed.count * StateCost.rareFields }
         let trashed = boards.totals.trashed == 0 ? 0 : rest - min(rest, max(0, remembered))
-        use[.unfinished] = UInt64(unfinished)
-        use[.trashed] = UInt64(trashed)
+        use[.unfinished] = UInt64(unfinished + (withLargeDetails ? large : 0))
+        use[.trashed] = UInt64(trashed + (withLargeDetails ? largeDetailsBytes - large : 0))
         use[.complete] = UInt64(rest - trashed)
         use[.pinned] = UInt64(pinned)
         use[.other] = UInt64(accountedBytes - slots.bytes)
         use.movedResultBytes = UInt64(movedResultBytes)
-        let part = use.largest
-        if let board = boards.indices.max(by: { amount(of: part, on: $0) < amount(of: part, on: $1) }),
-            amount(of: part, on: board) > 0
-        {
+        let amounts = boards.indices.map { amount(of: use.largest, on: $0, withLargeDetails: withLargeDetails) }
+        if let (board, amount) = zip(boards.indices, amounts).max(by: { $0.1 < $1.1 }), amount > 0 {
             use.largestBoard = boards[board].name
         }
         return use
     }
 
-    private func amount(of part: MemoryUse.Part, on board: BoardIndex) -> Int {
+    private func amount(of part: MemoryUse.Part, on board: BoardIndex, withLargeDetails: Bool) -> Int {
         switch part {
-        case .unfinished: boards[board].bytes.all
+        case .unfinished: boards[board].bytes.all - (withLargeDetails ? 0 : boards[board].bytes.large)
         case .trashed: boards[board].counts.trashed
         case .complete: boards[board].completed.bytes
         case .pinned: boards[board].pinned.bytes

@@ -113,7 +113,7 @@ package struct AppliedState: Sendable {
         if !history.hasJournal { history.beginRecording(at: journal.next) }
         if machine.finished == nil, journal.storesFinishedJobs { beginStoring() }
         while let page = history.takePage() { journal.write(page) }
-        if let page = takeFinished(atLeast: 1) { journal.store(page) }
+        for page in takeFinished(atLeast: 1)?.filledParts ?? [] { journal.store(page) }
     }
 
     /// The log is applied. If the journal has later events, they are cut off: the node will apply these entries again. From
@@ -162,6 +162,29 @@ package struct AppliedState: Sendable {
     mutating func continueRecording(of former: EventHistory, storesFinished: Bool) {
         history.continueRecording(of: former)
         if storesFinished { beginStoring() }
+    }
+
+    /// From now on the machine hands over the large details that commands set, and `moveDetails` must take them.
+    package mutating func collectDetails() { if machine.detailsChanges == nil { machine.detailsChanges = DetailsChanges() } }
+
+    package mutating func takeDetailsChanges() -> DetailsChanges? {
+        defer { machine.detailsChanges?.removeAll() }
+        return machine.detailsChanges
+    }
+
+    mutating func moveDetails(to cache: inout DetailsCache) -> DetailsGrowth.Step {
+        let step = machine.detailsChanges.map { cache.take($0) } ?? DetailsGrowth.Step()
+        machine.detailsChanges?.removeAll()
+        return step
+    }
+
+    /// Changes the finished jobs that wait for the journal, and have only a reference to their details.
+    mutating func changeUnfilledFinished(_ change: (inout FinishedJob, DetailsReference) throws -> Void) rethrows {
+        guard var finished = machine.finished.take() else { return }
+        defer { machine.finished = finished }
+        for offset in finished.indices {
+            if let reference = finished[offset].job.detailsReference { try change(&finished[offset], reference) }
+        }
     }
 
     /// Continues to build indexes of names; see `BoardMachine.buildNameIndexes`.

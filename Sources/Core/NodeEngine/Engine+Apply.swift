@@ -37,6 +37,7 @@ extension Engine {
             }
         }
         if entry.kind == .configuration { reportConfiguration(formerFormat: format) }
+        if state.machine.hasDetailsChanges { takeDetails(setBy: entry) }
         countForSnapshots(entry, events)
         notifyWaiters(events)
         return true

@@ -65,16 +65,21 @@ extension Engine {
     ///
     /// `voters`: the cluster's founders, which count until the log holds a configuration.
     ///
-    /// `journal`: receives the events that it lacks, so a damaged journal is rebuilt as far as the log reaches.
+    /// `journal`: receives the events that it lacks, so a damaged journal is rebuilt as far as the log reaches. `details`: the
+    /// same for large details.
     package static func recover(
         id: NodeID, voters: [NodeID], settings: EngineSettings, log: RecoveredLog, snapshot found: RecoveredSnapshot? = nil,
-        journal: (any EventRecorder)? = nil, blockEncoder: BlockEncoder, blockDecoder: BlockDecoder, seed: UInt64, now: Moment,
+        journal: (any EventRecorder)? = nil, details files: (any DetailsRecorder)? = nil, blockEncoder: BlockEncoder,
+        blockDecoder: BlockDecoder, seed: UInt64, now: Moment,
         read: (_ from: LogIndex, _ through: LogIndex) throws -> [Entry]
     ) throws -> Engine {
         var state = found?.state ?? AppliedState(limits: settings.limits, rememberedEvents: settings.rememberedEvents)
         invariant(state.index >= log.base.index, "the log begins behind \(log.base.index), the state at \(state.index)")
         let commit = max(log.commit, state.index)
         var schedule = SnapshotSchedule(settings, jobBytes: state.machine.jobBytes, newestBytes: found?.storedBytes ?? 0)
+        var (details, hasDetails) = (DetailsReplay(settings.details, files: files), files?.hasFiles == true)
+        schedule.details = DetailsGrowth(liveBytes: state.machine.largeDetailsBytes, hasFiles: hasDetails)
+        state.collectDetails()
         if let journal {
             journal.cutDamage(events: state.history.firstRecent, finished: state.history.nextPosition)
             state.record(in: journal)
@@ -83,6 +88,13 @@ extension Engine {
         while state.index < commit {
             for entry in try read(state.index + 1, commit) {
                 let events = try state.replay(entry, blockDecoder: blockDecoder)
+                if state.machine.hasDetailsChanges {
+                    let hasPeers = state.configuration?.members.count ?? 1 > 1
+                    try details.take(from: &state, archived: journal?.nextFinished ?? 0, hasPeers: hasPeers)
+                    schedule.details.add(
+                        details.lastStep, blockBytes: entry.block.count, liveBytes: state.machine.largeDetailsBytes, now: 0)
+                    hasDetails = true
+                }
                 schedule.replayed(entry, events: events, jobBytes: state.machine.jobBytes)
                 if let journal { state.record(in: journal) }
                 if !hasWarned, state.machine.accountedBytes > settings.replica.memoryBytes {
@@ -108,6 +120,8 @@ extension Engine {
         var engine = Engine(
             replica: replica, state: state, settings: settings, blockDecoder: blockDecoder, now: now, mark: random.next() | 1)
         engine.snapshots.schedule = schedule
+        engine.details.cache = details.cache
+        if hasDetails { engine.details.isInUse = true }
         if let found { engine.snapshots.comparison = SnapshotComparison(own: [found.snapshot]) }
         return engine
     }

@@ -28,6 +28,7 @@ package struct Engine: Sendable {
     var routes: PeerRoutes
     var snapshots: Snapshots
     var archive: ArchiveReplicator
+    var details: Details
     /// Repairs corrupt blocks of this node's log with the help of the peers.
     var repair: BlockRepair
     var room = Room()
@@ -59,7 +60,11 @@ package struct Engine: Sendable {
             peers: replica.peers, openFor: 3 * settings.replica.heartbeat, startedEmpty: replica.log.lastIndex == 0)
         routes.directory.addresses = settings.clientAddresses
         archive = ArchiveReplicator(id: replica.id, settings, mark: mark ?? 0)
+        details = Details(settings, mark: mark ?? 0)
         if let mark { routes.gate.mark = mark }
+        self.state.collectDetails()
+        details.isInUse = state.machine.largeDetailsBytes > 0
+        if details.isInUse { details.repair.suspect() }
     }
 
     /// Runs one turn.
@@ -96,6 +101,7 @@ package struct Engine: Sendable {
         startJournalReads()
         // A write whose lookup needed no read may have been refused just now.
         if reads.hasUnstarted { startReads() }
+        if details.isInUse { tendDetails(firstEffect: firstEffect) }
         if room.hasMovedResults { fillAnswers(from: firstEffect) }
         replica.checkInvariants()
         checkInvariants()
@@ -153,6 +159,7 @@ package struct Engine: Sendable {
             repair.ended(block, succeeded: succeeded, now: turn.now.monotonic)
             effects.append(.notice(.blockCombined(index: block.index, succeeded: succeeded)))
         case .journal(let report): take(report)
+        case .details(let report): take(report)
         case .released(let index): drive(.released(index))
         case .logErased(let index): snapshots.erasedLog = max(snapshots.erasedLog, index)
         case .headroom(let headroom): headroomChanged(headroom)
@@ -217,6 +224,7 @@ package struct Engine: Sendable {
                 proposeArchivePlans()
             }
         }
+        if details.isInUse { tickDetails() }
         expireSilentSessions()
         proposeTickWhenDue()
         proposeMarkWhenDue()

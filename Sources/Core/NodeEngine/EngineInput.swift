@@ -73,6 +73,8 @@ package enum EngineInput: Sendable {
     case digestComputed(LogIndex, UInt64)
     /// The node's event journal has something to tell, or answers `.journal`.
     indirect case journal(JournalReport)
+    /// The details files answer `.details`, or have something to tell.
+    indirect case details(DetailsReport)
     /// The process is about to end, so a leader should transfer its leadership.
     case shutdown
 }
@@ -97,6 +99,8 @@ package enum EngineEffect: Sendable {
     indirect case backup(ClientReference, BackupStep, stored: EntrySummary?)
     /// Work for the node's event journal, off the event loop. Only a state that has a journal asks for it.
     indirect case journal(JournalWork)
+    /// Work for the node's details files, off the event loop.
+    indirect case details(DetailsWork)
     /// Prepare to store the chunks that this table lists; `snapshotOpened` or `snapshotFailed` answers.
     indirect case openSnapshot(SnapshotReference, table: [UInt8])
     indirect case storeChunk(SnapshotReference, number: UInt32, [UInt8])

@@ -62,6 +62,7 @@ package struct EngineSettings: Sendable {
     /// larger.
     package var snapshotBytes: UInt64 = 64 << 20
     package var backlog = Backlog()
+    package var details = DetailsSettings()
     /// Events remembered so that a watch can resume.
     package var rememberedEvents = 100_000
     /// Requests that a leader remembers to have answered without an effect, at most.

@@ -1,6 +1,6 @@
 package import Consensus
 package import BoardRules
-import WireFormat
+package import WireFormat
 
 /// An event for the node's log, which operators read.
 package enum Notice: Sendable, Equatable {
@@ -31,6 +31,16 @@ package enum Notice: Sendable, Equatable {
             if now.holdsBackWrites != was.holdsBackWrites { changes.append(.holdsBackWrites(now.holdsBackWrites)) }
             return changes
         }
+    }
+
+    package enum DetailsChange: Sendable, Equatable {
+        case damaged(reason: String)
+        /// This node has to copy the details of this many jobs; 0 when it has all.
+        case missing(Int)
+        /// No reachable member has those of this many.
+        case lost(Int)
+        /// Why this leader refuses large posts, when that has changed.
+        case refusal(BacklogStatus.Refusal)
     }
 
     /// Which node leads, and why the one before does not any more.
@@ -70,6 +80,7 @@ package enum Notice: Sendable, Equatable {
     /// Another node has a different state at the same index, and no majority tells which one is right.
     case snapshotsDiffer(NodeID, index: LogIndex)
     case archive(ArchivePart, ArchiveChange)
+    case details(DetailsChange)
     /// Neither this node nor a majority has synced the archive up to a snapshot. `isForced`: it is taken anyway, since the log
     /// is short of space.
     case snapshotBeforeArchive(index: LogIndex, isForced: Bool)

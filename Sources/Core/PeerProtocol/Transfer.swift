@@ -42,6 +42,8 @@ package enum Transfer: Sendable, Equatable {
 
     /// An `ArchiveMessage`, which the engine decodes. Only from format 4 on.
     case archive([UInt8])
+    /// A `DetailsMessage`, which the engine decodes. Only from format 6 on.
+    case details([UInt8])
 
     /// Whether this is a request for a block, which the log answers.
     package var isAboutBlock: Bool {
@@ -55,7 +57,8 @@ package enum Transfer: Sendable, Equatable {
     package var isQuestion: Bool {
         switch self {
         case .askContents, .askContentsAt, .askChunk, .askBlock, .askCorruptBlock, .askLogEnd: true
-        case .contents, .chunk, .noSnapshot, .block, .noBlock, .corruptBlock, .tookSnapshot, .logEnd, .grewOlder, .archive: false
+        case .contents, .chunk, .noSnapshot, .block, .noBlock, .corruptBlock, .tookSnapshot, .logEnd, .grewOlder: false
+        case .archive, .details: false
         }
     }
 }

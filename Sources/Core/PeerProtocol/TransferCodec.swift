@@ -22,6 +22,7 @@ package enum TransferCodec {
         /// From a log that has a configuration, or may have one.
         case logEndWithMembers = 79
         case archive = 80
+        case details = 81
     }
 
     /// Whether a frame's body is a transfer.
@@ -99,6 +100,9 @@ package enum TransferCodec {
         case .archive(let message):
             head(.archive)
             writer.longByteString(message)
+        case .details(let message):
+            head(.details)
+            writer.longByteString(message)
         }
         writer.endFrame(offset)
         writer.append(to: &output)
@@ -135,6 +139,7 @@ package enum TransferCodec {
             transfer = .logEnd(nonce: nonce, term: term, last: last, members: tag == .logEnd ? .founders : try members(&reader))
         case .grewOlder: transfer = .grewOlder(OpeningMark(number: try reader.varint32(), stamp: try reader.u32()))
         case .archive: transfer = .archive(Array(try reader.longView()))
+        case .details: transfer = .details(Array(try reader.longView()))
         }
         try reader.finish()
         return (from, transfer)

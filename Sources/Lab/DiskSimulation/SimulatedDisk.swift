@@ -80,6 +80,9 @@ package final class SimulatedDisk: Disk {
         folder = SimulatedFolder()
     }
 
+    /// The folder's files, without a call that could fail.
+    package var names: [String] { folder.seen.keys.sorted() }
+
     /// What reads of the file would return now; nil if there is no such file.
     package func contents(_ name: String) -> [UInt8]? {
         folder.seen[name].flatMap { files[$0] }.map { $0.read(0..<$0.count) }

@@ -113,8 +113,11 @@ package final class NodeServer: Service {
                 finishedBytes: configuration.finishedOptions?.maxBytes ?? 0, logger: logger
             ) { relay.pass($0) }
         }
-        let snapshots: SnapshotWorker
+        let (snapshots, details): (SnapshotWorker, DetailsWorker)
         do {
+            details = try DetailsWorker(
+                recovered.details, folder: dataFolder, cluster: recovered.log.cluster, report: { relay.pass($0) },
+                failed: { ending.yield(.broken($0)) })
             snapshots = try snapshotWorker(relay)
         } catch {
             recovered.log.close()
@@ -123,10 +126,9 @@ package final class NodeServer: Service {
         }
         let backups = BackupServer(
             loop: loop, folder: dataFolder, version: context.version, reserveBytes: 4 * configuration.segmentBytes,
-            logger: logger,
-            reply: { relay.reply($1, to: $0) })
+            details: recovered.details.catalog, logger: logger, reply: { relay.reply($1, to: $0) })
         let storage = StorageWorkers(
-            disk: disk, snapshots: snapshots, journal: journal, backups: backups, settings: recovered.settings)
+            disk: disk, snapshots: snapshots, journal: journal, details: details, backups: backups, settings: recovered.settings)
         let node = EngineLoop(
             loop: loop, engine: recovered.takeEngine(), storage: storage,
             connections: ConnectionRegistry(loop: loop, descriptorLimit: descriptors, others: others, logger: logger),

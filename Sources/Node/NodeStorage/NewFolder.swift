@@ -13,6 +13,8 @@ package struct NewFolder {
     package let base: EntrySummary
     /// The folder already has the archive that belongs to the state.
     var hasArchive = false
+    /// The same for large details.
+    var hasDetails = false
 
     /// `term`: above every term that the state's source has seen. `origin` identifies that source, so that no entry of the new
     /// log has the digest of an entry of any other. The state gets the newest format, and the founders as its members.
@@ -43,7 +45,7 @@ package struct NewFolder {
         node: UInt64, on disk: any Disk, options: EventLogOptions, chunkBytes: Int = SnapshotContents.usualChunkBytes,
         chance: UInt16, lastStep: () throws(EventLogError) -> Void = {}
     ) throws(EventLogError) {
-        try RestoreMarker.set(on: disk, keepingArchive: hasArchive)
+        try RestoreMarker.set(on: disk, keepingArchive: hasArchive, keepingDetails: hasDetails)
         do throws(EventLogError) {
             let snapshots = SnapshotService(on: disk, settings: settings, chunkBytes: chunkBytes)
             if case .snapshotUnreadable(_, let reason) = try snapshots.write(state, upTo: base) {

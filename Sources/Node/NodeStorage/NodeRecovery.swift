@@ -23,6 +23,7 @@ package struct NodeRecovery {
     package var damagedSnapshots: [String]
     /// The event journal that was passed to `open`.
     package var journal: JournalService?
+    package var details: DetailsService
 
     private static let readBytes = 4 << 20
 
@@ -32,14 +33,16 @@ package struct NodeRecovery {
     ///
     /// `lacking`: an opening of the folder that another node has recorded and that the folder does not know.
     ///
-    /// `journal`: the event journal of the same folder; receives the events that it lacks.
+    /// `journal`: the event journal of the same folder; receives the events that it lacks. `detailsDisk`: the same folder once
+    /// more, if another thread is to write its large details.
     ///
     /// Throws `DiskError`, `EventLogError` and `ApplyError`; `damaged` if there is no peer that could help, or if it is
     /// impossible to tell what was acknowledged.
     package static func open(
         on disk: any Disk, node: NodeID, voters: [NodeID], settings: EngineSettings, options: EventLogOptions,
         chunkBytes: Int = SnapshotContents.usualChunkBytes, emptyLog: EmptyLog = .unexplained,
-        lacking: OpeningMark? = nil, journal: JournalService? = nil, seed: UInt64, now: Moment
+        lacking: OpeningMark? = nil, journal: JournalService? = nil, detailsDisk: (any Disk)? = nil, seed: UInt64,
+        now: Moment
     ) throws -> Found {
         let identity = LogIdentity(cluster: settings.cluster, node: node.rawValue)
         let snapshotService = SnapshotService(on: disk, settings: settings, chunkBytes: chunkBytes)
@@ -72,15 +75,16 @@ package struct NodeRecovery {
                     FolderRepair(repair, log: log, snapshots: snapshotService, candidates: settings.combinedCandidates))
             }
             if recovery.missing?.indexes.last == recovery.last.index { try reset(log) }
+            let details = try DetailsService(on: detailsDisk ?? disk, settings: settings)
             let engine = try recover(
                 suffix, start.snapshot, log, verified, node: node, voters: founders, settings: settings, journal: journal,
-                seed: seed, now: now)
+                details: details, seed: seed, now: now)
             // A superblock that was rebuilt has forgotten the format.
             try log.raise(to: engine.replica.configuration.format)
             return .whole(
                 NodeRecovery(
                     engine: engine, log: log, recovery: recovery, damagedSnapshots: start.damagedSnapshots,
-                    journal: journal))
+                    journal: journal, details: details))
         } catch {
             log.close()
             throw error
@@ -171,12 +175,11 @@ package struct NodeRecovery {
 
     private static func recover(
         _ found: RecoveredLog, _ snapshot: RecoveredSnapshot?, _ log: EventLog, _ verified: VerifiedBlocks, node: NodeID,
-        voters: [NodeID],
-        settings: EngineSettings, journal: JournalService?, seed: UInt64, now: Moment
+        voters: [NodeID], settings: EngineSettings, journal: JournalService?, details: DetailsService, seed: UInt64, now: Moment
     ) throws -> Engine {
         let tag = log.cluster
         return try Engine.recover(
-            id: node, voters: voters, settings: settings, log: found, snapshot: snapshot, journal: journal,
+            id: node, voters: voters, settings: settings, log: found, snapshot: snapshot, journal: journal, details: details,
             blockEncoder: BlockEncoder { BlockCodec.seal($0, cluster: tag) },
             blockDecoder: BlockDecoder { try? BlockCodec.payload(of: $0) },
             seed: seed, now: now

@@ -95,7 +95,8 @@ extension NodeRepair {
             case false?: return [logEnd.peers.mayFoundCluster ? .noteNewCluster : .refuseToFound]
             case nil: return []
             }
-        case .askBlock, .askCorruptBlock, .askContents, .askContentsAt, .askChunk, .tookSnapshot, .grewOlder, .archive: return []
+        case .askBlock, .askCorruptBlock, .askContents, .askContentsAt, .askChunk, .tookSnapshot, .grewOlder, .archive, .details:
+            return []
         }
     }
 

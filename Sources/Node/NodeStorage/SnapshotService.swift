@@ -131,7 +131,7 @@ package final class SnapshotService {
                 return .chunk(wanted, number: number, stored: try file.storedChunk(Int(number)))
             }
         case .askBlock, .askCorruptBlock, .contents, .chunk, .noSnapshot, .block, .noBlock, .corruptBlock, .tookSnapshot,
-            .askLogEnd, .logEnd, .grewOlder, .archive:
+            .askLogEnd, .logEnd, .grewOlder, .archive, .details:
             return nil
         }
     }

@@ -56,7 +56,7 @@ package struct OldFolder {
 
     /// A backup is a verified snapshot and the entries after it, whatever is in them.
     private func replayed() throws -> OldBoards {
-        let source = try BackupSource(on: disk, end: .last, fromOldest: true, version: "", time: 0)
+        let source = try BackupSource(on: disk, end: .last, fromOldest: true, version: "", time: 0) { _ in nil }
         defer { source.close() }
         var reader = BackupReader()
         var (snapshot, boards) = (source.header.base.index > 0 ? OldSnapshot() : nil, OldBoards())
@@ -68,7 +68,7 @@ package struct OldFolder {
                 case .entry(let entry):
                     if let whole = snapshot.take() { boards = try whole.finish() }
                     try Self.apply(entry, to: &boards)
-                case .archived: break
+                case .archived, .details: break
                 }
             }
         }

@@ -156,7 +156,8 @@ final class Model {
             restore(item)
             reviveDependants(of: [item], order: jobs(.restored))
         case .cancel(let name, let id): try cancel(try find(id, on: name))
-        case .purgeFinished, .planArchive, .stepStoredPurge, .moveResults: preconditionFailure("the model has no disks")
+        case .purgeFinished, .planArchive, .stepStoredPurge, .moveResults, .holdJobs:
+            preconditionFailure("the model has no disks")
         case .flow(let name, .setSchedule(let schedule)): setSchedule(schedule, on: board(name))
         case .flow(let name, .deleteSchedule(let schedule)): try deleteSchedule(schedule, on: board(name))
         case .flow(let name, .pauseSchedule(let schedule, let isPaused)): try pauseSchedule(schedule, on: board(name), isPaused)

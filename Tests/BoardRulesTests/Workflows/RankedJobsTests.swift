@@ -18,7 +18,7 @@ import Testing
             let groupName = group.map { groups[$0].name }
             let slot = slots.add(number, name: name, extras: { $0.group = groupName }, workflow: { $0.rank = rank })
             board.counts.unclaimed += 1
-            board.bytes.count(slots[slot], baseCost: slots.baseCost(of: slot), 1)
+            board.bytes.count(slot, of: slots, 1)
             if rank > 0 { ranked.list(slots[slot], in: slot, isReady: true) }
             if let group {
                 groups.assign(job: slot, named: name, to: group)

@@ -1,3 +1,4 @@
+import BoardState
 import Consensus
 package import DiskSimulation
 package import EventLog
@@ -30,8 +31,46 @@ package enum BackupMaker {
             try log.raise(to: .four)
             log.close()
             let source = try BackupSource(
-                on: disk, end: .last, fromOldest: false, withArchive: true, version: "0.4.0", time: 2000)
+                on: disk, end: .last, fromOldest: false, withArchive: true, version: "0.4.0", time: 2000
+            ) { _ in nil }
             return try FolderArchive(on: files, cluster: Digests.cluster).appended(to: source.read(maxBytes: .max))
+        } catch {
+            preconditionFailure("\(error)")
+        }
+    }()
+
+    /// A snapshot with two jobs of large details, and their records.
+    package static let withDetails: [UInt8] = {
+        do {
+            let disk = SimulatedDisk()
+            var state = AppliedState()
+            var configuration = Configuration(voters: [NodeID(1)])
+            configuration.format = .six
+            state.configure(configuration)
+            state.collectDetails()
+            let jobs = ["1", "2"].map { digit in
+                NewJob(
+                    id: JobID(high: 1, low: UInt64(digit) ?? 0), name: "n",
+                    details: Array(String(repeating: digit, count: 1100).utf8))
+            }
+            let commands: [Command] = [
+                .openSession(SessionKey(high: 1, low: 1), ttlMilliseconds: 60_000), .post(board: "b", jobs: jobs),
+            ]
+            let draft = EntryDraft(
+                kind: .commands, term: 1, index: 1, time: 1000, firstCommand: 1, commandCount: 2, parent: .zero, payload: [])
+            _ = state.apply(BlockCodec.seal(draft, cluster: 0), count: 2) {
+                SessionCommand(session: UInt64($0), sequence: 1, acknowledgedBelow: 0, command: commands[$0])
+            } outcome: { _, _ in
+            }
+            let added = state.takeDetailsChanges()?.added ?? []
+            try NewFolder(state, term: 2, origin: .zero, membership: Membership(voters: [1]), settings: settings)
+                .write(node: 1, on: disk, options: options, chance: 0)
+            let files = try DetailsService(on: disk, settings: settings)
+            for work in [DetailsWork.store(added), .sync(1)] { _ = try files.carryOut(work) }
+            return try BackupSource(on: disk, end: .last, fromOldest: false, version: "0.6.0", time: 2000) {
+                snapshot throws(EventLogError) in try .named(by: snapshot, on: disk, mayLack: false)
+            }
+            .read(maxBytes: .max)
         } catch {
             preconditionFailure("\(error)")
         }
@@ -61,8 +100,9 @@ package enum BackupMaker {
 
     private static func backup(fromOldest: Bool) -> [UInt8] {
         do {
-            return try BackupSource(on: try folder(), end: .last, fromOldest: fromOldest, version: "0.2.0", time: 2000)
-                .read(maxBytes: .max)
+            return try BackupSource(on: try folder(), end: .last, fromOldest: fromOldest, version: "0.2.0", time: 2000) { _ in nil
+            }
+            .read(maxBytes: .max)
         } catch {
             preconditionFailure("\(error)")
         }

@@ -11,7 +11,7 @@ extension FuzzTarget {
             snapshot, snapshotSealed, state, stateSealed,
             backup, backupSealed,
             journal, journalSealed, journalIndex, finished, archive,
-            details, detailsSealed,
+            details, detailsSealed, detailsMessage,
             json, jobJSON, texts, filter, cron, history, config,
         ] + httpBodies
 }

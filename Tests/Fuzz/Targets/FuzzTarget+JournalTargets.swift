@@ -20,6 +20,12 @@ extension FuzzTarget {
     /// The content of a block of finished jobs. Their files and indexes are those of the event journal.
     static let finished = FuzzTarget("finished") { FinishedReading.check($0) }
 
+    /// A peer's message about large details.
+    static let detailsMessage = FuzzTarget("details-message") { bytes in
+        guard let message = bytes.withUnsafeBytes({ try? DetailsMessage.decode($0) }) else { return }
+        hold(message.bytes.withUnsafeBytes { try? DetailsMessage.decode($0) } == message, "\(message) changes in a round trip")
+    }
+
     /// A peer's message about the archive. A node's files must answer any question.
     static let archive = FuzzTarget("archive") { bytes in
         guard let message = bytes.withUnsafeBytes({ try? ArchiveMessage.decode($0) }) else { return }

@@ -68,6 +68,7 @@ struct TestWorld {
             cluster: "test", clientAddresses: Dictionary(uniqueKeysWithValues: voters.map { ($0, Self.address(of: $0)) }))
         // No snapshots: a test's log is short, and so the disks need not store them.
         settings.snapshotBytes = .max
+        settings.limits = .withoutFiles
         self.settings = settings
         self.seed = seed
         self.now = now

@@ -7,6 +7,8 @@ package struct BoardLimits: Sendable, Equatable {
     package var jsonBytes = 1 << 20
     /// The same before format 4.
     package var oldJSONBytes: Int { min(jsonBytes, 256 << 10) }
+    /// From format 6 on, details of at least this length are *large*: the state has only a reference to them.
+    package var largeDetailsBytes = 1024
     /// The maximum length of a failure's text, in bytes.
     package var failureBytes = 16 << 10
     /// The maximum number of tags of a job, and their length in bytes.
@@ -82,6 +84,8 @@ package struct BoardLimits: Sendable, Equatable {
     package var listedPurges = 1 << 16
     /// The most results that one command moves from memory to the archive.
     package static let movedResults = 1024
+    /// The most jobs that one command holds or releases.
+    package static let holds = 1024
     /// If a change of a policy concerns at most this many groups, it takes effect at once. Otherwise they follow in turn.
     package var groupsAtOnce = 2000
     /// The maximum number of timers that fire at the start of a block; the others fire in the next blocks.
@@ -165,4 +169,13 @@ package struct BoardLimits: Sendable, Equatable {
 
     /// The last millisecond of the year 9999, the latest time that RFC 3339 can express.
     package static let lastMoment = JobTimestamp(milliseconds: 253_402_300_799_999)
+}
+
+extension BoardLimits {
+    /// For a test double, which keeps all details in its state.
+    package static var withoutFiles: BoardLimits {
+        var limits = BoardLimits()
+        limits.largeDetailsBytes = .max
+        return limits
+    }
 }

@@ -69,6 +69,8 @@ package enum Command: Sendable, Equatable {
     indirect case stepStoredPurge(StoredPurgeStep)
     /// Leaves the results of these complete jobs to the archive. Only a leader proposes it.
     case moveResults([JobLink])
+    /// Only a leader proposes it.
+    case holdJobs([JobHold])
     /// Independent operations, applied in order. Each has its own outcome. See `Docs/Design/Exchanges.md`.
     case exchange([Command])
     /// Only in an exchange, in place of an operation that the node does not accept.
@@ -91,7 +93,8 @@ extension Command {
             // No default: a command that is left out would put its token in the log.
             case .openSession, .closeSession, .post, .extend, .abandon, .consume, .trash, .restore, .revive, .cancel, .purge,
                 .purgeFinished, .set, .release, .pause, .resume, .configure, .startBulk, .cancelBulk, .stepBulk, .expireSession,
-                .flow, .stepSchedule, .planArchive, .stepStoredPurge, .moveResults, .abandonUnstarted, .refuse, .workflow:
+                .flow, .stepSchedule, .planArchive, .stepStoredPurge, .moveResults, .holdJobs, .abandonUnstarted, .refuse,
+                .workflow:
                 nil
             }
         }
@@ -109,8 +112,8 @@ extension Command {
             case .register(let entity, _): self = .register(entity, newValue)
             case .openSession, .closeSession, .post, .extend, .abandon, .consume, .trash, .restore, .revive, .cancel, .purge,
                 .purgeFinished, .set, .release, .pause, .resume, .configure, .startBulk, .cancelBulk, .stepBulk, .expireSession,
-                .flow, .stepSchedule, .planArchive, .stepStoredPurge, .moveResults, .abandonUnstarted, .exchange, .refuse,
-                .workflow:
+                .flow, .stepSchedule, .planArchive, .stepStoredPurge, .moveResults, .holdJobs, .abandonUnstarted, .exchange,
+                .refuse, .workflow:
                 break
             }
         }

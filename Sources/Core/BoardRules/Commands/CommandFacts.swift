@@ -53,6 +53,8 @@ package struct CommandFacts: Sendable {
     package var onlyAddsWork = false
     /// The command completes a job, and adds nothing but its result.
     package var onlyAddsResult = false
+    /// The JSON value becomes the job's details.
+    package var setsDetails = false
 }
 
 extension Command {
@@ -109,7 +111,7 @@ extension Command {
                 answer: .bulk, table: .bulkOperations, board: want.board, who: want.worker, name: want.filter.longestValue,
                 tags: want.tags, textBytes: want.reason?.utf8.count ?? 0, fixedGrowth: StateCost.bulkOperation + want.textBytes)
         case .cancelBulk: CommandFacts(answer: .bulk)
-        case .stepBulk, .planArchive, .stepStoredPurge, .moveResults: CommandFacts(answer: .done)
+        case .stepBulk, .planArchive, .stepStoredPurge, .moveResults, .holdJobs: CommandFacts(answer: .done)
         case .openOwningSession(_, let who, _):
             CommandFacts(
                 answer: .session, table: .owningSessions, who: who, fixedGrowth: StateCost.owningSession + who.utf8.count)
@@ -134,7 +136,7 @@ extension Command {
     /// Only a leader proposes it, and it is refused from clients. There is no `default`, so that a new command must decide.
     package var isInternal: Bool {
         switch self {
-        case .expireSession, .stepBulk, .stepSchedule, .planArchive, .stepStoredPurge, .moveResults: true
+        case .expireSession, .stepBulk, .stepSchedule, .planArchive, .stepStoredPurge, .moveResults, .holdJobs: true
         case .openSession, .closeSession, .post, .claim, .claimNext, .extend, .abandon, .consume, .trash, .restore, .purge, .set,
             .release, .pause, .resume, .configure, .startBulk, .cancelBulk, .openOwningSession, .closeOwningSession, .register,
             .revive, .cancel, .purgeFinished, .flow, .abandonUnstarted, .exchange, .refuse, .workflow:
@@ -174,6 +176,13 @@ extension CommandFacts {
     package var growth: Int {
         newJobs.indices.reduce(fixedGrowth + textBytes + jsonBytes + newJobs.count * (StateCost.job + StateCost.rareFields)) {
             $0 + newJobs[$1].textBytes + (newJobs[$1].options == nil ? 0 : newJobs[$1].indexGrowth)
+        }
+    }
+
+    /// The length of the details that it sets, of those that have at least this length.
+    package func detailsBytes(atLeast least: Int) -> Int {
+        newJobs.indices.reduce(setsDetails && jsonBytes >= least ? jsonBytes : 0) {
+            $0 + (newJobs[$1].details.count >= least ? newJobs[$1].details.count : 0)
         }
     }
 

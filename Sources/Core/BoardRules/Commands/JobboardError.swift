@@ -88,6 +88,8 @@ public struct JobboardError: Error, Sendable {
         public static let suspended = Reason(rawValue: "suspended")
         /// The job has steps that the worker could not see.
         public static let needsNewerWorker = Reason(rawValue: "needs_newer_worker")
+        /// No reachable node has the job's details.
+        public static let detailsLost = Reason(rawValue: "details_lost")
         /// For `session_expired`: the session that owns claims, or was to own one, is gone.
         public static let owningSession = Reason(rawValue: "owning_session")
         /// For `not_found`: the job is known to have existed, and the message names the setting that has removed it.

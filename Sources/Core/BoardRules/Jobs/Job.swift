@@ -14,6 +14,8 @@ public struct Job: Sendable, Equatable {
     public package(set) var details: [UInt8]
     /// How urgent the job is.
     public package(set) var priority: JobPriority
+    /// The length of large details, while `details` holds only their reference; otherwise 0. No client ever gets such a job.
+    package var referencedBytes: UInt32 = 0
     /// When the job was posted.
     public let createdOn: JobTimestamp
     /// The position of the job's POSTED event. It determines the posting order.
@@ -21,7 +23,7 @@ public struct Job: Sendable, Equatable {
     /// The current state.
     public package(set) var state: JobState
     /// Whether some fields are missing. Only happens in the repeated answer to a retried request, if the job's details are no
-    /// longer kept, or if they don't fit into the answer any more; and if the job is gone.
+    /// longer kept, or if they don't fit into the answer any more; if the job is gone; and if no reachable node has its details.
     public package(set) var isPartial = false
     /// Whether the board no longer knows the job, since it was purged, or consumed long ago. Only happens in answers to requests
     /// that were made before, and to posts whose key such a job holds.
@@ -184,8 +186,11 @@ extension Job {
 
     /// The maximum size of the job in an answer, in bytes.
     package var answerBytes: Int {
-        Self.answerBytes(texts: board.utf8.count + name.utf8.count + details.count + (owner?.utf8.count ?? 0), rare: rare)
+        Self.answerBytes(texts: board.utf8.count + name.utf8.count + detailsBytes + (owner?.utf8.count ?? 0), rare: rare)
     }
+
+    /// The length of its details, wherever they are.
+    package var detailsBytes: Int { referencedBytes > 0 ? Int(referencedBytes) : details.count }
 
     /// `texts`: the bytes of its board, name, details and owner.
     package static func answerBytes(texts: Int, rare: RareFields?) -> Int { fieldBytes + texts + (rare?.values.byteCount ?? 0) }

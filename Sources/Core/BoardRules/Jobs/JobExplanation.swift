@@ -163,6 +163,8 @@ extension WaitReason.Kind {
     public static let suspended = Self(rawValue: "suspended")
     /// A worker has skipped the job, since it can't see the job's steps.
     public static let needsNewerWorker = Self(rawValue: "needs_newer_worker")
+    /// No reachable node has the job's details. It is held until a copy returns.
+    public static let detailsLost = Self(rawValue: "details_lost")
     /// Memory is full of the pinned results of a board, so further results there are refused. `text` says what helps, and
     /// `waitsFor` has the job that pins the most. The job can still be claimed.
     public static let pinnedResults = Self(rawValue: "pinned_results")

@@ -40,6 +40,7 @@ package enum WorkflowCommand: Sendable, Equatable {
             facts.job = claim.job
             facts.who = claim.who
             facts.jsonBytes = details.count
+            facts.setsDetails = true
             facts.name = unread.max { $0.utf8.count < $1.utf8.count }
         case .windUp(let claim, let steps, _):
             facts = WorkflowCommand.record(StepRequest(claim, steps: steps)).facts

@@ -20,10 +20,14 @@ struct Board: Sendable {
         var others = 0
         /// The part of `all` that belongs to jobs with a rank.
         var ranked = 0
+        /// The part of `all` that is large details.
+        var large = 0
 
         /// `sign`: 1 for a job that is added, -1 for one that is removed.
         @inline(__always)
-        mutating func count(_ job: JobRecord, baseCost: Int, _ sign: Int) {
+        mutating func count(_ slot: Slot, of slots: borrowing JobSlots, _ sign: Int) {
+            let (job, baseCost) = (slots[slot], slots.baseCost(of: slot))
+            if job.hasLargeDetails { large += sign * slots.detailsBytes(of: slot) }
             all += sign * (baseCost + job.rareCost)
             if job.rank > 0 { ranked += sign * (baseCost + job.rareCost) }
             if job.workflow?.values.caller != nil { children += sign * baseCost } else { others += sign * baseCost }

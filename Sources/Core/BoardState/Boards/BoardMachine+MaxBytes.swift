@@ -4,8 +4,7 @@ extension BoardMachine {
     /// changes in between. Every board counts, so that setting a limit needs no walk over its jobs.
     @inline(__always)
     mutating func countBytes(of slot: Slot, _ sign: Int) {
-        let (job, baseCost) = (slots[slot], slots.baseCost(of: slot))
-        boards[job.board].bytes.count(job, baseCost: baseCost, sign)
+        boards[slots[slot].board].bytes.count(slot, of: slots, sign)
     }
 
     @inline(__always)

@@ -51,7 +51,7 @@ extension BoardMachine {
     /// A retry is not about jobs that are ready, or that wait although they never failed.
     private func concerns(_ action: BulkAction, _ slot: Slot) -> Bool {
         guard action == .retry, slots[slot].state == .unclaimed else { return true }
-        return !slots[slot].isReady && !slots[slot].isSuspended && !slots[slot].has(.isSetAside)
+        return !slots[slot].isReady && !slots[slot].isSuspended && !slots[slot].has(.isSetAside) && !slots[slot].lacksDetails
             && (slots[slot].failureCount > 0 || slots[slot].lostClaimCount > 0)
     }
 

@@ -1,3 +1,5 @@
+import Primitives
+
 /// A job on the board, in the trash, or complete and remembered, with the machine's own data about it.
 ///
 /// It takes 104 bytes, since a board can hold millions, and is cheap to copy: its only reference, `rare`, is nil for most jobs.
@@ -10,6 +12,8 @@ struct JobRecord: Sendable {
         static var keyIsFree: Marks { Marks(rawValue: 4) }
         static var isOwnedBySession: Marks { Marks(rawValue: 8) }
         static var ownerSeesRaces: Marks { Marks(rawValue: 16) }
+        static var hasLargeDetails: Marks { Marks(rawValue: 32) }
+        static var lacksDetails: Marks { Marks(rawValue: 64) }
 
         subscript(mark: Marks) -> Bool {
             get { contains(mark) }
@@ -59,6 +63,7 @@ struct JobRecord: Sendable {
         (state, claimCount, failureCount) = (job.state, job.claimCount, job.failureCount)
         if let end = job.claimEnd { setClaimEnd(end) }
         ownerSeesRaces = job.ownerSeesRaces
+        hasLargeDetails = job.referencedBytes > 0
     }
 
     /// The content of an empty slot. No job has position 0.
@@ -73,6 +78,7 @@ struct JobRecord: Sendable {
             state: state, lastModified: lastModified, owner: owner, fence: fence, claims: claimCount, failures: failureCount,
             rare: rare)
         (job.claimEnd, job.ownerSeesRaces) = (claimEnd, ownerSeesRaces)
+        if hasLargeDetails { job.referencedBytes = details.withUnsafeBytes { DetailsReference(bytes: $0).length } }
         return job
     }
 
@@ -95,6 +101,18 @@ struct JobRecord: Sendable {
     var keyIsFree: Bool {
         get { marks[.keyIsFree] }
         set { marks[.keyIsFree] = newValue }
+    }
+
+    /// Whether `JobSlots` has a reference in place of its details.
+    var hasLargeDetails: Bool {
+        get { marks[.hasLargeDetails] }
+        set { marks[.hasLargeDetails] = newValue }
+    }
+
+    /// Whether the job is held, since no reachable node has those details.
+    var lacksDetails: Bool {
+        get { marks[.lacksDetails] }
+        set { marks[.lacksDetails] = newValue }
     }
 
     /// Whether the job is on the board without its key.
@@ -180,8 +198,8 @@ extension JobRecord {
     func has(_ mark: JobExtras.Marks) -> Bool { extras?.values.marks.contains(mark) ?? false }
     /// Whether the job waits for other jobs. It then has no timer for its delay.
     var isDependent: Bool { extras?.values.isWaiting ?? false }
-    /// The same, or it waits for its steps, or for a worker that can see them.
-    var isHeldBack: Bool { extras != nil && (isDependent || isSuspended || has(.isSetAside)) }
+    /// The same, or it waits for its steps, for a worker that can see them, or for its details.
+    var isHeldBack: Bool { lacksDetails || extras != nil && (isDependent || isSuspended || has(.isSetAside)) }
     /// The position at which the job lines up.
     var turn: UInt64 { extras?.values.turn ?? position }
     /// A job is ready since it was posted, given back or freed of its dependencies, or since its delay ended.

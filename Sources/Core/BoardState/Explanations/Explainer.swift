@@ -24,6 +24,7 @@ package struct Explainer {
         switch job.state {
         case .unclaimed:
             explanation.reasons = dependencyReasons(of: slot) + workflowReasons(of: slot)
+            if job.lacksDetails { explanation.reasons.insert(WaitReason(.detailsLost), at: 0) }
             if !job.isReady, !job.isHeldBack || job.notBefore ?? machine.now > machine.now {
                 explanation.reasons.append(delay(of: slot))
             }
@@ -63,7 +64,10 @@ package struct Explainer {
         if board.flow.dependent > 0 { explanation.reasons.append(WaitReason(.after, jobs: board.flow.dependent)) }
         if board.flow.suspended > 0 { explanation.reasons.append(WaitReason(.suspended, jobs: board.flow.suspended)) }
         if board.flow.setAside > 0 { explanation.reasons.append(WaitReason(.needsNewerWorker, jobs: board.flow.setAside)) }
-        let delayed = board.counts.unclaimed - board.ready - board.flow.dependent - board.flow.suspended - board.flow.setAside
+        let held = machine.heldCount(on: index)
+        if held > 0 { explanation.reasons.append(WaitReason(.detailsLost, jobs: held)) }
+        let delayed =
+            board.counts.unclaimed - board.ready - board.flow.dependent - board.flow.suspended - board.flow.setAside - held
         if delayed > 0 { explanation.reasons.append(WaitReason(.delayed, until: firstDelayEnd(index), jobs: delayed)) }
         if board.counts.claimed > 0 { explanation.reasons.append(WaitReason(.claimed, jobs: board.counts.claimed)) }
         if explanation.reasons.isEmpty, explanation.isComplete { explanation.reasons = [WaitReason(.noJobs)] }

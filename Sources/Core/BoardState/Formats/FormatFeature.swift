@@ -89,6 +89,8 @@ package enum FormatFeature {
     case movedResults
     /// The blocks in a node's archive have XXH64 in place of SHA-256.
     case fastChecksums
+    /// The state has references in place of large details, and a job whose details are lost can be held.
+    case detailsOnDisk
 
     /// The first format with the feature. There is no `default`, so that a new feature must name its own.
     package var since: DataFormat {
@@ -105,7 +107,7 @@ package enum FormatFeature {
             .stepOrder, .races, .cancelledRuns, .ranks, .sharedChildren, .stepsForHooks, .limitsSinceProgress, .droppedOutcomes,
             .rateRefunds:
             .five
-        case .movedResults, .fastChecksums:
+        case .movedResults, .fastChecksums, .detailsOnDisk:
             .six
         }
     }

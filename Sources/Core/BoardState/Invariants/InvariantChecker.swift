@@ -34,6 +34,7 @@ package struct InvariantChecker {
     func check() throws(BrokenInvariant) {
         let special = try checkJobs()
         try checkBoards()
+        if slots.large.bytes > 0 || !slots.large.held.isEmpty { try checkLargeDetails() }
         if machine.format.has(.flow) { try checkFlow(special) }
         if machine.format.has(.workflows) { try checkWorkflows(special) }
         try checkTimers(special)
@@ -91,7 +92,7 @@ package struct InvariantChecker {
     }
 
     /// A number that occurs twice. Those of a restored state are mostly in order, so sorting is much faster than a set.
-    private static func repeated(in numbers: consuming [UInt64]) -> UInt64? {
+    static func repeated(in numbers: consuming [UInt64]) -> UInt64? {
         var sorted = consume numbers
         sorted.sort()
         return zip(sorted, sorted.dropFirst()).first { $0 == $1 }?.0
@@ -110,7 +111,7 @@ package struct InvariantChecker {
             if slots[slot].isReady { allReady[slots[slot].board.offset] += 1 }
             if slots[slot].isReady, slots[slot].extras?.values.group == nil { ready[machine.lane(of: slot)] += 1 }
             if slots[slot].isOnBoard, slots[slot].key != nil, !slots[slot].keyIsFree { keyed += 1 }
-            if slots[slot].isOnBoard { bytes[slots[slot].board.offset].count(slots[slot], baseCost: slots.baseCost(of: slot), 1) }
+            if slots[slot].isOnBoard { bytes[slots[slot].board.offset].count(slot, of: slots, 1) }
         }
         var sum = StateCounts()
         sum.complete = boards.completeElsewhere

@@ -15,11 +15,12 @@ extension BoardMachine {
     package var finishedStoredAfter: UInt64 { deletions.storedAfter }
 
     /// `work`: the job's extras before it lost its checkpoint, its steps and its hook.
-    mutating func keepOnDisk(_ job: Job, details: [UInt8], work: JobExtras?, _ slot: Slot) {
+    mutating func keepOnDisk(_ job: Job, details: (bytes: [UInt8], referenced: UInt32), work: JobExtras?, _ slot: Slot) {
         guard storesFinished, boards[slots[slot].board].policy?.settings.keepsNoCompleteJobs != true else { return }
         let end = finished?.count ?? 0
         finished?.append(FinishedJob(job, consumed: slots[slot].lastEvent))
-        finished?[end].job.details = details
+        finished?[end].job.details = details.bytes
+        finished?[end].job.referencedBytes = details.referenced
         if let checkpoint = work?.values.checkpoint { finished?[end].job.setCheckpoint(checkpoint) }
         if let hook = work?.values.workflow?.values.hook, format.has(.stepsForHooks) {
             finished?[end].job.changeWorkflow { $0.hook = hook }

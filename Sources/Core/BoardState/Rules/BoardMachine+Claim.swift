@@ -19,6 +19,8 @@ extension BoardMachine {
                 .unclaimable, "job \(id) is claimed by \(owner ?? "")\(end)", owner: owner, fence: job.fence,
                 leaseUntil: job.leaseUntil)
         case .trashed: throw JobboardError(.unclaimable, "job \(id) is trashed", reason: .trashed)
+        case .unclaimed where job.lacksDetails:
+            throw JobboardError(.unclaimable, "job \(id) is held, since no reachable node has its details", reason: .detailsLost)
         case .unclaimed where job.isDependent: throw JobboardError(.unclaimable, "job \(id) waits for other jobs", reason: .after)
         case .unclaimed where job.isSuspended: throw StoredRefusal(.suspended, ["\(id)"]).error
         case .unclaimed:

@@ -90,9 +90,7 @@ extension BoardMachine {
     /// details.
     mutating func replace(_ slot: Slot, with new: NewJob, into events: inout [JobEvent]) {
         leavePlace(slot)
-        countBytes(of: slot, -1)
-        slots.replaceDetails(of: slot, with: new.details)
-        countBytes(of: slot, 1)
+        replaceDetails(of: slot, with: new.details)
         slots[slot].priority = new.priority
         if format.has(.freshReplacements) {
             slots[slot].failureCount = 0

@@ -72,6 +72,7 @@ extension BoardMachine {
             return .stepBulk(operation, changes: changes)
         case .stepStoredPurge(let step): return operation(of: step).map { .stepStoredPurge($0, step) } ?? .noOp(.done)
         case .moveResults(let jobs): return .moveResults(jobs)
+        case .holdJobs(let holds): return .holdJobs(holds)
         case .flow(let board, let command): return try plan(command, on: board)
         case .workflow(let command): return try plan(command)
         case .stepSchedule(let step): return schedule(of: step).map { .stepSchedule($0, step) } ?? .noOp(.done)
@@ -136,6 +137,7 @@ extension BoardMachine {
         case .purgeFinished(let job): return .changed(purge(job, into: &events))
         case .planArchive(let part, let plan): adopt(plan, for: part)
         case .moveResults(let jobs): moveResults(of: jobs)
+        case .holdJobs(let holds): carryOut(holds, into: &events)
         case .set(let slot, let changes): return .changed(change(slot, changes, into: &events))
         case .release(let slot, let reason, let toTrash):
             return .changed(release(slot, because: reason, toTrash: toTrash, into: &events))

@@ -250,7 +250,8 @@ extension BoardMachine {
             }
         }
         let record = JobRecord(new, rare: rare, content: content, board: board, position: position, at: now)
-        let slot = slots.insert(record, name: new.name, details: new.details, isPrefetched: batchContent != nil)
+        let slot = slots.insert(
+            record, name: new.name, details: new.details, key: key(for: new.details), isPrefetched: batchContent != nil)
         slots.bytes += slots.cost(of: slot)
         countBytes(of: slot, 1)
         if let key = new.key { takeKey(key, for: slot) }

@@ -24,6 +24,7 @@ enum Plan {
     indirect case purgeFinished(FinishedJob)
     indirect case planArchive(ArchivePart, ArchivePlan)
     case moveResults([JobLink])
+    case holdJobs([JobHold])
     case set(Slot, JobChanges)
     case release(Slot, reason: String, toTrash: Bool)
 

@@ -142,7 +142,8 @@ extension Job {
     /// The job without all fields that can be large or that most jobs leave empty.
     var outline: Job {
         var job = self
-        (job.details, job.rare, job.isPartial) = ([], nil, true)
+        job.fill(with: nil)
+        job.rare = nil
         return job
     }
 
@@ -154,7 +155,7 @@ extension Job {
     }
 
     mutating func dropBody() {
-        if !details.isEmpty { details = [] }
+        if !details.isEmpty { fill(with: []) }
         if extras != nil { dropCheckpointAndSteps() }
         if onTrash != nil { changeWorkflow { $0.hook = nil } }
         guard let rare = rare?.values, rare.result != nil || rare.followUps != nil || rare.movedResultBytes > 0 else { return }

@@ -2,7 +2,7 @@ extension BoardLimits {
     /// Whether all texts of a job are within the limits for commands.
     @inline(__always)
     func allow(_ job: Job) -> Bool {
-        guard (1...nameBytes).contains(job.name.utf8.count), job.details.count <= jsonBytes else { return false }
+        guard (1...nameBytes).contains(job.name.utf8.count), job.detailsBytes <= jsonBytes else { return false }
         guard (job.owner?.utf8.count ?? 0) <= nameBytes else { return false }
         guard let rare = job.rare?.values else { return true }
         return (1...nameBytes).contains(rare.key?.utf8.count ?? 1) && (rare.book?.name.utf8.count ?? 0) <= nameBytes

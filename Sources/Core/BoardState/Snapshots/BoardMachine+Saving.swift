@@ -88,9 +88,11 @@ extension BoardMachine {
 
     private func saved(_ slot: Slot, _ numbers: [UInt32]) -> SavedJob {
         let record = slots[slot]
-        return SavedJob(
+        var saved = SavedJob(
             board: numbers[record.board.offset], job: job(in: slot), content: record.content, isReady: record.isReady,
             expiryArmed: record.expiryArmed, hasLostKey: record.hasLostKey, lastEvent: record.lastEvent)
+        saved.lacksDetails = record.lacksDetails
+        return saved
     }
 
     private func saveSessions<Failure>(to sink: Sink<Failure>) throws(Failure) {

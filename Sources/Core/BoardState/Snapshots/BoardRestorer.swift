@@ -240,6 +240,7 @@ package struct BoardRestorer: Sendable {
         if job.rare != nil { try checkExtras(of: saved) }
         let record = JobRecord(job, content: saved.content, board: board, lastEvent: saved.lastEvent)
         let slot = machine.slots.insert(record, name: job.name, owner: job.owner, details: job.details, isPrefetched: true)
+        if saved.lacksDetails { machine.slots.setHeld(true, slot) }
         machine.slots.bytes += machine.slots.cost(of: slot)
         machine.slots.movedResultBytes += record.movedResultBytes
         if record.isOnBoard { machine.countBytes(of: slot, 1) }

@@ -108,6 +108,8 @@ package struct SavedJob: Sendable, Equatable {
     package var hasLostKey: Bool
     /// The position of the job's last event.
     package var lastEvent: UInt64
+    /// Whether the job is held for want of its details.
+    package var lacksDetails = false
 
     package init(
         board: UInt32, job: Job, content: UInt64, isReady: Bool, expiryArmed: Bool, hasLostKey: Bool = false, lastEvent: UInt64

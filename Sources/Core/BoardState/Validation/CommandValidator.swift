@@ -51,6 +51,8 @@ package struct CommandValidator: Sendable {
             break
         case .moveResults:
             guard format.has(.movedResults) else { throw JobboardError(.unsupported, "moving results needs format 6") }
+        case .holdJobs:
+            guard format.has(.detailsOnDisk) else { throw JobboardError(.unsupported, "holding jobs needs format 6") }
         // Each operation is checked in its turn, so that a bad one refuses only itself.
         case .exchange(let operations):
             guard (1...limits.exchangeOperations).contains(operations.count) else {

@@ -78,7 +78,7 @@ extension BoardMachine {
         }
     }
 
-    private func link(to slot: Slot) -> JobLink {
+    func link(to slot: Slot) -> JobLink {
         JobLink(board: boardName(of: slot), id: slots[slot].id, position: slots[slot].position)
     }
 

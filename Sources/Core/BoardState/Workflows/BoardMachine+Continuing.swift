@@ -9,9 +9,7 @@ extension BoardMachine {
         for child in pendingChildren(of: slot) { letGo(child) }
         forgetCalls(of: slot, from: 0)
         endAttemptEarly(slot)
-        countBytes(of: slot, -1)
-        slots.replaceDetails(of: slot, with: details)
-        countBytes(of: slot, 1)
+        replaceDetails(of: slot, with: details)
         let overcome = Setbacks(failures: slots[slot].failureCount, lostClaims: slots[slot].lostClaimCount)
         changeWorkflow(of: slot) { values in
             (values.steps, values.inbox, values.overcome) = (StepList(), signals + values.inbox, overcome)

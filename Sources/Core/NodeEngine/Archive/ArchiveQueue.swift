@@ -10,6 +10,8 @@ struct ArchiveQueue: Sendable {
     private let ceiling: PerPart<Int>
     private var waiting: Deque<JournalWork> = []
     private var waitingBytes = PerPart(all: 0)
+    /// The length of the details that waiting pages only refer to. Such a page holds up those behind it until they are read.
+    private(set) var unreadBytes = 0
     /// With the disk's thread.
     private var writingBytes = PerPart(all: 0)
     /// What the disk has failed to write or to sync.
@@ -38,13 +40,19 @@ struct ArchiveQueue: Sendable {
     var hasMuchStuck: Bool { 8 * max(stuckBytes.events, stuckBytes.finished) > limit }
 
     mutating func add(_ work: JournalWork, into effects: inout [EngineEffect]) {
+        guard let page = work.unfilledPage else { return append(work, into: &effects) }
+        for part in page.split(atUnread: max(1, limit / 32)) { append(.store(part), into: &effects) }
+    }
+
+    private mutating func append(_ work: JournalWork, into effects: inout [EngineEffect]) {
         if let (part, positions, bytes) = work.page {
             ends[part] = max(ends[part], positions.upperBound)
             guard self.bytes(of: part) <= ceiling[part] || positions.isEmpty else {
                 leaveToLog(RangeSet(positions), of: part, into: &effects)
                 return drops += 1
             }
-            if waiting.isEmpty, fits(bytes, of: part) {
+            unreadBytes += work.unfilledPage?.unreadBytes ?? 0
+            if unreadBytes == 0, waiting.isEmpty, fits(bytes, of: part) {
                 writingBytes[part] += bytes
                 return effects.append(.journal(work))
             }
@@ -71,18 +79,60 @@ struct ArchiveQueue: Sendable {
 
     /// Drops the waiting pages that a majority has synced.
     mutating func drop(_ part: ArchivePart, onMajority safe: RangeSet<UInt64>, into effects: inout [EngineEffect]) {
-        var (dropped, freed, count) = (RangeSet<UInt64>(), 0, 0 as UInt64)
+        var (dropped, freed, unread, count) = (RangeSet<UInt64>(), 0, 0, 0 as UInt64)
         waiting.removeAll { work in
             guard let page = work.page, page.part == part, !page.positions.isEmpty, RangeSet(page.positions).isSubset(of: safe)
             else { return false }
             dropped.insert(contentsOf: page.positions)
             (freed, count) = (freed + page.bytes, count + 1)
+            unread += work.unfilledPage?.unreadBytes ?? 0
             return true
         }
         guard count > 0 else { return }
         waitingBytes[part] -= freed
+        unreadBytes -= unread
         drops += count
         effects.append(.notice(.archive(part, .skipped(dropped))))
+        dispatch(into: &effects)
+    }
+
+    // MARK: Large details
+
+    /// The position before the first page that lacks details.
+    var firstUnfilled: UInt64? {
+        unreadBytes == 0 ? nil : waiting.lazy.compactMap(\.unfilledPage).first.map { $0.positions.lowerBound - 1 }
+    }
+
+    /// What to read for the next pages. Only so much at a time that reading alone causes no backlog.
+    var nextReferences: [DetailsReference] {
+        guard waiting.first?.unfilledPage != nil, 4 * writingBytes.finished <= limit else { return [] }
+        var (references, bytes) = ([DetailsReference](), 0)
+        for page in waiting.lazy.compactMap(\.unfilledPage) {
+            references += page.references
+            bytes += page.unreadBytes
+            if 8 * bytes >= limit { break }
+        }
+        return references
+    }
+
+    /// Takes the details that `nextReferences` has named. A page that lacks some is left to be copied from a peer, if one has it.
+    mutating func fill(
+        with found: [UInt64: [UInt8]], lost: Set<UInt64>, heldByPeers: RangeSet<UInt64>, into effects: inout [EngineEffect]
+    ) {
+        var offset = 0
+        while offset < waiting.count {
+            defer { offset += 1 }
+            guard let page = waiting[offset].unfilledPage else { continue }
+            let keys = page.references.map(\.key)
+            guard keys.allSatisfy({ found[$0] != nil || lost.contains($0) }) else { break }
+            let isDropped = keys.contains(where: lost.contains) && RangeSet(page.positions).isSubset(of: heldByPeers)
+            let end = page.positions.upperBound
+            let new = isDropped ? FinishedPage(positions: end..<end, jobs: [], time: page.time) : page.filled(with: found)
+            waiting[offset] = .store(new)
+            waitingBytes.finished += new.byteCount - page.byteCount
+            unreadBytes -= page.unreadBytes
+            if isDropped { drops += 1 }
+        }
         dispatch(into: &effects)
     }
 
@@ -93,7 +143,7 @@ struct ArchiveQueue: Sendable {
     private mutating func dispatch(into effects: inout [EngineEffect]) {
         while let work = waiting.first {
             if let (part, _, bytes) = work.page {
-                guard fits(bytes, of: part) else { return }
+                guard fits(bytes, of: part), work.unfilledPage == nil else { return }
                 waitingBytes[part] -= bytes
                 writingBytes[part] += bytes
             }
@@ -103,6 +153,10 @@ struct ArchiveQueue: Sendable {
 }
 
 extension JournalWork {
+    fileprivate var unfilledPage: FinishedPage? {
+        if case .store(let page) = self, page.unreadBytes > 0 { page } else { nil }
+    }
+
     fileprivate var page: (part: ArchivePart, positions: Range<UInt64>, bytes: Int)? {
         switch self {
         case .write(let page): (.events, page.position(at: 0)..<page.position(at: 0) + UInt64(page.count), page.byteCount)

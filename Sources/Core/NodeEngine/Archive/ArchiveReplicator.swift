@@ -18,7 +18,7 @@ struct ArchiveReplicator: Sendable {
 
     private let interval: UInt64
     private var schedule = Schedule()
-    private var queue: ArchiveQueue
+    private(set) var queue: ArchiveQueue
     private var syncs = ArchiveSyncs()
     private var reports: ArchiveReports
     private var questions: PeerQuestions
@@ -47,6 +47,14 @@ struct ArchiveReplicator: Sendable {
 
     /// Queues a page or a read.
     mutating func submit(_ work: JournalWork, into effects: inout [EngineEffect]) { queue.add(work, into: &effects) }
+
+    /// Takes the details that `queue.nextReferences` has named.
+    mutating func fillPages(
+        with found: [UInt64: [UInt8]], lost: Set<UInt64>, peers: [NodeID], into effects: inout [EngineEffect]
+    ) {
+        let held = lost.isEmpty ? [] : peers.compactMap { holding(.finished, of: $0)?.held }
+        queue.fill(with: found, lost: lost, heldByPeers: held.reduce(RangeSet()) { $0.union($1) }, into: &effects)
+    }
 
     /// The peers don't know yet that a backlog has begun or ended.
     var hasNews: Bool {

@@ -78,7 +78,8 @@ extension Engine {
         let reachable = replica.configuration.members.filter {
             replica.silence(of: $0) ?? .max <= settings.replica.electionTimeout
         }
-        return archive.lacking(among: reachable, archiveContext)
+        let lacking = archive.lacking(among: reachable, archiveContext)
+        return lacking + reachable.filter { !lacking.contains($0) && lacksDetails($0) }
     }
 
     /// Refuses a write that has to wait for the archive. Claims never do.

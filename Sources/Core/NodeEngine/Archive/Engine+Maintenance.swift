@@ -4,6 +4,9 @@ import WireFormat
 
 // Operators' requests about the nodes' files. The client repeats each until it is done, so none outlasts its client by much.
 extension Engine {
+    /// For this many milliseconds after `declare-lost`, a change of members doesn't wait for details that a silent one may have.
+    private static let declarationTime: UInt64 = 600_000
+
     mutating func answer(_ step: MaintenanceStep) -> Response {
         guard state.machine.hasArchive else {
             let text = "this needs format 4: upgrade all nodes, then run 'jobboard upgrade finalize'"
@@ -21,6 +24,7 @@ extension Engine {
             return .ready(true)
         case .declareLost:
             let isDone = !awaitsArchivePlan && archive.status(archiveContext).parts { $0.unavailable > 0 } == nil
+            details.peers.acceptsLossesUntil = turn.now.monotonic + Self.declarationTime
             archive.declareLost(!isDone, now: turn.now.monotonic)
             return .ready(isDone)
         case .acknowledgeLoss(let part, let positions): return acknowledge(positions, of: part)
@@ -49,8 +53,14 @@ extension Engine {
             return refusal("has finished-* files although it stores no finished jobs: delete them and restart it")
         }
         guard position <= state.machine.lastPosition else { return .ready(false) }
+        // Held jobs may have been purged just now.
+        if !details.repair.lost.isEmpty, details.upkeep.isNew(erasure: position) { details.repair.suspect() }
+        let areDetailsErased = !details.isInUse || details.upkeep.erase(through: position)
+        if !areDetailsErased, details.repair.isSettled, !details.repair.lost.isEmpty {
+            return refusal("keeps damaged files for jobs whose details are lost: purge those jobs first (see 'jobboard status')")
+        }
         switch archive.erase(through: position, archiveContext) {
-        case .done: return .ready(!awaitsArchivePlan)
+        case .done: return .ready(!awaitsArchivePlan && areDetailsErased)
         case .waiting: return .ready(false)
         case .refused(let reason): return refusal(reason)
         }

@@ -52,8 +52,8 @@ package struct Budget: Sendable, Hashable {
 extension Budget {
     /// The table of budgets.
     package static let all: [Budget] =
-        requests + connectionBudgets + scans + peers + logs + sessions + answers + repairs + journal + backups + security
-        + http
+        requests + connectionBudgets + scans + peers + logs + sessions + answers + repairs + journal + details + backups
+        + security + http
 
     /// The table as `Docs/Budgets.md` has it.
     package static var markdown: String {

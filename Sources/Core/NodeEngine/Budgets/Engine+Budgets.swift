@@ -43,8 +43,17 @@ extension Engine {
             report.reading(.schedules, used: state.machine.scheduleCount, limit: state.machine.limits.schedules),
             report.reading(.timedKeys, used: state.machine.timedKeyCount, limit: state.machine.limits.timedKeys),
             report.reading(
-                .memory, used: state.machine.accountedBytes,
+                .memory, used: countedBytes,
                 limit: Int(clamping: replica.clusterMemory ?? settings.replica.memoryBytes)),
+        ]
+    }
+
+    var detailsReadings: [BudgetReading] {
+        let limit = settings.details.limit > 0 ? Int(clamping: settings.details.limit) : Budget.backlog.limit
+        return [
+            report.reading(.backlog, used: state.machine.largeDetailsBytes, limit: limit),
+            report.reading(.unwrittenDetails, used: details.cache.unwrittenBytes, limit: settings.details.unwrittenBytes),
+            report.reading(.unreadDetails, used: unreadDetailsBytes, limit: settings.details.unreadBytes),
         ]
     }
 }

@@ -76,10 +76,10 @@ struct CatalogPage: Sendable {
         return true
     }
 
-    /// Returns the number of copies that it had in the file.
-    mutating func remove(file: UInt32) -> Int {
-        let removed = rows.count { $0.file == file }
-        if removed > 0 { self = CatalogPage(rows.filter { $0.file != file }[...]) }
+    /// Returns the copies that it has removed.
+    mutating func remove(where isRemoved: (DetailsCopy) -> Bool) -> [DetailsCopy] {
+        let removed = rows.lazy.map(\.copy).reduce(into: []) { if isRemoved($1) { $0.append($1) } } as [DetailsCopy]
+        if !removed.isEmpty { self = CatalogPage(rows.filter { !isRemoved($0.copy) }[...]) }
         return removed
     }
 
@@ -88,10 +88,10 @@ struct CatalogPage: Sendable {
     private static func bit(of file: UInt32) -> UInt64 { 1 &<< UInt64(file % 64) }
 }
 
-extension Array {
-    /// The first index whose element meets the condition, or `count`. Precondition: all later ones meet it too.
-    func firstIndex(bisecting isMet: (Element) -> Bool) -> Int {
-        var (low, high) = (0, count)
+extension RandomAccessCollection where Index == Int {
+    /// The first index whose element meets the condition, or `endIndex`. Precondition: all later ones meet it too.
+    package func firstIndex(bisecting isMet: (Element) -> Bool) -> Int {
+        var (low, high) = (startIndex, endIndex)
         while low < high {
             let middle = (low + high) / 2
             if isMet(self[middle]) { high = middle } else { low = middle + 1 }

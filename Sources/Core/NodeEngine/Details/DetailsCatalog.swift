@@ -13,6 +13,8 @@ package struct DetailsCatalog: Sendable {
         package fileprivate(set) var recordBytes: UInt64 = 0
         /// Its records survive a loss of power.
         package fileprivate(set) var isClosed = false
+        /// It has records that were forgotten.
+        package fileprivate(set) var hasSurplus = false
     }
 
     /// None is empty. The copies of one key may continue on the next page.
@@ -41,8 +43,7 @@ package struct DetailsCatalog: Sendable {
         return found
     }
 
-    /// Whether a closed file has this key.
-    package func isDurable(_ key: UInt64) -> Bool { copies(of: key).contains { filesByNumber[$0.file]?.isClosed == true } }
+    package subscript(file number: UInt32) -> File? { filesByNumber[number] }
 
     /// In the order of their keys.
     package func copies(inFile number: UInt32) -> [DetailsCopy] {
@@ -56,12 +57,10 @@ package struct DetailsCatalog: Sendable {
 
     // MARK: Changes
 
-    /// Takes records that were appended to the open file, or found in a file at the start. Precondition: `close` has not been
-    /// called for their file, and none is known yet.
+    /// Takes records that were appended to the open file, or found in another. Precondition: none is known yet.
     package mutating func add(_ copies: [DetailsCopy]) {
         for copy in copies {
             change(copy.file) { file in
-                invariant(!file.isClosed, "details file \(copy.file) is closed, and gets a record")
                 (file.bytes, file.recordBytes) = (max(file.bytes, copy.end), file.recordBytes + UInt64(copy.size))
             }
             if pages.isEmpty { pages = [CatalogPage()] }
@@ -82,8 +81,7 @@ package struct DetailsCatalog: Sendable {
         for slot in firstPage(reaching: copy.key)..<pages.count {
             if pages[slot].remove(copy) {
                 if pages[slot].count == 0 { pages.remove(at: slot) }
-                change(copy.file) { $0.recordBytes -= UInt64(copy.size) }
-                return count -= 1
+                return forgot(copy)
             }
             if pages[slot].lastKey > copy.key { return }
         }
@@ -93,9 +91,26 @@ package struct DetailsCatalog: Sendable {
     package mutating func forget(file number: UInt32) {
         guard let file = filesByNumber.removeValue(forKey: number) else { return }
         bytes -= file.bytes
+        for slot in pages.indices where pages[slot].mayHave(file: number) {
+            count -= pages[slot].remove { $0.file == number }.count
+        }
+        joinPages()
+    }
+
+    /// Forgets all copies of these keys, which still take their space in the files.
+    package mutating func forget(keys isDead: (UInt64) -> Bool) {
+        for slot in pages.indices { for copy in pages[slot].remove(where: { isDead($0.key) }) { forgot(copy) } }
+        joinPages()
+    }
+
+    private mutating func forgot(_ copy: DetailsCopy) {
+        change(copy.file) { ($0.recordBytes, $0.hasSurplus) = ($0.recordBytes - UInt64(copy.size), true) }
+        count -= 1
+    }
+
+    private mutating func joinPages() {
         var kept = 0
         for slot in pages.indices {
-            if pages[slot].mayHave(file: number) { count -= pages[slot].remove(file: number) }
             // Otherwise each job that outlasts its neighbours would keep a page of its own.
             if kept > 0, pages[kept - 1].count + pages[slot].count <= CatalogPage.limit / 2 {
                 pages[kept - 1] = pages[kept - 1].joined(with: pages[slot])

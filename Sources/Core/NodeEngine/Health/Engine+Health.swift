@@ -11,6 +11,7 @@ extension Engine {
         guard !replica.peers.isEmpty || !health.findings.isEmpty else { return }
         let unreporting = replica.peers.filter { routes.gate.offers[$0]?.has(.healthReports) == false }
         let before = (findings: health.findings, avoided: health.avoided)
+        health.readDelay = details.searches.readDelay(now: turn.now.monotonic)
         let report = health.update(replica, unreporting: unreporting, now: turn.now.monotonic)
         for peer in replica.peers where routes.gate.offers[peer]?.has(.healthReports) == true {
             let (copy, channels) = health.address(report, to: peer)
@@ -33,6 +34,12 @@ extension Engine {
             health.take(report, from: frame.from, via: channel, now: turn.now.monotonic)
         } else {
             routes.heard(frame, via: channel, now: turn.now.monotonic)
+        }
+        // With its details files far behind, a follower lags instead of filling its memory. The leader sends the entries again.
+        if details.isBehind, details.cache.unwrittenBytes > 2 * settings.details.unwrittenBytes,
+            case .appendEntries(let append) = frame.message, !append.entries.isEmpty
+        {
+            return
         }
         drive(.message(from: frame.from, frame.message))
     }

@@ -36,6 +36,8 @@ struct HealthMonitor: Sendable {
     private var tickGaps: [UInt64] = [0]
     private var lastReport: (number: UInt64, at: UInt64) = (0, 0)
     private var majorityDiskDelay: UInt64 = 0
+    /// For how long the node's details files have answered no read.
+    var readDelay: UInt64 = 0
     /// In the order of the nodes' ids.
     private(set) var findings: [Finding] = []
     /// The nodes of `findings` if the other voters are a majority; otherwise none, since the cluster needs them.
@@ -105,7 +107,7 @@ struct HealthMonitor: Sendable {
         (report.number, report.sentAt) = lastReport
         report.isLeader = replica.isLeader
         // Writes that wait for space say nothing about the disk's speed.
-        report.diskDelay = replica.headroom == .exhausted ? 0 : UInt32(clamping: replica.diskDelay)
+        report.diskDelay = replica.headroom == .exhausted ? 0 : UInt32(clamping: max(replica.diskDelay, readDelay))
         // Ticks are 10 ms apart.
         report.loopLag = UInt32(clamping: max(10, tickGaps.max() ?? 0) - 10)
         tickGaps = tickGaps.suffix(9) + [0]

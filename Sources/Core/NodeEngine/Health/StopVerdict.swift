@@ -66,6 +66,7 @@ package struct StopVerdict: Sendable, Equatable {
     private static func keepsUp(_ voter: NodeStatus, with view: NodeStatus) -> Bool {
         let lag: UInt64 = view.commit - min(view.commit, voter.applied)
         return voter.heardLeader == view.heardLeader && voter.headroom != .exhausted && lag <= maxBehind
+            && voter.backlog?.missing ?? 0 == 0
     }
 }
 

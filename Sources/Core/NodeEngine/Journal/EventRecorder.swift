@@ -17,6 +17,8 @@ package protocol EventRecorder: AnyObject {
     /// The replay has ended, and reads are about to begin.
     func prepareReads()
     var storesFinishedJobs: Bool { get }
+    /// The position after the finished jobs that it has.
+    var nextFinished: UInt64 { get }
     /// Skips the jobs that it has already.
     func store(_ page: FinishedPage)
     /// Removes the finished jobs from this position on.

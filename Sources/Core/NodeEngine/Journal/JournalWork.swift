@@ -19,28 +19,6 @@ package enum JournalWork: Sendable {
     case sync
 }
 
-/// The jobs that were consumed at some consecutive positions.
-package struct FinishedPage: Sendable {
-    package let positions: Range<UInt64>
-    package let jobs: [FinishedJob]
-    /// The `answerBytes` of each job.
-    package let sizes: [Int]
-    /// The log time, from format 4 on; before that 0.
-    package let time: UInt64
-
-    init(positions: Range<UInt64>, jobs: consuming [FinishedJob], time: UInt64) {
-        var sizes: [Int] = []
-        sizes.reserveCapacity(jobs.count)
-        jobs.lendEach { sizes.append($0.job.answerBytes) }
-        self.positions = positions
-        self.jobs = jobs
-        self.sizes = sizes
-        self.time = time
-    }
-
-    package var byteCount: Int { sizes.reduce(64, +) }
-}
-
 /// Asks for events or jobs that are no longer in memory. An answer is limited in bytes and in the number of blocks read.
 package enum JournalQuestion: Sendable, Equatable {
     /// The events of one board or of all (nil) that meet a filter, from a position on, and before `end`.

@@ -13,7 +13,7 @@ struct UnfilledAnswer: Sendable {
     /// Nil if the response lacks nothing.
     init?(_ response: Response) {
         var open: [JobLink] = []
-        response.forEachJob { if $0.hasMovedResult { open.append(JobLink(board: $0.board, id: $0.id, position: $0.position)) } }
+        response.forEachJob { if $0.hasMovedResult { open.append(JobLink($0)) } }
         guard !open.isEmpty else { return nil }
         self.response = response
         self.open = open

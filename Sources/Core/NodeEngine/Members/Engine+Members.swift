@@ -75,6 +75,9 @@ extension Engine {
             case .shortOfMemory: "node \(node) has too little memory for the jobs"
             case .lacksArchive where ArchivePart.allCases.contains(where: { archive.holding($0, of: node)?.isShort == true }):
                 "node \(node) has no disk space for the archive of the nodes that leave"
+            case .lacksArchive where lacksDetails(node) && condition(of: node)?.isWhole == true:
+                "node \(node) lacks details that a silent node may have (see 'jobboard declare-lost')"
+            case .lacksArchive where lacksDetails(node): "node \(node) is still copying the details of jobs"
             case .lacksArchive: "node \(node) is still copying the archive"
             case .clock(let offset): ClockStatus.text(node: node.rawValue, offset: offset)
             }
@@ -86,7 +89,7 @@ extension Engine {
         guard state.configuration != nil else { return }
         if !replica.configuration.learners.isEmpty {
             // Posts are refused at nine tenths of the lowest limit. A learner that doesn't lower it changes nothing.
-            drive(.neededMemory(min(UInt64(state.machine.accountedBytes) / 9 * 10, replica.clusterMemory ?? .max)))
+            drive(.neededMemory(min(UInt64(countedBytes) / 9 * 10, replica.clusterMemory ?? .max)))
         }
         if state.machine.hasArchive, replica.isLeader { drive(.lackingArchive(membersLackingArchive)) }
         let unlisted = replica.peers.filter { routes.directory.addresses[$0] == nil }

@@ -77,6 +77,8 @@ extension Engine {
         case .query(.digest): askForDigest(read.client)
         case .query(.backup(.archive(let part, let positions))):
             perform(journal.startBackup(of: part, in: positions, read.client, journalContext))
+        case .query(.backup(.start)) where !details.repair.isSettled:
+            reply(.failed(JobboardError(.unavailable, "this node is still copying the details of jobs")), to: read.client)
         case .query(.backup(let step)):
             if case .read(_, _, let bytes) = step { turn.bytes -= min(Int(bytes), BackupStep.maxPieceBytes) }
             effects.append(.backup(read.client, step, stored: replica.log.summary(at: min(state.index, replica.durableIndex))))
@@ -234,6 +236,8 @@ extension Engine {
         status.isShortOfMemory = room.memory.isShort
         status.memory = memoryStatus
         status.budgets = budgetReadings
+        if details.isInUse { status.backlog = backlogStatus }
+        if state.machine.format.has(.detailsOnDisk) { status.budgets += detailsReadings }
         status.finishedSince = journal.finishedReach.time
         if state.history.hasJournal { status.budgets.append(archive.queueReading) }
         if state.machine.hasArchive { addArchive(to: &status) }

@@ -17,7 +17,7 @@ extension Engine {
         let now = turn.now.monotonic
         guard state.machine.format.has(.movedResults), mayProposeStep,
             room.moves.isDue(applied: state.index, now: now, isOverLimit: room.memory.isOverLimit),
-            let wanted = room.memory.resultsToMove(used: state.machine.accountedBytes, leastOfResult: settings.leastMovedResult)
+            let wanted = room.memory.resultsToMove(used: countedBytes, leastOfResult: settings.leastMovedResult)
         else { return }
         let archived = archive.reliablePositions(archiveContext)
         let jobs = room.moves.next(wanted, in: state.machine, archived: archived, now: now)

@@ -9,9 +9,27 @@ extension Engine {
         noteMovedResults()
         room.disk = replica.clusterHeadroom
         room.memory.refresh(
-            used: state.machine.accountedBytes, limit: replica.clusterMemory, pinned: state.machine.pinnedBytes,
+            used: countedBytes, limit: replica.clusterMemory, pinned: state.machine.pinnedBytes,
             sharedResults: settings.limits.completedBytes, isCurrent: replica.isTermStartCommitted,
             trashed: state.machine.totals(state: .trashed))
+        room.backlog.refresh(
+            used: state.machine.largeDetailsBytes, limit: settings.details.limit,
+            mostInFlight: 2 * settings.waitingBytes + 2 * settings.largestCommand)
+    }
+
+    /// What counts against the memory limit.
+    package var countedBytes: Int {
+        state.machine.accountedBytes + (settings.details.countAsMemory ? state.machine.largeDetailsBytes : 0)
+    }
+
+    /// Called twice a second while there are large details. A silent node doesn't count as having free space.
+    mutating func reviewDisksForBacklog() {
+        let snapshots = snapshotRoom
+        let needed = settings.details.freeBytes + min(2 * snapshots.newestBytes + 3 * snapshots.deferredBytes, snapshots.limit)
+        room.backlog.measure(freeBytes: report.disk.freeBytes, needed: needed)
+        let haveSpace = !room.backlog.isNearlyFull && replica.configuration.isQuorum { condition(of: $0)?.isNearlyFull == false }
+        room.backlog.areDisksShort = !haveSpace && UInt64(state.machine.largeDetailsBytes) > replica.clusterMemory ?? .max
+        if let notice = room.backlogNotice(leads: leader.term > 0) { effects.append(.notice(notice)) }
     }
 
     /// Why disks or memory can't take the command. If they can, its growth counts as in flight.
@@ -23,11 +41,23 @@ extension Engine {
         {
             return refusal
         }
+        if room.backlog.isWatchful, let refusal = refusalOfLargeDetails(in: facts) { return refusal }
         guard room.memory.hasRoomForAnyPost(of: growth) else {
             return refusalToSpareReserve(command, growth: growth) ?? reserveScarceMemory(for: facts, growth: growth)
         }
         room.memory.reserve(growth)
         return nil
+    }
+
+    private mutating func refusalOfLargeDetails(in facts: CommandFacts) -> JobboardError? {
+        guard state.machine.format.has(.detailsOnDisk),
+            let refusal = room.backlog.refusal(
+                of: facts.detailsBytes(atLeast: settings.limits.largeDetailsBytes), isPost: facts.onlyAddsWork,
+                isOfSmallBoard: facts.board.map { state.machine.isSmall(board: $0) } == true,
+                inFlight: leader.writes.unappliedBytes)
+        else { return nil }
+        report.refused(over: .backlog)
+        return refusal
     }
 
     /// Decides on a command that not every board would have room for.
@@ -40,13 +70,17 @@ extension Engine {
         report.refused(over: .memory)
         if !facts.onlyAddsWork { room.memory.refusesWork = true }
         if isHeavy { refusal.message += "; this board's pinned results take much of it, see 'jobboard explain'" }
+        if countedBytes > state.machine.accountedBytes {
+            refusal.message += "; large details count too, unless the cluster file sets backlog_bytes"
+        }
         return refusal
     }
 
     var memoryStatus: MemoryStatus? {
         room.memory.limit.map { limit in
             let refused: MemoryStatus.Refused = room.memory.refusesWork ? .work : room.memory.isShort ? .posts : .nothing
-            return MemoryStatus(refused: refused, limit: limit, use: state.machine.memoryUse)
+            let use = state.machine.memoryUse(withLargeDetails: settings.details.countAsMemory)
+            return MemoryStatus(refused: refused, limit: limit, use: use)
         }
     }
 
@@ -60,10 +94,14 @@ extension Engine {
     }
 
     package var snapshotRoom: SnapshotRoom {
-        SnapshotRoom(
+        let schedule = snapshots.schedule
+        return SnapshotRoom(
             jobBytes: UInt64(state.machine.jobBytes), stateBytes: UInt64(state.machine.accountedBytes + state.history.bytes),
-            newestBytes: snapshots.schedule.newestBytes, backlogBytes: deferredSnapshotBytes,
-            releasableBytes: state.machine.format.has(.roomForBacklog) ? snapshots.schedule.releasableBytes : 0,
+            newestBytes: schedule.newestBytes, backlogBytes: deferredSnapshotBytes,
+            detailsBytes: UInt64(
+                min(state.machine.largeDetailsBytes, settings.details.cacheBytes + settings.details.unwrittenBytes)),
+            releasableBytes: state.machine.format.has(.roomForBacklog)
+                ? schedule.releasableBytes + schedule.details.endedBytes : 0,
             marginBytes: settings.backlog.freeBytes)
     }
 

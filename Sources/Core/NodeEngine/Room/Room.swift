@@ -1,5 +1,6 @@
 import BoardRules
 import Consensus
+import WireFormat
 
 /// Decides what the cluster's disks and the nodes' memory admit, and what is freed next: copies of results in memory, and log
 /// that a snapshot would replace. See `Docs/Design/Room.md`.
@@ -20,11 +21,13 @@ struct Room: Sendable {
     /// Asked of the replica once a turn.
     var disk = DiskHeadroom.ample
     var memory = MemoryHeadroom()
+    var backlog = BacklogHeadroom()
     var moves = ResultMoves()
     /// This process has seen a job whose result has moved. An answer that waits may have one long after the job has gone.
     var hasMovedResults = false
     private var reportedReadOnly = false
     private var reportedMemoryIsShort = false
+    private var reportedBacklogRefusal = BacklogStatus.Refusal.nothing
 
     // MARK: Admitting
 
@@ -50,6 +53,11 @@ struct Room: Sendable {
 
     /// Whether the log should be replaced by a snapshot now.
     func wantsSnapshot(_ schedule: SnapshotSchedule, _ disks: Disks, now: UInt64, isAnyArchiveShort: () -> Bool) -> Bool {
+        let details = schedule.details
+        if details.endedBytes + details.purgedBytes > 0 || details.isUncounted {
+            let areShort = disk.isShort || backlog.refusal == .disk || isAnyArchiveShort()
+            if schedule.wouldFreeDetails(areShort: areShort, now: now) { return true }
+        }
         guard !disk.isShort else { return schedule.isDueForSpace(now: now) }
         guard disks.keepRoomForBacklog else { return schedule.isDue(mayDefer: false) }
         if schedule.isBacklogDrained { return true }
@@ -60,7 +68,7 @@ struct Room: Sendable {
         }
         // A single voter has no peer to repair its log from, so it needs the second copy. And snapshots resume while every disk
         // has room for them, so that keeping that room refuses no post.
-        return schedule.isDue(mayDefer: disks.hasPeers && disks.areAmple)
+        return schedule.isDue(mayDefer: disks.hasPeers && disks.areAmple, areAmple: disks.areAmple)
     }
 
     // MARK: Telling operators
@@ -71,6 +79,12 @@ struct Room: Sendable {
         guard isReadOnly != reportedReadOnly else { return nil }
         reportedReadOnly = isReadOnly
         return .readOnly(isReadOnly, cluster: disk)
+    }
+
+    /// The same for large details.
+    mutating func backlogNotice(leads: Bool) -> Notice? {
+        let refusal = leads ? backlog.refusal : .nothing
+        return exchange(&reportedBacklogRefusal, with: refusal) == refusal ? nil : .details(.refusal(refusal))
     }
 
     /// The same for memory.

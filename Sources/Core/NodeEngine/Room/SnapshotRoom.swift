@@ -9,15 +9,18 @@ package struct SnapshotRoom: Sendable, Equatable {
     var newestBytes: UInt64 = 0
     /// What a backlog has added to the log while snapshots were postponed. Its jobs may have ended since.
     var backlogBytes: UInt64 = 0
-    /// The log of a backlog that has shrunk, which the next two snapshots release. No result is deleted for this space.
+    /// The most large details that a snapshot may first have to write to their files.
+    var detailsBytes: UInt64 = 0
+    /// The log of a backlog that has shrunk, and its details, which the next two snapshots release. No result is deleted for this
+    /// space.
     package var releasableBytes: UInt64 = 0
     var marginBytes = EngineSettings.Backlog().freeBytes
 
-    /// The part of the backlog that a snapshot may still have to hold.
-    package var deferredBytes: UInt64 { min(backlogBytes, stateBytes) }
+    /// The part of the backlog that a snapshot may still have to write.
+    package var deferredBytes: UInt64 { min(backlogBytes, stateBytes) + detailsBytes }
 
     /// The most that the archive leaves free for snapshots, however large the state was before.
-    package var limit: UInt64 { 3 * stateBytes }
+    package var limit: UInt64 { 3 * (stateBytes + detailsBytes) }
 
     /// Whether the leader's disk is far from needing a snapshot. The former sizes count too, since nodes of 0.5.0 keep room for
     /// them.

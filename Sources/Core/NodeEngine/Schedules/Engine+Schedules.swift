@@ -36,6 +36,8 @@ extension Engine {
             guard !stuck.contains(status.revision), isSmall || !room.memory.refusesPosts(hasHeavyPins: isHeavy) else {
                 return true
             }
+            let isLarge = status.schedule.job.details.count >= settings.limits.largeDetailsBytes
+            guard !isLarge || room.backlog.refusal == .nothing else { return true }
             do throws(JobboardError) {
                 let step = try planner.step(of: status, on: board, at: now)
                 let bytes = step.runs.count * status.schedule.costOfRun

@@ -31,7 +31,24 @@ extension Engine {
     /// An entry was applied.
     mutating func countForSnapshots(_ entry: Entry, _ events: [JobEvent]) {
         guard snapshots.schedule.applied(entry, events: events, jobBytes: state.machine.jobBytes) else { return }
-        holdForArchive(.takeSnapshot(state.history.hasJournal ? state.forSaving : state, upTo: entry.summary))
+        let effect = EngineEffect.takeSnapshot(state.history.hasJournal ? state.forSaving : state, upTo: entry.summary)
+        guard state.machine.largeDetailsBytes > 0 else { return holdForArchive(effect) }
+        // It only refers to them, and the log that has them will be released.
+        store(details.cache.flush())
+        snapshots.awaitingDetails = (effect, details.upkeep.sync(into: &effects))
+    }
+
+    mutating func releaseSnapshotsAwaitingDetails() {
+        if let (effect, sync) = snapshots.awaitingDetails, details.upkeep.hasEnded(sync: sync) {
+            snapshots.awaitingDetails = nil
+            holdForArchive(effect)
+        }
+        // The files may be full of a former backlog, which only the new snapshot frees. The repair goes on afterwards.
+        let needsSpace = room.backlog.isNearlyFull && details.upkeep.fileBytes > settings.details.slackBytes
+        guard details.repair.isSettled || needsSpace, let incoming = snapshots.incoming.take() else { return }
+        offer(incoming.snapshot, incoming.state, storedBytes: incoming.storedBytes)
+        // The last audit was about that state.
+        if state.index != incoming.snapshot.index { details.repair.restart() }
     }
 
     /// No replay reaches behind a snapshot, so the effect that makes one waits until the pages before it are safe.
@@ -117,6 +134,7 @@ extension Engine {
     mutating func startFetch(_ snapshot: SnapshotReference, from peer: NodeID) {
         var actions: [SnapshotFetch.Action] = []
         snapshots.repair.interrupt()
+        if snapshots.incoming.take() != nil { details.repair.restart() }
         snapshots.fetch = SnapshotFetch(snapshot, peers: replica.peers, first: peer, now: turn.now.monotonic, &actions)
         effects.append(.notice(.fetchesSnapshot(index: snapshot.index, from: peer)))
         perform(actions)
@@ -160,6 +178,7 @@ extension Engine {
     mutating func giveUpFetch(of snapshot: SnapshotReference, noPeerHasIt: Bool) {
         guard snapshots.fetch?.snapshot == snapshot else { return }
         snapshots.fetch = nil
+        if snapshots.incoming.take() != nil { details.repair.restart() }
         guard !snapshots.repair.isRepairing(snapshot) else { return snapshotRepairFailed(isLost: noPeerHasIt) }
         drive(.snapshotFetchFailed(snapshot))
     }
@@ -169,6 +188,22 @@ extension Engine {
         _ snapshot: SnapshotReference, _ fetched: AppliedState, storedBytes: UInt64
     ) {
         guard snapshots.fetch?.snapshot == snapshot else { return }
+        guard details.isInUse || fetched.machine.largeDetailsBytes > 0 else {
+            return offer(snapshot, fetched, storedBytes: storedBytes)
+        }
+        // The log that it replaces may have the only other copy of some details.
+        snapshots.incoming = (snapshot, fetched, storedBytes, details.repair.foundCount)
+        details.isInUse = true
+        details.repair.restart()
+    }
+
+    /// Shows the leader that the fetch makes progress.
+    mutating func noteFetchedDetails() {
+        guard let before = snapshots.incoming?.foundBefore, let pieces = snapshots.fetch?.pieces else { return }
+        drive(.snapshotPieces(pieces + details.repair.foundCount - before))
+    }
+
+    private mutating func offer(_ snapshot: SnapshotReference, _ fetched: AppliedState, storedBytes: UInt64) {
         snapshots.fetch = nil
         // The replica decides whether to install it, and `install` then takes the state.
         snapshots.fetchedState = fetched
@@ -191,11 +226,14 @@ extension Engine {
         let storesFinished = state.machine.finished != nil
         storeFinished(atLeast: 1)
         state = fetched
+        state.collectDetails()
+        details.cache.endAll()
         noteMovedResults()
         state.continueRecording(of: history, storesFinished: storesFinished)
         archive.installedSnapshot(before: state.history.nextPosition)
         snapshots.fetchedState = nil
-        snapshots.schedule.installed(jobBytes: state.machine.jobBytes)
+        let growth = DetailsGrowth(liveBytes: state.machine.largeDetailsBytes, hasFiles: details.isInUse)
+        snapshots.schedule.installed(jobBytes: state.machine.jobBytes, details: growth)
         effects.append(.notice(.installedSnapshot(index: snapshot.index)))
         if state.configuration != configuration { reportConfiguration(formerFormat: format) }
         recordEvents()
@@ -237,6 +275,7 @@ extension Engine {
             receive(copy, of: MissingBlock(index: index, digest: digest), from: peer)
         case .grewOlder(let opening): effects.append(.meet(peer, grownTo: opening))
         case .archive(let message): receive(archive: message, from: peer)
+        case .details(let message): receive(details: message, from: peer)
         case .logEnd: break
         }
     }

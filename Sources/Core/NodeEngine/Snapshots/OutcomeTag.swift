@@ -1,4 +1,5 @@
 package import BoardState
+import Primitives
 package import WireFormat
 
 // The encoding of the parts of a board machine's state that a snapshot consists of.
@@ -64,7 +65,9 @@ extension ByteWriter {
     package mutating func saved(_ saved: SavedJob) {
         varint(UInt64(saved.board))
         let moved = saved.job.rare?.values.movedResultBytes ?? 0
-        varint(flag(saved.isReady, 0) | flag(saved.expiryArmed, 1) | flag(saved.hasLostKey, 2) | flag(moved > 0, 3))
+        varint(
+            flag(saved.isReady, 0) | flag(saved.expiryArmed, 1) | flag(saved.hasLostKey, 2) | flag(moved > 0, 3)
+                | flag(saved.job.referencedBytes > 0, 4) | flag(saved.lacksDetails, 5))
         u64(saved.content)
         varint(saved.lastEvent)
         job(saved.job, withBoard: false)
@@ -217,7 +220,7 @@ extension ByteReader {
 
     package mutating func savedJob() throws(WireError) -> SavedJob {
         let board = try varint32()
-        let flags = try flags(known: 0b1111)
+        let flags = try flags(known: 0b11_1111)
         let content = try u64()
         let lastEvent = try varint()
         var job = try job(on: "")
@@ -226,9 +229,17 @@ extension ByteReader {
             guard moved > 0 else { throw WireError("a moved result of 0 bytes") }
             job.changeRare { $0.movedResultBytes = moved }
         }
-        return SavedJob(
+        if flags.has(4) {
+            guard job.details.count == DetailsReference.byteCount else { throw WireError("an invalid reference to details") }
+            job.referencedBytes = job.details.withUnsafeBytes { DetailsReference(bytes: $0).length }
+            guard job.referencedBytes > 0 else { throw WireError("a reference to empty details") }
+        }
+        guard flags.has(4) || !flags.has(5) else { throw WireError("a held job that has its details") }
+        var saved = SavedJob(
             board: board, job: job, content: content, isReady: flags.has(0), expiryArmed: flags.has(1),
             hasLostKey: flags.has(2), lastEvent: lastEvent)
+        saved.lacksDetails = flags.has(5)
+        return saved
     }
 
     package mutating func savedSession() throws(WireError) -> SavedSession {

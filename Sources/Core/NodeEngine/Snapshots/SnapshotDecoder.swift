@@ -18,6 +18,9 @@ package struct SnapshotDecoder: Sendable {
         /// The position of the first event that the snapshot has, or else of the next one.
         package fileprivate(set) var firstEvent: UInt64 = 0
         package fileprivate(set) var archive: [ArchivePart: ArchivePlan] = [:]
+        /// Those of the jobs so far; nil unless only they are read.
+        package fileprivate(set) var references: [DetailsReference]?
+        package fileprivate(set) var hasAllReferences = false
     }
 
     private enum Stage {
@@ -73,6 +76,12 @@ package struct SnapshotDecoder: Sendable {
         self.pageBytes = pageBytes
         self.rememberedEvents = pageBytes == nil ? rememberedEvents : 1
         history = EventHistory(capacity: self.rememberedEvents)
+    }
+
+    /// Reads only what the outline's `references` take, and ignores the bytes after that.
+    package init(findingReferences limits: BoardLimits) {
+        self.init(limits: limits, rememberedEvents: 1, pageBytes: 4 << 20)
+        outline.references = []
     }
 
     /// Decodes the next bytes.
@@ -162,6 +171,7 @@ package struct SnapshotDecoder: Sendable {
         }
         var jobs: [SavedJob] = []
         while all.count - offset >= SnapshotFormat.prefixLength {
+            guard !outline.hasAllReferences else { return all.count }
             let length = Int(UInt32(littleEndian: all.loadUnaligned(fromByteOffset: offset, as: UInt32.self)))
             guard length <= SnapshotFormat.longestRecord else {
                 throw SnapshotError("a record of \(length) bytes exceeds the maximum size")
@@ -273,6 +283,8 @@ package struct SnapshotDecoder: Sendable {
             let board = try reader.savedBoard()
             try restorer?.add(board)
             if board.timedKeys > 0 { return stage = .keys(board.timedKeys, boards: left) }
+        case .jobs where outline.references != nil:
+            if let reference = try reader.savedJob().job.detailsReference { outline.references?.append(reference) }
         case .jobs:
             jobs.append(try reader.savedJob())
             if left == 0 || jobs.count == Self.jobsAtOnce { try add(&jobs) }
@@ -312,6 +324,7 @@ package struct SnapshotDecoder: Sendable {
     }
 
     private mutating func goOn(_ section: SavedSection, left: UInt64) {
+        if left == 0, section == .jobs { outline.hasAllReferences = outline.references != nil }
         if left > 0 { stage = .items(section, left) } else { stage = section.next.map { .section($0) } ?? .end }
     }
 

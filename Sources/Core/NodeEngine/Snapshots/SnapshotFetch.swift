@@ -81,7 +81,7 @@ package struct SnapshotFetch: Sendable {
         case .noSnapshot(snapshot):
             refused(now, &actions)
         case .contents, .chunk, .noSnapshot, .askContents, .askContentsAt, .askChunk, .askBlock, .block, .noBlock,
-            .askCorruptBlock, .corruptBlock, .tookSnapshot, .askLogEnd, .logEnd, .grewOlder, .archive:
+            .askCorruptBlock, .corruptBlock, .tookSnapshot, .askLogEnd, .logEnd, .grewOlder, .archive, .details:
             break
         }
     }

@@ -9,6 +9,7 @@ struct SnapshotSchedule: Sendable {
     private let minimum: UInt64
     private let backlog: EngineSettings.Backlog
     private var growth: LogGrowth
+    var details = DetailsGrowth()
     /// The entry of the last mark that this node proposed. No other is proposed until it is applied.
     private var proposedMark: LogIndex = 0
     /// A snapshot is being written.
@@ -45,9 +46,24 @@ struct SnapshotSchedule: Sendable {
     ///
     /// That is so when the log has grown by the minimum, or by the size of the newest snapshot if that is larger. If it
     /// `mayDefer`, the posts of a large backlog count as a part of that snapshot instead.
-    func isDue(mayDefer: Bool) -> Bool {
+    ///
+    /// A snapshot costs time for each job, and few large jobs fill the log. So while disks `areAmple`, the details of a large
+    /// backlog are weighed against the jobs in memory, or snapshots would follow each other without a pause.
+    func isDue(mayDefer: Bool, areAmple: Bool = false) -> Bool {
         let deferred = mayDefer && hasLargeBacklog ? growth.backlogBytes : 0
-        return growth.bytes - deferred >= max(minimum, newestBytes + deferred)
+        let large = areAmple && details.liveBytes >= backlog.bytes ? details.loggedBytes : 0
+        return growth.bytes - min(growth.bytes, deferred + large) >= max(minimum, newestBytes + deferred)
+            || large >= max(minimum, 3 * UInt64(growth.jobBytes.now))
+    }
+
+    /// Whether snapshots would free enough of the details files. Purged details count only if the disks `areShort`, since a
+    /// snapshot ends the chance to undo a purge.
+    func wouldFreeDetails(areShort: Bool, now: UInt64) -> Bool {
+        guard now >= proposedAt + Self.pauses.lowerBound else { return false }
+        // While a drain goes on, a later snapshot costs less and frees more.
+        let isDraining = now < details.endedAt + Self.pauses.lowerBound / 5
+        guard areShort else { return details.endedBytes >= max(2 * minimum, details.liveBytes / 2 * (isDraining ? 16 : 1)) }
+        return details.isUncounted || details.endedBytes + details.purgedBytes > max(minimum / 64, UInt64(growth.jobBytes.now))
     }
 
     /// Most of a large backlog is gone, so a snapshot would be small. The log must have grown too, or a mistaken bulk purge would
@@ -115,6 +131,7 @@ struct SnapshotSchedule: Sendable {
         unsavedBytes = deferredBytes
         isSecondUseful = hasUsedReserve || haveJobsHalved
         growth = LogGrowth(jobBytes: jobBytes)
+        details.marked()
         isMarkWanted = false
         return !exchange(&isTaking, with: true)
     }
@@ -131,7 +148,8 @@ struct SnapshotSchedule: Sendable {
     mutating func kept(storedBytes: UInt64) { (newestBytes, unsavedBytes) = (storedBytes, 0) }
 
     /// The state now comes from a fetched snapshot.
-    mutating func installed(jobBytes: Int) {
+    mutating func installed(jobBytes: Int, details: DetailsGrowth = DetailsGrowth()) {
+        self.details = details
         growth = LogGrowth(jobBytes: jobBytes)
         shrunkBacklogBytes = 0
     }

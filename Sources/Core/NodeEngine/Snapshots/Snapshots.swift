@@ -11,6 +11,10 @@ struct Snapshots: Sendable {
     var fetch: SnapshotFetch?
     /// The state of a fetched snapshot, while the replica decides whether to install it.
     var fetchedState: AppliedState?
+    /// A fetched snapshot that waits until the node has the details that it names.
+    var incoming: (snapshot: SnapshotReference, state: AppliedState, storedBytes: UInt64, foundBefore: UInt64)?
+    /// This node's own, while it waits for a sync of the details files.
+    var awaitingDetails: (effect: EngineEffect, sync: UInt64)?
     /// Snapshots that wait for the archive: at most one of this node's, and one that was fetched.
     var held: [(effect: EngineEffect, ticket: SnapshotTicket)] = []
     /// The last one was skipped, so the log is longer than usual.

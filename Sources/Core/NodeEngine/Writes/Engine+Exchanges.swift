@@ -28,8 +28,8 @@ extension Engine {
             growth = write.call.command.facts.growth
         }
         guard needsEntry(write), !answeredAsNoOp(write, waited: false) else { return }
-        if !room.disk.isShort, !archive.holdsBackWrites, !state.machine.hasUnbuiltNames,
-            room.memory.hasRoomForAnyPost(of: UInt64(growth))
+        if !room.disk.isShort, !archive.holdsBackWrites, !state.machine.hasUnbuiltNames, !details.isBehind,
+            !room.backlog.isWatchful, room.memory.hasRoomForAnyPost(of: UInt64(growth))
         {
             room.memory.reserve(UInt64(growth))
             return queue(write, growth: UInt64(growth))
@@ -67,9 +67,9 @@ extension Engine {
         if case .claimNext(let want) = operation, state.machine.isBuildingIndex(for: want) {
             return BoardMachine.buildingNameIndex(of: want.board)
         }
-        let waitsForArchive = archive.holdsBackWrites && operation.feedsArchive
-        let refusal = waitsForArchive ? Self.archiveIsBehind : reserveRoom(for: operation, facts, growth: growth)
-        guard let refusal else { return nil }
+        var delay = details.isBehind ? delay(of: facts) : nil
+        if archive.holdsBackWrites, operation.feedsArchive { delay = (Self.archiveIsBehind, .journalQueueBytes) }
+        guard let refusal = delay?.error ?? reserveRoom(for: operation, facts, growth: growth) else { return nil }
         // Alone, an operation without an effect would have been answered before these limits applied.
         switch prospect {
         case .none(.refused(let error)) where isStateKnown: return countRefusal(error, of: SessionCommand(operation: operation))
@@ -78,7 +78,7 @@ extension Engine {
         case .none(.posted), .none(.changed), .none(.claimed):
             room.memory.reserve(growth)
             return nil
-        default: return waitsForArchive ? counted(refusal, over: .journalQueueBytes) : refusal
+        default: return delay.map { counted(refusal, over: $0.budget) } ?? refusal
         }
     }
 

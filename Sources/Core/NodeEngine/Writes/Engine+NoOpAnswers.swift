@@ -31,12 +31,12 @@ extension Engine {
     }
 
     mutating func answerSettled(_ write: Write, _ outcome: Outcome) {
+        var outcome = filledFromCache(outcome)
         // With an idempotency key, an earlier copy may have come in another session.
         let mayHaveCopy = write.isRepeated || write.call.key != nil
         guard mayHaveCopy, leader.writes.lastBatch > leader.writes.finishedBatches else {
             return takeRead(.settled(outcome), write.client)
         }
-        var outcome = outcome
         // The log keeps no outcomes of commands about owning sessions, so it won't tell whether the earlier copy was applied.
         if case .refused(var error) = outcome, write.call.command.facts.answer == .session {
             error.outcome = .unknown

@@ -55,6 +55,9 @@ struct PendingWrites: Sendable {
 
     // MARK: Proposed
 
+    /// The size of all commands that wait to be proposed or committed.
+    var unappliedBytes: Int { batches.byteCount + proposedBytes }
+
     var hasProposed: Bool { !proposed.isEmpty }
 
     /// The jobs of a board that the proposed writes would consume.

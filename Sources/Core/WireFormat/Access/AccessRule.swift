@@ -119,7 +119,7 @@ extension Command {
         case .cancelBulk: AccessRule("cancel bulk operations", .admin, .callersBoards)
         case .flow(let board, let command): AccessRule(command.action, command.roles, .board(board))
         case .workflow(let command): command.accessRule
-        case .stepBulk, .stepSchedule, .expireSession, .planArchive, .stepStoredPurge, .moveResults:
+        case .stepBulk, .stepSchedule, .expireSession, .planArchive, .stepStoredPurge, .moveResults, .holdJobs:
             AccessRule("send internal commands", .admin, .cluster)
         }
     }

@@ -11,6 +11,10 @@ extension NodeStatus: JSONObject {
     private static let memoryNote = """
         From the leader: what is refused (nothing, posts or work), the limit, the bytes used by each part, a summary and a remedy.
         """
+    private static let backlogNote = """
+        Large details on disk: their bytes, limit and file_bytes; how many are missing here or lost; the held_jobs; and from the \
+        leader, why large posts are refused (nothing, limit or disk).
+        """
 
     package static let jsonTable = JSONTable<Self>([
         .key("cluster") { $0.cluster },
@@ -59,6 +63,7 @@ extension NodeStatus: JSONObject {
         },
         .ifSet("archive", as: open, archiveNote) { $0.archive == ArchiveStatus() ? nil : $0.archive },
         .ifSet("memory", as: open, memoryNote) { $0.memory },
+        .ifSet("backlog", as: open, backlogNote) { $0.backlog },
     ])
     .documented(
         inOrder: """
@@ -90,6 +95,20 @@ extension MemoryStatus: JSONObject {
         .key("largest_board") { $0.use.largestBoard },
         .key("summary") { $0.summary },
         .key("remedy") { $0.remedy },
+    ])
+}
+
+extension BacklogStatus: JSONObject {
+    package static let jsonTable = JSONTable<Self>([
+        .key("refused") { "\($0.refusal)" },
+        .key("bytes") { $0.bytes },
+        .key("limit") { $0.limit == 0 ? nil : $0.limit },
+        .key("file_bytes") { $0.fileBytes },
+        .key("missing") { $0.missing },
+        .key("lost") { $0.lost },
+        .key("held") { $0.heldCount },
+        .key("held_jobs") { $0.heldJobs.map { JSONMap(members: [("board", $0.board), ("uuid", "\($0.id)")]) } },
+        .key("problems") { [$0.refusalText, $0.heldText].compactMap(\.self) },
     ])
 }
 

@@ -119,7 +119,7 @@ extension ByteWriter {
             | flag(status.membership != nil, 3) | flag(status.clocks != nil, 4) | flag(status.history != nil, 5)
             | flag(!status.rivals.isEmpty, 6) | flag(status.finishedSince != nil, 7) | flag(status.archive != ArchiveStatus(), 8)
             | flag(status.archive.hasDetails, 9) | flag(!status.health.sick.isEmpty, 10) | flag(!status.brokenLinks.isEmpty, 11)
-            | flag(status.memory != nil, 12)
+            | flag(status.memory != nil, 12) | flag(status.backlog != nil, 13)
         if later != 0 { varint(later) }
         if let security = status.security { self.security(security) }
         if hasBackups { for number in [status.generation, status.lastBackup] { varint(number) } }
@@ -141,6 +141,7 @@ extension ByteWriter {
         if later.has(10) { health(status.health) }
         if later.has(11) { brokenLinks(status.brokenLinks) }
         if let memory = status.memory { memoryStatus(memory) }
+        if let backlog = status.backlog { backlogStatus(backlog) }
     }
 
     private mutating func repair(_ repair: RepairStatus) {
@@ -284,6 +285,7 @@ extension ByteReader {
         if later.has(10) { status.health = try health() }
         if later.has(11) { status.brokenLinks = try brokenLinks() }
         if later.has(12) { status.memory = try memoryStatus() }
+        if later.has(13) { status.backlog = try backlogStatus() }
         return status
     }
 

@@ -144,6 +144,7 @@ extension ByteWriter {
 
     /// A job in an answer. It follows its length, so that a reader can skip what a newer node adds at the end.
     mutating func answered(_ job: Job) {
+        precondition(job.referencedBytes == 0, "an answer has a reference in place of a job's details")
         let item = beginFrame()
         self.job(job)
         endFrame(item)

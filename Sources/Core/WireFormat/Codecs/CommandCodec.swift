@@ -46,6 +46,7 @@ package enum CommandCodec {
         case planFullArchive = 145
         case stepStoredPurgeWithEarlierRuns = 146
         case moveResults = 147
+        case holdJobs = 148
     }
 
     /// The size of the smallest command in bytes: its tag, the flags and the three session numbers.
@@ -183,6 +184,7 @@ package enum CommandCodec {
         case .planArchive(let part, let plan): writer.archivePlan(plan, of: part)
         case .stepStoredPurge(let step): writer.storedPurgeStep(step)
         case .moveResults(let jobs): writer.movedResults(jobs)
+        case .holdJobs(let holds): writer.holds(holds)
         }
     }
 
@@ -234,6 +236,7 @@ package enum CommandCodec {
         case .planArchive(_, let plan): plan.needsFormatFive ? .planFullArchive : .planArchive
         case .stepStoredPurge(let step): step.earlierRuns.isEmpty ? .stepStoredPurge : .stepStoredPurgeWithEarlierRuns
         case .moveResults: .moveResults
+        case .holdJobs: .holdJobs
         }
     }
 
@@ -325,6 +328,7 @@ package enum CommandCodec {
         case .planFullArchive: return .planArchive(try reader.archivePart(), try reader.fullArchivePlan())
         case .stepStoredPurgeWithEarlierRuns: return .stepStoredPurge(try reader.storedPurgeStepWithEarlierRuns())
         case .moveResults: return .moveResults(try reader.movedResults())
+        case .holdJobs: return .holdJobs(try reader.holds())
         }
     }
 }

@@ -145,7 +145,9 @@ extension JobField {
             "warnings", .object([String].jsonSchema), "In the response to a restore or purge: what it means for the workflow.",
             get: .inExtras { _ in nil }),
         JobField("duplicate", .flag, "True in the response to a repeated post.", get: .ifDuplicate),
-        JobField("partial", .flag, "True in a replayed response that lacks some fields.", get: .ifTrue { $0.isPartial }),
+        JobField(
+            "partial", .flag, "True in a replayed response that lacks some fields, and if the details are lost.",
+            get: .ifTrue { $0.isPartial }),
         JobField(
             "gone", .flag, "True in a replayed response if the board has forgotten the job and knows only what the request did.",
             get: .ifTrue { $0.isGone }),

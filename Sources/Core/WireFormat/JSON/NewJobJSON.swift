@@ -35,6 +35,9 @@ package enum NewJobJSON {
                 throw invalid("\"schedule\" can't make a job repeat; set a schedule instead, as with 'jobboard schedule set'")
             }
         }
+        if job.details.isEmpty, members.contains(where: { $0.name == "partial" && $0.value.content == .bool(true) }) {
+            throw invalid("the job is \"partial\" and lacks its details; give it \"details\", or leave it out")
+        }
         for field in requiredFields where name == nil && !members.contains(where: { $0.name == field.key }) {
             throw invalid("\"\(field.key)\" is missing")
         }

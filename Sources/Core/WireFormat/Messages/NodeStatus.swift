@@ -107,9 +107,11 @@ package struct NodeStatus: Sendable, Equatable {
     package var brokenLinks: [BrokenLink] = []
     /// Nil unless this node leads, has a memory limit, and is of 0.6.0 or later.
     package var memory: MemoryStatus?
+    /// Nil until the node has had large details in format 6.
+    package var backlog: BacklogStatus?
 
     /// Whether this node leads and refuses posts.
-    package var isReadOnly: Bool { clusterHeadroom.isShort || isShortOfMemory }
+    package var isReadOnly: Bool { clusterHeadroom.isShort || isShortOfMemory || backlog?.refusal ?? .nothing != .nothing }
 
     package init(cluster: String, node: UInt64, role: Role, term: Term) {
         self.cluster = cluster

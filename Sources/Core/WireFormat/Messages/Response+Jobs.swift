@@ -50,7 +50,7 @@ extension Outcome {
         }
     }
 
-    fileprivate func changingJobs(_ change: (inout Job) -> Void) -> Outcome {
+    package func changingJobs(_ change: (inout Job) -> Void) -> Outcome {
         switch self {
         case .posted(let jobs, let duplicates): .posted(jobs.map { $0.changed(change) }, duplicates: duplicates)
         case .claimed(let jobs): .claimed(jobs.map { $0.changed(change) })

@@ -22,6 +22,8 @@ struct ArchiveBackupCheck {
         let (disk, limit) = (SimulatedDisk(), random.below(2) == 0 ? nil : random.below(UInt64(events.count) + 1))
         var replay = BackupReplay(until: limit.map { .position($0) }, settings: settings) { () throws(EventLogError) in
             try RestoredArchive(on: disk, cluster: "restored", options: options, finished: options)
+        } details: {
+            SimulatedDisk()
         }
         let backup: BackupReplay.Contents
         do {

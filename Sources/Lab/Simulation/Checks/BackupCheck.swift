@@ -14,7 +14,11 @@ struct BackupCheck {
     let committed: [Entry]
     /// The last position that the cluster has given.
     let lastPosition: UInt64
+    /// All large details, by their keys.
+    let details: [UInt64: [UInt8]]
     var random: SplitMix64
+    /// A fault may have taken some of them from the folder.
+    var mayLackDetails = false
     /// Nil if the node keeps no journal.
     var archive: ArchiveBackupCheck?
 
@@ -23,19 +27,17 @@ struct BackupCheck {
         let source: BackupSource
         do {
             source = try BackupSource(
-                on: folder, end: .commit, fromOldest: random.below(2) == 0, withArchive: archive != nil, version: "", time: 0)
+                on: folder, end: .commit, fromOldest: random.below(2) == 0, withArchive: archive != nil, version: "", time: 0
+            ) { [settings] file throws(EventLogError) in try .named(by: file, on: folder, mayLack: true, limits: settings.limits)
+            }
         } catch {
             guard [.damaged, .missing, .notInLog].contains(error.code) else { throw Violation("a backup fails: \(error)") }
             return false
         }
         var bytes = try source.read(maxBytes: .max)
         if source.header.hasArchive { bytes = try archive?.complete(bytes, settings: settings, &random) ?? bytes }
-        var (replay, rest) = (BackupReplay(settings: settings) { nil }, bytes[...])
-        while case let piece = rest.prefix(1 + Int(random.below(8192))), !piece.isEmpty {
-            try replay.take(Array(piece))
-            rest = rest.dropFirst(piece.count)
-        }
-        let backup = try replay.finish()
+        let backup = try replay(bytes, into: SimulatedDisk())
+        guard backup.lackingDetails == 0 || mayLackDetails else { throw Violation("a backup lacks some large details") }
         var expected = AppliedState(limits: settings.limits)
         let blocks = BlockDecoder { try? BlockCodec.payload(of: $0) }
         for entry in committed.prefix(Int(backup.header.last.index)) { _ = try expected.replay(entry, blockDecoder: blocks) }
@@ -43,7 +45,7 @@ struct BackupCheck {
         else {
             throw Violation("a backup through entry \(backup.state.index) differs from the committed log")
         }
-        let restored = try restore(backup)
+        let restored = try restore(bytes)
         guard JobState.allCases.allSatisfy({ restored.totals(state: $0) == expected.machine.totals(state: $0) }) else {
             throw Violation("a restored node has other jobs than its backup")
         }
@@ -54,17 +56,31 @@ struct BackupCheck {
         return true
     }
 
-    /// Restores until the folder is no longer marked or empty, as an operator would, and starts a node from it.
-    private mutating func restore(_ backup: BackupReplay.Contents) throws -> BoardMachine {
-        let generation = Generation(now: 1_800_000_000_000, mark: 0)
-        guard let cluster = NewFolder(restoring: backup, settings: settings, voters: [1], generation: generation) else {
-            throw Violation("a generation is refused")
+    private mutating func replay(_ bytes: [UInt8], into disk: SimulatedDisk) throws -> BackupReplay.Contents {
+        func folder() throws(EventLogError) -> any Disk {
+            try RestoreMarker.set(on: disk)
+            return disk
         }
+        var (replay, rest) = (BackupReplay(settings: settings, archive: { nil }, details: folder), bytes[...])
+        while case let piece = rest.prefix(1 + Int(random.below(8192))), !piece.isEmpty {
+            try replay.take(Array(piece))
+            rest = rest.dropFirst(piece.count)
+        }
+        return try replay.finish()
+    }
+
+    /// Restores until the folder is no longer marked or empty, as an operator would, and starts a node from it.
+    private mutating func restore(_ bytes: [UInt8]) throws -> BoardMachine {
+        let generation = Generation(now: 1_800_000_000_000, mark: 0)
         let disk = SimulatedDisk()
-        var isDone = false
+        var (isDone, calls) = (false, 150 as UInt64)
         repeat {
-            disk.callsUntilPowerLoss = Int(random.below(150))
+            disk.callsUntilPowerLoss = Int(random.below(exchange(&calls, with: 2 * calls)))
             do {
+                let backup = try replay(bytes, into: disk)
+                guard let cluster = NewFolder(restoring: backup, settings: settings, voters: [1], generation: generation) else {
+                    throw Violation("a generation is refused")
+                }
                 try cluster.write(node: 1, on: disk, options: Self.options, chance: 0)
                 isDone = true
             } catch {
@@ -79,6 +95,11 @@ struct BackupCheck {
             now: Moment(monotonic: 0, wall: 0))
         guard case .whole(let node) = found, node.log.generation == generation.number else {
             throw Violation("a restored folder is damaged, or lacks its generation")
+        }
+        for reference in node.engine.state.machine.detailsReferences {
+            guard case let found = try node.details.read(reference),
+                found == details[reference.key] || found == nil && mayLackDetails
+            else { throw Violation("a restored node lacks the details of position \(reference.key)") }
         }
         return node.engine.state.machine
     }

@@ -28,6 +28,8 @@ struct ClusterChecker {
     private(set) var members: MembersCheck
     var record: ClientRecord
     var freshReads = FreshReadCheck()
+    /// Faults have left too few copies of some large details, so jobs may be held.
+    var mayHaveLostDetails = false
     var discards = DiscardCheck()
     /// In runs with sessions that own claims.
     var sessions: SessionCheck?

@@ -18,6 +18,7 @@ enum ScheduledEvent {
     indirect case combine(node: Int, incarnation: UInt64, BlockCombination)
     indirect case snapshotWork(node: Int, incarnation: UInt64, SnapshotWork)
     indirect case journal(node: Int, incarnation: UInt64, JournalTask)
+    case details(node: Int, incarnation: UInt64, SimulatedDetails.Lane)
     case reply(client: Int, number: UInt64, bytes: [UInt8])
     case request(to: Int, client: Int, number: UInt64, bytes: [UInt8], connection: UInt64)
     case clientTurn(Int)

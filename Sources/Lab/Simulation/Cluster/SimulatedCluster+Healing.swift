@@ -68,11 +68,12 @@ extension SimulatedCluster {
     private mutating func checkBackup() throws {
         var check = BackupCheck(
             settings: setup.settings, committed: checker.committedEntries,
-            lastPosition: checker.reference.state.machine.lastPosition,
+            lastPosition: checker.reference.state.machine.lastPosition, details: checker.reference.details.byKey,
             random: SplitMix64(seed: report.seed, for: "backup"))
         let node = nodes[Int(check.random.below(UInt64(nodes.count)))]
         let (folder, journal) = (node.disk.copy(), node.journal.disk.copy())
         for disk in [folder, journal] { disk.crash(using: &check.random) }
+        check.mayLackDetails = node.details.mayLackEnded
         if node.journal.isKept { check.archive = ArchiveBackupCheck(journal: journal, events: checker.reference.events) }
         if try check.run(on: folder) { report.coverage.add(.backupsTaken) }
         if check.archive?.wasChecked == true { report.coverage.add(.archivesRestored) }

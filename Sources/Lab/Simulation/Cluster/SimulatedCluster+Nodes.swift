@@ -152,6 +152,9 @@ extension SimulatedCluster {
             trace.note(time, "node \(nodes[node].id) commits entry \(engine.replica.commit)")
             try checker.checkCommitted(engine, from: before.commit + 1, nodes, &report.coverage)
             try checkEndedSessions()
+            if checker.reference.state.machine.heldCount > 0, !checker.mayHaveLostDetails {
+                throw Violation("a job is held, although most nodes have its details")
+            }
             try checkForgottenPurges()
             recordBulkChanges()
         }
@@ -193,6 +196,7 @@ extension SimulatedCluster {
             checker.record.trialAnswers[client.request] = response
         case .reply(let client, let response):
             try checkFilled(response)
+            try checker.reference.details.check(response, mayBeLost: checker.mayHaveLostDetails)
             try checker.freshReads.answered(response, client, at: node, index: engine.state.index)
             if case .failed(let error) = response, error.code == .overloaded { report.coverage.add(.requestsShed) }
             try reply(client, response)
@@ -213,6 +217,7 @@ extension SimulatedCluster {
             // A state that has waited for the archive can only be saved.
             try checkLoadable(nodes[node].journal.isKept ? engine.state : state, at: node)
             try checkArchive(beforeSnapshotOf: state, at: node)
+            try promiseDetails(of: state, at: node)
             plan(.take(state, upTo: last), at: node)
         case .computeDigest(let state):
             try step(node, [.digestComputed(state.index, Fingerprint.of(state.machine))])
@@ -220,13 +225,19 @@ extension SimulatedCluster {
         case .raiseFolder(let format): try raiseFolder(of: node, to: format)
         case .backup: throw Violation("no client has asked for a backup")
         case .journal(let work): try perform(work, at: node)
+        case .details(let work): perform(work, at: node)
         case .openSnapshot(let snapshot, let table): plan(.open(snapshot, table: table), at: node)
         case .storeChunk(let snapshot, let number, let bytes): plan(.put(snapshot, number: number, bytes), at: node)
-        case .finishSnapshot(let snapshot, let readingState): plan(.finish(snapshot, readingState: readingState), at: node)
+        case .finishSnapshot(let snapshot, let readingState):
+            if readingState { nodes[node].details.mayLackEnded = true }
+            plan(.finish(snapshot, readingState: readingState), at: node)
         case .release(let index): try release(through: index, at: node)
         case .meet(let peer, let opening): try note(growth: opening, of: peer, at: node)
         case .notice(.installedSnapshot(let index)):
             report.coverage.add(.snapshotInstalls)
+            // On a short disk it may fetch the details afterwards.
+            if nodes[node].disk.capacity < .max { nodes[node].details.lose() }
+            if engine.state.index == index { try promiseDetails(of: engine.state, at: node) }
             checker.discards.nodes[node]?.start = nil
             trace.note(time, "node \(nodes[node].id) continues from the snapshot at \(index)")
         case .notice(.members(let configuration)):
@@ -239,6 +250,7 @@ extension SimulatedCluster {
             checker.discards.excuse(RangeSet(0..<engine.state.history.nextPosition), of: .finished)
             checker.discards.excuse(RangeSet(0..<engine.state.history.nextPosition), of: .events)
         case .notice(.health(_, .some)): report.coverage.add(.sickNodesFound)
+        case .notice(.details(.missing(1...))): report.coverage.add(.detailsFetched)
         case .notice(.snapshotRepaired): report.coverage.add(.snapshotsRepaired)
         case .notice:
             break

@@ -57,6 +57,10 @@ package struct SimulatedCluster {
         var random = SplitMix64(seed: seed)
         self.plan = plan
         var setup = ClusterSetup(nodes: count, workload: workload, plan: plan, &random)
+        if workload.hasSmallDetailsFiles {
+            var sizes = SplitMix64(seed: seed, for: "sizes of details")
+            setup.settings.drawSmallDetails(&sizes)
+        }
         adjust(&setup)
         self.setup = setup
         hostile = HostileClients(seed: plan.hostility ^ seed)
@@ -100,7 +104,8 @@ package struct SimulatedCluster {
     static func node(
         _ id: NodeID, file: [NodeID], seed: UInt64, _ plan: FaultPlan, _ workload: Workload, _ random: inout SplitMix64
     ) -> SimulatedNode {
-        var node = SimulatedNode(id: id, journal: SimulatedJournal(workload, seed: seed, node: id))
+        var node = SimulatedNode(
+            id: id, journal: SimulatedJournal(workload, seed: seed, node: id), details: SimulatedDetails(seed: seed, node: id))
         if workload.memoryScale > 0 { node.installed.memoryBytes = workload.memoryScale * ((9 + random.below(12)) << 10) }
         let (skew, drift) = (plan.clockSkew, plan.clockDrift)
         if skew > 0 { node.clock.skew = Int64(random.below(2 * skew)) - Int64(skew) }
@@ -195,6 +200,7 @@ package struct SimulatedCluster {
             checker.freshReads.asked(request, reference, at: node, committed: checker.committed.count)
             try step(node, [.connectionOpened(connection)] + inputs)
         case .journal(let node, let incarnation, let task): try perform(task, at: node, incarnation: incarnation)
+        case .details(let node, let incarnation, let lane): try carryOut(lane, at: node, incarnation: incarnation)
         case .reply(let client, let number, let bytes):
             let (_, response) = try bytes.withUnsafeBytes { try ClientCodec.decodeResponse($0) }
             try takeReply(client, number, response)

@@ -23,6 +23,7 @@ struct SimulatedNode {
     let disk = SimulatedDisk()
     var truth = DurableTruth()
     var journal: SimulatedJournal
+    var details: SimulatedDetails
     var folder = FolderHistory()
     var faults = NodeFaults()
     var clock = SimulatedClock()
@@ -30,8 +31,8 @@ struct SimulatedNode {
 
     /// Counts starts, so that events from an earlier process don't reach a later one.
     private(set) var incarnation: UInt64 = 0
-    private(set) var log: EventLog?
-    private(set) var snapshotService: SnapshotService?
+    /// Nil unless the node is running.
+    private var files: (log: EventLog, snapshots: SnapshotService)?
     var engine: Engine?
     /// The repair of this node; nil if there is none.
     var repair: FolderRepair?
@@ -44,6 +45,9 @@ struct SimulatedNode {
     /// Small, so that snapshots are checked in several pages.
     private static let pageBytes = 4096
 
+    var log: EventLog? { files?.log }
+    var snapshotService: SnapshotService? { files?.snapshots }
+
     /// The node has a log exactly when it has an engine, which a comparison with nil would copy.
     var isRunning: Bool { log != nil }
     /// Whether the process runs, even if only for a repair.
@@ -53,13 +57,14 @@ struct SimulatedNode {
     /// The cluster that it names in a handshake; nil while the node is down.
     var cluster: Membership? { log?.membership ?? repair?.origin.membership }
     /// Whether the node has lost data and has not recovered from that yet.
-    var isDamaged: Bool { hasLost && !folder.isHealed }
+    var isDamaged: Bool { hasLost && !folder.isHealed || details.mayLack }
     /// Whether the disk lacks data that it should hold.
     var hasLost: Bool { folder.hasLost(disk) }
 
-    init(id: NodeID, journal: SimulatedJournal) {
+    init(id: NodeID, journal: SimulatedJournal, details: SimulatedDetails) {
         self.id = id
         self.journal = journal
+        self.details = details
     }
 
     /// The client addresses in its cluster file.
@@ -94,6 +99,7 @@ struct SimulatedNode {
         guard case .whole(let node) = found else {
             if case .damaged(let repair) = found { self.repair = repair }
             folder.beginRepair()
+            details.lose()
             return false
         }
         // Don't check an old copy against the disk's promises: it lacks some of them until the node is repaired.
@@ -105,11 +111,11 @@ struct SimulatedNode {
             throw Violation("the log of node \(id) has a newer format than its superblock")
         }
         engine = node.engine
-        log = node.log
+        details.service = node.details
+        if node.engine.state.machine.largeDetailsBytes == 0 { details.settle(files: detailsFiles) }
         folder.start()
         work.headroom = .ample
-        snapshotService = SnapshotService(
-            on: disk, settings: settings, chunkBytes: Self.chunkBytes, pageBytes: Self.pageBytes)
+        files = (node.log, SnapshotService(on: disk, settings: settings, chunkBytes: Self.chunkBytes, pageBytes: Self.pageBytes))
         return node.recovery.torn != nil
     }
 
@@ -143,9 +149,9 @@ struct SimulatedNode {
     /// Ends the process; the disk keeps its contents.
     mutating func stop() {
         engine = nil
-        log = nil
-        snapshotService = nil
+        files = nil
         repair = nil
+        (details.service, details.queues) = (nil, [[], []])
         work.drop()
         // The disk drops planned failures when it is closed.
         faults.failingCall = nil

@@ -16,6 +16,7 @@ package enum Feature: String, Sendable, CaseIterable {
     case smallBudgets = "small_budgets"
     case memoryLimits = "memory_limits"
     case journals, results, exchanges, workflows
+    case detailsFiles = "details_files"
 
     /// Whether the run of this seed tries to reach it.
     package func isDrawn(by seed: UInt64) -> Bool {
@@ -38,6 +39,7 @@ package enum Feature: String, Sendable, CaseIterable {
         case .results: workload.hasResults
         case .exchanges: workload.hasExchanges
         case .workflows: workload.hasWorkflows
+        case .detailsFiles: workload.hasSmallDetailsFiles
         }
     }
 
@@ -62,6 +64,7 @@ package enum Feature: String, Sendable, CaseIterable {
         case .results: met(.jobsCancelled, .runsTooLong, .checkpointsClaimed, .parentsRead, .finishedJobsRead)
         case .exchanges: met(.exchanges)
         case .workflows: met(.suspensions)
+        case .detailsFiles: met(.detailsRead)
         }
     }
 
@@ -71,6 +74,7 @@ package enum Feature: String, Sendable, CaseIterable {
         case .upgrade, .newestFormat: .newest
         case .members, .groups, .schedules, .dependencies: .two
         case .results: .three
+        case .detailsFiles: .six
         case .exchanges, .workflows: .four
         default: .one
         }

@@ -25,12 +25,14 @@ struct Workload {
     let hasExchanges: Bool
     /// Steps, sleeps, signals, children and hooks, beside a worker that knows none of them.
     let hasWorkflows: Bool
+    /// Most details count as large, and their cache and files are tiny.
+    let hasSmallDetailsFiles: Bool
 
     /// For a trial that brings its own client and limits.
     static let archiveOnly = Workload(
         hasFlow: false, hasNames: false, hasSettings: false, hasBulk: false, hasIdempotencyKeys: false, hasSessions: false,
         memoryScale: 0, hasJournals: true, hasUnequalRetention: false, hasShortArchives: false, hasResults: false,
-        hasExchanges: false, hasWorkflows: false)
+        hasExchanges: false, hasWorkflows: false, hasSmallDetailsFiles: false)
 }
 
 extension Workload {
@@ -50,5 +52,6 @@ extension Workload {
         hasResults = has("results", percent: hasUnequalRetention || hasShortArchives ? 60 : 25) && plan.lastFormat >= .three
         hasExchanges = has("exchanges", percent: 60) && plan.lastFormat >= .four
         hasWorkflows = has("workflows", percent: 30) && plan.lastFormat >= .four
+        hasSmallDetailsFiles = has("details files", percent: 65) && plan.lastFormat >= .six
     }
 }

@@ -9,16 +9,15 @@ struct ReferenceBoard {
     /// All events so far; position p is at offset p - 1.
     private(set) var events: [JobEvent] = []
     private var live: [JobID: UInt64] = [:]
-    /// How many leases expired, by job.
-    private var lost: [JobID: Int] = [:]
+    /// By job: how many leases expired, and its posting position.
+    private var facts: [JobID: (lost: Int?, place: UInt64?)] = [:]
     /// Jobs that are complete, trashed or purged.
     private var gone: Set<JobID> = []
-    /// The posting positions of all jobs.
-    private var places: [JobID: UInt64] = [:]
     private var paused: [PausedName: BoardFlow] = [:]
     var bulk = BulkCheck()
     private var flow = FlowCheck()
     private(set) var results = ResultCheck()
+    private(set) var details = ReferenceDetails()
     private(set) var workflows = WorkflowCheck()
     private var last = (fence: UInt64(0), time: UInt64(0))
     /// The requests that had an effect, in log order.
@@ -31,6 +30,7 @@ struct ReferenceBoard {
 
     init(limits: BoardLimits) {
         state = AppliedState(limits: limits)
+        state.collectDetails()
     }
 
     mutating func apply(_ entry: Entry, _ coverage: inout Coverage) throws(Violation) {
@@ -74,6 +74,7 @@ struct ReferenceBoard {
             if let name = call.key?.name { try checkKey(name, entry) }
         }
         let new = state.end(entry)
+        details.take(state.takeDetailsChanges()?.added ?? [], new)
         for call in calls {
             if case .expireSession(let session) = call.command { endedSessions.append(session) }
         }
@@ -146,7 +147,8 @@ struct ReferenceBoard {
         try results.take(event, &coverage)
         try workflows.take(event, in: state.machine.format, &coverage)
         if event.bulk != nil {
-            try bulk.take(event, isClaimed: event.job.map { live[$0] != nil } ?? false, place: event.job.flatMap { places[$0] })
+            try bulk.take(
+                event, isClaimed: event.job.map { live[$0] != nil } ?? false, place: event.job.flatMap { facts[$0]?.place })
             coverage.add(event.kind == .bulkDone ? .bulkDone : .bulkChanges)
         }
         guard let job = event.job else { return take(board: event, &coverage) }
@@ -160,7 +162,7 @@ struct ReferenceBoard {
                 throw Violation("job \(job) was claimed with fence \(fence) while it was claimed or gone")
             }
             last.fence = fence
-            if let lost = lost[job], let known = state.machine.job(job, on: event.board) {
+            if let lost = facts[job]?.lost, let known = state.machine.job(job, on: event.board) {
                 let most = known.maxLostClaims ?? NewJob.defaultMaxLostClaims
                 guard most == 0 || lost < most else {
                     throw Violation("job \(job) was claimed after \(lost) lost claims, but may lose at most \(most)")
@@ -170,7 +172,7 @@ struct ReferenceBoard {
             try endClaim(of: job, event)
             if event.kind == .leaseExpired {
                 coverage.add(.leaseExpiries)
-                lost[job, default: 0] += 1
+                facts[job] = ((facts[job]?.lost ?? 0) + 1, facts[job]?.place)
             }
             if event.kind == .consumed { gone.insert(job) }
             // An owner gives no other reason when it abandons a job.
@@ -181,7 +183,7 @@ struct ReferenceBoard {
             if event.fence != nil { try endClaim(of: job, event) }
             gone.insert(job)
             coverage.add(.jobsTrashed)
-            if let lost = lost[job], state.machine.job(job, on: event.board)?.maxLostClaims == lost {
+            if let lost = facts[job]?.lost, state.machine.job(job, on: event.board)?.maxLostClaims == lost {
                 coverage.add(.claimsLost)
             }
         case .extended:
@@ -190,7 +192,7 @@ struct ReferenceBoard {
             }
         case .restored:
             guard gone.remove(job) != nil else { throw Violation("job \(job) was restored and had not been trashed") }
-            lost[job] = nil
+            facts[job]?.lost = nil
             coverage.add(.jobsRestored)
         case .purged:
             guard gone.contains(job) else { throw Violation("job \(job) was purged from the board") }
@@ -201,14 +203,14 @@ struct ReferenceBoard {
                 throw Violation("job \(job) was changed while it was claimed or gone")
             }
             coverage.add(.jobsChanged)
-        case .posted: places[job] = event.position
+        case .posted: facts[job] = (facts[job]?.lost, event.position)
         case .replaced:
             // It may have been purged by the same entry.
-            let place = state.machine.job(job, on: event.board)?.position ?? places[job]
-            guard live[job] == nil, !gone.contains(job), place == places[job] else {
+            let place = state.machine.job(job, on: event.board)?.position ?? facts[job]?.place
+            guard live[job] == nil, !gone.contains(job), place == facts[job]?.place else {
                 throw Violation("job \(job) was replaced while it was claimed or gone, or lost its place")
             }
-            if state.machine.format >= .two { lost[job] = nil }
+            if state.machine.format >= .two { facts[job]?.lost = nil }
             coverage.add(.jobsReplaced)
         default: break
         }

@@ -6,13 +6,13 @@ import NodeEngine
 import NodeStorage
 import WireFormat
 
-/// The cluster of a `RoomTrial`, with its only client. Unlike in other runs, a node's log and archive share one disk.
+/// The cluster of a `RoomTrial` or `DetailsTrial`, with its only client. Here a node's log and archive share one disk.
 struct RoomRun {
     static let connection = SimulatedCluster.maintenanceConnection - 1
     /// How long a request may take with its retries, in microseconds.
     private static let timeout: UInt64 = 8_000_000
 
-    private var cluster: SimulatedCluster
+    var cluster: SimulatedCluster
     private var capacities: [UInt64]
     private var lastRequest: UInt64 = 0
     private var lastSequence: UInt64 = 0
@@ -84,9 +84,9 @@ struct RoomRun {
         for node in runningNodes { try checkDisk(of: node) }
     }
 
-    private mutating func wait(for what: String, until condition: (SimulatedCluster) -> Bool) throws {
+    mutating func wait(for what: String, until condition: (SimulatedCluster) throws -> Bool) throws {
         let end = cluster.time + Self.timeout
-        while !condition(cluster) {
+        while try !condition(cluster) {
             guard cluster.time < end else { throw Violation("there is no end to the wait for \(what):\n\(cluster.description)") }
             try advance()
         }

@@ -35,6 +35,7 @@ package struct RoomTrial: Sendable {
     package let memoryBytes: UInt64
     package let hasDeadNode: Bool
     private let killsLeader: Bool
+    private let hasDetailsFiles: Bool
     private let detailsBytes: Int
     private let resultBytes: Int
     /// The number of results that arrive together.
@@ -53,6 +54,7 @@ package struct RoomTrial: Sendable {
         resultBytes = Int(disks == .ample ? 3000 + random.below(3000) : 10 + random.below(100))
         burst = Int(disks == .ample ? 1 + random.below(6) : 8 + random.below(8))
         spareBytes = random.below(3 * 120 * UInt64(detailsBytes))
+        hasDetailsFiles = random.below(2) == 0
     }
 
     /// Throws the first violation.
@@ -84,6 +86,10 @@ package struct RoomTrial: Sendable {
             setup.settings.backlog.bytes = 32 << 10
             setup.settings.backlog.freeBytes = 2 * Self.marginBytes
             setup.settings.archiveQueueBytes = 1 << 20
+            setup.settings.limits.largeDetailsBytes = hasDetailsFiles ? 1000 : .max
+            setup.settings.details.countAsMemory = true
+            (setup.settings.details.cacheBytes, setup.settings.details.unwrittenBytes) = (32 << 10, 64 << 10)
+            (setup.settings.details.fileBytes, setup.settings.details.slackBytes) = (64 << 10, 128 << 10)
         }
         for node in cluster.nodes.indices {
             cluster.nodes[node].installed.memoryBytes = memoryBytes
@@ -134,7 +140,7 @@ package struct RoomTrial: Sendable {
     private func shrinkDisks(_ run: inout RoomRun) throws {
         try run.pass(milliseconds: killsLeader ? 3000 : 200)
         let machine = try run.leader().state.machine
-        let free = Self.marginBytes + spareBytes + 5 * UInt64(machine.accountedBytes + (48 << 10))
+        let free = Self.marginBytes + spareBytes + 5 * UInt64(machine.accountedBytes + machine.largeDetailsBytes + (48 << 10))
         for node in run.runningNodes { run.leave(free, freeAt: node) }
         try run.pass(milliseconds: 200)
     }
@@ -168,7 +174,7 @@ package struct RoomTrial: Sendable {
     private func result(of job: JobID) -> [UInt8] { Self.text(of: resultBytes, seed: ~job.low) }
 
     /// A JSON string that doesn't compress.
-    private static func text(of bytes: Int, seed: UInt64) -> [UInt8] {
+    static func text(of bytes: Int, seed: UInt64) -> [UInt8] {
         var random = SplitMix64(seed: seed)
         let quote = [UInt8(ascii: "\"")]
         return quote + (0..<bytes).map { _ in UInt8(ascii: "a") + UInt8(random.below(26)) } + quote
@@ -176,7 +182,7 @@ package struct RoomTrial: Sendable {
 }
 
 extension Outcome {
-    fileprivate var refusal: JobboardError? { if case .refused(let error) = self { error } else { nil } }
+    var refusal: JobboardError? { if case .refused(let error) = self { error } else { nil } }
 }
 
 extension Response {

@@ -67,6 +67,11 @@ export function health(members, since) {
   if (memory && memory.refused !== 'nothing') {
     return { level: 'bad', word: 'Read-only', text: `The memory is nearly used up: ${memory.summary}. To go on, ${memory.remedy}.` };
   }
+  const [problem] = leader.status.backlog?.problems ?? [];
+  if (problem) {
+    const word = leader.status.backlog.refused === 'nothing' ? 'Jobs held' : 'Read-only';
+    return { level: 'bad', word, text: `${problem[0].toUpperCase()}${problem.slice(1)}.` };
+  }
   if (leader.status.read_only) {
     return {
       level: 'bad', word: 'Read-only',
@@ -79,6 +84,11 @@ export function health(members, since) {
   const sick = working.filter((node) => sicknessOf(node, leader));
   if (sick.length > 0) {
     return { level: 'warning', word: 'Degraded', text: sick.map((node) => `Node ${node.node} is sick: ${sicknessOf(node, leader)}.`).join(' ') };
+  }
+  const copying = working.find((node) => node.status.backlog?.missing > 0);
+  if (copying) {
+    const jobs = plural(copying.status.backlog.missing, 'job');
+    return { level: 'warning', word: 'Degraded', text: `Node ${copying.node} is copying the arguments of ${jobs} from the other nodes.` };
   }
   if (working.length < nodes.length) {
     const others = nodes.filter((node) => !working.includes(node)).map((node) => node.node);

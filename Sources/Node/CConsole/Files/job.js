@@ -35,6 +35,7 @@ function inWords({ reason, until, failures, text, jobs, waits_for: uuids, board:
     case 'signal': return html`It waits for the signal <b>${text}</b>${wait && html`, at most until ${wait}`}.`;
     case 'children': return html`It waits for ${plural(jobs, 'child', 'children')}${others}.`;
     case 'needs_newer_worker': return 'A worker has skipped it, since it is too old to see the steps. It needs a worker with a newer library.';
+    case 'details_lost': return 'It is held, since no reachable node has its arguments. Start the nodes that are down, or cancel it.';
     case 'descendant_failing':
       return html`Its descendant <${JobName} job=${{ board: place, uuid: uuids[0], name: name ?? 'job' }} />${place !== board && ` on ${place}`} has failed ${
         plural(failures, 'time')}. ${wait ? html`The next try is at ${wait}.` : 'It is running again, or waits for a worker.'}`;
@@ -69,7 +70,7 @@ function Waiting({ from, job, consumed }) {
   if (!from.data) return html`<p class="muted">${from.error ? `Can't reach the leader: ${from.error.message}` : 'Asking the leader…'}</p>`;
   const { reasons, ahead, ahead_is_exact: isExact, last_claim: last } = from.data;
   // Its place in line says nothing while something else holds it back.
-  const isHeld = job.suspended || reasons.some(({ reason }) => /^(after$|group_|needs_newer_worker$|memory$|cancelled_run$)/.test(reason));
+  const isHeld = job.suspended || reasons.some(({ reason }) => /^(after$|group_|needs_newer_worker$|details_lost$|memory$|cancelled_run$)/.test(reason));
   return html`
     ${reasons.filter((one) => !isObstacle(one)).map((reason) => html`<p>${inWords(reason, job)}</p>`)}
     <p>
@@ -201,7 +202,7 @@ export function Job({ board, id }) {
     // A job that is trashed without a reason keeps its old failure.
     const isPast = isOvercome(job) || (job.state === 'TRASHED' && job.overcome_failures >= job.failures
       && history.data?.events.findLast(({ event }) => event === 'TRASHED')?.failure === null);
-    const lack = job.details === null && stored.error && `Its arguments can't be read: ${
+    const lack = job.partial ? 'No reachable node has its arguments.' : job.details === null && stored.error && `Its arguments can't be read: ${
       stored.error.code === 'unsupported' ? 'nodes store them only once the cluster is finalized' : stored.error.message}.`;
     return html`
       <div class="heading">

@@ -5,10 +5,10 @@ package import Consensus
 ///     0   magic "jbak"   24  node         48   commit          168  length of the version   172  version
 ///     4   format         32  generation   56   base summary    169  length of the name      236  name
 ///     8   file's size    40  time         112  last summary    170  1 if from a folder      496  digest of all before
-///     16  cluster
+///     16  cluster                                              171  1 if format 3 has an archive         492  details lacking
 package struct BackupHeader: Sendable, Equatable {
     package static let byteCount = 512
-    private static let newestFormat: UInt32 = 2
+    private static let newestFormat: UInt32 = 3
     /// The size of the SHA-256 that ends the file.
     static let trailerBytes = 32
     /// The size of the length before each item.
@@ -35,8 +35,12 @@ package struct BackupHeader: Sendable, Equatable {
     /// The size of the file up to the archive.
     package var fileBytes: UInt64
     package var hasArchive = false
+    /// The records of large details follow the snapshot.
+    package var hasDetails = false
+    /// The number of those that the snapshot names, and the node lacked.
+    package var lackingDetails: UInt32 = 0
 
-    package var format: UInt32 { hasArchive ? 2 : 1 }
+    package var format: UInt32 { hasDetails ? 3 : hasArchive ? 2 : 1 }
 
     package func encoded() -> [UInt8] {
         var all = [UInt8](repeating: 0, count: Self.byteCount)
@@ -50,6 +54,8 @@ package struct BackupHeader: Sendable, Equatable {
             last.write(to: bytes, at: 112)
             let (version, name) = (version.utf8.prefix(Self.nameOffset - Self.versionOffset), identity.cluster.utf8)
             (bytes[168], bytes[169], bytes[170]) = (UInt8(version.count), UInt8(name.count), isFromFolder ? 1 : 0)
+            bytes[171] = hasDetails && hasArchive ? 1 : 0
+            bytes.put(hasDetails ? lackingDetails : 0, at: 492)
             UnsafeMutableRawBufferPointer(rebasing: bytes[Self.versionOffset...]).copyBytes(from: version)
             UnsafeMutableRawBufferPointer(rebasing: bytes[Self.nameOffset...]).copyBytes(from: name)
             bytes.put(Hashing.digest(bytes.part(0..<Self.digestOffset)), at: Self.digestOffset)
@@ -86,14 +92,17 @@ package struct BackupHeader: Sendable, Equatable {
         guard let base = EntrySummary(bytes, at: 56), let last = EntrySummary(bytes, at: 112),
             let version = text(versionOffset, bytes[168]), let name = text(nameOffset, bytes[169])
         else { return nil }
+        let format = bytes.integer(at: 4, as: UInt32.self)
         let header = BackupHeader(
             identity: LogIdentity(cluster: name, node: bytes.integer(at: 24)), cluster: bytes.integer(at: 16),
             generation: bytes.integer(at: 32), time: bytes.integer(at: 40), version: version, base: base, last: last,
             commit: bytes.integer(at: 48), isFromFolder: bytes[170] == 1, fileBytes: bytes.integer(at: 8),
-            hasArchive: bytes.integer(at: 4, as: UInt32.self) == 2)
+            hasArchive: format == 2 || bytes[171] == 1, hasDetails: format == 3,
+            lackingDetails: bytes.integer(at: 492))
         let numbers = [header.time, base.time, last.time, last.index, last.term, header.fileBytes]
         guard numbers.allSatisfy({ $0 < 1 << 61 }), base.index <= header.commit, header.commit <= last.index,
-            base.index > 0 || base == .beforeFirst, header.fileBytes >= UInt64(byteCount + trailerBytes)
+            base.index > 0 || base == .beforeFirst && !header.hasDetails,
+            header.fileBytes >= UInt64(byteCount + trailerBytes)
         else { return nil }
         return header
     }

@@ -9,6 +9,8 @@ package struct BackupReader: Sendable {
     package enum Part: Sendable {
         /// The next bytes of the snapshot's state.
         case state([UInt8])
+        /// The next record of the large details that the snapshot names, in the order of their keys.
+        case details(DetailsRecord)
         /// The next entry after the snapshot.
         case entry(Entry)
         /// The next block of a part of the archive. They follow the last entry.
@@ -27,6 +29,8 @@ package struct BackupReader: Sendable {
     /// The snapshot's table, and how many of its chunks were read.
     private var contents: SnapshotContents?
     private var chunks = 0
+    /// The key of the last record of details; nil after the last one.
+    private var lastKey: UInt64? = 0
     /// The last entry so far.
     private var tip = EntrySummary.beforeFirst
     /// The position after the last block of each part; nil until the entries have ended.
@@ -71,6 +75,11 @@ package struct BackupReader: Sendable {
             chunks += 1
             return .state(raw)
         }
+        if header.hasDetails, let last = lastKey {
+            guard let bytes = try item(of: header) else { return nil }
+            if !bytes.isEmpty { return .details(try record(in: bytes, after: last)) }
+            lastKey = nil
+        }
         if tip.index < header.last.index { return try nextEntry(of: header).map { .entry($0) } }
         if digest == nil { try readTrailer(of: header) }
         return archiveEnds == nil ? nil : try nextArchived(of: header)
@@ -83,6 +92,14 @@ package struct BackupReader: Sendable {
         if archiveEnds != nil, digest == nil { throw BackupArchive.truncation }
         guard let digest else { throw damaged("it ends before its last entry") }
         return (header, digest)
+    }
+
+    private mutating func record(in bytes: [UInt8], after key: UInt64) throws(EventLogError) -> DetailsRecord {
+        guard let record = bytes.withUnsafeBytes(DetailsRecord.init(checking:)), record.reference.key > key else {
+            throw damaged("a record of details does not match its checksum, or is out of order")
+        }
+        lastKey = record.reference.key
+        return record
     }
 
     private mutating func nextEntry(of header: BackupHeader) throws(EventLogError) -> Entry? {

@@ -1,7 +1,8 @@
 package import Consensus
 import Crypto
 
-/// Produces the bytes of a backup from a data folder, piece by piece: a snapshot and the blocks after it, as they are stored.
+/// Produces the bytes of a backup from a data folder, piece by piece: a snapshot, its large details and the blocks after it,
+/// as they are stored.
 ///
 /// Changes nothing and takes no lock, so the node may be running. Reading fails if the node recycles a segment that is still
 /// needed. Used by one thread at a time.
@@ -21,10 +22,14 @@ package final class BackupSource {
     private static let blockBytes = 512 << 10
 
     package let header: BackupHeader
+    /// The part of the header's `fileBytes` that is large details.
+    package let detailsBytes: UInt64
     private let disk: any Disk
     private let reading: LogReading
     private let snapshot: SnapshotFile?
     private var nextChunk = 0
+    /// Nil after the last record.
+    private var details: BackupDetails?
     /// The last entry so far.
     private var tip: EntrySummary
     /// Bytes that were produced and not yet returned.
@@ -34,10 +39,12 @@ package final class BackupSource {
 
     /// `fromOldest`: starts at the oldest snapshot instead of the newest, to include more of the log. `time`: Unix milliseconds.
     /// `withArchive`: the caller adds the archive if the header says so, which it does from format 4 on.
+    /// `details`: finds those that the snapshot names; nil if there are none.
     ///
     /// Throws `damaged` if the folder lacks something that the backup needs, and `notInLog` if it has no entries.
     package init(
-        on disk: any Disk, end: End, fromOldest: Bool, withArchive: Bool = false, version: String, time: UInt64
+        on disk: any Disk, end: End, fromOldest: Bool, withArchive: Bool = false, version: String, time: UInt64,
+        details find: (SnapshotFile) throws(EventLogError) -> BackupDetails?
     ) throws(EventLogError) {
         try RestoreMarker.refuse(on: disk)
         let reading = try EventLog.settledReading(of: disk)
@@ -47,7 +54,10 @@ package final class BackupSource {
             snapshot = try extent.snapshot(on: disk, oldest: fromOldest)
             var header = try extent.header(after: snapshot, version: version, time: time)
             header.hasArchive = withArchive && EventLog.origin(on: disk).format >= .four
-            self.header = header
+            let details = try snapshot.flatMap(find)
+            (header.hasDetails, header.lackingDetails) = (details != nil, UInt32(clamping: details?.lacking ?? 0))
+            header.fileBytes += details?.fileBytes ?? 0
+            (self.header, self.details, detailsBytes) = (header, details, details?.fileBytes ?? 0)
         } catch {
             snapshot?.close()
             reading.close()
@@ -72,6 +82,10 @@ package final class BackupSource {
             if let snapshot, nextChunk < snapshot.contents.chunks.count {
                 add(item: try snapshot.storedChunk(nextChunk))
                 nextChunk += 1
+            } else if let details {
+                let record = try details.next()
+                add(item: record?.bytes ?? [])
+                if record == nil { self.details = nil }
             } else if tip.index < header.last.index {
                 try addBlocks()
             } else {

@@ -15,7 +15,7 @@ package enum RestoreMarker {
     }
 
     /// Marks the folder durably, and removes what an interrupted restore has left. Precondition: `isWritable`.
-    package static func set(on disk: any Disk, keepingArchive: Bool = false) throws(EventLogError) {
+    package static func set(on disk: any Disk, keepingArchive: Bool = false, keepingDetails: Bool = false) throws(EventLogError) {
         do {
             disk.close(try disk.open(FileNames.restoring, create: true))
             try disk.syncFolder()
@@ -25,6 +25,7 @@ package enum RestoreMarker {
                 + [FileNames.superblock, FileNames.generation(folder.generation)] + folder.founders.map(FileNames.founders)
             for name in try disk.list() where log.contains(name) || FileNames.snapshotIndex(name) != nil { try disk.remove(name) }
             for name in try disk.list() where !keepingArchive && FileNames.isOfJournal(name) { try disk.remove(name) }
+            for name in try disk.list() where !keepingDetails && FileNames.isOfDetails(name) { try disk.remove(name) }
             try disk.syncFolder()
         } catch {
             throw EventLogError(error)

@@ -52,6 +52,14 @@ package struct DetailsFile: Sendable, Equatable {
     }
 
     package var isDamaged: Bool { isHeaderOrIndexDamaged || !damaged.isEmpty }
+
+    /// For operators; nil if it is intact.
+    package var damage: String? {
+        guard isDamaged else { return nil }
+        let part =
+            damaged.isEmpty ? "its header or index is" : damaged.count == 1 ? "1 record is" : "\(damaged.count) records are"
+        return "\(FileNames.details(number)): \(part) damaged" + (readError.map { " (\($0))" } ?? "")
+    }
 }
 
 extension EventLogError {

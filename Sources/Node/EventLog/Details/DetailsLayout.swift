@@ -1,4 +1,4 @@
-import Consensus
+package import Consensus
 
 /// The bytes around the records in a details file of one cluster. See `Docs/Formats/Details.md`.
 ///
@@ -120,4 +120,9 @@ struct DetailsLayout {
         }
         return copies
     }
+}
+
+extension DetailsCopy {
+    /// The size of its `DetailsRecord`.
+    package var recordBytes: Int { Int(size) - (DetailsLayout.leadBytes - DetailsRecord.headerBytes) }
 }

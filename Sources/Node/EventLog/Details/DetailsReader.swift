@@ -17,7 +17,7 @@ package final class DetailsReader {
         (self.disk, layout, self.maxOpenFiles) = (disk, DetailsLayout(cluster: cluster), maxOpenFiles)
     }
 
-    deinit { for (_, file) in opened { disk.close(file) } }
+    deinit { closeAll() }
 
     /// Exactly the details that the reference names.
     package func details(_ reference: DetailsReference, from copy: DetailsCopy) throws(EventLogError) -> [UInt8] {
@@ -43,10 +43,8 @@ package final class DetailsReader {
         return record
     }
 
-    /// To be called for a removed file, whose space is free only once no descriptor is left.
-    package func close(_ number: UInt32) {
-        if let slot = opened.firstIndex(where: { $0.number == number }) { disk.close(opened.remove(at: slot).file) }
-    }
+    /// To be called once a file is removed, since its space is free only when no descriptor is left.
+    package func closeAll() { for (_, file) in exchange(&opened, with: []) { disk.close(file) } }
 
     private func open(_ number: UInt32) throws(DiskError) -> FileID {
         if let slot = opened.lastIndex(where: { $0.number == number }) {

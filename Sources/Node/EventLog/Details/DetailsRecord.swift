@@ -13,10 +13,12 @@ package struct DetailsRecord: Sendable, Equatable {
     /// They match their checksum.
     package let bytes: [UInt8]
 
+    package init(key: UInt64, details: [UInt8]) { self.init(LargeDetails(key: key, bytes: details)) }
+
     /// Compresses the details if that saves more than an eighth.
-    package init(key: UInt64, details: [UInt8]) {
-        invariant((1...Self.maximumLength).contains(details.count), "details of \(details.count) bytes at position \(key)")
-        let reference = DetailsReference(key: key, details: details)
+    package init(_ large: LargeDetails) {
+        let (reference, details) = (large.reference, large.bytes)
+        invariant((1...Self.maximumLength).contains(details.count), "details of \(details.count) bytes at position \(large.key)")
         self.reference = reference
         bytes = details.withUnsafeBytes { raw in
             Compression.withCompressed(raw, limit: raw.count - raw.count / 8 - 1) { Self.encoded(reference, stored: $0 ?? raw) }

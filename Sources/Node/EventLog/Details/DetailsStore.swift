@@ -40,7 +40,7 @@ package final class DetailsStore {
             lastNumber = max(closed.last ?? 0, unfinished.last ?? 0)
             for number in unfinished { try disk.remove(FileNames.openDetails(number)) }
             // The earlier process may have ended between a rename or a removal and its sync.
-            try disk.syncFolder()
+            if lastNumber > 0 { try disk.syncFolder() }
         } catch {
             throw EventLogError(error)
         }

@@ -55,6 +55,8 @@ enum FileNames {
     static func detailsNumber(_ name: String) -> UInt32? { number(name, after: "details-").map { UInt32($0) } }
     static func openDetails(_ number: UInt32) -> String { "details-open-" + padded(UInt64(number)) }
     static func openDetailsNumber(_ name: String) -> UInt32? { number(name, after: "details-open-").map { UInt32($0) } }
+    static func isOfDetails(_ name: String) -> Bool { detailsNumber(name) != nil || openDetailsNumber(name) != nil }
+
     /// An empty file whose name repeats the generation, in case both copies of the superblock are lost.
     static func generation(_ number: UInt64) -> String { "generation-" + padded(number) }
     static func generationNumber(_ name: String) -> UInt64? { number(name, after: "generation-", atMost: .max) }

@@ -9,7 +9,7 @@ package final class PosixDisk: Disk {
         case owner
         /// For another thread of the owner's process. Takes no lock.
         case helper
-        /// The same for files that need not survive a loss of power. To open one does not wait for the disk.
+        /// The same for files that check their own records. To open one does not wait for the disk.
         case journal
         /// For reading beside a live node. Takes no lock and changes nothing.
         case reader

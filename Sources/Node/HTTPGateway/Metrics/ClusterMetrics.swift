@@ -86,6 +86,14 @@ package enum ClusterMetrics {
         Metric(name: "memory_used_bytes", kind: "gauge", help: "What counts against memory_bytes, by part; from the leader.") {
             status in MemoryUse.Part.allCases.map { ([("part", $0.rawValue)], Double(status.memory?.use[$0] ?? 0)) }
         },
+        .gauge("details_bytes", "The large details of unfinished and trashed jobs, which count against backlog_bytes.") {
+            $0.backlog?.bytes ?? 0
+        },
+        .gauge("details_file_bytes", "What the files of large details take on this node's disk.") { $0.backlog?.fileBytes ?? 0 },
+        .gauge("details_missing", "Jobs whose large details this node has yet to copy from its peers.") {
+            $0.backlog?.missing ?? 0
+        },
+        .gauge("jobs_held", "Jobs that are held because no reachable node has their details.") { $0.backlog?.heldCount ?? 0 },
         .gauge("repairing", "1 while the node repairs itself and serves no clients.") { $0.role == .repairing ? 1 : 0 }
             .ofRepair,
         .gauge("log_missing_blocks", "Blocks of the node's log that are damaged and not yet fetched.") {

@@ -57,7 +57,12 @@ extension ClusterConfiguration {
         configuration.journal.days = try section.number("journal_days", in: 1...36_500, otherwise: configuration.journal.days)
         let memory = try section.number("memory_bytes", in: 0...1 << 50, otherwise: 0)
         guard memory == 0 || memory >= 64 << 20 else { throw ConfigurationError("\"memory_bytes\" must be at least 67108864") }
-        configuration.memoryBytes = memory == 0 ? nil : memory
+        configuration.room.memoryBytes = memory == 0 ? nil : memory
+        let backlog = try section.number("backlog_bytes", in: 0...1 << 50, otherwise: .max)
+        guard backlog == 0 || backlog >= 64 << 20 else {
+            throw ConfigurationError("\"backlog_bytes\" must be 0 or at least 67108864")
+        }
+        configuration.room.backlogBytes = backlog == .max ? nil : backlog
         try section.refuseOthers()
         try configuration.check()
         try configuration.security.check()

@@ -71,8 +71,7 @@ package struct ClusterConfiguration: Sendable, Equatable {
 
     package var journal = Journal()
 
-    /// The most memory that a node's state may use, in bytes; nil for a share of the machine's memory.
-    package var memoryBytes: UInt64?
+    package var room = Room()
 
     package init(cluster: String, nodes: [Node]) {
         self.cluster = cluster
@@ -140,7 +139,11 @@ package struct ClusterConfiguration: Sendable, Equatable {
             ProcessInfo.processInfo.environment["TZDIR"].flatMap { $0.isEmpty ? nil : $0 } ?? SchedulePlanner.timeZoneFolder
         settings.timeZoneFile = { FileManager.default.contents(atPath: zones + "/" + $0).map(Array.init) }
         let machine = MemoryLimit.detected()
-        settings.replica.memoryBytes = memoryBytes ?? machine.map(MemoryLimit.part) ?? 0
+        settings.replica.memoryBytes = room.memoryBytes ?? machine.map(MemoryLimit.part) ?? 0
+        settings.details.limit = room.backlogBytes ?? 0
+        // Programs may rely on the refusal that such a file gave before format 6.
+        settings.details.countAsMemory = room.memoryBytes != nil && room.backlogBytes == nil
+        settings.details.freeBytes += finishedOptions?.freeBytes ?? 0
         // A state larger than the machine's memory can't be loaded.
         settings.loadableBytes = machine.map { max($0, settings.replica.memoryBytes) } ?? .max
         settings.sessionKey = SessionHash.key
@@ -163,6 +166,14 @@ package struct ConfigurationError: UsageError {
 }
 
 extension ClusterConfiguration {
+    /// What the jobs may take, in bytes.
+    package struct Room: Sendable, Equatable {
+        /// For a node's state; nil for a share of the machine's memory.
+        package var memoryBytes: UInt64?
+        /// For large details; 0 for no limit, and nil if the file does not set it.
+        package var backlogBytes: UInt64?
+    }
+
     /// What a node keeps on disk of the past.
     package struct Journal: Sendable, Equatable {
         /// For old events; 0 for no event journal.

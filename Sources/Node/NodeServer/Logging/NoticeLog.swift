@@ -2,6 +2,7 @@ import BoardRules
 import Consensus
 import Logging
 import NodeEngine
+import WireFormat
 
 /// Writes the engine's notices to the node's log, for operators. `Docs/LogLines.md` explains each line.
 struct NoticeLog {
@@ -49,6 +50,7 @@ struct NoticeLog {
                 metadata: [LogKey.snapshot: "\(index)"])
         case .headroom(let headroom): write(headroom)
         case .archive(let part, let change): write(change, [LogKey.archivePart: "\(part.name)"])
+        case .details(let change): write(change)
         case .snapshotBeforeArchive(let index, false):
             logger.warning(
                 "skipped a snapshot: the archive is not synced, so the log is kept", metadata: [LogKey.snapshot: "\(index)"])
@@ -119,6 +121,19 @@ struct NoticeLog {
                 "only the log has a part of the archive: restart this node when its disk works", metadata: part)
         // The node logs when it copies them.
         case .skipped: break
+        }
+    }
+
+    private func write(_ change: Notice.DetailsChange) {
+        switch change {
+        case .damaged(let reason): logger.error("found damaged details", metadata: [LogKey.reason: "\(reason)"])
+        case .missing(0): logger.info("this node has the details of all jobs")
+        case .missing(let count): logger.info("copying details from peers", metadata: [LogKey.missing: "\(count)"])
+        case .lost(let count):
+            logger.error("no reachable member has the details of some jobs: they are held", metadata: [LogKey.count: "\(count)"])
+        case .refusal(.limit): logger.warning("refusing large posts: details use nearly all of backlog_bytes")
+        case .refusal(.disk): logger.warning("refusing large posts: too many disks are nearly full")
+        case .refusal(.nothing): logger.info("accepting large posts again, or this node is no longer the leader")
         }
     }
 

@@ -322,7 +322,7 @@ final class EngineLoop: PeerListener, ClientListener, NIOScheduledCallbackHandle
                 if case .members = notice { peers.follow(turns.engine.state) }
                 NoticeLog(logger: logger).write(notice)
             case .persist, .load, .answer, .takeSnapshot, .computeDigest, .journal, .openSnapshot, .storeChunk, .finishSnapshot,
-                .repair, .combine, .release, .eraseLog, .meet, .backup, .raiseFolder:
+                .repair, .combine, .release, .eraseLog, .meet, .backup, .raiseFolder, .details:
                 storage.carryOut(effect)
             case .send, .transfer, .halt: break
             }

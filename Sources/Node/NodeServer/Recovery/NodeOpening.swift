@@ -45,10 +45,10 @@ enum NodeOpening {
             let found = try NodeRecovery.open(
                 on: disk, node: node, voters: configuration.nodes.map { NodeID($0.id) }, settings: settings,
                 options: EventLogOptions(segmentBytes: configuration.segmentBytes, readySpares: 2), emptyLog: emptyLog,
-                lacking: lacking, journal: journal, seed: UInt64.random(in: .min ... .max),
-                now: EngineLoop.now())
+                lacking: lacking, journal: journal, detailsDisk: try PosixDisk(path: folder, access: .journal),
+                seed: UInt64.random(in: .min ... .max), now: EngineLoop.now())
             report(found, folder, logger)
-            if case .whole(let node) = found { memory.check(loaded: node.engine.state.machine.accountedBytes) }
+            if case .whole(let node) = found { memory.check(loaded: node.engine.countedBytes) }
             return found
         } catch let error where isTransient(error) {
             logger.warning(

@@ -14,6 +14,7 @@ final class RecoveredNode {
     let repairs: RepairStatus
     let settings: EngineSettings
     let journal: JournalService?
+    let details: DetailsService
     private var engine: Engine?
 
     init(_ recovery: NodeRecovery, _ repairs: RepairStatus) {
@@ -22,6 +23,7 @@ final class RecoveredNode {
         self.repairs = repairs
         settings = recovery.engine.settings
         journal = recovery.journal
+        details = recovery.details
         engine = recovery.engine
     }
 

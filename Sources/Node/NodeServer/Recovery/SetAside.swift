@@ -1,6 +1,7 @@
 import Consensus
 import EventLog
 import Logging
+import NodeStorage
 
 /// Saves an old copy of a data folder as a backup before a repair overwrites its log: together with other old copies, it may
 /// have acknowledged writes that no other node has.
@@ -29,7 +30,9 @@ enum SetAside {
     }
 
     private static func write(_ disk: any Disk, reading: any Disk, version: String) throws -> String {
-        let source = try BackupSource(on: reading, end: .damage, fromOldest: false, version: version, time: EngineLoop.now().wall)
+        let source = try BackupSource(
+            on: reading, end: .damage, fromOldest: false, version: version, time: EngineLoop.now().wall
+        ) { snapshot throws(EventLogError) in try .named(by: snapshot, on: reading, mayLack: true) }
         defer { source.close() }
         try? disk.remove(incomplete)
         let file = try disk.open(incomplete, create: true)

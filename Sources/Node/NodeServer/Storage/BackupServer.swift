@@ -5,6 +5,7 @@ import EventLog
 import Logging
 import NIOCore
 import NodeEngine
+import NodeStorage
 import Synchronization
 import WireFormat
 
@@ -34,6 +35,7 @@ final class BackupServer: @unchecked Sendable {
     private let folder: String
     let version: String
     private let reserveBytes: UInt64
+    private let details: SharedCatalog
     private let logger: Logger
     private let reply: @Sendable (ClientReference, Response) -> Void
     private var backups: [UInt64: Backup] = [:]
@@ -44,18 +46,18 @@ final class BackupServer: @unchecked Sendable {
 
     /// `reserveBytes`: with less free space, backups don't hold the log.
     init(
-        loop: any EventLoop, folder: String, version: String, reserveBytes: UInt64, logger: Logger,
+        loop: any EventLoop, folder: String, version: String, reserveBytes: UInt64, details: SharedCatalog, logger: Logger,
         reply: @escaping @Sendable (ClientReference, Response) -> Void
     ) {
         self.loop = loop
         self.folder = folder
         self.version = version
         self.reserveBytes = reserveBytes
-        (self.logger, self.reply) = (logger, reply)
+        (self.details, self.logger, self.reply) = (details, logger, reply)
         lastStored = (try? PosixDisk(path: folder, access: .reader)).map { LastBackup.read(on: $0) } ?? 0
     }
 
-    /// Whether the log must not be released now. Otherwise a slow backup of a busy node would never finish.
+    /// Whether the log and large details must be kept now. Otherwise a slow backup of a busy node would never finish.
     var holdsLog: Bool { backups.values.contains { $0.hasSpace && .now() - $0.lastAsked < Self.silence } }
 
     var reading: BudgetReading {
@@ -104,11 +106,12 @@ final class BackupServer: @unchecked Sendable {
             close(idle.key)
         }
         backups[id] = Backup(files: BackupFiles())
-        work(on: id) { [folder, version] files in
+        work(on: id) { [folder, version, details] files in
             let disk = try PosixDisk(path: folder, access: .reader)
             let time = EngineLoop.now().wall
             let source = try BackupSource(
-                on: disk, end: .entry(stored), fromOldest: fromOldest, withArchive: withArchive, version: version, time: time)
+                on: disk, end: .entry(stored), fromOldest: fromOldest, withArchive: withArchive, version: version, time: time
+            ) { snapshot throws(EventLogError) in try .named(by: snapshot, in: details, on: disk) }
             files.open = (disk, source)
             return []
         }
@@ -139,7 +142,7 @@ final class BackupServer: @unchecked Sendable {
         queue.async { [self] in
             let piece = Result { try produce(files) }.mapError { JobboardError(.internal, "can't read the data folder: \($0)") }
             // The node's next snapshot must fit, too.
-            let needed = reserveBytes + 2 * (files.open?.source.header.fileBytes ?? 0)
+            let needed = reserveBytes + 2 * (files.open.map { $0.source.header.fileBytes - $0.source.detailsBytes } ?? 0)
             let hasSpace = ((try? files.open?.disk.freeSpace()) ?? 0) >= needed
             isStopped.withLock { isStopped in
                 if !isStopped { loop.execute { self.produced(piece, id, hasSpace: hasSpace) } }

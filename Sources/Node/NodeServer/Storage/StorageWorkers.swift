@@ -6,12 +6,14 @@ import NodeEngine
 import PeerProtocol
 import WireFormat
 
-/// The threads that use a running node's data folder: for the log, its snapshots, its event journal, and backups.
+/// The threads that use a running node's data folder: for the log, its snapshots, its event journal, large details,
+/// and backups.
 struct StorageWorkers {
     let disk: DiskWorker
     let snapshots: SnapshotWorker
     /// Nil if the node keeps no journal.
     let journal: JournalWorker?
+    private let details: DetailsWorker
     private let backups: BackupServer
     let generation: UInt64
     /// The folder's format once the work so far is done.
@@ -26,12 +28,13 @@ struct StorageWorkers {
     private var memory = MemoryReturn()
 
     init(
-        disk: DiskWorker, snapshots: SnapshotWorker, journal: JournalWorker? = nil, backups: BackupServer,
-        settings: EngineSettings
+        disk: DiskWorker, snapshots: SnapshotWorker, journal: JournalWorker? = nil, details: DetailsWorker,
+        backups: BackupServer, settings: EngineSettings
     ) {
         self.disk = disk
         self.snapshots = snapshots
         self.journal = journal
+        self.details = details
         self.backups = backups
         (generation, format) = (disk.log.generation, disk.log.format)
         combinedCandidates = settings.combinedCandidates
@@ -57,6 +60,10 @@ struct StorageWorkers {
         case .takeSnapshot(let state, let last): snapshots.take(state.forSaving, upTo: last)
         case .computeDigest(let state): snapshots.computeDigest(of: state)
         case .journal(let work): journal?.carryOut(work)
+        case .details(.tend(var orders)) where backups.holdsLog:
+            orders.collectsThrough = nil
+            details.carryOut(.tend(orders))
+        case .details(let work): details.carryOut(work)
         case .openSnapshot(let snapshot, let table): snapshots.open(snapshot, table: table)
         case .storeChunk(let snapshot, let number, let bytes): snapshots.put(snapshot, number: number, bytes)
         case .finishSnapshot(let snapshot, let readingState): snapshots.finish(snapshot, readingState: readingState)
@@ -119,11 +126,12 @@ struct StorageWorkers {
     /// since the disk does not answer.
     func stop(within time: DispatchTimeInterval) async -> Bool {
         backups.stop()
-        let (disk, snapshots, journal) = (disk, snapshots, journal)
+        let (disk, snapshots, journal, details) = (disk, snapshots, journal, details)
         return await BlockingWork.ends(within: time) {
             disk.stop()
             snapshots.stop()
             journal?.stop()
+            details.stop()
         }
     }
 }

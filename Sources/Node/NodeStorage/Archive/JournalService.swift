@@ -52,6 +52,7 @@ package final class JournalService: EventRecorder {
     package func cutFinished(at position: UInt64) { finished?.cut(at: position) }
 
     package var next: UInt64 { journal.end }
+    package var nextFinished: UInt64 { finished?.files.end ?? 0 }
     /// The position of the oldest event behind the last gap; nil if there is none.
     package var oldest: UInt64? { journal.oldest }
     package var bytes: UInt64 { journal.bytes }

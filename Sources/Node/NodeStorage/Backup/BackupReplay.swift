@@ -26,10 +26,17 @@ package struct BackupReplay {
         package let erased: ErasedJobs
         /// The size of the whole file.
         package let bytes: UInt64
+        /// The number of jobs whose large details the backup lacks.
+        package let lackingDetails: Int
+        /// The folder has got files of large details.
+        let hasDetails: Bool
     }
 
     /// Called once for a backup with an archive, before its first entry. Returns nil to leave the archive out.
     package typealias ArchiveOpener = () throws(EventLogError) -> RestoredArchive?
+
+    /// Called once, when there are large details to write. Returns the new data folder, marked as unfinished.
+    package typealias FolderOpener = () throws(EventLogError) -> any Disk
 
     /// A copy of the state makes its next changes slow, so one is made only after this many bytes of blocks.
     private static let checkpointBytes = 4 << 20
@@ -43,13 +50,18 @@ package struct BackupReplay {
     private var hasStopped = false
     private let openArchive: ArchiveOpener
     private var archive: RestoredArchive?
+    private var details: RestoredDetails
     private var hasEnded = false
     /// An entry's positions are known only once it is applied. This earlier state and the entries since are the way back.
     private var checkpoint: AppliedState?
     private var recent: (entries: [Entry], bytes: Int) = ([], 0)
 
-    /// `settings`: the board's limits, and the largest state that can be loaded.
-    package init(until limit: Limit? = nil, settings: EngineSettings, archive: @escaping ArchiveOpener = { RestoredArchive() }) {
+    /// `settings`: the board's limits, and the largest state that can be loaded. `details`: nil to only verify them.
+    package init(
+        until limit: Limit? = nil, settings: EngineSettings, archive: @escaping ArchiveOpener = { RestoredArchive() },
+        details: FolderOpener? = nil
+    ) {
+        self.details = RestoredDetails(settings, folder: details)
         (self.limit, openArchive) = (limit, archive)
         decoder = SnapshotDecoder(
             limits: settings.limits, rememberedEvents: RestoredArchive.rememberedEvents, largest: settings.loadableBytes)
@@ -66,11 +78,17 @@ package struct BackupReplay {
             switch part {
             case .state(let bytes):
                 do { try decoder?.take(bytes) } catch { throw Self.unreadable(error) }
+            case .details(let record):
+                try endSnapshot()
+                try details.add(record)
             case .entry(let entry):
                 try endSnapshot()
                 guard !hasStopped else { continue }
                 // What the archive has taken can't be undone, so it gets only what a checkpoint has.
-                if checkpoint == nil || recent.bytes > Self.checkpointBytes { try archive?.record(&state) }
+                if checkpoint == nil || recent.bytes > Self.checkpointBytes {
+                    try details.record(&state)
+                    try archive?.record(&state)
+                }
                 do { try apply(entry) } catch { throw EventLogError(.damaged, error.description) }
             case .archived(let kind, let block):
                 try endReplay()
@@ -85,7 +103,10 @@ package struct BackupReplay {
         try endReplay()
         let parts = try archive?.finish(state, isFromFolder: header.isFromFolder) ?? [:]
         let erased = archive?.erased ?? ErasedJobs()
-        return Contents(header: header, digest: digest, state: state, archive: parts, erased: erased, bytes: reader.byteCount)
+        let lacking = try details.finish(state)
+        return Contents(
+            header: header, digest: digest, state: state, archive: parts, erased: erased, bytes: reader.byteCount,
+            lackingDetails: lacking, hasDetails: details.hasFiles)
     }
 
     private mutating func endReplay() throws(EventLogError) {
@@ -99,13 +120,16 @@ package struct BackupReplay {
             throw EventLogError(.notInLog, "the backup was taken earlier, at \(Self.text(max(header.time, header.last.time)))")
         case .time? where state.index == 0:
             throw EventLogError(.notInLog, "the cluster did not exist yet")
-        default: try archive?.endReplay(&state)
+        default:
+            try details.record(&state)
+            try archive?.endReplay(&state)
         }
     }
 
     private mutating func endSnapshot() throws(EventLogError) {
         guard let decoder = decoder.take(), let header = reader.header else { return }
         if header.base.index > 0 { try load(decoder, at: header.base) }
+        details.begin(&state)
         if header.hasArchive { archive = try openArchive() }
         if limit != nil { archive?.erased = ErasedJobs() }
         try archive?.record(&state)

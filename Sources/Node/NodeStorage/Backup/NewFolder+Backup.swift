@@ -11,12 +11,12 @@ extension NewFolder {
     ) {
         guard generation.number > max(backup.header.generation, backup.state.machine.highestCounter) else { return nil }
         let (term, index) = (backup.header.last.term + 1, backup.restoredIndex)
-        var (state, archive) = (backup.state, backup.archive)
+        var (state, archive, hasDetails) = (backup.state, backup.archive, backup.hasDetails)
         state.beginGeneration(generation.number, at: index, archivedFrom: archive.mapValues(\.first))
         self.init(
             state, term: term, origin: Digest(high: generation.number, low: 0),
             membership: Membership(voters: voters, generation: generation.number), settings: settings)
-        hasArchive = !archive.isEmpty
+        (hasArchive, self.hasDetails) = (!archive.isEmpty, hasDetails)
     }
 }
 

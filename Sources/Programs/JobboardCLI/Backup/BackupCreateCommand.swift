@@ -86,6 +86,7 @@ struct BackupCreateCommand: AsyncParsableCommand {
         guard let (header, bytes, isStandardOutput) = done else {
             throw CommandFailure.failed("interrupted; the backup is incomplete")
         }
+        BackupText.warnOfLackingDetails(header)
         let line =
             "backed up \(header.identity) through entry \(header.last.index): \(Figures.bytes(bytes)) in "
             + "\(Figures.fixed((ContinuousClock.now - start).inSeconds, 1)) s"
@@ -100,7 +101,8 @@ struct BackupCreateCommand: AsyncParsableCommand {
             let disk = try PosixDisk(path: folder, access: .reader)
             let source = try BackupSource(
                 on: disk, end: end, fromOldest: fullLog, withArchive: !noArchive, version: RootCommand.number,
-                time: UInt64(JobTimestamp.now.milliseconds))
+                time: UInt64(JobTimestamp.now.milliseconds)
+            ) { snapshot throws(EventLogError) in try .named(by: snapshot, on: disk, mayLack: end == .damage) }
             defer { source.close() }
             let archive = source.header.hasArchive ? try FolderArchive(on: disk, cluster: source.header.identity.cluster) : nil
             return try await copy.run { _, maxBytes in

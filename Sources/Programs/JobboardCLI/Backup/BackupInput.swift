@@ -64,12 +64,12 @@ final class BackupInput {
     /// Verifies and replays all of it, and shows the progress.
     func replay(
         until limit: BackupReplay.Limit? = nil, settings: EngineSettings,
-        archive: @escaping BackupReplay.ArchiveOpener = { RestoredArchive() }
+        archive: @escaping BackupReplay.ArchiveOpener = { RestoredArchive() }, details: BackupReplay.FolderOpener? = nil
     ) throws -> BackupReplay.Contents {
         var progress = ProgressBar()
         defer { progress.clear() }
         return try naming {
-            var (replay, done) = (BackupReplay(until: limit, settings: settings, archive: archive), 0 as UInt64)
+            var (replay, done) = (BackupReplay(until: limit, settings: settings, archive: archive, details: details), 0 as UInt64)
             while case let piece = try read(maxBytes: 1 << 20), !piece.isEmpty {
                 try replay.take(piece)
                 done += UInt64(piece.count)

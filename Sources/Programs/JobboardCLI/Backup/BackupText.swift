@@ -48,11 +48,21 @@ enum BackupText {
     /// Warns of what the cluster had in its archive, but the backup lacks, or a restore leaves out.
     static func warnOfGaps(in backup: BackupReplay.Contents, skipsArchive: Bool = false) {
         if skipsArchive || !backup.header.hasArchive { warnOfMovedResults(bytes: UInt64(backup.state.machine.movedResultBytes)) }
+        warnOfLackingDetails(backup.header, held: backup.lackingDetails)
         for part in ArchivePart.allCases {
             guard let gaps = backup.archive[part]?.gaps, !gaps.isEmpty else { continue }
             let source = backup.header.isFromFolder ? "another node's folder" : "an older backup"
             Console.warn("the backup lacks the \(part.contents) of \(gaps.asPositions); \(source) may have them")
         }
+    }
+
+    /// `held`: how many of those jobs have not ended, if that is known.
+    static func warnOfLackingDetails(_ header: BackupHeader, held: Int? = nil) {
+        guard case let count = header.lackingDetails, count > 0 else { return }
+        let effect = held.map { "a restored cluster holds \(Figures.grouped($0)) of them, and the others have ended" }
+        Console.warn(
+            "the backup lacks the details of \(Figures.grouped(count)) \(count == 1 ? "job" : "jobs"); "
+                + (effect ?? "another node than node \(header.identity.node) may have them"))
     }
 
     static func warnOfMovedResults(bytes: UInt64) {

@@ -25,6 +25,7 @@ struct LiveBackup {
     func take(into copy: BackupCopy) async throws -> BackupCopy.Copied {
         let confirmed = try await confirmedStatus()
         for trouble in ArchiveTrouble.ofData(among: [confirmed]) { Console.warn(trouble.text) }
+        if let held = confirmed.backlog?.heldText { Console.warn(Console.printable(held)) }
         if !withArchive { BackupText.warnOfMovedResults(bytes: confirmed.memory?.use.movedResultBytes ?? 0) }
         var failure = CommandFailure(.unavailable, code: "unavailable", "no node can serve a backup; see 'jobboard status'")
         var warnings: Set<String> = []

@@ -113,6 +113,8 @@ struct RestoreBackupCommand: AsyncParsableCommand {
         var backup = try BackupInput(path: file).replay(until: until?.limit, settings: settings) {
             [noArchive] () throws(EventLogError) in
             noArchive ? nil : try folder.beginArchive(for: configuration)
+        } details: { () throws(EventLogError) in
+            try folder.begin()
         }
         BackupText.warnOfGaps(in: backup, skipsArchive: noArchive)
         for warning in noArchive ? [] : RestoreCost.warnings(for: backup, on: configuration) { Console.warn(warning) }

@@ -12,8 +12,9 @@ final class RestoreFolder {
     private var (created, owner) = ([String](), stat())
     /// Holds the lock.
     private var disk: PosixDisk?
-    /// It was empty before the archive was written, and nothing else has been since.
+    /// It was empty before the archive or large details were written, and nothing else has been since.
     private var hasOnlyArchive = false
+    private var isMarked = false
 
     init(path: String) { self.path = path }
 
@@ -67,22 +68,33 @@ final class RestoreFolder {
         return disk
     }
 
-    /// The archive is written while the backup is read, since it need not fit into memory.
-    func beginArchive(for configuration: ClusterConfiguration) throws(EventLogError) -> RestoredArchive {
-        guard let options = configuration.journalOptions else { return RestoredArchive() }
+    /// The archive and large details are written while the backup is read, since they need not fit into memory.
+    func begin() throws(EventLogError) -> any Disk {
         do {
-            let disk = try lock()
-            hasOnlyArchive = (try? RestoreMarker.refuse(on: disk)) != nil
-            try RestoreMarker.set(on: disk)
-            return try RestoredArchive(
-                on: try PosixDisk(path: path, access: .journal), cluster: configuration.cluster, options: options,
-                finished: configuration.finishedOptions, now: UInt64(clamping: JobTimestamp.now.milliseconds))
+            if !exchange(&isMarked, with: true) {
+                let disk = try lock()
+                hasOnlyArchive = (try? RestoreMarker.refuse(on: disk)) != nil
+                try RestoreMarker.set(on: disk)
+            }
+            return try PosixDisk(path: path, access: .journal)
         } catch {
             throw EventLogError(.disk, "data folder: \((error as? CommandFailure)?.message ?? "\(error)")")
         }
     }
 
-    /// Undoes `beginArchive` unless `write` has followed, so that a refused backup leaves nothing behind.
+    func beginArchive(for configuration: ClusterConfiguration) throws(EventLogError) -> RestoredArchive {
+        guard let options = configuration.journalOptions else { return RestoredArchive() }
+        let disk = try begin()
+        do {
+            return try RestoredArchive(
+                on: disk, cluster: configuration.cluster, options: options, finished: configuration.finishedOptions,
+                now: UInt64(clamping: JobTimestamp.now.milliseconds))
+        } catch {
+            throw EventLogError(.disk, "data folder: \(error)")
+        }
+    }
+
+    /// Undoes `begin` unless `write` has followed, so that a refused backup leaves nothing behind.
     func end() {
         guard hasOnlyArchive, let disk, (try? RestoreMarker.set(on: disk)) != nil else { return }
         try? RestoreMarker.clear(on: disk)

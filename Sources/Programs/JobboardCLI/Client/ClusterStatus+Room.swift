@@ -9,6 +9,22 @@ extension ClusterStatus {
         serving(reports).filter { $0.role == .leader }.max { $0.term < $1.term }
     }
 
+    /// Lines about the large details on the nodes' disks; none while there are none.
+    static func backlog(_ reports: [Report]) -> [String] {
+        guard let backlog = (leader(reports) ?? serving(reports).first)?.backlog, backlog.bytes > 0 else { return [] }
+        let limit = backlog.limit > 0 ? " of backlog_bytes (\(Figures.bytes(backlog.limit)))" : ""
+        let files = serving(reports).compactMap(\.backlog?.fileBytes).max() ?? 0
+        return ["large details: \(Figures.bytes(backlog.bytes))\(limit); a node's files take up to \(Figures.bytes(files))"]
+            + ([backlog.refusalText, backlog.heldText].compactMap(\.self) + lackingDetails(reports)).map { "  \($0)" }
+    }
+
+    static func lackingDetails(_ reports: [Report]) -> [String] {
+        serving(reports).compactMap { status in
+            guard let count = status.backlog?.missing, count > 0 else { return nil }
+            return "node \(status.node) is copying the details of \(Figures.grouped(count)) \(count == 1 ? "job" : "jobs")"
+        }
+    }
+
     /// While the leader refuses writes for want of room, lines that say what takes it and what frees it.
     static func refusals(_ reports: [Report]) -> [String] {
         guard let leader = leader(reports) else { return [] }

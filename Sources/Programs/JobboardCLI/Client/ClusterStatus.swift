@@ -181,7 +181,7 @@ enum ClusterStatus {
             table.add(cells + (hasDigests ? [digest] : []))
         }
         let doFilesDiffer = Set(reports.compactMap(\.status?.security?.accessDigest)).count > 1
-        let sick = (sick(reports).map(\.text) + brokenLinks(reports) + refusals(reports)).map { "\($0)\n" }
+        let sick = (sick(reports).map(\.text) + brokenLinks(reports) + refusals(reports) + backlog(reports)).map { "\($0)\n" }
         let notes: [String] = sick + reports.compactMap(finished) + archive(reports) + reports.compactMap(security)
         return table.text + notes.joined() + (doFilesDiffer ? "the nodes' access files differ\n" : "")
             + histories(reports) + changes(reports)

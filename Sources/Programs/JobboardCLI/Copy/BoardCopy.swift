@@ -104,6 +104,10 @@ struct BoardCopy {
     private static func jobs(of board: String, in source: JobboardClient) async throws -> [Job] {
         var jobs: [Job] = []
         for try await job in source.jobs(states: [.unclaimed, .claimed, .trashed], board: board) { jobs.append(job) }
+        if let held = jobs.first(where: \.isPartial) {
+            throw CommandFailure.cannotCopy(
+                held.id, "is held, since no reachable node has its details; cancel and purge it first")
+        }
         jobs = try await source.withSteps(jobs).filter { $0.state != .complete }
         for (offset, job) in jobs.enumerated() where job.steps.contains(where: \.isReferenced) {
             let steps = StepList(try await source.everyStep(of: job.id, board: board))

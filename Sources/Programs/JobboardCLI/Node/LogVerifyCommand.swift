@@ -9,10 +9,10 @@ import WireFormat
 struct LogVerifyCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "verify",
-        abstract: "Check the log, the snapshots and the archive of a data folder for damage.",
+        abstract: "Check the log, the snapshots, the large details and the archive of a data folder for damage.",
         discussion: """
-            Nothing is changed, and the node may be running. Exits with 1 if an acknowledged entry is missing or a snapshot is \
-            damaged, and prints a line for each.
+            Nothing is changed, and the node may be running. Exits with 1 if an acknowledged entry is missing, or a snapshot or \
+            a job's details are damaged, and prints a line for each.
 
             Example:
               jobboard log verify jobboard-data
@@ -30,8 +30,7 @@ struct LogVerifyCommand: AsyncParsableCommand {
         let check = try LogCheck(disk: PosixDisk(path: folder, access: .reader))
         try output.print(check.linesWithArchive, ids: ["\(check.report.identity.node)"]) { check.write(to: &$0) }
         guard !check.isWhole else { return }
-        let snapshot = check.lacksSnapshot ? "a snapshot is missing" : "a snapshot is damaged"
-        throw CommandFailure(.failed, code: "damaged", check.report.damage == nil ? snapshot : "acknowledged entries are missing")
+        throw CommandFailure(.failed, code: "damaged", check.worstFault)
     }
 }
 
@@ -46,6 +45,7 @@ struct LogCheck {
     let lacksSnapshot: Bool
     private let affected: AffectedJobs?
     private let archive: ArchiveFilesCheck
+    private let details: DetailsInspection
 
     init(disk: any Disk) throws {
         var (entries, bytes): (UInt64, UInt64) = (0, 0)
@@ -62,6 +62,7 @@ struct LogCheck {
         snapshots = Self.snapshots(indexes, in: store, of: report)
         affected = try AffectedJobs(of: report, on: disk)
         archive = ArchiveFilesCheck(disk: disk, log: report)
+        details = try DetailsInspection(of: disk, cluster: store.cluster)
     }
 
     /// Reads each snapshot. It must belong to this log, as far as the log can show that.
@@ -78,8 +79,15 @@ struct LogCheck {
         return checks
     }
 
-    /// No acknowledged entry is missing, and every snapshot is intact.
-    var isWhole: Bool { report.damage == nil && !lacksSnapshot && snapshots.allSatisfy(\.faults.isEmpty) }
+    /// No acknowledged entry is missing, and the snapshots and large details are intact.
+    var isWhole: Bool { report.damage == nil && !lacksSnapshot && snapshots.allSatisfy(\.faults.isEmpty) && details.isWhole }
+
+    /// Precondition: not `isWhole`.
+    var worstFault: String {
+        if report.damage != nil { return "acknowledged entries are missing" }
+        if lacksSnapshot { return "a snapshot is missing" }
+        return snapshots.allSatisfy(\.faults.isEmpty) ? "large details are damaged or missing" : "a snapshot is damaged"
+    }
 
     /// The result as text; the first line says what was checked.
     var lines: [String] {
@@ -95,11 +103,16 @@ struct LogCheck {
         lines += snapshots.filter(\.faults.isEmpty).map {
             "snapshot up to entry \($0.index): \(counted($0.chunks, "chunk")) (\(Figures.bytes($0.bytes)))"
         }
+        if details.files > 0 {
+            let (records, files) = (counted(details.records, "record"), counted(details.files, "file"))
+            lines.append("large details: \(records) in \(files) (\(Figures.bytes(details.bytes)))")
+        }
+        if details.lacking > 0 { lines.append("missing: the details of \(counted(details.lacking, "job"))") }
         if lacksSnapshot {
             lines.append("missing: a snapshot with entries 1 to \(report.base.index), which the log no longer has")
         }
         lines += missing
-        lines += snapshots.flatMap(\.faults).map { "damaged: \($0)" }
+        lines += (snapshots.flatMap(\.faults) + details.faults).map { "damaged: \($0)" }
         lines += report.corruptLocations.map {
             "corrupt: \($0.file): \(counted($0.frames, "frame")) after offset \($0.offset) can't be read"
         }

@@ -10,8 +10,8 @@ struct CheckCommand: ParsableCommand, FailureReporting {
             Prints one line, and exits as Nagios plugins do: 0 OK, 1 WARNING, 2 CRITICAL, or 3 UNKNOWN if the check could not be \
             made or the command line is wrong.
 
-            livez and readyz need an http_port, but no token. In a secure cluster, backlog, lag, disk, memory and archive need \
-            a token with 'read'.
+            livez and readyz need an http_port, but no token. In a secure cluster, backlog, lag, disk, memory, details and \
+            archive need a token with 'read'.
 
             Examples:
               jobboard check readyz
@@ -21,12 +21,12 @@ struct CheckCommand: ParsableCommand, FailureReporting {
             """,
         subcommands: [
             LiveCheck.self, ReadyCheck.self, BacklogCheck.self, LagCheck.self, DiskCheck.self, MemoryCheck.self,
-            ArchiveCheck.self, QuorumCheck.self,
+            DetailsCheck.self, ArchiveCheck.self, QuorumCheck.self,
         ])
 
     /// Printing the help would exit with 0, which means OK.
     func run() throws {
-        throw CommandFailure.usage("specify a check: livez, readyz, backlog, lag, disk, memory, archive or quorum")
+        throw CommandFailure.usage("specify a check: livez, readyz, backlog, lag, disk, memory, details, archive or quorum")
     }
 
     static func report(_ failure: CommandFailure) -> CommandFailure {

@@ -13,6 +13,8 @@ struct DeclareLostCommand: AsyncParsableCommand {
             Until then, reads that need them fail as unavailable, and bulk purges and backups can't finish. Afterwards such jobs \
             are forgotten. If a member returns with them, they count again, so repeat any bulk purge that ran meanwhile.
 
+            For ten minutes, it also lets you remove a silent member that may have the only copy of a held job's details.
+
             Example:
               jobboard declare-lost --dry-run
 

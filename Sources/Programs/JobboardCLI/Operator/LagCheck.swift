@@ -9,7 +9,7 @@ struct LagCheck: Check {
         commandName: "lag", abstract: "Check that all nodes serve, and how far the slowest is behind.",
         discussion: """
             The lag is the number of committed log entries that a node has not applied. A node that is down, sick, repairing or \
-            still copying the archive is a WARNING; no leader or no majority is CRITICAL.
+            still copying data is a WARNING; no leader or no majority is CRITICAL.
 
             Manual: Docs/Operating.md#a-node-is-sick
             """)
@@ -46,6 +46,7 @@ struct LagCheck: Check {
         }
         absent += ClusterStatus.sick(reports).map { "; \($0.text)" }
         absent += (serving.compactMap(\.archiveCopying) + ClusterStatus.unlisted(reports)).map { "; \($0)" }
+        absent += ClusterStatus.lackingDetails(reports).map { "; \($0)" }
         // All nodes may serve despite these. Whether one can be stopped is for `check quorum` to say.
         let links = ClusterStatus.brokenLinks(reports).map { "; \($0)" }
         let summary = "\(count) of \(reports.count) nodes serve, lag \(lag)" + remark + (absent + links).joined()

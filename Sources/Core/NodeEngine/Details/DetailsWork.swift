@@ -1,0 +1,58 @@
+package import BoardState
+package import Primitives
+
+/// What the engine asks of the node's details files. All but reads are carried out in order.
+package enum DetailsWork: Sendable {
+    /// `stored` answers, in parts if the disk is full.
+    case store([LargeDetails])
+    /// Make all details so far durable. `synced` answers with the same number, once that has worked.
+    case sync(UInt64)
+    /// `read` answers with the same number.
+    case read(UInt64, [DetailsReference])
+    /// Find the details that this state names and the files lack, apart from these keys. `audited` answers.
+    case audit(UInt64, BoardMachine, except: Set<UInt64>)
+    /// `tended` answers.
+    case tend(DetailsOrders)
+}
+
+/// What a round of upkeep goes by.
+package struct DetailsOrders: Sendable {
+    /// In monotonic milliseconds.
+    package var now: UInt64
+    /// Nothing waits for details that a snapshot at this position, or an earlier one, doesn't name. Nil to collect nothing.
+    package var collectsThrough: UInt64?
+    /// The log continues no snapshot of an earlier entry.
+    package var logBase: UInt64 = 0
+    /// How many files should have each record.
+    package var copies = 1
+    package var isDiskShort = false
+    /// The node lacks some details, or may. Damaged files then stay.
+    package var isLacking = false
+    /// An operator wants all details erased whose jobs were purged up to this position.
+    package var erasesThrough: UInt64?
+
+    package init(now: UInt64) { self.now = now }
+}
+
+package struct DetailsProgress: Sendable, Equatable {
+    package var fileBytes: UInt64 = 0
+    /// The orders' `erasesThrough`, once that is done.
+    package var erasedThrough: UInt64?
+    /// The next round has work too.
+    package var hasMore = false
+
+    package init() {}
+}
+
+/// What the engine is told of the details files.
+package enum DetailsReport: Sendable, Equatable {
+    case stored(keys: [UInt64])
+    case synced(UInt64)
+    /// Those that the files have; nil if they can't be read now.
+    case read(UInt64, [LargeDetails]?)
+    /// In the order of their keys.
+    case audited(UInt64, lacking: [DetailsReference])
+    case tended(DetailsProgress)
+    /// A record was found damaged or missing.
+    case damaged(reason: String)
+}

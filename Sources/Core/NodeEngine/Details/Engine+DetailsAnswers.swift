@@ -1,0 +1,150 @@
+import BoardState
+import Consensus
+import WireFormat
+
+// Puts large details into answers. The bytes never change, so an answer stays true while it waits for them.
+extension Engine {
+    /// Fills the answers from this offset on, and takes out those whose details aren't in memory. All answers pass here.
+    mutating func fillDetails(from start: Int) {
+        var (waiting, kept) = ([(ClientReference, Response)](), start)
+        for offset in start..<effects.count {
+            if case .reply(let client, var response) = effects[offset], response.hasReferences {
+                response.changeJobs(details.cache.fill)
+                guard !response.hasReferences else {
+                    waiting.append((client, response))
+                    continue
+                }
+                effects[offset] = .reply(client, response)
+            }
+            effects.swapAt(kept, offset)
+            kept += 1
+        }
+        effects.removeLast(effects.count - kept)
+        for (client, response) in waiting { search(for: response, client) }
+    }
+
+    /// For an answer that waits for a read round, during which its details could leave the cache without reaching a file.
+    func filledFromCache(_ outcome: Outcome) -> Outcome { details.isInUse ? outcome.changingJobs(details.cache.fill) : outcome }
+
+    private mutating func search(for response: Response, _ client: ClientReference) {
+        let isOfWrite = response.commandOutcome != nil
+        guard details.searches.answerBytes <= (isOfWrite ? 4 : 1) * settings.details.unreadBytes else {
+            var error = Self.readsAreBehind
+            if isOfWrite { error.outcome = .unknown }
+            return refuse(client, error, over: .unreadDetails)
+        }
+        var references: [DetailsReference] = []
+        response.forEachJob { if let reference = $0.detailsReference { references.append(reference) } }
+        if !isOfWrite { connections.owe(response.byteCount, to: client.connection) }
+        search(references, for: .answer(client, response))
+    }
+
+    mutating func finish(_ response: Response, to client: ClientReference, after search: DetailsSearch) {
+        if search.isForRead, connections.paid(search.bytes, to: client.connection) { reads.unblocked(client.connection) }
+        var response = response
+        response.changeJobs { job in
+            if let bytes = job.detailsReference.flatMap({ search.found[$0.key] }) { job.fill(with: bytes) }
+        }
+        guard !search.open.isEmpty else { return effects.append(.reply(client, response)) }
+        guard search.isLost, !search.isForRead || isCurrent(response) else { return failForDetails(response, client) }
+        details.holds.waiting.append((client, response))
+    }
+
+    /// False if a job has ended while the answer waited, so that its details may rightly be gone.
+    private func isCurrent(_ response: Response) -> Bool {
+        var isCurrent = true
+        response.forEachJob { job in
+            if let key = job.detailsReference?.key, !state.machine.has(key, JobLink(job)) { isCurrent = false }
+        }
+        return isCurrent
+    }
+
+    private mutating func failForDetails(_ response: Response, _ client: ClientReference) {
+        var error = JobboardError(.unavailable, "this node can't read the details of a job now; try again")
+        if response.commandOutcome != nil { error.outcome = .unknown }
+        effects.append(.reply(client, .failed(error)))
+    }
+
+    // MARK: Lost details
+
+    /// Gives the answers whose details are lost, and first has the jobs held that they claim.
+    mutating func answerWithoutDetails() {
+        var holds: [JobHold] = []
+        for (client, var response) in exchange(&details.holds.waiting, with: []) {
+            let open = (response.commandOutcome?.holds ?? []).filter(state.machine.hasEffect)
+            if open.isEmpty {
+                response.changeOutcome(\.withoutHeldJobs)
+                response.changeJobs { if $0.referencedBytes > 0 { $0.fill(with: nil) } }
+                effects.append(.reply(client, response))
+            } else if leader.term == 0 {
+                failForDetails(response, client)
+            } else {
+                details.holds.waiting.append((client, response))
+                holds += open
+            }
+        }
+        if mayProposeHolds { propose(Array(holds.prefix(BoardLimits.holds))) }
+    }
+
+    /// Called on each tick. Holds jobs before a worker meets them, and releases those whose details are back.
+    mutating func sweepHolds() {
+        guard leader.term > 0 else { return details.holds.entry = 0 }
+        guard !details.repair.lost.isEmpty || state.machine.heldCount > 0, details.repair.isSettled, mayProposeHolds else {
+            return
+        }
+        propose(
+            details.holds.next(
+                lost: details.repair.lost, in: state.machine, now: turn.now.monotonic, pause: settings.archiveInterval))
+    }
+
+    private var mayProposeHolds: Bool { mayProposeStep && state.index >= details.holds.entry }
+
+    private mutating func propose(_ holds: [JobHold]) {
+        guard !holds.isEmpty else { return }
+        details.holds.entry = replica.log.lastIndex + 1
+        let call = SessionCommand(session: 0, sequence: 0, acknowledgedBelow: 0, command: .holdJobs(holds))
+        drive(.propose(kind: .commands, payload: CommandCodec.encode([call]), commandCount: 1))
+    }
+
+    // MARK: Slow disks
+
+    /// Why a write must wait until this leader's files have caught up; nil if it needn't.
+    func delay(of facts: CommandFacts) -> (error: JobboardError, budget: Budget)? {
+        if details.cache.unwrittenBytes > settings.details.unwrittenBytes,
+            facts.detailsBytes(atLeast: settings.limits.largeDetailsBytes) > 0
+        {
+            let error = JobboardError(.overloaded, "the leader's disk is behind with storing details; try again shortly")
+            return (error, .unwrittenDetails)
+        }
+        guard unreadDetailsBytes > settings.details.unreadBytes, case .claimed = facts.answer,
+            facts.board.map(state.machine.hasLargeDetails) == true
+        else { return nil }
+        return (Self.readsAreBehind, .unreadDetails)
+    }
+
+    /// What answers and the archive wait for.
+    var unreadDetailsBytes: Int { details.searches.answerBytes + archive.queue.unreadBytes }
+
+    private static let readsAreBehind = JobboardError(
+        .overloaded, "the node's disk is behind with reading details; try again shortly")
+}
+
+extension DetailsCache {
+    /// Leaves the job as it is unless its details are here.
+    fileprivate func fill(_ job: inout Job) {
+        if let bytes = job.detailsReference.flatMap({ self[$0] }) { job.fill(with: bytes) }
+    }
+}
+
+extension Response {
+    fileprivate var hasReferences: Bool {
+        var found = false
+        forEachJob { if $0.referencedBytes > 0 { found = true } }
+        return found
+    }
+
+    fileprivate mutating func changeOutcome(_ change: (Outcome) -> Outcome) {
+        if case .outcome(let outcome) = self { self = .outcome(change(outcome)) }
+        if case .replayed(let outcome) = self { self = .replayed(change(outcome)) }
+    }
+}

@@ -1,0 +1,35 @@
+/// What large details have added to the log since the last snapshot mark, and how much of their files snapshots would free.
+struct DetailsGrowth: Sendable {
+    /// The lengths of the details that an entry has set, and of those in files that it has ended or purged.
+    struct Step: Sendable {
+        var (added, ended, purged) = (0, 0, 0)
+    }
+
+    /// The part of the log's growth that is large details.
+    private(set) var loggedBytes: UInt64 = 0
+    /// The length of those that the state names.
+    private(set) var liveBytes: UInt64 = 0
+    /// Since the last mark, and between the last two. A record stays until neither snapshot names it.
+    private var ended: (now: UInt64, before: UInt64) = (0, 0)
+    private var purged: (now: UInt64, before: UInt64) = (0, 0)
+    /// A start can't tell what had ended before its snapshot.
+    private(set) var isUncounted = false
+
+    /// When details in files last ended, in monotonic milliseconds.
+    private(set) var endedAt: UInt64 = 0
+
+    init(liveBytes: Int = 0, hasFiles: Bool = false) { (self.liveBytes, isUncounted) = (UInt64(liveBytes), hasFiles) }
+
+    var endedBytes: UInt64 { ended.now + ended.before }
+    var purgedBytes: UInt64 { purged.now + purged.before }
+
+    mutating func add(_ step: Step, blockBytes: Int, liveBytes: Int, now: UInt64) {
+        if step.ended > 0 { endedAt = now }
+        loggedBytes += UInt64(min(step.added, blockBytes))
+        ended.now += UInt64(step.ended)
+        purged.now += UInt64(step.purged)
+        self.liveBytes = UInt64(liveBytes)
+    }
+
+    mutating func marked() { (loggedBytes, ended, purged, isUncounted) = (0, (0, ended.now), (0, purged.now), false) }
+}

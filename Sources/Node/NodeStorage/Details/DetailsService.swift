@@ -1,0 +1,92 @@
+import BoardState
+package import Consensus
+package import EventLog
+package import NodeEngine
+
+/// A node's details files: takes the engine's work, and returns the reports that answer it. See `Docs/Design/Backlog.md`.
+///
+/// What a full disk doesn't take waits in memory. Any other failure to write is thrown, and the node must stop. Only one thread
+/// may use it at a time; others can read with a `DetailsSource`.
+package final class DetailsService: DetailsRecorder {
+    /// The most files whose second copies a sync makes. Upkeep makes the others, so that writes go on meanwhile.
+    private static let pairedAtSync = 8
+
+    private let writer: DetailsWriter
+    private var collector: DetailsCollector
+    private var scrubber: DetailsScrubber
+    /// The number of the last sync that has yet to work.
+    private var wantedSync: UInt64?
+    /// The open file has second copies, and nothing was stored since the last round of upkeep.
+    private var (hasOpenCopies, isIdle) = (false, false)
+
+    package init(on disk: any Disk, settings: EngineSettings) throws(EventLogError) {
+        let cluster = BlockCodec.clusterTag(settings.cluster)
+        writer = try DetailsWriter(on: disk, cluster: cluster, settings.details)
+        collector = DetailsCollector(on: disk, cluster: cluster, settings)
+        scrubber = DetailsScrubber(on: disk, cluster: cluster, settings.details)
+    }
+
+    package var catalog: SharedCatalog { writer.catalog }
+
+    package func carryOut(_ work: DetailsWork) throws(EventLogError) -> [DetailsReport] {
+        var (new, answer): ([LargeDetails], DetailsReport?) = ([], nil)
+        switch work {
+        case .store(let details): (new, isIdle) = (details, false)
+        case .sync(let number): wantedSync = number
+        case .read(let number, let references): return [writer.source.answer(number, references)]
+        case .audit(let number, let machine, let except):
+            let lacking = machine.detailsReferences.filter { !except.contains($0.key) && catalog.copies(of: $0.key).isEmpty }
+            answer = .audited(number, lacking: lacking)
+        case .tend(let orders): answer = .tended(try tend(orders))
+        }
+        var synced: UInt64?
+        try tolerating { () throws(EventLogError) in
+            try writer.write(new)
+            guard wantedSync != nil else { return }
+            try writer.close()
+            synced = wantedSync.take()
+            // The log is about to be released, and a sole voter has no other copy.
+            for _ in 0..<Self.pairedAtSync { guard try writer.pairNext() else { break } }
+            try writer.close()
+        }
+        let fault = catalog.with { $0.fault.take() }
+        if fault != nil { writer.suspectPairs() }
+        let keys = writer.takeStored()
+        return [fault.map { .damaged(reason: $0) }, keys.isEmpty ? nil : .stored(keys: keys), synced.map { .synced($0) }, answer]
+            .compactMap(\.self)
+    }
+
+    private func tend(_ orders: DetailsOrders) throws(EventLogError) -> DetailsProgress {
+        var (progress, orders) = (DetailsProgress(), orders)
+        writer.copies = orders.copies
+        try tolerating { () throws(EventLogError) in progress.hasMore = try scrubber.tend(writer, orders) }
+        // The engine doesn't know of this damage yet.
+        if catalog.with({ $0.fault != nil || !$0.unchecked.isEmpty }) { orders.isLacking = true }
+        try tolerating { () throws(EventLogError) in
+            try collector.tend(writer, orders, &progress)
+            if try writer.pairNext() { return (hasOpenCopies, progress.hasMore) = (true, true) }
+            // While details keep coming, closing would leave many small files.
+            guard exchange(&isIdle, with: true), hasOpenCopies else { return }
+            try writer.close()
+            hasOpenCopies = false
+        }
+        progress.fileBytes = catalog.with(\.catalog.bytes)
+        return progress
+    }
+
+    /// Ends the work early if space or descriptors are short. The next round of upkeep tries again.
+    private func tolerating(_ work: () throws(EventLogError) -> Void) throws(EventLogError) {
+        do { try work() } catch { guard error.code == .noSpace || error.code == .transient else { throw error } }
+    }
+
+    // MARK: Replays
+
+    package var hasFiles: Bool { !catalog.files.isEmpty }
+
+    package func store(_ details: [LargeDetails]) throws(EventLogError) -> [UInt64] {
+        try tolerating { () throws(EventLogError) in try writer.write(details) }
+        return writer.takeStored()
+    }
+
+    package func read(_ reference: DetailsReference) throws(EventLogError) -> [UInt8]? { try writer.source.details(reference) }
+}

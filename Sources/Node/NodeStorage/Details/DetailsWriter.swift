@@ -1,0 +1,134 @@
+import Consensus
+import EventLog
+import NodeEngine
+
+/// Changes the details files and their catalog together. After `noSpace` or `transient` both still agree, and the call can be
+/// repeated.
+final class DetailsWriter {
+    let catalog = SharedCatalog()
+    let source: DetailsSource
+    /// How many files should have each record.
+    var copies = 1
+    private let store: DetailsStore
+    private let batchBytes: Int
+    /// The closed files that may have the only copy of a record.
+    private var unpaired: Set<UInt32>
+    private let disk: any Disk
+    /// With less free space, no second copies are made.
+    private let pairingBytes: UInt64
+    /// What a full disk hasn't taken.
+    private var waiting: ArraySlice<LargeDetails> = []
+    /// The keys that need no longer be kept in memory.
+    private var stored: [UInt64] = []
+
+    init(on disk: any Disk, cluster: UInt64, _ settings: DetailsSettings) throws(EventLogError) {
+        source = DetailsSource(catalog, on: disk, cluster: cluster)
+        store = try DetailsStore(on: disk, cluster: cluster, maxFileBytes: settings.fileBytes) { [catalog] file in
+            catalog.with { $0.add(file) }
+        }
+        (self.disk, batchBytes, pairingBytes) = (disk, settings.batchBytes, settings.freeBytes / 2)
+        unpaired = Set(catalog.files.map(\.number))
+    }
+
+    var isBehind: Bool { !waiting.isEmpty }
+
+    /// Appends what waits, and then these.
+    func write(_ details: [LargeDetails] = []) throws(EventLogError) {
+        waiting += details
+        while !waiting.isEmpty {
+            var (bytes, seen) = (0, Set<UInt64>())
+            let batch = waiting.prefix { exchange(&bytes, with: bytes + $0.bytes.count) < batchBytes }
+            // A replay gives it again what an earlier process has stored.
+            try append(
+                batch.filter { seen.insert($0.key).inserted && catalog.copies(of: $0.key).isEmpty }.map(DetailsRecord.init))
+            stored += batch.map(\.key)
+            waiting = waiting.dropFirst(batch.count)
+        }
+        waiting = []
+    }
+
+    func takeStored() -> [UInt64] { exchange(&stored, with: []) }
+
+    /// Forgets what is dead by this snapshot, written or not.
+    func collect(by named: NamedDetails) {
+        catalog.with { state in
+            state.catalog.forget(keys: named.isDead)
+            state.damaged = state.damaged.mapValues { $0.filter { !named.isDead($0.key) } }
+            state.collectedThrough = max(state.collectedThrough, named.position)
+        }
+        stored += waiting.map(\.key).filter(named.isDead)
+        waiting.removeAll { named.isDead($0.key) }
+    }
+
+    func append(_ records: [DetailsRecord]) throws(EventLogError) {
+        var rest = records[...]
+        while !rest.isEmpty {
+            let added = try store.append(rest)
+            if added.isEmpty { try close() } else { catalog.with { $0.catalog.add(added) } }
+            rest = rest.dropFirst(added.count)
+        }
+    }
+
+    /// Makes all records durable.
+    func close() throws(EventLogError) {
+        guard let (number, bytes) = try store.close() else { return }
+        catalog.with { $0.catalog.close(file: number, bytes: bytes) }
+        unpaired.insert(number)
+    }
+
+    /// Appends a second copy of the records of one file, if they need one. Returns false if there is no such file, or no space.
+    func pairNext() throws(EventLogError) -> Bool {
+        guard copies > 1, !unpaired.isEmpty, (try? disk.freeSpace()) ?? 0 >= pairingBytes else { return false }
+        while let number = unpaired.max() {
+            let hasCopied = try copy(from: number, leaving: [])
+            unpaired.remove(number)
+            if hasCopied { return true }
+        }
+        return false
+    }
+
+    /// The file may have lost its partner's records, so all are looked at again.
+    func suspectPairs() { unpaired = Set(catalog.files.filter(\.isClosed).map(\.number)) }
+
+    /// Appends the live records of these files again, and then removes them, unless that has met damage.
+    func evacuate(_ numbers: [UInt32]) throws(EventLogError) {
+        if catalog.files.contains(where: { numbers.contains($0.number) && !$0.isClosed }) { try close() }
+        let hasRecords = catalog.files.contains { numbers.contains($0.number) && $0.recordBytes > 0 }
+        for number in numbers { _ = try copy(from: number, leaving: numbers) }
+        guard catalog.with({ $0.unchecked.isDisjoint(with: numbers) }) else { return }
+        // Also if nothing was copied, since the other copies may be in the open file.
+        if hasRecords { try close() }
+        catalog.with { state in
+            for number in numbers {
+                state.catalog.forget(file: number)
+                state.damaged[number] = nil
+            }
+            state.removals += 1
+        }
+        unpaired.subtract(numbers)
+        source.refresh()
+        try store.remove(numbers)
+    }
+
+    /// Appends those records of a file that have too few copies outside of `leaving`. Returns whether there were any.
+    private func copy(from number: UInt32, leaving: [UInt32]) throws(EventLogError) -> Bool {
+        let keys = catalog.with { [copies] state in
+            state.catalog.copies(inFile: number).map(\.key).filter { key in
+                let staying = state.catalog.copies(of: key).filter { !leaving.contains($0.file) }
+                // Two copies in one file would be lost together.
+                return staying.count < copies && staying.allSatisfy { state.catalog[file: $0.file]?.isClosed == true }
+            }
+        }
+        var (batch, bytes) = ([DetailsRecord](), 0)
+        for key in keys {
+            guard let record = try source.record(of: key) else { continue }
+            batch.append(record)
+            bytes += record.bytes.count
+            guard bytes >= batchBytes else { continue }
+            try append(exchange(&batch, with: []))
+            bytes = 0
+        }
+        try append(batch)
+        return !keys.isEmpty
+    }
+}

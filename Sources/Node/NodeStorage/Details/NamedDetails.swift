@@ -1,0 +1,33 @@
+import BoardRules
+import Consensus
+import EventLog
+import NodeEngine
+
+/// The large details that a snapshot names.
+struct NamedDetails: Sendable {
+    /// The snapshot's last entry, and its last position.
+    let index: LogIndex
+    let position: UInt64
+    /// In ascending order.
+    let keys: [UInt64]
+
+    /// Reads only the snapshot's jobs, one at a time.
+    init(in file: SnapshotFile, limits: BoardLimits) throws(EventLogError) {
+        var decoder = SnapshotDecoder(findingReferences: limits)
+        for number in file.contents.chunks.indices where !decoder.outline.hasAllReferences {
+            let chunk = try file.chunk(number)
+            do { try decoder.take(chunk) } catch {
+                throw EventLogError(.damaged, "the snapshot up to entry \(file.contents.last.index) can't be read: \(error)")
+            }
+        }
+        (index, position) = (file.contents.last.index, decoder.outline.position)
+        keys = (decoder.outline.references ?? []).map(\.key).sorted()
+    }
+
+    /// Whether neither this snapshot nor any later state names the key.
+    func isDead(_ key: UInt64) -> Bool {
+        guard key <= position else { return false }
+        let slot = keys.firstIndex(bisecting: { $0 >= key })
+        return slot == keys.count || keys[slot] != key
+    }
+}
