@@ -41,6 +41,7 @@ import Simulation
         case ("room", 2...3):
             var tally = RoomTrial.Tally()
             sweep(words[1...]) { try RoomTrial(seed: $0).run(into: &tally) }
+        case ("details", 2...3): sweep(words[1...]) { _ = try DetailsTrial(seed: $0).run() }
         case ("log", 2...3):
             sweep(words[1...]) { try LogTrial.run(seed: $0) }
         case ("search", 2):
