@@ -95,6 +95,8 @@ def metrics(cluster):
     # Some metrics appear only once there is something to count.
     _fetch(cluster.http_port, "/v1/boards")
     wait_for(counts_an_event, "a metric that counts events")
+    # The boards' gauges come from a periodic sample.
+    wait_for(lambda: "jobboard_board_jobs{" in _fetch(cluster.http_port, "/metrics"), "a board's gauges")
     texts = [("/metrics", _fetch(node["http_port"], "/metrics")) for node in cluster.nodes.values()]
     found = set()
     for source, text in [*texts, ("status --metrics", cluster.run(["status", "--metrics"]).stdout)]:
