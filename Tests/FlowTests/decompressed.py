@@ -40,12 +40,21 @@ def _state(data):
         offset += size
 
 
+def _records(data):
+    offset = 24
+    while offset + 40 <= len(data) and 0 < (stored := _number(data, offset + 28)) <= _number(data, offset + 24) <= 16 << 20:
+        yield _inflated(data[offset + 40:offset + 40 + stored], _number(data, offset + 24))
+        offset += 40 + stored
+
+
 def files_with(text, folder):
     """The names of the files of a stopped or paused node that have these bytes."""
     names = []
     for path in sorted(folder.iterdir()):
         data = path.read_bytes()
         pieces = [b"".join(_state(data))] if path.name.startswith("snapshot-") else _blocks(data)
+        if path.name.startswith("details-"):
+            pieces = _records(data)
         if text in data or any(text in piece for piece in pieces):
             names.append(path.name)
     return names

@@ -27,7 +27,7 @@ def fill(cluster, jobs, at_once=20):
 
         status, body = wait_for(answer, "a post")
         if status >= 300:
-            assert (status, body["code"]) == (507, "read_only"), body
+            assert (status, body["error"]["code"]) == (507, "read_only"), body
             return count
         assert count < 5000, "no post is refused"
 

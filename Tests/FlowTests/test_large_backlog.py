@@ -21,13 +21,22 @@ def resident_bytes(cluster, node):
 
 
 def batch(number, count=8):
+    """The details of a hook stay in memory, so a few jobs weigh as much as very many small ones."""
+    return [{"name": job["name"], "on_trash": job} for job in batch_on_disk(number, count)]
+
+
+def batch_on_disk(number, count=8):
     return [{"name": f"{number}/{index}", "details": {"text": os.urandom(50_000).hex()}} for index in range(count)]
+
+
+def payload(job):
+    return (job.get("on_trash") or job)["details"]
 
 
 def drain(cluster, details):
     while details:
         for job in cluster.call("claim", {"who": "worker", "count": 8})["jobs"]:
-            assert job["details"] == details.pop(job["name"])
+            assert payload(job) == details.pop(job["name"])
             cluster.call(f"jobs/{job['uuid']}/consume", {"who": "worker", "fence": job["fence"]})
 
 
@@ -37,7 +46,7 @@ def test_a_backlog_stays_in_the_log_until_it_is_drained_and_then_its_memory_is_r
         cluster.start()
         details = {}
         for jobs in map(batch, range(200)):
-            details |= {job["name"]: job["details"] for job in jobs}
+            details |= {job["name"]: payload(job) for job in jobs}
             cluster.call("jobs", jobs)
         cluster.kill()
         cluster.start().await_agreement()
@@ -107,7 +116,8 @@ def test_one_follower_with_a_smaller_disk_gets_a_snapshot_while_it_has_room_for_
 
 @pytest.mark.long
 @needs_root
-def test_a_full_disk_takes_posts_again_after_its_few_large_jobs_are_done():
+@pytest.mark.parametrize("batch", [batch, batch_on_disk])
+def test_a_full_disk_takes_posts_again_after_its_few_large_jobs_are_done(batch):
     with led_by_node_1(1, [1]) as cluster:
 
         def post(jobs):
@@ -116,7 +126,7 @@ def test_a_full_disk_takes_posts_again_after_its_few_large_jobs_are_done():
         details = {}
         for jobs in map(batch, range(1000)):
             if post(jobs):
-                details |= {job["name"]: job["details"] for job in jobs}
+                details |= {job["name"]: payload(job) for job in jobs}
             # A snapshot that was being written may have freed space since the refusal.
             elif cluster.statuses()[1]["cluster_headroom"] == "reserve":
                 break

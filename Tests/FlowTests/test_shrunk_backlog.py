@@ -13,7 +13,7 @@ from test_archive_keeps import JOBS, OLD, Trickle, files, segments, throughout
 pytestmark = pytest.mark.long
 
 MIB = 1 << 20
-BACKLOG = Jobs("default", 500_000, 499_000, "large")
+BACKLOG = Jobs("default", 250_000, 249_500, "large")
 
 
 def shrink_backlog(cluster: Flowing) -> list[Path]:
@@ -23,10 +23,14 @@ def shrink_backlog(cluster: Flowing) -> list[Path]:
     """
     transfer(cluster, 1)
     JOBS.finish(cluster, OLD)
-    end(cluster, BACKLOG.begin(cluster, range(1000, 1220))[:198])
+    # The details of a hook stay in memory, so a few jobs weigh as much as very many small ones.
+    for number in range(440):
+        cluster.call("jobs", {"name": "large", "on_trash": {"name": "hook", "details": BACKLOG.details(number)}})
+    jobs = [cluster.call("claim", {"who": "w", "lease_ms": 3_600_000})["jobs"][0] for _ in range(440)]
+    end(cluster, [{"board": "default", "action": "consume", "uuid": job["uuid"], "fence": job["fence"]} for job in jobs[:396]])
 
     def has_stored_all(node: int) -> bool:
-        return sum(path.stat().st_size for path in files(cluster, node).values()) >= 198 * BACKLOG.noise
+        return sum(path.stat().st_size for path in files(cluster, node).values()) >= 396 * BACKLOG.noise
 
     # An archive learns the state's new size only after the jobs that it was given before.
     wait_for(lambda: all(map(has_stored_all, cluster.nodes)), "storing the finished jobs")

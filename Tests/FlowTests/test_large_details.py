@@ -1,0 +1,134 @@
+"""Real nodes keep large details in files, repair those from each other, and say what they can't repair."""
+
+import json
+import shutil
+
+import pytest
+from backlog_proof import await_copies, drain, file_bytes, post
+from burst_proof import Jobs
+from decompressed import files_with
+from flow import Flowing
+from jobboard._nodes import wait_for
+from results_proof import job_id
+
+JOBS, COUNT, MIB = Jobs("default", 5000, 5000), 120, 1 << 20
+
+
+def files(cluster, node):
+    return sorted((cluster.folder / f"n{node}").glob("details-0*"))
+
+
+def has(cluster, node, number):
+    text = JOBS.details(number)["text"].encode()
+    try:
+        return any(text in path.read_bytes() for path in files(cluster, node))
+    except FileNotFoundError:
+        return has(cluster, node, number)
+
+
+def fill(cluster):
+    """Leaves the details in the files alone, since an erasure replaces the log by snapshots."""
+    post(cluster.start(), JOBS, range(COUNT))
+    cluster.succeed("erase-purged", "--yes")
+    assert all(has(cluster, node, COUNT - 1) for node in cluster.nodes)
+    return cluster
+
+
+def damage(cluster, node, numbers):
+    for path in files(cluster, node):
+        contents = bytearray(path.read_bytes())
+        for number in numbers:
+            if (offset := contents.find(JOBS.details(number)["text"].encode())) >= 0:
+                contents[offset + 100] ^= 1
+        path.write_bytes(contents)
+
+
+def test_a_backlog_survives_kills_a_backup_and_a_restore():
+    with Flowing(1) as cluster:
+        fill(cluster).kill()
+        post(cluster.start(), JOBS, range(COUNT, COUNT + 10))
+        assert "large details: " in cluster.succeed("status", "-o", "table").stdout
+        cluster.succeed("backup", "live.backup")
+        cluster.kill()
+        assert "large details: " in cluster.succeed("log", "verify", "n1", "-o", "table").stdout
+        cluster.succeed("backup", "folder.backup", "--data", "n1")
+        for backup in ("live.backup", "folder.backup"):
+            shutil.rmtree(cluster.folder / "n1")
+            cluster.restore(backup)
+            assert drain(cluster.start(), JOBS) == list(range(COUNT + 10))
+            assert cluster.call(f"jobs/{job_id(3)}/stored")["details"] == JOBS.details(3)
+            cluster.kill()
+
+
+@pytest.mark.long
+def test_nodes_that_have_lost_different_records_heal_each_other():
+    with Flowing(3) as cluster:
+        fill(cluster).kill()
+        damage(cluster, 1, range(0, 80))
+        damage(cluster, 2, range(40, COUNT))
+        damage(cluster, 3, [*range(40), *range(80, COUNT)])
+        verify = cluster.run(["log", "verify", "n1", "-o", "table"])
+        assert verify.returncode == 1 and "missing: the details of 80 jobs" in verify.stdout
+        cluster.refuse(1, "the details of 80 jobs can't be read", "backup", "n1.backup", "--data", "n1")
+        cluster.start()
+        for node in cluster.nodes:
+            wait_for(lambda node=node: not cluster.run(["log", "verify", f"n{node}"]).returncode, f"node {node} to heal")
+        cluster.kill(3)
+        shutil.rmtree(cluster.folder / "n3")
+        cluster.launch(3, "--rejoin")
+        await_copies(cluster.start())
+        wait_for(lambda: all(has(cluster, 3, number) for number in range(COUNT)), "the new disk to fill")
+        assert drain(cluster, JOBS) == list(range(COUNT))
+
+
+@pytest.mark.long
+def test_a_record_that_is_damaged_everywhere_holds_only_its_job_and_is_reported():
+    with Flowing(3) as cluster:
+        fill(cluster).kill()
+        for node in cluster.nodes:
+            damage(cluster, node, [7])
+        assert drain(cluster.start(), JOBS) == [number for number in range(COUNT) if number != 7]
+        check = cluster.run(["check", "details"])
+        assert check.returncode == 2 and f"1 job is held, since no reachable node has its details: {job_id(7)}" in check.stdout
+        assert job_id(7) in cluster.succeed("status", "-o", "table").stdout
+        assert "details_lost" in cluster.succeed("explain", job_id(7), "-o", "table").stdout
+        (job,) = cluster.ask("list", "--state", "unclaimed")
+        assert (job["uuid"], job["partial"], job["claims"]) == (job_id(7), True, 0)
+        assert "\njobboard_jobs_held{" in (metrics := cluster.get(cluster.leader(), "/metrics")[1])
+        assert next(line for line in metrics.splitlines() if line.startswith("jobboard_jobs_held")).endswith(" 1")
+        backup = wait_for(lambda: (done := cluster.run(["backup", "held.backup"])).returncode == 0 and done, "a backup")
+        assert job_id(7) in backup.stderr
+        cluster.succeed("cancel", job_id(7))
+        cluster.succeed("purge", job_id(7), "--yes")
+        wait_for(lambda: cluster.run(["check", "details"]).returncode == 0, "the check to pass")
+
+
+@pytest.mark.long
+def test_erase_purged_leaves_no_file_with_a_purged_jobs_details():
+    with Flowing(3) as cluster:
+        fill(cluster).succeed("cancel", job_id(7))
+        cluster.succeed("purge", job_id(7), "--yes")
+        cluster.succeed("erase-purged", "--yes")
+        text = JOBS.details(7)["text"].encode()[20:60]
+        cluster.kill()
+        assert [name for node in cluster.nodes for name in files_with(text, cluster.folder / f"n{node}")] == []
+        assert len(drain(cluster.start(), JOBS)) == COUNT - 1
+
+
+@pytest.mark.long
+def test_backlog_bytes_limits_large_details_in_place_of_the_memory_and_the_space_comes_back():
+    jobs = Jobs("default", 200_000, 200_000)
+    with Flowing(1, memory_bytes=64 * MIB, backlog_bytes=400 * MIB) as cluster:
+        post(cluster.start(), jobs, range(1850))
+        new = [{"name": "job", "details": jobs.details(number)} for number in range(10)]
+        status, answer = wait_for(
+            lambda: (got := cluster.request(1, "/v1/boards/default/jobs", new))[0] not in (201, 429) and got, "a refusal"
+        )
+        assert (status, answer["error"]["code"]) == (507, "read_only") and "backlog_bytes" in json.dumps(answer)
+        assert cluster.run(["check", "details"]).returncode == 2
+        cluster.call("jobs", {"name": "small"}, "other")
+        cluster.succeed("bulk", "cancel-jobs", "--all", "--yes")
+        cluster.succeed("bulk", "purge", "--all", "--yes")
+        cluster.call("jobs", new)
+        cluster.succeed("erase-purged", "--yes")
+        wait_for(lambda: file_bytes(cluster) < 10 * MIB, "the files to shrink")
