@@ -148,8 +148,9 @@ class TestAStoppedNode:
         starts = [int(file.name.removeprefix("finished-")) for file in files]
         found = report["archive"]["finished"]
         assert found["damaged_files"] == [files[1].name, files[-1].name] and found["damaged"][0]["first"] == starts[1]
+        hole = f"positions {starts[3]} to {starts[4] - 1}" if starts[4] > starts[3] + 1 else f"position {starts[3]}"
         assert found["holes"] == [{"first": starts[3], "last": starts[4] - 1}]
-        assert f"hole: no file has the finished jobs of positions {starts[3]} to {starts[4] - 1}\n" in text
+        assert f"hole: no file has the finished jobs of {hole}\n" in text
         assert report["whole"] and text.endswith("the log is whole, but the archive is not\n")
         assert contents(old.folder / "n1") == before
 

@@ -40,6 +40,10 @@ def _no_timeouts(monkeypatch):
 @pytest.fixture(scope="module")
 def cluster():
     with LocalCluster(3) as cluster:
+        # A node that has just started may not name its cluster yet, and a client surveys the nodes only once.
+        for url in cluster.urls:
+            with jobboard.Client([url], timeout=TIMEOUT) as client:
+                wait_for(lambda: client.count() == 0 and client._cluster.nodes.pin.members)
         yield cluster
 
 
