@@ -11,6 +11,8 @@ struct Details: Sendable {
     var repair: DetailsRepair
     /// The sync that ends its round.
     var repairSync: UInt64?
+    /// The last entry of the snapshot that this process has installed last.
+    var installed: LogIndex = 0
     var upkeep = DetailsUpkeep()
     var holds = DetailsHolds()
     var peers: DetailsPeers

@@ -48,7 +48,8 @@ extension Engine {
         if var orders = details.upkeep.beginRound(now: now) {
             let waiting = [details.searches.firstPosition, archive.queue.firstUnfilled].compactMap(\.self)
             orders.collectsThrough = waiting.reduce(state.machine.lastPosition, min)
-            if replica.durableIndex >= replica.log.base.index { orders.logBase = replica.log.base.index }
+            // Not the replica's base: a start moves that past damaged blocks, which may come back.
+            if replica.durableIndex >= details.installed { orders.logBase = details.installed }
             orders.copies = replica.members.isOnlyVoter ? 2 : 1
             orders.isDiskShort = room.backlog.isNearlyFull || replica.headroom != .ample
             orders.isLacking = !details.repair.isSettled || !details.repair.lost.isEmpty

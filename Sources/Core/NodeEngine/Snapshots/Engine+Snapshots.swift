@@ -228,6 +228,7 @@ extension Engine {
         state = fetched
         state.collectDetails()
         details.cache.endAll()
+        details.installed = snapshot.index
         noteMovedResults()
         state.continueRecording(of: history, storesFinished: storesFinished)
         archive.installedSnapshot(before: state.history.nextPosition)
