@@ -272,6 +272,14 @@ import WireFormat
         #expect(try node.ask(command, in: token, number: 1, isRepeated: true).refusal?.isOfRequestSession == true)
     }
 
+    @Test func `format 3 remembers that it has refused an exchange in a session that exists`() throws {
+        var node = try LoneEngine { $0.newestFormat = .three }
+        let token = SessionToken(high: 5, low: 6)
+        try node.turn([node.request(1, .session(local: 2, token, ttlMilliseconds: 60_000, resumed: false))])
+        #expect(try node.ask(.exchange([Self.post(1)]), in: token, number: 1, isRepeated: true).refusal?.code == .unsupported)
+        #expect(node.engine.leader.noOpAnswers.count == 1)
+    }
+
     @Test func `callers leave half of the sessions to others`() throws {
         var node = try LoneEngine { $0.limits.sessions = 6 }
         let outcomes = try (2...4).map { try node.open(SessionToken(high: 5, low: $0)) }

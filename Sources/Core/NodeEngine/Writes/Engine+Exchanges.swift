@@ -112,8 +112,12 @@ extension Engine {
 
     /// Puts the cluster's number of a caller's session into the command, or its key if the command opens it.
     mutating func identify(_ call: inout SessionCommand, inCallerSession key: SessionKey) -> JobboardError? {
-        guard state.machine.format.has(.exchanges) || isGettingFormatFour else { return BoardMachine.needsFormatFour }
         let number = state.machine.session(with: key)
+        // A new cluster may have opened the session and then stayed at an older format. Its requests go to the rules, since a
+        // refusal from here is not remembered, and a late copy could contradict it.
+        guard number != nil || state.machine.format.has(.exchanges) || isGettingFormatFour else {
+            return BoardMachine.needsFormatFour
+        }
         if case .openSession(_, let ttl) = call.command {
             call = SessionCommand(operation: .openSession(key, ttlMilliseconds: ttl))
             guard number == nil, state.machine.sessionCount >= state.machine.limits.sessions / 2 else { return nil }
