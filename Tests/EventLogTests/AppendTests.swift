@@ -97,6 +97,22 @@ import Testing
         #expect(last.entries == entries[Int(last.base.index)...].map(\.summary))
     }
 
+    @Test func `a log that expects to grow keeps all released segments as spares, until that ends or space is short`() throws {
+        for isShort in [false, true] {
+            let disk = SimulatedDisk()
+            let (log, _) = try open(disk)
+            func spares() throws -> Int { try disk.list().count { $0.hasPrefix("spare-") } }
+            for entry in chain(24, bytes: 20) { try log.append([write([entry])]) }
+            let segments = try disk.list().count { $0.hasPrefix("segment-") }
+            log.expectsGrowth = true
+            _ = log.wantsSpare()
+            try log.release(through: 24)
+            #expect(try segments >= 6 && spares() == segments - 1)
+            if isShort { disk.capacity = 2 * disk.usedSpace } else { log.expectsGrowth = false }
+            #expect(try !log.wantsSpare() && spares() == 2)
+        }
+    }
+
     /// The segment that is kept starts with a base, and its own truncation removes entries below that base.
     @Test func `a release after a truncation across segments keeps the right base`() throws {
         let disk = SimulatedDisk()

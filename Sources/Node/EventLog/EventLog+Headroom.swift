@@ -10,6 +10,7 @@ struct LogSpace {
     var spareFailed = false
     /// A write waits because no segment could be made for it.
     var isBlocked = false
+    var expectsGrowth = false
     /// The newest snapshot's file name and size, from which the size of the next one is estimated.
     private var snapshot: (name: String, bytes: UInt64)?
 
@@ -43,6 +44,17 @@ extension EventLog {
     /// As `wantsSpare` has found it last.
     package var freeBytes: UInt64? { space.freeBytes }
 
+    /// While this is set and the disk has plenty of space, more released segments are kept, which saves filling new ones.
+    package var expectsGrowth: Bool {
+        get { space.expectsGrowth }
+        set { space.expectsGrowth = newValue }
+    }
+
+    var spareLimit: Int {
+        let isRoomy = space.freeBytes ?? 0 >= 64 * options.segmentBytes
+        return space.expectsGrowth && isRoomy ? 8 * options.maxSpares : options.maxSpares
+    }
+
     /// Checks the free space. If the result is true, the caller should make a spare now and then call `spareEnded`.
     ///
     /// A spare is made only if the next snapshot still fits afterwards, since snapshots allow the log to be compacted. If the
@@ -52,6 +64,7 @@ extension EventLog {
     package func wantsSpare(deferred: UInt64 = 0) -> Bool {
         guard let free = try? disk.freeSpace() else { return needsSpare }
         space.freeBytes = free
+        spares.trim(to: max(spareLimit, options.readySpares), on: disk)
         space.isTight = free < options.segmentBytes + space.nextSnapshotBytes(on: disk) + 2 * deferred + deferred / 4
         return needsSpare && !space.isTight
     }

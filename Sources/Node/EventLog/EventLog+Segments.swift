@@ -49,7 +49,7 @@ extension EventLog {
         holes.release(to: newBase)
         try storeSuperblock()
         let spare = FileNames.spare(segment.number)
-        if erasure == nil, spares.count < options.maxSpares, segment.size == options.segmentBytes, !spares.contains(spare) {
+        if erasure == nil, spares.count < spareLimit, segment.size == options.segmentBytes, !spares.contains(spare) {
             try disk.rename(segment.name, to: spare)
             spares.append(SpareFile(name: spare, file: segment.file))
         } else {

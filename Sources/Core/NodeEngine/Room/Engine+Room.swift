@@ -102,7 +102,7 @@ extension Engine {
                 min(state.machine.largeDetailsBytes, settings.details.cacheBytes + settings.details.unwrittenBytes)),
             releasableBytes: state.machine.format.has(.roomForBacklog)
                 ? schedule.releasableBytes + schedule.details.endedBytes : 0,
-            marginBytes: settings.backlog.freeBytes)
+            hasLargeDetails: state.machine.largeDetailsBytes >= settings.backlog.bytes, marginBytes: settings.backlog.freeBytes)
     }
 
     /// The size of the backlog that no snapshot has yet, at its largest.

@@ -14,6 +14,8 @@ package struct SnapshotRoom: Sendable, Equatable {
     /// The log of a backlog that has shrunk, and its details, which the next two snapshots release. No result is deleted for this
     /// space.
     package var releasableBytes: UInt64 = 0
+    /// Large details have piled up, so the log is likely to grow again by what a snapshot releases.
+    package var hasLargeDetails = false
     var marginBytes = EngineSettings.Backlog().freeBytes
 
     /// The part of the backlog that a snapshot may still have to write.

@@ -52,6 +52,7 @@ extension SimulatedCluster {
         guard let log = nodes[node].log else { return }
         // A paused process checks later.
         guard time >= nodes[node].faults.freeAt else { return }
+        log.expectsGrowth = nodes[node].engine?.snapshotRoom.hasLargeDetails == true
         if log.wantsSpare(deferred: nodes[node].work.deferredBytes) {
             var failure: DiskError.Reason?
             do throws(DiskError) {

@@ -46,6 +46,14 @@ struct SpareSegments {
         files.append(SpareFile(name: name, file: file))
     }
 
+    /// A removal needs no sync, and one that fails costs only space: the next `find` opens that file again.
+    mutating func trim(to limit: Int, on disk: any Disk) {
+        while files.count > limit, let spare = files.popLast() {
+            disk.close(spare.file)
+            try? disk.remove(spare.name)
+        }
+    }
+
     mutating func remove(on disk: any Disk) throws(DiskError) {
         let names = files.map(\.name)
         close(on: disk)

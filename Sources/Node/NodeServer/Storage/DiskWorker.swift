@@ -36,6 +36,8 @@ final class DiskWorker: @unchecked Sendable {
         case spareEnded(DiskError.Reason?)
         /// See `EventLog.wantsSpare`.
         case leaveRoom(forDeferred: UInt64)
+        /// See `EventLog.expectsGrowth`.
+        case expectGrowth(Bool)
         /// Durably note the last opening of a peer's data folder that this node has seen.
         case meet(NodeID, OpeningMark)
         /// The same for a peer's folder that has grown older while it was open.
@@ -188,6 +190,7 @@ final class DiskWorker: @unchecked Sendable {
             try log.spareEnded(failure)
             checkFreeSpace()
         case .leaveRoom(let bytes): spares.deferredBytes = bytes
+        case .expectGrowth(let isExpected): log.expectsGrowth = isExpected
         case .meet(let peer, let opening):
             try log.meet(peer.rawValue, opening)
             listener.noted(peer, opening)

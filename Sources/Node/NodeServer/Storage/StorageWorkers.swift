@@ -93,6 +93,7 @@ struct StorageWorkers {
     mutating func leave(_ new: SnapshotRoom) {
         let old = exchange(&room, with: new)
         if old?.deferredBytes != new.deferredBytes { disk.add([.leaveRoom(forDeferred: new.deferredBytes)]) }
+        if old?.hasLargeDetails != new.hasLargeDetails { disk.add([.expectGrowth(new.hasLargeDetails)]) }
         if old != new { journal?.leave(new) }
     }
 
