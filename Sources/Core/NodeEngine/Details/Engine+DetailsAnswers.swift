@@ -10,6 +10,7 @@ extension Engine {
         for offset in start..<effects.count {
             if case .reply(let client, var response) = effects[offset], response.hasReferences {
                 response.changeJobs(details.cache.fill)
+                if !details.repair.lost.isEmpty, response.commandOutcome == nil { response.changeJobs(details.repair.markIfLost) }
                 guard !response.hasReferences else {
                     waiting.append((client, response))
                     continue
@@ -133,6 +134,13 @@ extension DetailsCache {
     /// Leaves the job as it is unless its details are here.
     fileprivate func fill(_ job: inout Job) {
         if let bytes = job.detailsReference.flatMap({ self[$0] }) { job.fill(with: bytes) }
+    }
+}
+
+extension DetailsRepair {
+    /// The repair keeps looking for lost details. If each read did too, it would wait for every node that is down.
+    fileprivate func markIfLost(_ job: inout Job) {
+        if let key = job.detailsReference?.key, lost.contains(key) { job.fill(with: nil) }
     }
 }
 

@@ -17,6 +17,15 @@ package enum NewJobJSON {
         return try read(value, of: text, otherwise: id)
     }
 
+    /// Only a list of format 6 has such a row. Other partial ones are complete or gone, and were always accepted.
+    private static func describesHeldJob(_ members: [JSONValue.Member]) -> Bool {
+        func value(_ name: String) -> JSONValue? { members.first { $0.name == name }?.value }
+        guard value("partial")?.content == .bool(true), value("gone") == nil, let state = value("state")?.string else {
+            return false
+        }
+        return state == JobState.unclaimed.name || state == JobState.trashed.name
+    }
+
     /// Reads a value of a text that was parsed before, such as an item of a list. With `name`, it needs none of its own.
     package static func read(
         _ value: JSONValue, of text: [UInt8], otherwise id: JobID? = nil, name: String? = nil
@@ -35,8 +44,8 @@ package enum NewJobJSON {
                 throw invalid("\"schedule\" can't make a job repeat; set a schedule instead, as with 'jobboard schedule set'")
             }
         }
-        if job.details.isEmpty, members.contains(where: { $0.name == "partial" && $0.value.content == .bool(true) }) {
-            throw invalid("the job is \"partial\" and lacks its details; give it \"details\", or leave it out")
+        if job.details.isEmpty, describesHeldJob(members) {
+            throw invalid("job \(job.id) is \"partial\", since its details are lost; give it \"details\", or leave it out")
         }
         for field in requiredFields where name == nil && !members.contains(where: { $0.name == field.key }) {
             throw invalid("\"\(field.key)\" is missing")

@@ -35,7 +35,7 @@ function inWords({ reason, until, failures, text, jobs, waits_for: uuids, board:
     case 'signal': return html`It waits for the signal <b>${text}</b>${wait && html`, at most until ${wait}`}.`;
     case 'children': return html`It waits for ${plural(jobs, 'child', 'children')}${others}.`;
     case 'needs_newer_worker': return 'A worker has skipped it, since it is too old to see the steps. It needs a worker with a newer library.';
-    case 'details_lost': return 'It is held, since no reachable node has its arguments. Start the nodes that are down, or cancel it.';
+    case 'details_lost': return 'It is held, since no reachable node has its arguments. Start the nodes that are down, or cancel and purge it.';
     case 'descendant_failing':
       return html`Its descendant <${JobName} job=${{ board: place, uuid: uuids[0], name: name ?? 'job' }} />${place !== board && ` on ${place}`} has failed ${
         plural(failures, 'time')}. ${wait ? html`The next try is at ${wait}.` : 'It is running again, or waits for a worker.'}`;

@@ -59,7 +59,10 @@ enum BackupText {
     /// `held`: how many of those jobs have not ended, if that is known.
     static func warnOfLackingDetails(_ header: BackupHeader, held: Int? = nil) {
         guard case let count = header.lackingDetails, count > 0 else { return }
-        let effect = held.map { "a restored cluster holds \(Figures.grouped($0)) of them, and the others have ended" }
+        let effect: String? = held.map { held in
+            guard held > 0 else { return "all of them have ended since" }
+            return "after a restore, \(Figures.grouped(held)) of them can't run; 'jobboard check details' then names those"
+        }
         Console.warn(
             "the backup lacks the details of \(Figures.grouped(count)) \(count == 1 ? "job" : "jobs"); "
                 + (effect ?? "another node than node \(header.identity.node) may have them"))

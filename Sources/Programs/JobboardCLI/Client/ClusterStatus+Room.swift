@@ -14,14 +14,16 @@ extension ClusterStatus {
         guard let backlog = (leader(reports) ?? serving(reports).first)?.backlog, backlog.bytes > 0 else { return [] }
         let limit = backlog.limit > 0 ? " of backlog_bytes (\(Figures.bytes(backlog.limit)))" : ""
         let files = serving(reports).compactMap(\.backlog?.fileBytes).max() ?? 0
-        return ["large details: \(Figures.bytes(backlog.bytes))\(limit); a node's files take up to \(Figures.bytes(files))"]
+        let stored = files > 0 ? "; their files take up to \(Figures.bytes(files)) on a node" : ""
+        return ["large details: \(Figures.bytes(backlog.bytes))\(limit)\(stored)"]
             + ([backlog.refusalText, backlog.heldText].compactMap(\.self) + lackingDetails(reports)).map { "  \($0)" }
     }
 
     static func lackingDetails(_ reports: [Report]) -> [String] {
         serving(reports).compactMap { status in
             guard let count = status.backlog?.missing, count > 0 else { return nil }
-            return "node \(status.node) is copying the details of \(Figures.grouped(count)) \(count == 1 ? "job" : "jobs")"
+            let jobs = "\(Figures.grouped(count)) \(count == 1 ? "job" : "jobs")"
+            return "node \(status.node) is copying the details of \(jobs) from its peers, so keep those running"
         }
     }
 

@@ -226,7 +226,7 @@ enum ClusterStatus {
             headroom(of: status),
             Figures.fixed(Double(status.syncP99Microseconds) / 1000, 2) + " ms", "\(status.unclaimed)", "\(status.claimed)",
             "\(status.complete)", "\(status.trashed)", used("connections", of: status), used("descriptors", of: status),
-            damage(status.repair),
+            damage(status.repair, status.backlog ?? BacklogStatus()),
         ]
     }
 
@@ -237,7 +237,7 @@ enum ClusterStatus {
     }
 
     /// The present damage. Completed repairs are counted in the metrics.
-    private static func damage(_ repair: RepairStatus) -> String {
+    private static func damage(_ repair: RepairStatus, _ backlog: BacklogStatus) -> String {
         guard repair.awaitedStart == nil else { return "none" }
         guard !repair.hasLostQuorum else { return "data lost" }
         var words: [String] = []
@@ -248,6 +248,9 @@ enum ClusterStatus {
             words.append("waiting for node " + repair.waitsFor.map { "\($0)" }.joined(separator: " and "))
         }
         if words.isEmpty, repair.reason != nil { words.append("fetching a snapshot") }
+        if case let lacking = backlog.missing &+ backlog.lost, lacking > 0 {
+            words.append("details of \(count(lacking, "job")) missing")
+        }
         return words.isEmpty ? "none" : words.joined(separator: ", ")
     }
 

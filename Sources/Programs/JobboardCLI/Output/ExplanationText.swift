@@ -67,7 +67,8 @@ enum ExplanationText {
             return "needs_newer_worker: \(subject) steps that the board's older workers would misread"
         case .detailsLost:
             let subject = reason.jobs == nil ? "its details" : "the details of \(jobs) of the board's jobs"
-            return "details_lost: no reachable node has \(subject); start the nodes that are down, or cancel what is held"
+            return "details_lost: no reachable node has \(subject); "
+                + "start the nodes that are down, or cancel and purge what is held"
         case .descendantFailing: return failing(reason, now)
         case .cancelledRun: return "cancelled_run: it waits for a cancelled run to end, at most" + until
         case .memory: return "memory: there is little left, so the workflows that have begun go first"

@@ -25,7 +25,8 @@ enum JobRow {
         guard !job.isGone else {
             return ["\(job.id)", "-", "GONE", "-", job.owner ?? "-", job.fence.map(String.init) ?? "-", "-", "", "", ""]
         }
-        let wait: String? = job.suspension.map { StepText.wait($0, now: now) }
+        let isHeld: Bool = job.isPartial && job.state == .unclaimed
+        let wait: String? = isHeld ? "its lost details" : job.suspension.map { StepText.wait($0, now: now) }
         return [
             "\(job.id)", job.name, job.state.name, job.priority.name, job.owner ?? "-", job.fence.map(String.init) ?? "-",
             time(of: job, now: now), wait ?? "", failures(of: job), job.lastFailure ?? "",
