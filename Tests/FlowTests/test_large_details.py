@@ -94,6 +94,12 @@ def test_a_record_that_is_damaged_everywhere_holds_only_its_job_and_is_reported(
         assert "details_lost" in cluster.succeed("explain", job_id(7), "-o", "table").stdout
         (job,) = cluster.ask("list", "--state", "unclaimed")
         assert (job["uuid"], job["partial"], job["claims"]) == (job_id(7), True, 0)
+        assert "its lost details" in cluster.succeed("list", "--state", "unclaimed", "-o", "table").stdout
+        (cluster.folder / "held.jsonl").write_text(json.dumps(job))
+        refused = cluster.run(["post", "--board", "copy", "--from", "held.jsonl"])
+        assert refused.returncode and f'job {job_id(7)} is "partial"' in refused.stderr
+        (cluster.folder / "ended.jsonl").write_text(json.dumps({**job, "state": "COMPLETE"}))
+        cluster.succeed("post", "--board", "copy", "--from", "ended.jsonl")
         assert "\njobboard_jobs_held{" in (metrics := cluster.get(cluster.leader(), "/metrics")[1])
         assert next(line for line in metrics.splitlines() if line.startswith("jobboard_jobs_held")).endswith(" 1")
         backup = wait_for(lambda: (done := cluster.run(["backup", "held.backup"])).returncode == 0 and done, "a backup")
@@ -101,6 +107,36 @@ def test_a_record_that_is_damaged_everywhere_holds_only_its_job_and_is_reported(
         cluster.succeed("cancel", job_id(7))
         cluster.succeed("purge", job_id(7), "--yes")
         wait_for(lambda: cluster.run(["check", "details"]).returncode == 0, "the check to pass")
+
+
+@pytest.mark.long
+def test_held_jobs_are_listed_while_a_node_is_down():
+    with Flowing(3) as cluster:
+        fill(cluster).kill()
+        for node in cluster.nodes:
+            damage(cluster, node, range(COUNT))
+        cluster.start().kill(next(node for node in cluster.nodes if node != cluster.leader()))
+        wait_for(lambda: f"{COUNT} jobs are held" in cluster.run(["check", "details"]).stdout, "the holds")
+        assert [job["partial"] for job in cluster.ask("list")] == [True] * COUNT
+        assert f"details of {COUNT} jobs missing" in cluster.run(["status", "-o", "table"]).stdout
+
+
+def test_the_archive_returns_details_that_it_has_copied_compressed():
+    rows = [{"uuid": job_id(number), "name": "job", "details": f"{number} " * (300 * number)} for number in range(1, 40)]
+    with Flowing(1) as cluster:
+        cluster.start().call("jobs", rows)
+        cluster.succeed("erase-purged", "--yes")
+        cluster.kill()
+        cluster.start().succeed("work", "--who", "w", "--until-idle", "1s", "--", "true")
+        cluster.succeed("purge", job_id(9), "--yes")
+        del rows[8]
+        cluster.succeed("erase-purged", "--yes")
+        cluster.succeed("backup", "all.backup")
+        cluster.kill()
+        shutil.rmtree(cluster.folder / "n1")
+        cluster.restore("all.backup")
+        cluster.start()
+        assert [cluster.call(f"jobs/{row['uuid']}/stored")["details"] for row in rows] == [row["details"] for row in rows]
 
 
 @pytest.mark.long

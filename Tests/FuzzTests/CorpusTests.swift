@@ -62,6 +62,9 @@ import WireFormat
     @Test func `the seed of finished jobs is found by id and as parts`() throws {
         #expect(try Corpus.holds(FinishedReading.sample, as: "parts", of: "finished"))
         #expect(FinishedReading.check(FinishedReading.sample) == 3)
+        #expect(try Corpus.holds(FinishedReading.compressedSample, as: "compressed", of: "finished"))
+        let details = "\"" + String(repeating: "a", count: 29) + "\""
+        #expect(FinishedReading.details(in: FinishedReading.compressedSample) == Array(details.utf8))
     }
 
     /// These are golden bytes too.

@@ -1,6 +1,7 @@
 /// One job's details with their reference.
 package struct LargeDetails: Sendable, Equatable {
     package let reference: DetailsReference
+    /// Shorter than the reference's length only if they were asked for as they are stored, which is compressed.
     package let bytes: [UInt8]
 
     package init(key: UInt64, bytes: [UInt8]) {

@@ -21,6 +21,19 @@ package enum FinishedReading {
         return writer.bytes
     }()
 
+    /// A job whose details are compressed on their own: a quote and a letter, 24 repeats of it, and five last bytes.
+    package static let compressedSample: [UInt8] = {
+        let details: [UInt8] = [0x2f] + Array("\"a".utf8) + [1, 0, 5, 0x50] + Array("aaaa\"".utf8)
+        let job = Job(
+            id: JobID(high: 1, low: 1), board: "b", name: "n", details: details, priority: .normal, createdOn: time, position: 1,
+            state: .complete, lastModified: time)
+        var writer = ByteWriter()
+        writer.u8(3)
+        writer.varint(31)
+        writer.archived(FinishedJob(job, consumed: 5))
+        return writer.bytes
+    }()
+
     private static let time = JobTimestamp(milliseconds: 5)
     private static let positions: Range<UInt64> = 1..<20
 
@@ -35,6 +48,11 @@ package enum FinishedReading {
         hold(numbers.count == parts.count && numbers == numbers.sorted(), "a search for parts found \(parts)")
         hold(numbers.allSatisfy { $0 >= 1 && $0 <= 9 }, "a search for parts found the numbers \(numbers)")
         return byID.count + parts.count
+    }
+
+    package static func details(in content: [UInt8]) -> [UInt8]? {
+        find(FinishedSearch(board: "b", keys: [.job(.init(id: JobID(high: 1, low: 1)))]), in: store(with: content)).first?.job
+            .details
     }
 
     static func store(with content: [UInt8]) -> JournalService {

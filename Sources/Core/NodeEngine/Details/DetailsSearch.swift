@@ -6,7 +6,7 @@ import WireFormat
 struct DetailsSearch: Sendable {
     enum Purpose: Sendable {
         case answer(ClientReference, Response)
-        /// The archive's next pages.
+        /// The archive's next pages. What the files have for them is found still compressed.
         case pages
         /// The files are known to lack them.
         case repair(round: UInt64)

@@ -174,7 +174,8 @@ struct DetailsSearches: Sendable {
         reads.append(search.bytes)
         readingBytes += search.bytes
         attempt.readingSince = context.now
-        effects.append(.details(.read(number, search.open)))
+        let isForArchive = if case .pages = search.purpose { true } else { false }
+        effects.append(.details(.read(number, search.open, asStored: isForArchive)))
         return attempt
     }
 

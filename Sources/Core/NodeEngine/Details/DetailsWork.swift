@@ -7,8 +7,8 @@ package enum DetailsWork: Sendable {
     case store([LargeDetails])
     /// Make all details so far durable. `synced` answers with the same number, once that has worked.
     case sync(UInt64)
-    /// `read` answers with the same number.
-    case read(UInt64, [DetailsReference])
+    /// `read` answers with the same number. `asStored`: details that are compressed in their file stay so.
+    case read(UInt64, [DetailsReference], asStored: Bool)
     /// Find the details that this state names and the files lack, apart from these keys. `audited` answers.
     case audit(UInt64, BoardMachine, except: Set<UInt64>)
     /// `tended` answers.

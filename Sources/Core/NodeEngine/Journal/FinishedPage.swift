@@ -5,24 +5,28 @@ import Primitives
 package struct FinishedPage: Sendable {
     package let positions: Range<UInt64>
     package let jobs: [FinishedJob]
-    /// The `answerBytes` of each job, without details that it only refers to.
+    /// The `answerBytes` of each job, without details that are yet to be read.
     package let sizes: [Int]
     /// The log time, from format 4 on; before that 0.
     package let time: UInt64
-    /// The length of the details that its jobs only refer to. The files get no page with such jobs.
+    /// The details of those jobs that still refer to them, by their keys, as their records have them.
+    package let compressed: [UInt64: [UInt8]]
+    /// The length of the details that are yet to be read. The files get no page with such jobs.
     let unreadBytes: Int
 
-    init(positions: Range<UInt64>, jobs: consuming [FinishedJob], time: UInt64) {
+    init(positions: Range<UInt64>, jobs: consuming [FinishedJob], time: UInt64, compressed: [UInt64: [UInt8]] = [:]) {
         var (sizes, unreadBytes) = ([Int](), 0)
         sizes.reserveCapacity(jobs.count)
         jobs.lendEach {
-            sizes.append($0.job.answerBytes - Int($0.job.referencedBytes))
-            unreadBytes += Int($0.job.referencedBytes)
+            let unread = compressed.isEmpty ? Int($0.job.referencedBytes) : 0
+            sizes.append($0.job.answerBytes - unread)
+            unreadBytes += unread
         }
         self.positions = positions
         self.jobs = jobs
         self.sizes = sizes
         self.time = time
+        self.compressed = compressed
         self.unreadBytes = unreadBytes
     }
 
@@ -57,10 +61,16 @@ package struct FinishedPage: Sendable {
     /// A job whose details were not found becomes partial.
     func filled(with found: [UInt64: [UInt8]]) -> FinishedPage {
         var jobs = jobs
+        var compressed: [UInt64: [UInt8]] = [:]
         for offset in jobs.indices {
-            if let key = jobs[offset].job.detailsReference?.key { jobs[offset].job.fill(with: found[key]) }
+            guard let reference = jobs[offset].job.detailsReference else { continue }
+            if let bytes = found[reference.key], bytes.count < reference.length {
+                compressed[reference.key] = bytes
+            } else {
+                jobs[offset].job.fill(with: found[reference.key])
+            }
         }
-        return FinishedPage(positions: positions, jobs: jobs, time: time)
+        return FinishedPage(positions: positions, jobs: jobs, time: time, compressed: compressed)
     }
 
     private func part(_ positions: Range<UInt64>, _ jobs: ArraySlice<FinishedJob>) -> FinishedPage {

@@ -3,7 +3,7 @@
 package enum BackupArchive {
     /// A length of 0, the size, and the SHA-256.
     package static let endBytes = BackupHeader.lengthBytes + 8 + BackupHeader.trailerBytes
-    static let maxItemBytes = 1 + JournalBlockHeader.byteCount + Int(JournalBlockHeader.maximumBytes)
+    static let maxItemBytes = 1 + JournalBlockHeader.byteCount + Int(JournalBlock.maximumBytes)
     static let truncation = EventLogError(.damaged, "the backup is truncated inside its archive, or has bytes after its end")
 
     /// Turns stored blocks into items. Also returns the position after the last one. Throws `damaged`.

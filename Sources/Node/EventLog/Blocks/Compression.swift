@@ -1,7 +1,7 @@
 import CLZ4
 
 /// LZ4's block format. The only file that calls the C library.
-enum Compression {
+package enum Compression {
     /// Calls `body` with the compressed bytes, or with nil if they would exceed `limit` bytes.
     ///
     /// The bytes are valid only during the call. This saves a copy: the caller makes one array of the exact size.
@@ -19,7 +19,7 @@ enum Compression {
 
     /// The `count` bytes that `stored` stands for, which is compressed only if it is shorter; nil if it doesn't decompress to as
     /// many. The caller bounds `count`.
-    static func restored(_ stored: UnsafeRawBufferPointer, count: Int) -> [UInt8]? {
+    package static func restored(_ stored: UnsafeRawBufferPointer, count: Int) -> [UInt8]? {
         guard stored.count != count else { return Array(stored) }
         let raw = [UInt8](unsafeUninitializedCapacity: count) { buffer, initialized in
             initialized = decompress(stored, into: UnsafeMutableRawBufferPointer(buffer)) ? count : 0

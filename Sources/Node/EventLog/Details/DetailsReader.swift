@@ -19,10 +19,12 @@ package final class DetailsReader {
 
     deinit { closeAll() }
 
-    /// Exactly the details that the reference names.
-    package func details(_ reference: DetailsReference, from copy: DetailsCopy) throws(EventLogError) -> [UInt8] {
+    /// Exactly the details that the reference names. `asStored`: without decompressing them.
+    package func details(
+        _ reference: DetailsReference, from copy: DetailsCopy, asStored: Bool = false
+    ) throws(EventLogError) -> [UInt8] {
         let record = try record(copy)
-        guard record.reference == reference, let details = record.details() else {
+        guard record.reference == reference, let details = asStored ? record.stored : record.details() else {
             throw Self.damage(copy, "has other details than the job's")
         }
         return details

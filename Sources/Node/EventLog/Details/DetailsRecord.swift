@@ -33,6 +33,9 @@ package struct DetailsRecord: Sendable, Equatable {
         self.bytes = Array(bytes)
     }
 
+    /// The details, which are compressed if they are shorter than their reference says.
+    var stored: [UInt8] { Array(bytes[Self.headerBytes...]) }
+
     /// The details that `reference` names; nil if the record was made with other bytes.
     package func details() -> [UInt8]? {
         let details = bytes.withUnsafeBytes {

@@ -2,6 +2,9 @@ import Consensus
 
 /// Consecutive events as one unit of the event journal. The journal does not read the events themselves.
 package struct JournalBlock: Sendable, Equatable {
+    /// No block is larger. An event has at most some 20 KiB, and a block a few hundred events.
+    package static let maximumBytes: UInt32 = 16 << 20
+
     /// The position of the first event.
     package var first: UInt64
     /// The number of events.
@@ -56,8 +59,6 @@ struct JournalBlockHeader: Equatable {
 
     static let byteCount = 48
     private static let checksumOffset = 32
-    /// No block is larger. An event has at most some 20 KiB, and a block a few hundred events.
-    static let maximumBytes: UInt32 = 16 << 20
 
     var checksum: Checksum
     var storedBytes: UInt32
@@ -84,7 +85,7 @@ struct JournalBlockHeader: Equatable {
         count = bytes.integer(at: 12)
         first = bytes.integer(at: 16)
         time = bytes.integer(at: 24)
-        guard storedBytes > 0, storedBytes <= rawBytes, rawBytes <= Self.maximumBytes, count > 0 else { return nil }
+        guard storedBytes > 0, storedBytes <= rawBytes, rawBytes <= JournalBlock.maximumBytes, count > 0 else { return nil }
         guard first > 0, first < 1 << 62, time <= JournalOptions.latestTime else { return nil }
     }
 

@@ -32,8 +32,8 @@ final class DetailsWorker: @unchecked Sendable {
     }
 
     func carryOut(_ work: DetailsWork) {
-        if case .read(let number, let references) = work {
-            return reading.async { [self] in report(.details(source.answer(number, references))) }
+        if case .read(let number, let references, let asStored) = work {
+            return reading.async { [self] in report(.details(source.answer(number, references, asStored: asStored))) }
         }
         if case .tend = work { reading.async { self.source.refresh() } }
         writing.async { [self] in

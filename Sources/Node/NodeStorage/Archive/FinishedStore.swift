@@ -14,6 +14,8 @@ package final class FinishedStore {
     private(set) var pending: [FinishedJob] = []
     private(set) var positions: Range<UInt64> = 0..<0
     private var pendingBytes = 0
+    /// See `FinishedPage.compressed`. Only while that page is being stored, since searches read `pending`.
+    private var compressed: [UInt64: [UInt8]] = [:]
     private var newestTime: UInt64 = 0
     /// The time of the last page; 0 before format 4.
     private var logTime: UInt64 = 0
@@ -72,6 +74,7 @@ package final class FinishedStore {
         {
             flush()
         }
+        compressed = page.compressed
         // In runs, since each access to a property of a class is checked.
         let (jobs, next, maxBytes) = (page.jobs, positions.upperBound, files.maxBlockBytes)
         var start = jobs.firstIndex { $0.consumed >= next } ?? jobs.count
@@ -88,6 +91,8 @@ package final class FinishedStore {
             if pending.count >= Self.blockJobs || bytes >= maxBytes { flush() }
         }
         positions = positions.lowerBound..<page.positions.upperBound
+        if !compressed.isEmpty { flush() }
+        compressed = [:]
     }
 
     /// Writes the jobs that wait. `isThorough`: also if there are none, so that their positions don't look like a hole after a
@@ -101,7 +106,7 @@ package final class FinishedStore {
             let entries = Self.entries(for: &pending)
             // A replay may bring back what was erased.
             try? erasure.reopen(from: positions.lowerBound, hasMarks: entries.contains { $0.hash == Self.markHash })
-            files.store(JournalBlock(positions, time: newestTime, jobs: &pending), entries: entries)
+            files.store(JournalBlock(positions, time: newestTime, jobs: &pending, compressed: compressed), entries: entries)
         }
         pending.removeAll(keepingCapacity: true)
         (positions, pendingBytes) = (positions.upperBound..<positions.upperBound, 0)
@@ -130,49 +135,5 @@ package final class FinishedStore {
         } catch {
             files.failed(error)
         }
-    }
-}
-
-extension JournalBlock {
-    /// Its first byte says whether it has marks. Without them, 0.3.0 can read it.
-    private enum Layout: UInt8 {
-        case jobs = 1
-        case records = 2
-    }
-
-    init(_ positions: Range<UInt64>, time: UInt64, jobs: inout [FinishedJob]) {
-        var (layout, bytes) = (Layout.jobs, 0)
-        jobs.lendEach {
-            if $0.fate != .complete { layout = .records }
-            bytes += $0.job.answerBytes
-        }
-        var writer = ByteWriter(capacity: bytes)
-        writer.u8(layout.rawValue)
-        jobs.lendEach { if layout == .jobs { writer.finished($0) } else { writer.archived($0) } }
-        self.init(first: positions.lowerBound, count: UInt32(clamping: positions.count), time: time, payload: writer.bytes)
-    }
-
-    /// The records in order of their positions; nil if they can't be decoded.
-    var finishedJobs: [FinishedJob]? {
-        payload.withUnsafeBytes { bytes in
-            var (reader, jobs, next) = (ByteReader(bytes), [FinishedJob](), first)
-            guard let layout = (try? reader.u8()).flatMap(Layout.init) else { return nil }
-            while reader.remaining > 0 {
-                guard let job = try? layout == .jobs ? reader.finished() : reader.archived(), job.job.state == .complete,
-                    job.consumed >= next
-                else { return nil }
-                // The rest was cut off.
-                guard job.consumed < end else { break }
-                jobs.append(job)
-                next = job.consumed + 1
-            }
-            return jobs
-        }
-    }
-
-    /// This block with only some of its positions and records; nil if it can't be decoded.
-    func keeping(_ positions: Range<UInt64>, where isKept: (FinishedJob) -> Bool = { _ in true }) -> JournalBlock? {
-        guard var jobs = finishedJobs?.filter({ positions.contains($0.consumed) && isKept($0) }) else { return nil }
-        return JournalBlock(positions, time: time, jobs: &jobs)
     }
 }

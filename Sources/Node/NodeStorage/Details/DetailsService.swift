@@ -33,7 +33,8 @@ package final class DetailsService: DetailsRecorder {
         switch work {
         case .store(let details): (new, isIdle) = (details, false)
         case .sync(let number): wantedSync = number
-        case .read(let number, let references): return [writer.source.answer(number, references)]
+        case .read(let number, let references, let asStored):
+            return [writer.source.answer(number, references, asStored: asStored)]
         case .audit(let number, let machine, let except):
             let lacking = machine.detailsReferences.filter { !except.contains($0.key) && catalog.copies(of: $0.key).isEmpty }
             answer = .audited(number, lacking: lacking)

@@ -14,18 +14,21 @@ package final class DetailsSource {
     }
 
     /// Answers `DetailsWork.read`.
-    package func answer(_ number: UInt64, _ references: [DetailsReference]) -> DetailsReport {
-        .read(
-            number,
-            try? references.compactMap { reference in try details(reference).map { LargeDetails(reference, checked: $0) } })
+    package func answer(_ number: UInt64, _ references: [DetailsReference], asStored: Bool) -> DetailsReport {
+        let found = try? references.compactMap { reference in
+            try details(reference, asStored: asStored).map { LargeDetails(reference, checked: $0) }
+        }
+        return .read(number, found)
     }
 
     /// Nil if no file has them intact. Throws only `transient`.
-    func details(_ reference: DetailsReference) throws(EventLogError) -> [UInt8]? {
-        try first(of: reference.key) { copy throws(EventLogError) in try reader.details(reference, from: copy) }
+    func details(_ reference: DetailsReference, asStored: Bool = false) throws(EventLogError) -> [UInt8]? {
+        try first(of: reference.key) { copy throws(EventLogError) in
+            try reader.details(reference, from: copy, asStored: asStored)
+        }
     }
 
-    /// The same, still compressed.
+    /// The same as a whole record.
     func record(of key: UInt64) throws(EventLogError) -> DetailsRecord? { try first(of: key, reader.record) }
 
     /// Lets go of the files that were removed.
