@@ -5,14 +5,15 @@ package enum Compression {
     /// Calls `body` with the compressed bytes, or with nil if they would exceed `limit` bytes.
     ///
     /// The bytes are valid only during the call. This saves a copy: the caller makes one array of the exact size.
+    /// `isHasty`: it looks only for long repeats, which takes a fraction of the time.
     static func withCompressed<Result>(
-        _ raw: UnsafeRawBufferPointer, limit: Int, _ body: (UnsafeRawBufferPointer?) -> Result
+        _ raw: UnsafeRawBufferPointer, limit: Int, isHasty: Bool = false, _ body: (UnsafeRawBufferPointer?) -> Result
     ) -> Result {
         guard limit > 0, !raw.isEmpty, raw.count <= Int(LZ4_MAX_INPUT_SIZE) else { return body(nil) }
         return withUnsafeTemporaryAllocation(byteCount: limit, alignment: 16) { scratch in
             let source = raw.bindMemory(to: CChar.self).baseAddress
             let target = scratch.bindMemory(to: CChar.self).baseAddress
-            let count = LZ4_compress_default(source, target, Int32(raw.count), Int32(limit))
+            let count = LZ4_compress_fast(source, target, Int32(raw.count), Int32(limit), isHasty ? 64 : 1)
             return body(count > 0 ? scratch.part(0..<Int(count)) : nil)
         }
     }

@@ -14,6 +14,8 @@ package struct JournalBlock: Sendable, Equatable {
     package var payload: [UInt8]
     /// The payload holds more than `count` positions; the others are no longer valid.
     package internal(set) var isCut = false
+    /// Parts of the payload are compressed already, so only their copies are worth looking for. This is not stored.
+    package var hasCompressedParts = false
 
     package init(first: UInt64, count: UInt32, time: UInt64, payload: [UInt8]) {
         self.first = first
@@ -29,7 +31,7 @@ package struct JournalBlock: Sendable, Equatable {
     /// The block as it is stored: a header, and the payload, compressed if that makes it smaller.
     func stored(cluster: UInt64, checksum: JournalBlockHeader.Checksum) -> [UInt8] {
         payload.withUnsafeBytes { raw in
-            Compression.withCompressed(raw, limit: raw.count - 1) { compressed in
+            Compression.withCompressed(raw, limit: raw.count - 1, isHasty: hasCompressedParts) { compressed in
                 let body = compressed ?? raw
                 var bytes = [UInt8](repeating: 0, count: JournalBlockHeader.byteCount)
                 bytes.reserveCapacity(bytes.count + body.count)

@@ -36,6 +36,7 @@ extension JournalBlock {
             }
         }
         self.init(first: positions.lowerBound, count: UInt32(clamping: positions.count), time: time, payload: writer.bytes)
+        hasCompressedParts = layout == .compressedDetails
     }
 
     /// The records in order of their positions; nil if they can't be decoded.
