@@ -68,6 +68,15 @@ import WireFormat
         for node in 0..<3 { #expect(try cluster.stored(0..<11, at: node) == Array(0..<11)) }
     }
 
+    @Test func `no result is deleted for large details that take little space once they are compressed`() throws {
+        var cluster = try ArchiveCluster(Array(repeating: JournalOptions(maxBytes: 4 << 20, freeBytes: 100 << 10), count: 3))
+        try cluster.finish(0..<10)
+        for number in 100..<140 { try cluster.post(number) { $0.details = [34] + Array(repeating: 97, count: 20_000) + [34] } }
+        try limit(&cluster, [0, 1, 2], toFree: 1 << 20)
+        #expect(cluster.nodes[0].engine.state.machine.largeDetailsBytes > 800_000)
+        for node in 0..<3 { #expect(try cluster.stored(0..<11, at: node) == Array(0..<11)) }
+    }
+
     @Test func `results still give way to the snapshots of a backlog that is there`() throws {
         var cluster = try backlog()
         try limit(&cluster, [0, 1, 2], toFree: 1 << 20)

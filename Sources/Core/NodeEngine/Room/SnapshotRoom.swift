@@ -9,7 +9,7 @@ package struct SnapshotRoom: Sendable, Equatable {
     var newestBytes: UInt64 = 0
     /// What a backlog has added to the log while snapshots were postponed. Its jobs may have ended since.
     var backlogBytes: UInt64 = 0
-    /// The most large details that a snapshot may first have to write to their files.
+    /// The large details that a snapshot may first have to write to their files, as far as the log has compressed them.
     var detailsBytes: UInt64 = 0
     /// The log of a backlog that has shrunk, and its details, which the next two snapshots release. No result is deleted for this
     /// space.
