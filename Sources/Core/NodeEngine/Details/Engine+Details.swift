@@ -116,7 +116,10 @@ extension Engine {
         while let search = details.searches.next(context, into: &effects) {
             let lost = search.isLost ? search.open.map(\.key) : []
             switch search.purpose {
-            case .answer(let client, let response): finish(response, to: client, after: search)
+            case .answer(let client, let response):
+                // The files report the damage later. Until then the repair would count as settled, and the hold be lifted.
+                if !lost.allSatisfy(details.repair.lost.contains) { details.repair.suspect() }
+                finish(response, to: client, after: search)
             case .pages:
                 details.isFillingPages = false
                 archive.fillPages(with: search.found, lost: Set(lost), peers: replica.peers, into: &effects)

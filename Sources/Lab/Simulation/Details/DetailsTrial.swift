@@ -117,10 +117,11 @@ package struct DetailsTrial: Sendable {
             !jobs.contains(where: { $0.id == lost })
         else { throw Violation("a job without details is claimed, or holds up others") }
         for job in jobs { try finish(job, &run) }
-        guard try run.leader().status.backlog?.heldJobs.map(\.id) == [lost],
-            case .job(let job) = try run.read([.job(board: Self.board, lost)], at: run.followers[0])[0], job.isPartial,
-            job.state == .unclaimed, job.claims == 0
-        else { throw Violation("a job without details is not held and reported") }
+        let held = try run.leader().status.backlog?.heldJobs.map(\.id)
+        let answer = try run.read([.job(board: Self.board, lost)], at: run.followers[0])[0]
+        guard held == [lost], case .job(let job) = answer, job.isPartial, job.state == .unclaimed, job.claims == 0 else {
+            throw Violation("a job without details is not held and reported: \(held ?? []) are held, and a read gets \(answer)")
+        }
         run.cluster.nodes[Int(random.below(3))].disk.restore()
         try run.wait(for: "the end of a hold") { $0.checker.reference.state.machine.heldCount == 0 }
     }
