@@ -175,6 +175,9 @@ function facts(node, leader) {
   const noDatagrams = members.filter((member) => member.reachable && !member.datagrams);
   const list = (some) => `node ${some.map((member) => member.node).join(', ')}`;
   const parts = Object.values(status.archive ?? {});
+  const lacking = status.backlog ? status.backlog.missing + status.backlog.lost : 0;
+  const damage = [repair.missing_blocks && plural(repair.missing_blocks, 'block'), lacking && `details of ${plural(lacking, 'job')}`]
+    .filter(Boolean).join(' and ');
   const archive = [['backlogged', 'disk behind or failing'], ['short_of_space', 'short of space'], ['missing', 'copying']]
     .filter(([key]) => parts.some((part) => part[key])).map(([, words]) => words);
   const sickness = sicknessOf(node, leader);
@@ -187,7 +190,7 @@ function facts(node, leader) {
     ['Snapshot', status.snapshot_index ? `up to entry ${count(status.snapshot_index)}` : 'none yet'],
     ['Disk space', status.headroom, status.headroom !== 'ample'],
     ['Slowest syncs (p99)', precise(status.sync_p99_microseconds / 1000), status.sync_p99_microseconds > 100000],
-    ['Damage', repair.missing_blocks ? `${plural(repair.missing_blocks, 'block')} missing` : 'none', repair.missing_blocks > 0],
+    ['Damage', damage ? `${damage} missing` : 'none', Boolean(damage)],
     archive.length > 0 && ['Archive', archive.join(', '), true],
     repair.repaired_blocks > 0 && ['Repaired', plural(repair.repaired_blocks, 'block')],
     silent.length > 0 && ['No contact with', list(silent), true],

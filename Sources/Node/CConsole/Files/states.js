@@ -13,8 +13,8 @@ import { address, boardPath, get, now } from './data.js';
 /** @type {(job: Job, pauses?: object[], isLimited?: boolean) => Job} */
 export function withState(job, pauses = [], isLimited = false) {
   const isDelayed = job.state === 'UNCLAIMED' && Date.parse(job.not_before) > now();
-  // A job has `after_failed` only while it waits for others.
-  const isWaiting = isDelayed || job.after_failed;
+  // A job has `after_failed` only while it waits for others, and is `partial` while its details are lost.
+  const isWaiting = isDelayed || job.after_failed || job.partial;
   const isPaused = pauses.some((pause) => pause.out && [null, job.name].includes(pause.name));
   const unclaimed = job.suspended ? 'SUSPENDED' : isWaiting ? 'WAITING' : isPaused ? 'PAUSED' : isLimited ? 'LIMITED' : 'READY';
   return { ...job, isDelayed, shown: job.state === 'UNCLAIMED' ? unclaimed : job.state };
