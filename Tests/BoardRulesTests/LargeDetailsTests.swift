@@ -44,8 +44,8 @@ import Testing
 
     @Test func `as many jobs fit into a claim as before`() {
         var (old, new) = (board(format: .five, jobs: 1...1000), board(jobs: 1...1000))
-        let count = old.next(1000).count
-        #expect(count < 1000 && new.next(1000).count == count)
+        let (before, now) = (old.next(1000), new.next(1000))
+        #expect(before.count < 1000 && now.map(\.answerBytes) == before.map(\.answerBytes))
     }
 
     @Test func `a held job is skipped, and keeps its place`() throws {
