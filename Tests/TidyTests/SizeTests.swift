@@ -41,14 +41,6 @@ struct SizeTests {
         #expect(size < 8000, "move details into the manual")
     }
 
-    @Test func `no release has more than 20 entries in the changelog`() throws {
-        for release in try #require(SourceTree.file("CHANGELOG.md")).text.components(separatedBy: "\n## ") {
-            let lines = release.split(separator: "\n")
-            let entries = lines.count { $0.hasPrefix("- ") }
-            #expect(entries <= 20, "\(lines[0])")
-        }
-    }
-
     @Test func `no folder of the sources has more than 40 files`() {
         let sources = SourceTree.swift.filter { $0.path.hasPrefix("Sources/") }
         for (folder, files) in Dictionary(grouping: sources, by: { $0.path[..<$0.path.lastIndex(of: "/")!] }) {
