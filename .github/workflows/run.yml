@@ -35,7 +35,9 @@ jobs:
           ln -s /opt/python/bin/python3.13 /usr/local/bin/
       - run: Scripts/setup curl:curl jq:jq ps:procps
       - run: ${{ inputs.command }}
-      - if: failure()
+        # Before the job's own limit, which would cancel the upload too.
+        timeout-minutes: 345
+      - if: failure() || cancelled()
         uses: actions/upload-artifact@v7
         with:
           name: logs-${{ job.check_run_id }}
