@@ -9,7 +9,7 @@ FOLDER = Path(__file__).parent
 
 
 def test_each_difference_in_the_transcripts_is_listed_and_each_entry_is_shown():
-    lines = [line for file in FOLDER.glob("transcripts/*") for line in file.read_text().splitlines()]
+    lines = [line for file in FOLDER.glob("transcripts/*.txt") for line in file.read_text().splitlines()]
     shown = {line.split(" ", 1)[1] for line in lines if line.startswith(("if ", "elif "))}
     assert shown == {f"{language}: {name}" for language, entries in DECISIONS.items() for name in entries}
 
