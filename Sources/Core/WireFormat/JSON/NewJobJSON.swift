@@ -17,13 +17,11 @@ package enum NewJobJSON {
         return try read(value, of: text, otherwise: id)
     }
 
-    /// Only a list of format 6 has such a row. Other partial ones are complete or gone, and were always accepted.
+    /// Only a list of format 6 has such a row. Complete and gone jobs, and the answers to duplicate posts, may be partial too.
     private static func describesHeldJob(_ members: [JSONValue.Member]) -> Bool {
         func value(_ name: String) -> JSONValue? { members.first { $0.name == name }?.value }
-        guard value("partial")?.content == .bool(true), value("gone") == nil, let state = value("state")?.string else {
-            return false
-        }
-        return state == JobState.unclaimed.name || state == JobState.trashed.name
+        guard value("partial")?.content == .bool(true), value("gone") == nil, value("duplicate") == nil else { return false }
+        return value("state")?.string.map { $0 != JobState.complete.name } ?? false
     }
 
     /// Reads a value of a text that was parsed before, such as an item of a list. With `name`, it needs none of its own.

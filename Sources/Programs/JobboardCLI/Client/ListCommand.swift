@@ -82,7 +82,7 @@ struct ListCommand: AsyncParsableCommand {
                 repeat {
                     let page = try await client.page(of: query, consistency: stale ? .stale : .linearizable)
                     for job in page.jobs.prefix(most - count) {
-                        for job in withSteps ? try await client.withSteps([job]) : [job] { try printer.add(job) }
+                        for job in withSteps ? try await client.withSteps([job]) : [job] { try printer.add(job, isRead: true) }
                         count += 1
                     }
                     lost.merge(page.lostRanges)

@@ -26,10 +26,10 @@ struct JobPrinter {
         table = TextTable(showsResults ? JobRow.resultColumns : JobRow.columns)
     }
 
-    mutating func add(_ job: Job, duplicate: Bool = false) throws(CommandFailure) {
+    mutating func add(_ job: Job, duplicate: Bool = false, isRead: Bool = false) throws(CommandFailure) {
         if job.isGone, !showsResults { Console.note("job \(job.id) no longer exists; only the outcome of the request is known") }
         switch format {
-        case .table: table.add(showsResults ? JobRow.resultCells(of: job) : JobRow.cells(of: job, now: now))
+        case .table: table.add(showsResults ? JobRow.resultCells(of: job) : JobRow.cells(of: job, now: now, isRead: isRead))
         case .id: pending += Array("\(job.id)\n".utf8)
         case .jsonl: pending += Self.json(job, duplicate) + [UInt8(ascii: "\n")]
         case .json:

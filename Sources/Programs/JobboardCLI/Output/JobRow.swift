@@ -21,11 +21,12 @@ enum JobRow {
         return ["\(job.id)", job.name, job.state.name, result, job.lastFailure ?? ""]
     }
 
-    static func cells(of job: Job, now: JobTimestamp) -> [String] {
+    /// `isRead`: the job comes from a read. The answer to a write is also partial if the token may not read the details.
+    static func cells(of job: Job, now: JobTimestamp, isRead: Bool = false) -> [String] {
         guard !job.isGone else {
             return ["\(job.id)", "-", "GONE", "-", job.owner ?? "-", job.fence.map(String.init) ?? "-", "-", "", "", ""]
         }
-        let isHeld: Bool = job.isPartial && job.state == .unclaimed
+        let isHeld: Bool = isRead && job.isPartial && job.state == .unclaimed
         let wait: String? = isHeld ? "its lost details" : job.suspension.map { StepText.wait($0, now: now) }
         return [
             "\(job.id)", job.name, job.state.name, job.priority.name, job.owner ?? "-", job.fence.map(String.init) ?? "-",
