@@ -11,6 +11,8 @@ struct LogSpace {
     /// A write waits because no segment could be made for it.
     var isBlocked = false
     var expectsGrowth = false
+    /// As of the last check, further spares would take nothing that the archive or a snapshot needs.
+    var isRoomy = false
     /// The newest snapshot's file name and size, from which the size of the next one is estimated.
     private var snapshot: (name: String, bytes: UInt64)?
 
@@ -50,10 +52,7 @@ extension EventLog {
         set { space.expectsGrowth = newValue }
     }
 
-    var spareLimit: Int {
-        let isRoomy = space.freeBytes ?? 0 >= 64 * options.segmentBytes
-        return space.expectsGrowth && isRoomy ? 8 * options.maxSpares : options.maxSpares
-    }
+    var spareLimit: Int { space.expectsGrowth && space.isRoomy ? 8 * options.maxSpares : options.maxSpares }
 
     /// Checks the free space. If the result is true, the caller should make a spare now and then call `spareEnded`.
     ///
@@ -64,8 +63,10 @@ extension EventLog {
     package func wantsSpare(deferred: UInt64 = 0) -> Bool {
         guard let free = try? disk.freeSpace() else { return needsSpare }
         space.freeBytes = free
+        let snapshot = space.nextSnapshotBytes(on: disk)
+        space.isRoomy = free >= 64 * options.segmentBytes + (2 << 30) + 2 * snapshot + 3 * deferred
         spares.trim(to: max(spareLimit, options.readySpares), on: disk)
-        space.isTight = free < options.segmentBytes + space.nextSnapshotBytes(on: disk) + 2 * deferred + deferred / 4
+        space.isTight = free < options.segmentBytes + snapshot + 2 * deferred + deferred / 4
         return needsSpare && !space.isTight
     }
 

@@ -96,10 +96,11 @@ extension Engine {
     package var snapshotRoom: SnapshotRoom {
         let schedule = snapshots.schedule
         let cached = min(state.machine.largeDetailsBytes, settings.details.cacheBytes + settings.details.unwrittenBytes)
+        let logged = schedule.details.loggedBytes + (snapshots.awaitingDetails == nil ? 0 : schedule.details.markedBytes)
         return SnapshotRoom(
             jobBytes: UInt64(state.machine.jobBytes), stateBytes: UInt64(state.machine.accountedBytes + state.history.bytes),
             newestBytes: schedule.newestBytes, backlogBytes: deferredSnapshotBytes,
-            detailsBytes: min(UInt64(cached), schedule.details.loggedBytes),
+            detailsBytes: min(UInt64(cached), logged),
             releasableBytes: state.machine.format.has(.roomForBacklog)
                 ? schedule.releasableBytes + schedule.details.endedBytes : 0,
             hasLargeDetails: state.machine.largeDetailsBytes >= settings.backlog.bytes, marginBytes: settings.backlog.freeBytes)

@@ -7,6 +7,8 @@ struct DetailsGrowth: Sendable {
 
     /// The part of the log's growth that is large details.
     private(set) var loggedBytes: UInt64 = 0
+    /// The same before the last mark.
+    private(set) var markedBytes: UInt64 = 0
     /// The length of those that the state names.
     private(set) var liveBytes: UInt64 = 0
     /// Since the last mark, and between the last two. A record stays until neither snapshot names it.
@@ -31,5 +33,8 @@ struct DetailsGrowth: Sendable {
         self.liveBytes = UInt64(liveBytes)
     }
 
-    mutating func marked() { (loggedBytes, ended, purged, isUncounted) = (0, (0, ended.now), (0, purged.now), false) }
+    mutating func marked() {
+        markedBytes = loggedBytes
+        (loggedBytes, ended, purged, isUncounted) = (0, (0, ended.now), (0, purged.now), false)
+    }
 }
