@@ -25,10 +25,14 @@ struct WorkflowBench: Sendable {
     let notes = Notes()
     private let log = Notes()
 
-    init(isFinalized: Bool = true, middleware: [any JobboardWorker.Middleware] = []) {
+    init(
+        isFinalized: Bool = true, middleware: [any JobboardWorker.Middleware] = [],
+        configure: (inout JobboardWorker.Configuration) -> Void = { _ in }
+    ) {
         board = InMemoryJobBoard(isFinalized: isFinalized)
         var configuration = JobboardWorker.Configuration()
         (configuration.lease, configuration.otherBoards) = (.seconds(4 * 3600), ["other"])
+        configure(&configuration)
         let logger = Logger(label: "bench", factory: { [log] _ in NotingHandler(lines: log) })
         worker = JobboardWorker(
             board: board, name: "w", configuration: configuration, middleware: middleware, logger: logger, clock: board.clock)

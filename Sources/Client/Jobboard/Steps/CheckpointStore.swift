@@ -60,11 +60,7 @@ final class CheckpointStore: Sendable {
         if let error { throw error }
     }
 
-    func result(of step: String) -> [UInt8]? { state.withLockedValue { $0.envelope.result(of: step) } }
-
-    var stepNames: [String] { state.withLockedValue { $0.envelope.stepNames } }
-
-    func isUnstored(_ step: String) -> Bool { state.withLockedValue { $0.envelope.isUnstored(step) } }
+    var envelope: StepEnvelope { state.withLockedValue { $0.envelope } }
 
     /// Makes sure that at least the mark of a step can be stored, before any work is done.
     func prepare(_ step: String) async throws {

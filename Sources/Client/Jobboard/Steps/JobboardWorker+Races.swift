@@ -53,11 +53,13 @@ extension JobboardWorker.Context {
     /// Waits for the first of 1 to 1,000 waits; see the other `first`.
     public func first(_ name: String, _ waits: [JobboardWorker.Wait], board: String? = nil) async throws -> JobboardWorker.Winner
     {
-        var (index, step) = try await loggingRejection(of: name) {
+        let outcome = try await loggingRejection(of: name) {
             try await steps.settle(race: name, of: waits.map(\.step.withFreshID), on: board ?? job.board)
         }
-        try throwFailure(among: [step])
-        (step.value, step.isReferenced) = (try await steps.results(of: [step])[0], false)
-        return JobboardWorker.Winner(index: index, step: step)
+        try throwFailure(of: outcome)
+        var step = outcome.steps[0]
+        step.value = try await steps.results(of: [step])[0]
+        step.isReferenced = false
+        return JobboardWorker.Winner(index: outcome.index, step: step)
     }
 }

@@ -77,10 +77,12 @@ extension JobboardWorker.StepFailed: StepError {
         var message: String
     }
 
-    /// Nil for the errors that are about the run, and not about the step's work.
-    init?(keeping error: any Error, of step: String) {
-        let isOfRun = error is JobboardWorker.Reject || error is JobboardWorker.CannotRun || error is CancellationError
-        guard !isOfRun, !Task.isCancelled else { return nil }
+    /// Whether an error is about the run, and not about the work of the step that has thrown it. Such errors are never kept.
+    static func isAboutRun(_ error: any Error) -> Bool {
+        error is JobboardWorker.Reject || error is JobboardWorker.CannotRun || error is CancellationError || Task.isCancelled
+    }
+
+    init(keeping error: any Error, of step: String) {
         self.init(step: step, type: "\(Swift.type(of: error))", message: JobLoop.shortened("\(error)"))
     }
 

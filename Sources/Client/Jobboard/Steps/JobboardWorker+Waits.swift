@@ -1,5 +1,4 @@
 public import BoardRules
-import NIOConcurrencyHelpers
 
 // Each of these is a step that the cluster settles. While it is pending, it throws `Suspend`: the job gives up its claim, and its
 // handler later runs again from the start.
@@ -84,9 +83,8 @@ extension JobboardWorker.Context {
     }
 
     private func receive(_ name: String, _ signal: String, _ deadline: StepDeadline?) async throws -> JobStep {
-        let step = try await settle(NewStep(name, .signal(signal, timeout: deadline)))
-        guard step.state == .timedOut else { return step }
-        steps.note(failed: [step.name])
+        let outcome = try await settle(NewStep(name, .signal(signal, timeout: deadline)))
+        guard let step = outcome.failed else { return outcome.steps[0] }
         throw JobboardWorker.SignalTimedOut(step: step.name, signal: signal)
     }
 
@@ -94,21 +92,15 @@ extension JobboardWorker.Context {
         -> [JobStep]
     {
         let calls = children.map { NewStep(name, calling: $0, isDetached: detach).withFreshID }
-        let ended = try await loggingRejection(of: name) {
-            try await steps.settle(calls: isList ? steps.claimed.placing(calls, under: name) : calls, on: board ?? job.board)
+        let outcome = try await loggingRejection(of: name) {
+            try await steps.settle(calls: calls, list: isList ? name : nil, on: board ?? job.board)
         }
-        try throwFailure(among: ended)
-        return ended
+        try throwFailure(of: outcome)
+        return outcome.steps
     }
 
-    /// Picks the same child in whatever order a run lists them.
-    func throwFailure(among children: [JobStep]) throws {
-        let failed = children.filter { $0.state == .failed }.sorted {
-            ($0.name.utf8.count, $0.name) < ($1.name.utf8.count, $1.name)
-        }
-        guard let first = failed.first, let child = first.child else { return }
-        steps.note(failed: failed.map(\.name))
-        steps.state.withLockedValue { $0.thrown.children += failed }
+    func throwFailure(of children: Replay.WaitOutcome) throws {
+        guard let first = children.failed, let child = first.child else { return }
         throw JobboardWorker.ChildFailed(step: first.name, child: child, failure: try? first.value(as: String.self))
     }
 
@@ -120,7 +112,7 @@ extension JobboardWorker.Context {
         return results
     }
 
-    private func settle(_ wait: NewStep) async throws -> JobStep {
+    private func settle(_ wait: NewStep) async throws -> Replay.WaitOutcome {
         try await loggingRejection(of: wait.name) { try await steps.settle(wait) }
     }
 }

@@ -5,83 +5,58 @@ import NIOConcurrencyHelpers
 extension StepStore {
     /// Unwinds the handler, so that the job starts again. It always throws, since nothing releases such a pause.
     func continueJob(with details: [UInt8]) async throws {
-        guard !isInsideStep else { throw JobboardWorker.Reject("continueWith can't be called inside a step") }
-        guard job.ownerSeesRaces else { throw loop.lackOfRaces("continueWith") }
-        try gate.enter()
-        defer { gate.leave() }
-        state.withLockedValue { $0.branches.note(Branches.current) }
-        try await gate.pause(gate.add(.continuing(details: details))) { mayHaveBranches }
+        try ask { [origin] in try $0.requestContinuation(from: origin) }
+        try enter()
+        defer { leave() }
+        try await pause(for: .continuing(details: details))
     }
 
     /// What becomes of a run that has unwound; nil for any other.
     var interruption: JobLoop.Report? {
-        guard let halts = gate.finalHalts else { return nil }
-        for case .continuing(let details) in halts { return .continueWith(details: details, unread: unread) }
-        return .suspend(SuspensionPlan(halts.compactMap(\.wait).map(unrecorded)))
+        switch withReplay({ $0.interruption }) {
+        case .suspend(let plan): .suspend(plan)
+        case .continueWith(let details, let unread): .continueWith(details: details, unread: unread)
+        case nil: nil
+        }
     }
 
     /// The job as the backoff must see it: a new step has overcome the failures so far.
     var jobWithProgress: Job {
-        guard job.isMaxFailuresDefault, state.withLockedValue({ $0.hasProgressed }) else { return job }
+        guard job.isMaxFailuresDefault, withReplay({ $0.hasProgressed }) else { return job }
         var changed = job
         changed.changeWorkflow { $0.overcome.failures = job.failureCount }
         return changed
     }
 
-    /// The waits for signals whose values the handler has not got.
-    private var unread: [String] {
-        let (unread, names) = state.withLockedValue { ($0.unread, $0.names) }
-        let unasked = claimed.filter { $0.mayHaveSignal && !names.contains(Array($0.name.utf8)) }.map { Array($0.name.utf8) }
-        return unread.union(unasked).map { String(decoding: $0, as: UTF8.self) }.sorted()
-    }
-
     /// For a run that is about to consume its job. In format 5, the answer to that tells what was left in the inbox.
     func warnOfLostSignals() async {
         let countsInbox = !job.ownerSeesRaces && !job.signals.isEmpty
-        let abandoned = loop.configuration.runsScripts || job.workflow == nil && !hasSteps ? [] : unread
+        let abandoned = loop.configuration.runsScripts || job.workflow == nil && !hasSteps ? [] : withReplay { $0.unreadWaits }
         guard countsInbox || !abandoned.isEmpty else { return }
         await readNews()
-        if let name = abandoned.first(where: { step(named: $0)?.state == .done }) {
-            warn("a signal was not received, since the handler didn't stay for its wait '\(name)'; race waits with first")
-        }
-        if countsInbox { loop.warn(ofLostSignals: state.withLockedValue { $0.news.inbox.count }, job) }
-    }
-
-    /// Notes that the error of the first step stands for all these.
-    func note(failed steps: [String]) {
-        state.withLockedValue { $0.thrown.groups[steps[0]] = steps }
+        withReplay { $0.warnOfSignals(takenBy: abandoned) }
+        if countsInbox { loop.warn(ofLostSignals: withReplay { $0.news.inbox.count }, job) }
     }
 
     /// The steps that a run has not got over if it ends with this error; nil for a failure in its verdict.
     func unhandled(by error: (any Error)?) -> [String] {
-        let causes: [String] = error.map(steps(causing:)) ?? []
-        guard causes.isEmpty, !Task.isCancelled, !(error is JobboardWorker.CannotRun) else { return causes }
-        if let error, gate.failures.values.contains(where: { type(of: $0) == type(of: error) }) { return [] }
-        // The handler has given up, and its last steps may only have reported a child's failure.
-        return state.withLockedValue { $0.thrown.children.map(\.name) }
-    }
-
-    /// The steps whose errors this error is or contains.
-    private func steps(causing error: any Error) -> [String] {
-        let failed = state.withLockedValue { $0.thrown.groups }
-        var (found, values, index) = (Set<String>(), [error as Any], 0)
-        // Errors have no common way to name their causes. The limit ends cycles.
-        while index < values.count, !failed.isEmpty {
-            if let step = (values[index] as? any StepError)?.step {
-                found.formUnion(failed[step] ?? [])
-            } else {
-                values += Mirror(reflecting: values[index]).children.prefix(1000 - values.count).map(\.value)
-            }
-            index += 1
+        let (thrown, stepErrors) = withReplay { ($0.thrown, Array($0.gate.failures.values)) }
+        if let error, !thrown.groups.isEmpty {
+            let causes = (error as? any StepError).map { [$0] } ?? guesses.causes((any StepError).self, of: error)
+            let failed = thrown.failures(behind: causes.map(\.step))
+            if !failed.isEmpty { return failed }
         }
-        return found.sorted()
+        guard !thrown.children.isEmpty, !Task.isCancelled, !(error is JobboardWorker.CannotRun) else { return [] }
+        if let error, guesses.isThrownByStep(error, stepErrors: stepErrors) { return [] }
+        // The handler has given up, and its last steps may only have reported a child's failure.
+        return thrown.children.map(\.name)
     }
 
     /// Tells the cluster that the run fails for these steps, so that a restore gives them another chance.
     func report(unhandled steps: [String]) async {
         guard job.ownerSeesRaces, !steps.isEmpty else { return }
         var request = StepRequest(loop.credential(of: job), steps: [])
-        request.unhandled = Array(steps.prefix(Self.limits.stepsAtOnce))
+        request.unhandled = Array(steps.prefix(Replay.limits.stepsAtOnce))
         _ = try? await loop.persist { [request] in await loop.attempt(.record(request)) }
     }
 
@@ -99,15 +74,15 @@ extension StepStore {
     /// `onTrash` of the job or of its callers.
     func reportEnd() async {
         guard job.ownerSeesRaces, job.onTrash != nil || job.calledBy != nil || hasSteps else { return }
-        let end = loop.clock.now + .milliseconds(Self.limits.windUpMilliseconds)
+        let end = loop.clock.now + .milliseconds(Replay.limits.windUpMilliseconds)
         await withTaskGroup(of: Void.self) { group in
             // Tasks that the handler has left behind may be in the middle of a step.
-            group.addTask { await self.gate.close() }
+            group.addTask { await self.close() }
             group.addTask { try? await self.loop.clock.sleep(for: end - self.loop.clock.now) }
             await group.next()
             group.cancelAll()
         }
-        guard gate.isIdle else { return }
+        guard withReplay({ $0.gate.running == 0 }) else { return }
         for step in state.withLockedValue({ $0.late }) { await send(before: end, [step], hasEnded: false) }
         await send(before: end, [], hasEnded: true)
     }
@@ -116,12 +91,12 @@ extension StepStore {
         _ = try? await loop.persist { loop.clock.now < end ? await loop.windUp(job, with: steps, hasEnded: hasEnded) : nil }
     }
 
-    private var hasSteps: Bool { !claimed.isEmpty || state.withLockedValue { $0.hasBegunSteps } }
+    private var hasSteps: Bool { withReplay { $0.hasSteps } }
 }
 
 extension JobboardWorker.Context {
     /// For a handler that records its steps in another way.
-    package func noteSteps() { steps.state.withLockedValue { $0.hasBegunSteps = true } }
+    package func noteSteps() { steps.withReplay { $0.hasBegunSteps = true } }
 
     /// For such a handler, before it fails with the errors of these steps.
     package func report(unhandled names: [String]) async { await steps.report(unhandled: names) }

@@ -1,6 +1,5 @@
 import BoardRules
 import Logging
-import NIOConcurrencyHelpers
 
 extension JobLoop {
     /// The result of one of a job's tasks: the handler, a timer, the task that reports the outcome, or the one that waits for the
@@ -120,7 +119,7 @@ extension JobLoop {
         // Reading the callers may be slow, and must not extend the wait.
         return await withTaskGroup(of: Part?.self, returning: Part.self) { group in
             group.addTask { await holdsUpHook(claim) ? nil : part }
-            group.addTask { await wait(.milliseconds(StepStore.limits.windUpMilliseconds) - Self.grace, then: part) }
+            group.addTask { await wait(.milliseconds(Replay.limits.windUpMilliseconds) - Self.grace, then: part) }
             defer { group.cancelAll() }
             for await case let first? in group { return first }
             return .released
@@ -131,7 +130,7 @@ extension JobLoop {
     private func holdsUpHook(_ claim: JobboardWorker.Context) async -> Bool {
         let job = claim.steps.jobWithProgress
         let isLast = job.countedFailures + 1 >= job.maxFailures ?? .max
-        if job.onTrash != nil, isLast || claim.steps.state.withLockedValue({ $0.working > 0 }) { return true }
+        if job.onTrash != nil, isLast || claim.steps.withReplay({ $0.working > 0 }) { return true }
         // A child is a step of its callers.
         var next = job.calledBy
         // The links can form a cycle if the id of a purged job is reused.
@@ -179,7 +178,7 @@ extension JobLoop {
         // Whatever middleware has made of the error.
         if let report = claim.steps.interruption {
             // A kept error is not lost.
-            for (step, error) in claim.steps.gate.failures where !(error is JobboardWorker.StepFailed) {
+            for (step, error) in claim.steps.withReplay({ $0.gate.failures }) where !(error is JobboardWorker.StepFailed) {
                 let details: Logger.Metadata = ["jobboard.step": "\(step)", "jobboard.error": "\(error)"]
                 claim.logger.warning("a step threw, but the job is suspended without a failure", metadata: details)
             }

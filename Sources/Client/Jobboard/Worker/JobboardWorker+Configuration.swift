@@ -32,6 +32,7 @@ extension JobboardWorker {
         package var checksClaims = true
         /// Whether the handlers run scripts, which record their steps themselves.
         package var runsScripts = false
+        var guesses: any Guesses = RuntimeGuesses()
 
         /// The defaults.
         public init() {}

@@ -1,6 +1,5 @@
 public import BoardRules
 public import Logging
-import NIOConcurrencyHelpers
 
 extension JobboardWorker {
     /// What a handler gets besides its input.
@@ -40,20 +39,20 @@ extension JobboardWorker {
 
         /// Stores a checkpoint that is given as JSON text; empty removes it. The results of steps stay.
         public func saveCheckpoint(json: [UInt8]) async throws(JobboardError) {
-            guard !steps.gate.isUnwinding else { throw JobboardError(.notClaimed, "job \(job.id) is being suspended") }
+            guard !steps.isUnwinding else { throw JobboardError(.notClaimed, "job \(job.id) is being suspended") }
             try await checkpoints.save(json)
         }
 
         /// Calls a handler, and throws `Suspend` if the job must wait, even if the handler has caught that.
         func run(_ handler: Handler) async throws -> Verdict {
-            steps.state.withLockedValue { $0.branches.root = Branches.current }
+            steps.withReplay { [branch = steps.guesses.currentBranch] in $0.branches.root = branch }
             do {
                 let verdict = try await handler(self)
-                guard steps.gate.isUnwinding else { return verdict }
+                guard steps.isUnwinding else { return verdict }
             } catch {
-                guard steps.gate.isUnwinding, !(error is Suspend) else { throw error }
+                guard steps.isUnwinding, !(error is Suspend) else { throw error }
                 // The step that failed may be the one that asks for what the job would wait for.
-                if steps.gate.dropHaltsIfStepFailed() { throw error }
+                if steps.withReplay({ $0.gate.dropHaltsIfStepFailed() }) { throw error }
             }
             logger.warning("the handler caught Suspend; the job is suspended all the same")
             throw Suspend()

@@ -56,7 +56,8 @@ enum ChildDigest {
     private static func sha256Prefix(of message: [UInt8]) -> UInt64 {
         let length: [UInt8] = withUnsafeBytes(of: UInt64(8 * message.count).bigEndian) { Array($0) }
         let padded: [UInt8] = message + [0x80] + [UInt8](repeating: 0, count: (119 - message.count % 64) % 64) + length
-        var (hash, words) = (initial, [UInt32](repeating: 0, count: 64))
+        var hash = initial
+        var words = [UInt32](repeating: 0, count: 64)
         for start in stride(from: 0, to: padded.count, by: 64) {
             for index in 0..<16 { words[index] = padded[(start + 4 * index)...].prefix(4).reduce(0) { $0 << 8 | UInt32($1) } }
             compress(&words, into: &hash)

@@ -21,7 +21,8 @@ extension StepList {
         func assign(_ choose: (Int) -> Int?) {
             for index in calls.indices where places[index] == nil {
                 guard let place = choose(index) else { continue }
-                (places[index], isFree[place]) = (place, false)
+                places[index] = place
+                isFree[place] = false
             }
         }
         assign { byDigest[calls[$0].digest]?.popLast() }
@@ -107,7 +108,7 @@ extension JobStep {
         JobStep(name, .value, startedOn: JobTimestamp(milliseconds: 0)).isInternal
     }
 
-    /// Whether it was still pending when that result was recorded.
+    /// Whether this wait was still pending when that result was recorded.
     fileprivate func outlasts(_ result: JobStep) -> Bool {
         guard let endedOn else { return true }
         return (endedOn, order) > (result.startedOn, result.order)
@@ -121,10 +122,10 @@ extension JobStep {
         "the job has taken the path of version '\(name.dropFirst(Self.versionPrefix.count))', which this code doesn't ask for"
     }
 
-    /// Whether it has an outcome for the handler.
+    /// Whether the step has an outcome for the handler.
     package var isSettled: Bool { state != .pending && state != .reopened && state != .withdrawn }
 
-    /// Whether it has taken a signal, or may still do so.
+    /// Whether the step has taken a signal, or may still do so.
     package var mayHaveSignal: Bool { kind == .signal && (state == .pending || state == .done) }
 }
 

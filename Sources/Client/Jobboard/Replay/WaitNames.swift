@@ -1,8 +1,11 @@
 package import BoardRules
 import DequeModule
 
-/// Finds the step of each sleep, wait and race of one run among `NAME`, `NAME#2` and so on. Concurrent branches may ask in
-/// another order in each run, so the position counts last.
+/// Finds the step of each sleep, wait and race of one run.
+///
+/// A loop that calls `sleep("nap")` records `nap`, `nap#2` and so on, and a later run must give each call its own step again.
+/// Concurrent branches may ask in another order in each run. So a call is matched by its signal, then by its branch's digest,
+/// then by its duration, and by its position only if nothing else tells.
 package struct WaitNames: Sendable {
     package struct Choice: Sendable {
         package enum Ground: Sendable {
@@ -30,7 +33,7 @@ package struct WaitNames: Sendable {
         let number: Int
         let isRace: Bool
         var steps: [JobStep]
-        /// It is a wait for a signal, and the job has gone on from it.
+        /// The entry is a wait for a signal, and the job has gone on from there.
         var isPassed = false
 
         var branch: UInt64 { steps.first { $0.kind != .child }?.digest ?? 0 }
@@ -45,7 +48,7 @@ package struct WaitNames: Sendable {
             steps.count == wanted.count && zip(steps, wanted).allSatisfy { Self.isSame($0, $1) }
         }
 
-        /// Whether it had ended before the other began, as in a loop.
+        /// Whether this wait had ended before the other began, as in a loop.
         func precedes(_ other: Entry) -> Bool {
             steps.contains { step in step.endedOn.map { $0 <= other.steps[0].startedOn } ?? false }
         }
@@ -68,7 +71,8 @@ package struct WaitNames: Sendable {
         var next = 1
     }
 
-    /// The digest of a loop's waits after one that is `renamed`. Otherwise its first round would take them for their signal.
+    /// The digest of a loop's waits after one that is `renamed`. Without it, the loop's first round would take a later
+    /// round's step, since that has the new signal.
     package static let digestAfterRenaming = Branches.digest(after: "$renamed")
 
     /// The names for which `take` has chosen a `renamed` step.
@@ -105,7 +109,7 @@ package struct WaitNames: Sendable {
             !first.isRace, first.steps[0].kind == .signal, first.steps[0].isSettled,
             first.number == 1 || family.numbers.contains(first.number - 1), !first.fits([wait], isRace: false)
         else { return false }
-        // With another digest it is from elsewhere in the code, as from the handler of an error that no longer occurs.
+        // With another digest the step is from elsewhere in the code, as from the handler of an error that no longer occurs.
         guard first.branch == 0 || first.branch == Self.digestAfterRenaming || first.branch == wait.digest else { return false }
         guard let own = family.unused.first(where: { $0.fits([wait], isRace: false) }) else { return true }
         return first.isPassed && own.branch == Self.digestAfterRenaming && first.precedes(own)
@@ -165,7 +169,7 @@ package struct WaitNames: Sendable {
     ) -> (Int, Choice.Ground)? {
         guard let first = unused.firstIndex(where: { $0.fits(wanted, isRace: isRace) }) else { return nil }
         // No more can have been pending at once.
-        let near = (first..<unused.count).prefix(StepStore.limits.stepsAtOnce)
+        let near = (first..<unused.count).prefix(Replay.limits.stepsAtOnce)
         if branch != 0, unused[first].branch != 0,
             let own = near.first(where: { unused[$0].branch == branch && unused[$0].fits(wanted, isRace: isRace) })
         {

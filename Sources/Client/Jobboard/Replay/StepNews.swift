@@ -7,11 +7,15 @@ struct StepNews: Sendable {
     private(set) var inbox: [JobSignal]
     /// In format 5, all steps up to this order are known.
     var lastOrder: UInt32
-    /// Before that, steps are read by offset. These are the offsets of the pending ones, and the first that was never read.
+    /// Before format 5, steps are read by offset. These are the offsets of the pending ones, and the first unread.
     private(set) var pending: Set<Int>?
     private(set) var end: Int
 
-    init(_ values: JobWorkflow.Values) { (inbox, lastOrder, end) = (values.inbox, values.steps.lastOrder, values.steps.count) }
+    init(_ values: JobWorkflow.Values) {
+        inbox = values.inbox
+        lastOrder = values.steps.lastOrder
+        end = values.steps.count
+    }
 
     /// The next range of offsets from `start` on that may have news. The last one has no end.
     mutating func range(from start: Int, claimed: StepList) -> Range<Int> {
@@ -24,7 +28,7 @@ struct StepNews: Sendable {
         return first..<(last + 1 == end ? Int.max : last + 1)
     }
 
-    /// Returns the signal that it has taken from `inbox`, if that is news.
+    /// Returns the signal that the step has taken from `inbox`, if that is news.
     @discardableResult
     mutating func learn(_ step: JobStep, at offset: Int? = nil) -> JobSignal? {
         if let offset {

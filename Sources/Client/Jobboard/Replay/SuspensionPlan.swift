@@ -6,7 +6,7 @@ struct SuspensionPlan: Sendable {
     struct Wait: Sendable {
         /// The steps that are not settled.
         var names: [String] = []
-        /// Those of them that are not recorded yet.
+        /// The steps among `names` that are not recorded yet.
         var new: [NewStep] = []
         /// The board of the children.
         var board: String?
@@ -15,7 +15,7 @@ struct SuspensionPlan: Sendable {
 
     struct Request: Sendable {
         var steps: [NewStep] = []
-        /// Nil while it has no children.
+        /// Nil while the request has no children.
         var childBoard: String?
         var isRace = false
         fileprivate var bytes = 0

@@ -1,0 +1,44 @@
+import BoardRules
+
+/// How a run ends.
+extension Replay {
+    /// What becomes of a run that has unwound.
+    enum Interruption: Sendable {
+        case suspend(SuspensionPlan)
+        /// `unread`: the waits whose signals go back to the inbox.
+        case continueWith(details: [UInt8], unread: [String])
+    }
+
+    /// Whether other branches may be on their way to a step, so that the run should not unwind at once.
+    var mayHaveBranches: Bool { branches.isConcurrent || claim.steps.hasUnasked(besides: names, reached: branches.reached) }
+
+    var hasSteps: Bool { !claim.steps.isEmpty || hasBegunSteps }
+
+    /// The handler asks to start again. The request then halts at the gate, and nothing releases it.
+    mutating func requestContinuation(from origin: Origin) throws(Refusal) {
+        guard !origin.isInsideStep else { throw .invalid("continueWith can't be called inside a step") }
+        guard claim.hasRaces else { throw .unsupported(request: "continueWith") }
+        branches.note(origin.branch)
+    }
+
+    /// Nil unless the run has unwound.
+    var interruption: Interruption? {
+        guard let halts = gate.finalHalts else { return nil }
+        for case .continuing(let details) in halts { return .continueWith(details: details, unread: unreadWaits) }
+        return .suspend(plan(for: halts.compactMap(\.wait)))
+    }
+
+    /// The waits for signals whose values the handler has not got.
+    var unreadWaits: [String] {
+        let unasked = claim.steps.filter { $0.mayHaveSignal && !names.contains(Array($0.name.utf8)) }.map { Array($0.name.utf8) }
+        return unread.union(unasked).map { String(decoding: $0, as: UTF8.self) }.sorted()
+    }
+
+    /// For a run that is about to consume its job.
+    mutating func warnOfSignals(takenBy waits: [String]) {
+        guard let name = waits.first(where: { step(named: $0)?.state == .done }) else { return }
+        warn(
+            .unreadSignal,
+            "a signal was not received, since the handler didn't stay for its wait '\(name)'; race waits with first")
+    }
+}

@@ -1,0 +1,222 @@
+import BoardRules
+
+/// The steps that the cluster settles: sleeps, waits for signals, children and races.
+///
+/// A request first gets its steps' names from `request`, and then takes them with `begin`. Unless the wait `isSettled`, it passes
+/// `admit` and halts at the gate. `outcome` says what the handler gets.
+extension Replay {
+    /// Where in the handler a request comes from.
+    struct Origin: Sendable {
+        let branch: Branches.ID
+        var isInsideStep = false
+    }
+
+    struct WaitRequest: Sendable {
+        enum Kind: Sendable {
+            /// A sleep, or a wait for a signal.
+            case single(WaitNames.Choice)
+            case calls
+            /// The members that the handler now lists, which may differ from the recorded ones.
+            case race(members: [String])
+        }
+
+        let kind: Kind
+        let steps: [NewStep]
+        /// The board of the children.
+        let board: String?
+        let branch: Branches.ID
+
+        var isRace: Bool { if case .race = kind { true } else { false } }
+    }
+
+    struct WaitOutcome: Sendable {
+        /// All steps of the request, or the winner of a race.
+        let steps: [JobStep]
+        /// The position of a race's winner.
+        var index = 0
+        /// The wait that has timed out, or the trashed child whose error the handler gets.
+        var failed: JobStep?
+    }
+
+    /// Whether the wait would be the first of its name to take a step that has another signal. That is right after a deployment
+    /// has renamed the signal, but not if the step is another branch's, so other branches should get time to ask first.
+    mutating func shouldYield(before wait: NewStep, in branch: Branches.ID) -> Bool {
+        let names = waitNames ?? WaitNames(claim.steps)
+        waitNames = names
+        return branch == branches.root && names.isRenamed(wait.name, marked(wait, in: branch))
+            && !names.renamed.contains(Array(wait.name.utf8))
+    }
+
+    /// The handler asks for a sleep, or waits for a signal.
+    mutating func request(_ wait: NewStep, from origin: Origin) throws(Refusal) -> WaitRequest {
+        let wait = marked(wait, in: origin.branch)
+        let (choice, digest) = choose(wait.name, for: [wait], isRace: false, in: origin.branch)
+        if choice.ground == .renamed { warn(.renamed, wait.warningOfRenamedSignal) }
+        var new = wait.named(choice.name)
+        new.digest = digest
+        return try Self.request(.single(choice), [new], on: nil, from: origin)
+    }
+
+    /// The handler calls children.
+    /// - Parameter list: the name of a `callAll`; nil for a single call, which has its step's name.
+    mutating func request(calls: [NewStep], list: String?, on board: String, from origin: Origin) throws(Refusal) -> WaitRequest {
+        branches.note(origin.branch)
+        let calls = list.map { claim.steps.placing(calls, under: $0) } ?? calls
+        if let mismatch = claim.steps.mismatch(among: calls) { warn(.otherChild, mismatch) }
+        return try Self.request(.calls, calls, on: board, from: origin)
+    }
+
+    /// The handler races waits. Once a race is recorded, its recorded members count, until a restore reopens them all.
+    mutating func request(race name: String, of waits: [NewStep], on board: String, from origin: Origin) throws(Refusal)
+        -> WaitRequest
+    {
+        guard (1...Self.limits.stepsAtOnce).contains(waits.count) else {
+            throw .invalid("first '\(name)' needs 1 to \(Self.limits.stepsAtOnce) waits, not \(waits.count)")
+        }
+        guard claim.hasRaces else { throw .unsupported(request: "first '\(name)'") }
+        let (choice, digest) = choose(name, for: waits, isRace: true, in: origin.branch)
+        var members = waits.indices.map { waits[$0].named("\(choice.name)[\($0)]") }
+        for index in members.indices where members[index].child == nil { members[index].digest = digest }
+        let recorded = claim.steps.members(of: choice.name)
+        if recorded.contains(where: { $0.race == 0 }) {
+            throw .changed("step '\(recorded[0].name)' was not recorded by first; rename it")
+        }
+        if let mismatch = claim.steps.mismatch(among: members) { warn(.otherChild, mismatch) }
+        let steps = recorded.allSatisfy { $0.state == .reopened } ? members : recorded.map(NewStep.init(placeholderFor:))
+        return try Self.request(.race(members: members.map(\.name)), steps, on: board, from: origin)
+    }
+
+    private static func request(
+        _ kind: WaitRequest.Kind, _ steps: [NewStep], on board: String?, from origin: Origin
+    ) throws(Refusal) -> WaitRequest {
+        if origin.isInsideStep, let first = steps.first {
+            throw .invalid("'\(first.name)' can't wait inside another step, whose work would be repeated")
+        }
+        return WaitRequest(kind: kind, steps: steps, board: board, branch: origin.branch)
+    }
+
+    private func marked(_ wait: NewStep, in branch: Branches.ID) -> NewStep {
+        var wait = wait
+        if branch == branches.root, let failed = branches.failedStep { wait.markAsPause(after: failed) }
+        return wait
+    }
+
+    /// Also returns the digest to record with a new step.
+    private mutating func choose(
+        _ name: String, for wanted: [NewStep], isRace: Bool, in branch: Branches.ID
+    ) -> (WaitNames.Choice, digest: UInt64) {
+        let isOfRoot = branch == branches.root && !isRace
+        var digest = branches.takeDigest(of: branch)
+        var names = waitNames.take() ?? WaitNames(claim.steps)
+        let choice = names.take(
+            name, for: wanted, isRace: isRace, branch: digest, isConcurrent: branches.isConcurrent, isAlone: isOfRoot)
+        waitNames = names
+        if isOfRoot {
+            let isAfterRenaming = wanted[0].signal != nil && names.renamed.contains(Array(name.utf8))
+            digest = isAfterRenaming ? WaitNames.digestAfterRenaming : wanted[0].digest
+            branches.failedStep = nil
+        }
+        if branches.isAmbiguous(name, wanted, choice.ground, in: branch) {
+            warn(.ambiguous, "it is ambiguous which task's wait is which step '\(name)'; give each its own name")
+        }
+        return (choice, digest)
+    }
+
+    /// Takes the names of the request's steps, and returns what is left to record and to wait for.
+    mutating func begin(_ request: WaitRequest, checkpoint: StepEnvelope) throws(Refusal) -> SuspensionPlan.Wait {
+        var wait = SuspensionPlan.Wait(board: request.board, isRace: request.isRace)
+        for new in request.steps {
+            let earlier = try take(new.name, for: new.stepKind, checkpoint: checkpoint)
+            if earlier?.isSettled != true || request.isRace { wait.names.append(new.name) }
+            if earlier == nil || earlier?.state == .reopened { wait.new.append(new) }
+        }
+        let offsets: [Int] = request.steps.compactMap { claim.offset(of: $0.name) }
+        let starts: [JobTimestamp] = offsets.map { claim.steps[$0].startedOn }
+        branches.note(request.branch, waitingAt: offsets)
+        // A wait that is older than a child's failure belongs to another branch.
+        thrown.children.removeAll { child in !wait.new.isEmpty || starts.contains { $0 >= child.endedOn ?? child.startedOn } }
+        return wait
+    }
+
+    func isSettled(_ wait: SuspensionPlan.Wait) -> Bool {
+        let isOver = { (name: String) -> Bool in step(named: name)?.isSettled == true }
+        return wait.isRace ? wait.names.contains(where: isOver) : wait.names.allSatisfy(isOver)
+    }
+
+    /// Checks the new steps of a wait that isn't settled. A fan-out may take several requests, and is refused before the first.
+    /// - Returns: whether to record the wait before it halts, since the cluster may settle it at once.
+    mutating func admit(_ wait: SuspensionPlan.Wait) throws(Refusal) -> Bool {
+        for step in wait.new {
+            try Self.check(step.name, "a step's name")
+            if let signal = step.signal { try Self.check(signal, "a signal's name") }
+            if let size = step.child?.details.count, size > Self.limits.jsonBytes {
+                throw .invalid("the details of child '\(step.name)' must be at most \(Self.limits.jsonBytes) bytes, not \(size)")
+            }
+        }
+        if let first = wait.new.first {
+            let (count, bytes) = size(of: wait.new, on: wait.board)
+            try space.check(count: count, bytes: bytes, for: first.name)
+            warnBeforeNewWork()
+        }
+        // The wait may take over the step of a cancelled one, which is no longer polled.
+        return wait.names.prefix(1).contains(where: cancelledWaits.contains)
+            || wait.new.compactMap(\.signal).contains { name in news.inbox.contains { $0.name.hasSameBytes(as: name) } }
+    }
+
+    /// The request's task was cancelled.
+    /// - Parameter wait: nil unless the request had halted.
+    mutating func cancelled(_ request: WaitRequest, haltedFor wait: SuspensionPlan.Wait?) {
+        cancelledWaits += wait?.names.prefix(1) ?? []
+        guard case .single(let choice) = request.kind, request.steps[0].signal != nil, request.steps[0].deadline == nil else {
+            return
+        }
+        // The step may be recorded, and would then take the signal that the next wait is for.
+        abandon(step: choice.name)
+        waitNames?.putBack(choice)
+    }
+
+    /// For a request whose wait is settled.
+    mutating func outcome(of request: WaitRequest) throws(Refusal) -> WaitOutcome {
+        for new in request.steps { unread.remove(Array(new.name.utf8)) }
+        var outcome = WaitOutcome(steps: request.steps.compactMap { step(named: $0.name) }.filter(\.isSettled))
+        switch request.kind {
+        case .single:
+            guard let step = outcome.steps.first, step.state == .timedOut else { return outcome }
+            thrown.groups[step.name] = [step.name]
+            return WaitOutcome(steps: [step], failed: step)
+        case .race(let members):
+            let winner = outcome.steps[0]
+            guard let index = members.firstIndex(where: { $0.hasSameBytes(as: winner.name) }) else {
+                throw .changed("step '\(winner.name)' has won, but first now has only \(members.count) waits")
+            }
+            outcome = WaitOutcome(steps: [winner], index: index)
+        case .calls: break
+        }
+        // The handler gets the same child's error in whatever order it lists them.
+        let failed = outcome.steps.filter { $0.state == .failed }.sorted {
+            ($0.name.utf8.count, $0.name) < ($1.name.utf8.count, $1.name)
+        }
+        guard let first = failed.first, first.child != nil else { return outcome }
+        thrown.groups[first.name] = failed.map(\.name)
+        thrown.children += failed
+        outcome.failed = first
+        return outcome
+    }
+
+    /// What these steps add to the job.
+    func size(of steps: [NewStep], on board: String?) -> (count: Int, bytes: Int) {
+        let added = steps.filter { claim.offset(of: $0.name) == nil }
+        return (added.count, added.reduce(0) { $0 + StepSpace.bytes(ofMark: $1.name) + ($1.signal ?? board ?? "").utf8.count })
+    }
+}
+
+extension NewStep {
+    /// For a step that is recorded, so that only its name and kind matter.
+    fileprivate init(placeholderFor step: JobStep) {
+        switch step.kind {
+        case .child: self.init(step.name, .child(NewJob(name: step.name)))
+        case .signal: self.init(step.name, .signal(step.signal ?? ""))
+        case .sleep, .value: self.init(step.name, .sleep(.after(milliseconds: 0)))
+        }
+    }
+}

@@ -1,0 +1,51 @@
+import BoardRules
+
+/// A job can't be suspended while a step works, but a branch that sleeps for a second beside an hour's work should not wait an
+/// hour. So the waits beside working steps are recorded at once, and go on when the run learns that they are settled.
+extension Replay {
+    /// The waits to record and to poll now.
+    var watchedWaits: [SuspensionPlan.Wait] { working > 0 ? gate.waits : [] }
+
+    /// The plan for the waits, without the steps that this run has recorded.
+    func plan(for waits: [SuspensionPlan.Wait]) -> SuspensionPlan {
+        var waits = waits
+        for index in waits.indices { waits[index].new.removeAll { news.steps[Array($0.name.utf8)] != nil } }
+        return SuspensionPlan(waits)
+    }
+
+    /// The cluster has accepted waits before the suspension.
+    mutating func recorded(_ request: SuspensionPlan.Request, at now: JobTimestamp) {
+        let (count, bytes) = size(of: request.steps, on: request.childBoard)
+        space.add(count: count, bytes: bytes)
+        hasProgressed = true
+        for new in request.steps { news.learn(JobStep(pending: new, at: now)) }
+    }
+
+    func hasNewFailure(among steps: [JobStep]) -> Bool {
+        steps.contains { $0.kind == .child && $0.state == .failed && step(named: $0.name)?.state != .failed }
+    }
+
+    /// The run has read a page of the job's steps.
+    /// - Parameter start: the offset of the first; nil if they are in the order in which they were settled.
+    mutating func learn(_ steps: [JobStep], from start: Int?) {
+        for (index, step) in steps.enumerated() {
+            guard let taken = news.learn(step, at: start.map { $0 + index }) else { continue }
+            space.add(count: -1, bytes: taken.value.count - taken.byteCount)
+        }
+        if start == nil, let last = steps.last { news.lastOrder = max(news.lastOrder, last.order) }
+    }
+
+    /// Lets the halted waits that are settled go on, and returns their tickets.
+    mutating func releaseSettledWaits() -> [Int] {
+        let settled = gate.halts.filter { $0.value.wait.map(isSettled) ?? false }
+        return settled.keys.sorted().filter { gate.release($0) }
+    }
+}
+
+extension JobStep {
+    fileprivate init(pending new: NewStep, at now: JobTimestamp) {
+        self.init(new.name, new.stepKind, startedOn: now)
+        if case .after(let length) = new.deadline { until = now.adding(milliseconds: Int64(clamping: length)) }
+        if case .at(let time) = new.deadline { until = time }
+    }
+}
