@@ -54,7 +54,7 @@ public struct FlowControl: Sendable {
     ) async throws(JobboardError) -> GroupsPage {
         guard
             case .groups(let page) = try await read(.groups(pattern: pattern, from: cursor ?? "", limit: UInt32(clamping: limit)))
-        else { throw JobboardClient.unexpectedResponse }
+        else { throw .unexpectedResponse }
         return page
     }
 
@@ -85,7 +85,7 @@ public struct FlowControl: Sendable {
     @discardableResult
     public func runSchedule(_ name: String) async throws(JobboardError) -> Job {
         guard case .posted(let jobs, _) = try await write(.runSchedule(name)), let job = jobs.first else {
-            throw JobboardClient.unexpectedResponse
+            throw .unexpectedResponse
         }
         return job
     }
@@ -94,7 +94,7 @@ public struct FlowControl: Sendable {
     /// - Throws: `not_found`.
     public func schedule(_ name: String) async throws(JobboardError) -> ScheduleStatus {
         guard case .schedules(let page) = try await read(.schedule(name)), let status = page.schedules.first else {
-            throw JobboardClient.unexpectedResponse
+            throw .unexpectedResponse
         }
         return status
     }
@@ -105,7 +105,7 @@ public struct FlowControl: Sendable {
     ///   - cursor: from the previous page.
     public func schedules(limit: Int = 1000, cursor: String? = nil) async throws(JobboardError) -> SchedulesPage {
         guard case .schedules(let page) = try await read(.schedules(from: cursor ?? "", limit: UInt32(clamping: limit))) else {
-            throw JobboardClient.unexpectedResponse
+            throw .unexpectedResponse
         }
         return page
     }
@@ -114,7 +114,7 @@ public struct FlowControl: Sendable {
     /// - Throws: `invalid_argument`.
     public func times(of timing: Schedule.Timing, count: Int = 10) async throws(JobboardError) -> ScheduleTimes {
         guard case .times(let times) = try await read(.times(timing, count: UInt32(clamping: count))) else {
-            throw JobboardClient.unexpectedResponse
+            throw .unexpectedResponse
         }
         return times
     }
@@ -126,7 +126,7 @@ public struct FlowControl: Sendable {
     @discardableResult
     public func restoreWithDependants(_ id: JobID) async throws(JobboardError) -> Job {
         guard case .changed(let job) = try await send(.revive(board: board, job: id)) else {
-            throw JobboardClient.unexpectedResponse
+            throw .unexpectedResponse
         }
         return job
     }
@@ -146,7 +146,7 @@ extension JobboardClient {
             try await self.outcome(of: command, timeout: timeout)
         } read: { query throws(JobboardError) in
             guard case .flow(let answer) = try await self.read(.flow(board: board, query), consistency, timeout) else {
-                throw Self.unexpectedResponse
+                throw .unexpectedResponse
             }
             return answer
         }

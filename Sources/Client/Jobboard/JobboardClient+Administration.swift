@@ -25,12 +25,12 @@ extension JobboardClient {
         let client = try pinned(to: node, relayingTo: leader)
         let reply = await client.ask(.read(.status, fresh: true), timeout: timeout)
         await client.shutdown()
-        guard case .status(let status) = try reply.response() else { throw Self.unexpectedResponse }
+        guard case .status(let status) = try reply.response() else { throw .unexpectedResponse }
         return status
     }
 
     private static func isReady(_ response: Response) throws(JobboardError) -> Bool {
-        guard case .ready(let isReady) = response else { throw unexpectedResponse }
+        guard case .ready(let isReady) = response else { throw .unexpectedResponse }
         return isReady
     }
 }

@@ -6,7 +6,7 @@ extension JobboardClient {
     package func confirmedStatus() async throws(JobboardError) -> NodeStatus {
         // A repairing node answers a request for its status without a quorum. This read moves the client to another node.
         _ = try await count()
-        guard case .status(let status) = try await read(.status, .linearizable, nil) else { throw Self.unexpectedResponse }
+        guard case .status(let status) = try await read(.status, .linearizable, nil) else { throw .unexpectedResponse }
         guard status.role != .repairing else { throw JobboardError(.unavailable, "node \(status.node) has started a repair") }
         return status
     }
@@ -18,7 +18,7 @@ extension JobboardClient {
         switch try await read(.backup(step), .stale, timeout) {
         case .backup(let piece): piece
         case .ready: []
-        default: throw Self.unexpectedResponse
+        default: throw .unexpectedResponse
         }
     }
 }

@@ -10,7 +10,7 @@ extension JobboardClient {
         _ board: String? = nil, consistency: ReadConsistency = .linearizable, timeout: Duration? = nil
     ) async throws(JobboardError) -> BoardStatus {
         guard case .board(let status) = try await read(.board(board ?? self.board), consistency, timeout) else {
-            throw Self.unexpectedResponse
+            throw .unexpectedResponse
         }
         return status
     }
@@ -65,7 +65,7 @@ extension JobboardClient {
     }
 
     private func carryOut(_ command: Command, timeout: Duration?) async throws(JobboardError) {
-        guard case .done = try await outcome(of: command, timeout: timeout) else { throw Self.unexpectedResponse }
+        guard case .done = try await outcome(of: command, timeout: timeout) else { throw .unexpectedResponse }
     }
 
     /// The status of a board, or an empty one: a board without jobs goes away with its last pause or setting.

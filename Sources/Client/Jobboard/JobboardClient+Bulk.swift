@@ -29,7 +29,7 @@ extension JobboardClient {
     }
 
     private func bulkOutcome(of command: Command, _ timeout: Duration?) async throws(JobboardError) -> BulkOperation {
-        guard case .bulk(let operation) = try await outcome(of: command, timeout: timeout) else { throw Self.unexpectedResponse }
+        guard case .bulk(let operation) = try await outcome(of: command, timeout: timeout) else { throw .unexpectedResponse }
         return operation
     }
 
@@ -45,7 +45,7 @@ extension JobboardClient {
         _ consistency: ReadConsistency, _ timeout: Duration? = nil
     ) async throws(JobboardError) -> (operations: [BulkOperation], position: UInt64) {
         guard case .bulkOperations(let operations, let position) = try await read(.bulkOperations, consistency, timeout) else {
-            throw Self.unexpectedResponse
+            throw .unexpectedResponse
         }
         return (operations, position)
     }
@@ -154,7 +154,7 @@ extension JobboardClient {
         timeout: Duration? = nil
     ) async throws(JobboardError) -> BulkPreview {
         guard case .bulkPreview(var preview) = try await read(.bulkPreview(request, from: cursor), consistency, timeout) else {
-            throw Self.unexpectedResponse
+            throw .unexpectedResponse
         }
         preview.notices.refusals = preview.notices.refusals.map { refusal in
             var shown = refusal

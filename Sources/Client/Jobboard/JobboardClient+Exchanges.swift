@@ -25,7 +25,7 @@ extension JobboardClient {
             reply = await ask(work(decodable), replacing: work(operations), timeout: timeout)
         }
         guard case .exchanged(var outcomes) = try reply.outcome(), outcomes.count == operations.count else {
-            throw Self.unexpectedResponse
+            throw .unexpectedResponse
         }
         for offset in outcomes.indices {
             if case .refused(let error) = outcomes[offset] { outcomes[offset] = .refused(error.reworded) }
@@ -43,7 +43,7 @@ extension JobboardClient {
     /// Claims the next jobs, and waits for them if there are none.
     package func claimNext(_ want: ClaimNext, wait: Duration) async throws(JobboardError) -> [Job] {
         let response = try await ask(.claimNext(want, wait: wait.clampedNanoseconds), timeout: nil).response()
-        guard case .outcome(.claimed(let jobs)) = response else { throw Self.unexpectedResponse }
+        guard case .outcome(.claimed(let jobs)) = response else { throw .unexpectedResponse }
         if let first = jobs.first { try await check(first, of: want.session, timeout: nil) }
         return jobs
     }

@@ -10,7 +10,7 @@ extension JobboardClient {
     ) async throws(JobboardError) -> JobExplanation {
         let query = Query.explain(board: board ?? self.board, id)
         guard case .explanation(let explanation) = try await ask(.read(query, fresh: true), timeout: timeout).response() else {
-            throw Self.unexpectedResponse
+            throw .unexpectedResponse
         }
         return explanation
     }
@@ -27,7 +27,7 @@ extension JobboardClient {
     ) async throws(JobboardError) -> ClaimExplanation {
         let claim = ClaimNext(board: board ?? self.board, who: worker, priorities: priorities, name: name)
         let response = try await ask(.read(.explainClaim(claim), fresh: true), timeout: timeout).response()
-        guard case .claimExplanation(let explanation) = response else { throw Self.unexpectedResponse }
+        guard case .claimExplanation(let explanation) = response else { throw .unexpectedResponse }
         return explanation
     }
 }

@@ -28,7 +28,7 @@ extension JobboardClient {
         while true {
             query.limit = UInt32(clamping: limit - newestFirst.count)
             guard case .history(let page) = try await read(.history(query), consistency, timeout) else {
-                throw Self.unexpectedResponse
+                throw .unexpectedResponse
             }
             newestFirst += page.events.reversed()
             mayBeOutdated = mayBeOutdated || page.mayBeOutdated

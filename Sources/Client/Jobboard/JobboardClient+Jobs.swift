@@ -24,7 +24,7 @@ extension JobboardClient {
     public func post(_ job: NewJob, board: String? = nil, timeout: Duration? = nil) async throws(JobboardError) -> PostedJob {
         let outcome = try await outcome(of: .post(board: board ?? self.board, jobs: [job]), timeout: timeout)
         guard case .posted(let jobs, let duplicates) = outcome, jobs.count == 1, duplicates.count == 1 else {
-            throw Self.unexpectedResponse
+            throw .unexpectedResponse
         }
         return PostedJob(job: jobs[0], duplicate: duplicates[0])
     }
@@ -39,7 +39,7 @@ extension JobboardClient {
         guard !jobs.isEmpty else { return [] }
         let outcome = try await outcome(of: .post(board: board ?? self.board, jobs: jobs), timeout: timeout)
         guard case .posted(let jobs, let duplicates) = outcome, jobs.count == duplicates.count else {
-            throw Self.unexpectedResponse
+            throw .unexpectedResponse
         }
         return zip(jobs, duplicates).map { PostedJob(job: $0, duplicate: $1) }
     }
@@ -59,7 +59,7 @@ extension JobboardClient {
         let command = Command.claim(
             board: board ?? self.board, job: id, who: worker, leaseMilliseconds: Self.lease(lease), stepSupport: stepSupport)
         guard case .claimed(let jobs) = try await outcome(of: command, timeout: timeout), let job = jobs.first else {
-            throw Self.unexpectedResponse
+            throw .unexpectedResponse
         }
         try checkLease(of: job)
         return job
@@ -175,7 +175,7 @@ extension JobboardClient {
 
     @inline(__always)
     func change(_ command: Command, timeout: Duration?) async throws(JobboardError) -> Job {
-        guard case .changed(let job) = try await outcome(of: command, timeout: timeout) else { throw Self.unexpectedResponse }
+        guard case .changed(let job) = try await outcome(of: command, timeout: timeout) else { throw .unexpectedResponse }
         return job
     }
 
@@ -186,11 +186,6 @@ extension JobboardClient {
 
     static func lease(_ lease: Duration?) -> UInt32? {
         lease.map { UInt32(clamping: $0.clampedMilliseconds) }
-    }
-
-    /// The node's answer is not of the kind that the request asks for.
-    static var unexpectedResponse: JobboardError {
-        JobboardError(.internal, "unexpected response from the node", outcome: .unknown)
     }
 }
 
@@ -206,7 +201,7 @@ extension Reply {
     }
 
     func outcome() throws(JobboardError) -> Outcome {
-        guard case .outcome(let outcome) = try response() else { throw JobboardClient.unexpectedResponse }
+        guard case .outcome(let outcome) = try response() else { throw .unexpectedResponse }
         return outcome
     }
 }

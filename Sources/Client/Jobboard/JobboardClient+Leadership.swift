@@ -7,7 +7,7 @@ extension JobboardClient {
     /// - Parameter node: the id of the next leader; nil for the best follower.
     package func beginLeadershipTransfer(of term: UInt64, to node: UInt64?) async throws(JobboardError) {
         guard case .ready = try await ask(.transferLeadership(term: term, to: node), timeout: nil).response() else {
-            throw Self.unexpectedResponse
+            throw .unexpectedResponse
         }
     }
 }

@@ -9,14 +9,14 @@ extension JobboardClient {
         _ id: JobID, board: String? = nil, consistency: ReadConsistency = .linearizable, timeout: Duration? = nil
     ) async throws(JobboardError) -> Job {
         guard case .job(let job) = try await read(.job(board: board ?? self.board, id), consistency, timeout) else {
-            throw Self.unexpectedResponse
+            throw .unexpectedResponse
         }
         return job
     }
 
     /// A job whose board is not known. Clusters with very many boards refuse to look for it.
     package func findJob(_ id: JobID, consistency: ReadConsistency = .linearizable) async throws(JobboardError) -> Job {
-        guard case .job(let job) = try await read(.job(board: nil, id), consistency, nil) else { throw Self.unexpectedResponse }
+        guard case .job(let job) = try await read(.job(board: nil, id), consistency, nil) else { throw .unexpectedResponse }
         return job
     }
 
@@ -27,7 +27,7 @@ extension JobboardClient {
         of id: JobID, board: String? = nil, consistency: ReadConsistency = .linearizable, timeout: Duration? = nil
     ) async throws(JobboardError) -> String? {
         guard case .owner(let owner) = try await read(.owner(board: board ?? self.board, id), consistency, timeout) else {
-            throw Self.unexpectedResponse
+            throw .unexpectedResponse
         }
         return owner
     }
@@ -78,7 +78,7 @@ extension JobboardClient {
     public func page(
         of query: JobsQuery, consistency: ReadConsistency = .linearizable, timeout: Duration? = nil
     ) async throws(JobboardError) -> JobsPage {
-        guard case .jobs(let page) = try await read(.jobs(query), consistency, timeout) else { throw Self.unexpectedResponse }
+        guard case .jobs(let page) = try await read(.jobs(query), consistency, timeout) else { throw .unexpectedResponse }
         return page
     }
 
@@ -88,7 +88,7 @@ extension JobboardClient {
         board: String? = nil, state: JobState? = nil, consistency: ReadConsistency = .linearizable, timeout: Duration? = nil
     ) async throws(JobboardError) -> Int {
         let query = Query.count(board: board ?? self.board, state: state)
-        guard case .count(let count) = try await read(query, consistency, timeout) else { throw Self.unexpectedResponse }
+        guard case .count(let count) = try await read(query, consistency, timeout) else { throw .unexpectedResponse }
         return Int(count)
     }
 
@@ -97,7 +97,7 @@ extension JobboardClient {
         from name: String = "", limit: UInt32 = 1000, consistency: ReadConsistency = .linearizable
     ) async throws(JobboardError) -> BoardsPage {
         guard case .boards(let page) = try await read(.boards(from: name, limit: limit), consistency, nil) else {
-            throw Self.unexpectedResponse
+            throw .unexpectedResponse
         }
         return page
     }
@@ -111,7 +111,7 @@ extension JobboardClient {
         } else {
             response = try await read(.status, .stale, timeout)
         }
-        guard case .status(let status) = response else { throw Self.unexpectedResponse }
+        guard case .status(let status) = response else { throw .unexpectedResponse }
         return status
     }
 
@@ -121,7 +121,7 @@ extension JobboardClient {
     package func digest(of node: String, timeout: Duration? = nil) async throws(JobboardError) -> (index: UInt64, digest: UInt64)
     {
         let response = try await ask(node: node, .read(.digest, fresh: false), timeout: timeout).response()
-        guard case .digest(let index, let digest) = response else { throw Self.unexpectedResponse }
+        guard case .digest(let index, let digest) = response else { throw .unexpectedResponse }
         return (index, digest)
     }
 

@@ -22,13 +22,13 @@ extension JobboardClient {
     /// node's disk.
     /// - Throws: `not_found`, with the reason `forgotten` if the job is known but no node has stored it.
     public func storedJob(_ id: JobID, board: String? = nil, timeout: Duration? = nil) async throws(JobboardError) -> Job {
-        guard let job = try await related(.stored(id), board, timeout).jobs.first else { throw Self.unexpectedResponse }
+        guard let job = try await related(.stored(id), board, timeout).jobs.first else { throw .unexpectedResponse }
         return job
     }
 
     func related(_ query: FlowQuery, _ board: String?, _ timeout: Duration?) async throws(JobboardError) -> RelatedJobs {
         guard case .flow(.related(let page)) = try await read(.flow(board: board ?? self.board, query), .linearizable, timeout)
-        else { throw Self.unexpectedResponse }
+        else { throw .unexpectedResponse }
         return page
     }
 }

@@ -41,7 +41,7 @@ extension JobboardToken {
 extension JobboardClient {
     /// What the connected node allows this client, or the caller for which it acts.
     package func grant(timeout: Duration? = nil) async throws(JobboardError) -> Grant {
-        guard case .caller(let grant) = try await read(.caller, .stale, timeout) else { throw Self.unexpectedResponse }
+        guard case .caller(let grant) = try await read(.caller, .stale, timeout) else { throw .unexpectedResponse }
         return grant
     }
 }

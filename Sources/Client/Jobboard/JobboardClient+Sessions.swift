@@ -32,14 +32,14 @@ extension JobboardClient {
         of token: SessionToken, timeout: Duration? = nil
     ) async throws(JobboardError) -> (session: UInt64, ttl: Duration, fences: [UInt64], jobs: [ClaimedJob]) {
         let response = try await ask(.heartbeat(token), timeout: timeout).response()
-        guard case .alive(let number, let milliseconds, let fences, let jobs) = response else { throw Self.unexpectedResponse }
+        guard case .alive(let number, let milliseconds, let fences, let jobs) = response else { throw .unexpectedResponse }
         return (number, .milliseconds(milliseconds), fences, jobs)
     }
 
     /// Ends a session and gives all its claims back at once, which does not count as a failure. Closing it again has no effect.
     public func closeSession(_ session: JobSession, timeout: Duration? = nil) async throws(JobboardError) {
         guard case .sessionClosed = try await outcome(of: .closeOwningSession(session.secret), timeout: timeout) else {
-            throw Self.unexpectedResponse
+            throw .unexpectedResponse
         }
     }
 
@@ -55,7 +55,7 @@ extension JobboardClient {
             board: board ?? self.board, job: id, who: worker, leaseMilliseconds: nil, session: session.secret,
             stepSupport: stepSupport)
         guard case .claimed(let jobs) = try await outcome(of: command, timeout: timeout), let job = jobs.first else {
-            throw Self.unexpectedResponse
+            throw .unexpectedResponse
         }
         try await check(job, isOwnedBy: session, timeout: timeout)
         return job
@@ -73,7 +73,7 @@ extension JobboardClient {
             session: session.secret)
         claim.stepSupport = stepSupport
         let response = try await ask(.claimNext(claim, wait: wait.clampedNanoseconds), timeout: timeout).response()
-        guard case .outcome(.claimed(let jobs)) = response else { throw Self.unexpectedResponse }
+        guard case .outcome(.claimed(let jobs)) = response else { throw .unexpectedResponse }
         if let first = jobs.first { try await check(first, isOwnedBy: session, timeout: timeout) }
         return jobs
     }
@@ -141,7 +141,7 @@ extension JobboardClient {
         board: String?, after number: UInt64, limit: UInt32, consistency: ReadConsistency, timeout: Duration? = nil
     ) async throws(JobboardError) -> EntitiesPage {
         let query = Query.entities(board: board, after: number, limit: limit)
-        guard case .entities(let page) = try await read(query, consistency, timeout) else { throw Self.unexpectedResponse }
+        guard case .entities(let page) = try await read(query, consistency, timeout) else { throw .unexpectedResponse }
         return page
     }
 
@@ -164,14 +164,14 @@ extension JobboardClient {
         after number: UInt64, limit: UInt32, consistency: ReadConsistency, timeout: Duration? = nil
     ) async throws(JobboardError) -> SessionsPage {
         guard case .sessions(let page) = try await read(.sessions(after: number, limit: limit), consistency, timeout) else {
-            throw Self.unexpectedResponse
+            throw .unexpectedResponse
         }
         return page
     }
 
     private func session(of command: Command, timeout: Duration?) async throws(JobboardError) -> UInt64 {
         guard case .sessionOpened(let number) = try await outcome(of: command, timeout: timeout) else {
-            throw Self.unexpectedResponse
+            throw .unexpectedResponse
         }
         return number
     }

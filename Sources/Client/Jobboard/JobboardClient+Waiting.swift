@@ -27,7 +27,7 @@ extension JobboardClient {
         claim.stepSupport = stepSupport
         let work = Work.claimNext(claim, wait: wait.clampedNanoseconds)
         let response = try await ask(work, timeout: timeout).response()
-        guard case .outcome(.claimed(let jobs)) = response else { throw Self.unexpectedResponse }
+        guard case .outcome(.claimed(let jobs)) = response else { throw .unexpectedResponse }
         try checkLease(of: jobs.first)
         return jobs
     }
@@ -37,7 +37,7 @@ extension JobboardClient {
     public func waitForClaimableJob(board: String? = nil, within limit: Duration) async throws(JobboardError) -> Bool {
         let work = Work.waitForClaimable(board: board ?? self.board, wait: limit.clampedNanoseconds)
         let response = try await ask(work, timeout: nil).response()
-        guard case .ready(let ready) = response else { throw Self.unexpectedResponse }
+        guard case .ready(let ready) = response else { throw .unexpectedResponse }
         return ready
     }
 
@@ -54,7 +54,7 @@ extension JobboardClient {
             // A read, since a wait would also wait for a node that is down.
             response = try await askOthers(.read(.job(board: board ?? self.board, id), fresh: true), after: error, timeout: nil)
         }
-        guard case .job(let job) = response else { throw Self.unexpectedResponse }
+        guard case .job(let job) = response else { throw .unexpectedResponse }
         return job.state == .complete || job.state == .trashed ? job : nil
     }
 

@@ -174,7 +174,7 @@ extension ClientStateMachine {
             return distribute(outcomes, of: number, now: now, actions: &actions)
         }
         if call.waiter == nil, call.sharing.members.isEmpty, call.work.claims, case .outcome(let outcome) = response {
-            return giveBack(outcome.claimedJobs, for: remove(number).caller, now: now)
+            return abandon(outcome.claimedJobs, for: remove(number).caller, now: now)
         }
         switch (call.work, response) {
         case (.openSession(let lane), .outcome(.sessionOpened)):
@@ -234,7 +234,7 @@ extension ClientStateMachine {
     }
 
     /// Gives back jobs that were claimed for a caller that has gone.
-    mutating func giveBack(_ jobs: [Job], for caller: Caller?, now: Moment) {
+    mutating func abandon(_ jobs: [Job], for caller: Caller?, now: Moment) {
         for job in jobs {
             let credential = ClaimCredential(board: job.board, job: job.id, who: job.owner ?? "", fence: job.fence)
             let command = Command.abandonUnstarted(credential, delayMilliseconds: nil)

@@ -73,7 +73,7 @@ extension ClientStateMachine {
             call.sharing.carrier = nil
             var outcome = outcomes[offset]
             guard let waiter = call.waiter else {
-                if call.work.claims { giveBack(outcome.claimedJobs, for: call.caller, now: now) }
+                if call.work.claims { abandon(outcome.claimedJobs, for: call.caller, now: now) }
                 remove(members[offset])
                 continue
             }
@@ -93,7 +93,7 @@ extension ClientStateMachine {
 
     /// The exchange has failed as a whole. If it certainly had no effect, each member asks alone and gets its own error.
     mutating func endExchange(_ number: UInt64, _ reply: Reply, actions: inout Actions<Waiter>) {
-        var error = JobboardClient.unexpectedResponse
+        var error = JobboardError.unexpectedResponse
         switch reply {
         case .response(.outcome(.refused(let refusal))): error = refusal
         case .failed(let failure):

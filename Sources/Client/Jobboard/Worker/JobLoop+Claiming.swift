@@ -13,8 +13,8 @@ extension JobLoop {
         /// A job's outcome waits for a quota. It frees its slot, since this worker may be the only one that can make space.
         case blocked(SavedOutcome, Job, HeldSession)
         case unblocked
-        /// A job was given back without running its handler.
-        case givenBack
+        /// A job was abandoned without running its handler.
+        case abandoned
         /// The pause is over; handlers may be able to begin again.
         case pauseIsOver
         /// The worker is being shut down or was cancelled.
@@ -48,12 +48,12 @@ extension JobLoop {
                 claiming = false
                 retries.reset()
                 handling += jobs.count
-                for job in jobs { begin(job, session, givingBack: stopping || pauses.isPausing, in: &group) }
+                for job in jobs { begin(job, session, isAbandoning: stopping || pauses.isPausing, in: &group) }
             case .retryClaim: claiming = false
             case .handled(nil):
                 handling -= 1
                 pauses.handlerRan()
-            case .givenBack: handling -= 1
+            case .abandoned: handling -= 1
             case .blocked(let outcome, let job, let session):
                 handling -= 1
                 blocked += 1
@@ -90,14 +90,14 @@ extension JobLoop {
     }
 
     private func begin(
-        _ job: Job, _ session: HeldSession, givingBack: Bool, in group: inout ThrowingTaskGroup<Step, any Error>
+        _ job: Job, _ session: HeldSession, isAbandoning: Bool, in group: inout ThrowingTaskGroup<Step, any Error>
     ) {
         configuration.isBusy(true)
         group.addTask {
             defer { configuration.isBusy(false) }
-            guard givingBack else { return await handle(job, session) }
-            await giveBack(job)
-            return .givenBack
+            guard isAbandoning else { return await handle(job, session) }
+            await abandon(unstarted: job)
+            return .abandoned
         }
     }
 

@@ -27,8 +27,8 @@ extension JobLoop {
     /// How long follow-ups wait for a quota. There is a limit, since this worker may be the only one that can make space.
     private static let quotaWait = Duration.seconds(300)
 
-    /// Gives back a job without running its handler.
-    func giveBack(_ job: Job) async {
+    /// Abandons a job without running its handler.
+    func abandon(unstarted job: Job) async {
         if case .failed = await carryOut(.unstarted(delay: nil), job) { await StepStore(job, loop: self).reportEnd() }
     }
 

@@ -32,7 +32,7 @@ extension JobLoop {
             group.cancelAll()
             for await case .success(let jobs) in group where !jobs.isEmpty {
                 if (try? first.get())?.isEmpty == false {
-                    for job in jobs { await giveBack(job) }
+                    for job in jobs { await abandon(unstarted: job) }
                 } else {
                     first = .success(jobs)
                 }
