@@ -65,10 +65,10 @@ private struct TranscriptRun {
         case "branch":
             if !branchNames.contains(name) { branchNames.append(name) }
             branch = branchNames.firstIndex(of: name)!
-        case "busy": try poll()
+        case "busy": try poll(at: event)
         case "settled":
             job.settle(name, as: event.words[2], value: event.value)
-            try poll()
+            try poll(at: event)
         case "cancel":
             let ticket = try #require(halted.first { $0.value.request.branch == branch }?.key)
             let (request, wait) = try resume(ticket, as: .cancelled)
@@ -146,9 +146,10 @@ private struct TranscriptRun {
         replay.learn(job.steps(settledAfter: replay.news.lastOrder), from: nil)
     }
 
-    private mutating func poll() throws {
+    private mutating func poll(at event: ReplayTranscript.Line) throws {
+        let time = event["elapsed"].map { (Duration.seconds(Int($0)!), Duration.seconds(Int(event["limit"]!)!)) }
         recordAndRead(replay.watchedWaits)
-        for ticket in replay.releaseSettledWaits() { try sayOutcome(of: resume(ticket, as: .released).request) }
+        for ticket in replay.releaseSettledWaits(time: time) { try sayOutcome(of: resume(ticket, as: .released).request) }
     }
 
     private mutating func resume(

@@ -94,4 +94,47 @@ import Testing
         let waiting = try await bench.working { try await bench.suspended(id, at: "go") }
         #expect(waiting.failures == 0)
     }
+
+    @Test func `branches that wake one after the other don't keep a run going until its time limit`() async throws {
+        var job = try NewJob("flow", details: 7)
+        job.maxRun = .seconds(12)
+        let notes = bench.notes
+        @Sendable func until(_ note: String) async { while !notes.all.contains(note), !Task.isCancelled { await Task.yield() } }
+        let id = try await bench.post(job) { (context: Context) -> Int in
+            try await withThrowingTaskGroup(of: Void.self) { group in
+                group.addTask {
+                    try await context.step("first") { () -> Void in
+                        notes.add("first")
+                        await until("late")
+                    }
+                }
+                group.addTask {
+                    await until("first")
+                    try await context.sleep("short", for: .seconds(1))
+                    try await context.step("second") { () -> Void in
+                        notes.add("second")
+                        await until("late")
+                        // Time for several polls, which must have no effect.
+                        try await Task.sleep(for: .milliseconds(200))
+                    }
+                }
+                group.addTask {
+                    await until("first")
+                    try await context.sleep("long", for: .seconds(7))
+                    try await context.step("third") { notes.add(context.job.steps.isEmpty ? "same run" : "next run") }
+                }
+                try await group.waitForAll()
+            }
+            return 0
+        }
+        let done = try await bench.working { () -> Job in
+            try await bench.job(id) { $0.steps.count == 2 }
+            board.clock.advance(by: .seconds(1))
+            await until("second")
+            board.clock.advance(by: .seconds(6))
+            notes.add("late")
+            return try await bench.ended(id)
+        }
+        #expect(done.state == .complete && notes.all == ["first", "second", "late", "next run"])
+    }
 }

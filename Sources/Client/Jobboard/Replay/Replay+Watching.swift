@@ -36,7 +36,9 @@ extension Replay {
     }
 
     /// Lets the halted waits that are settled go on, and returns their tickets.
-    mutating func releaseSettledWaits() -> [Int] {
+    /// - Parameter time: how long the run has lasted, and may last; nil if it has no limit.
+    mutating func releaseSettledWaits(time: (elapsed: Duration, limit: Duration)?) -> [Int] {
+        if let time, !gate.mayRelease(after: time.elapsed, of: time.limit) { return [] }
         let settled = gate.halts.filter { $0.value.wait.map(isSettled) ?? false }
         return settled.keys.sorted().filter { gate.release($0) }
     }

@@ -28,6 +28,9 @@ struct SuspensionGate: Sendable {
     var failures: [String: any Error] = [:]
     private var lastTicket = 0
     private var hasDroppedHalts = false
+    private var hasReleased = false
+    /// When `mayRelease` first saw the present `activity`.
+    private var stall: (activity: Int, since: Duration)?
 
     private var orderedHalts: [Halt] { halts.sorted { $0.key < $1.key }.map(\.value) }
     var waits: [SuspensionPlan.Wait] { orderedHalts.compactMap(\.wait) }
@@ -55,10 +58,25 @@ struct SuspensionGate: Sendable {
         return lastTicket
     }
 
+    /// Whether settled waits may go on in a run that has a time limit.
+    ///
+    /// If branches wake one after the other, and each starts a step before the last has ended, the run never unwinds, and times
+    /// out. So after half of its limit, waits stay halted until the next run, which has the whole limit again. A running step may
+    /// need a halted branch, though, so they do go on if no request has begun or ended for a quarter of the limit.
+    mutating func mayRelease(after elapsed: Duration, of limit: Duration) -> Bool {
+        guard hasReleased, elapsed > limit / 2 else { return true }
+        guard let stall, stall.activity == activity else {
+            stall = (activity, elapsed)
+            return false
+        }
+        return elapsed - stall.since >= limit / 4
+    }
+
     /// Lets a halted wait go on. Returns false if it is too late for that.
     mutating func release(_ ticket: Int) -> Bool {
         guard !isUnwinding, halts.removeValue(forKey: ticket) != nil else { return false }
         released.insert(ticket)
+        hasReleased = true
         running += 1
         return true
     }

@@ -38,8 +38,9 @@ extension StepStore {
 
     /// Wakes the waits that are settled. Returns whether there were any.
     func releaseSettledWaits() -> Bool {
+        let time = timeLimit.map { (elapsed: loop.clock.now - $0.start, limit: $0.length) }
         let sleepers = state.withLockedValue { (state: inout State) -> [AsyncStream<Void>.Continuation?] in
-            state.replay.releaseSettledWaits().map { state.sleepers.removeValue(forKey: $0) }
+            state.replay.releaseSettledWaits(time: time).map { state.sleepers.removeValue(forKey: $0) }
         }
         for sleeper in sleepers { sleeper?.finish() }
         return !sleepers.isEmpty

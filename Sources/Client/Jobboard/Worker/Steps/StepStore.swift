@@ -22,11 +22,15 @@ final class StepStore: Sendable {
     let checkpoints: CheckpointStore
     let state: NIOLockedValueBox<State>
     let claimedAt = ContinuousClock.now
+    /// The handler's timeout or the job's `maxRun`, whichever is shorter, on the worker's clock.
+    let timeLimit: (start: Duration, length: Duration)?
 
     init(_ job: Job, loop: JobLoop) {
         let replay = Replay(job.workflow?.values ?? JobWorkflow.Values(), hasRaces: job.ownerSeesRaces)
         self.job = job
         self.loop = loop
+        let limit = loop.options.timeout.map { min($0, job.maxRun ?? $0) } ?? job.maxRun
+        timeLimit = limit.map { (loop.clock.now, $0) }
         checkpoints = CheckpointStore(job, loop: loop) { replay.claim[$0]?.state == .done }
         state = NIOLockedValueBox(State(replay: replay))
     }
