@@ -129,8 +129,7 @@ extension JobLoop {
     /// Whether a failure could now start an `onTrash` job beside the work that it undoes, also through a retry or a cancel.
     private func holdsUpHook(_ claim: JobboardWorker.Context) async -> Bool {
         let job = claim.steps.jobWithProgress
-        let isLast = job.countedFailures + 1 >= job.maxFailures ?? .max
-        if job.onTrash != nil, isLast || claim.steps.withReplay({ $0.working > 0 }) { return true }
+        if job.onTrash != nil, job.isInLastAttempt || claim.steps.withReplay({ $0.working > 0 }) { return true }
         // A child is a step of its callers.
         var next = job.calledBy
         // The links can form a cycle if the id of a purged job is reused.
@@ -185,10 +184,10 @@ extension JobLoop {
             return .suspended(report)
         }
         if case .answered(.consume) = part, !Task.isCancelled { await claim.steps.warnOfLostSignals() }
-        if case .answered(.abandon(_, _?)) = part { await claim.steps.report(unhandled: claim.steps.unhandled(by: nil)) }
+        if case .answered(.abandon(_, _?)) = part { await claim.steps.fail(with: nil) }
         guard case .threw(let error) = part else { return part }
         if let report = (error as? JobboardWorker.Suspend)?.report { return .suspended(report) }
-        await claim.steps.report(unhandled: claim.steps.unhandled(by: error))
+        await claim.steps.fail(with: error)
         return part
     }
 

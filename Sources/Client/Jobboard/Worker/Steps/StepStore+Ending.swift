@@ -38,8 +38,20 @@ extension StepStore {
         if countsInbox { loop.warn(ofLostSignals: withReplay { $0.news.inbox.count }, job) }
     }
 
+    /// For a run that ends with this error; nil for a failure in its verdict.
+    func fail(with error: (any Error)?) async {
+        await report(unhandled: unhandled(by: error))
+        guard !Task.isCancelled, !(error is JobboardWorker.CannotRun) else { return }
+        let isTrashed = error is JobboardWorker.Reject || error is any StepError || jobWithProgress.isInLastAttempt
+        if !isTrashed, job.isInLastAttempt {
+            warn(
+                "this was not the last attempt after all, since a default maxFailures counts from the last new step; "
+                    + "to count all failures, post the job with its own maxFailures")
+        }
+    }
+
     /// The steps that a run has not got over if it ends with this error; nil for a failure in its verdict.
-    func unhandled(by error: (any Error)?) -> [String] {
+    private func unhandled(by error: (any Error)?) -> [String] {
         let (thrown, stepErrors) = withReplay { ($0.thrown, Array($0.gate.failures.values)) }
         if let error, !thrown.groups.isEmpty {
             let causes = (error as? any StepError).map { [$0] } ?? guesses.causes((any StepError).self, of: error)

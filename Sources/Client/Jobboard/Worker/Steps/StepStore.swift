@@ -44,10 +44,12 @@ final class StepStore: Sendable {
     /// A `SavedOutcome` that didn't fit into the checkpoint.
     var refusedOutcome: [UInt8]? { withReplay { $0.claim[SavedOutcome.step]?.value } }
 
+    func warn(_ text: String) { loop.logger.warning("\(text)", metadata: ["jobboard.job": "\(job.id)"]) }
+
     /// Calls the replay under the lock, and logs its warnings.
     func withReplay<Answer>(_ body: (inout Replay) -> Answer) -> Answer {
         let (answer, warnings) = state.withLockedValue { (body(&$0.replay), $0.replay.takeWarnings()) }
-        for warning in warnings { loop.logger.warning("\(warning.text)", metadata: ["jobboard.job": "\(job.id)"]) }
+        for warning in warnings { warn(warning.text) }
         return answer
     }
 

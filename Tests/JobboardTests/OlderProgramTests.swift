@@ -1,0 +1,43 @@
+import BoardRules
+import Jobboard
+import JobboardTesting
+import Testing
+
+/// Handlers that were written for 0.4.0 still work, or get a warning.
+@Suite(.timeLimit(.minutes(5))) struct OlderProgramTests {
+    private typealias Context = JobboardWorker.Context
+
+    private struct Declined: Error {}
+
+    /// Moves the clock until the job is trashed or complete.
+    private func finish(_ id: JobID, on bench: WorkflowBench) async throws -> Job {
+        try await bench.working {
+            try await bench.job(id) { (job: Job) -> Bool in
+                if job.state == .unclaimed, job.failures > 0 { bench.board.clock.advance(by: .milliseconds(100)) }
+                return job.state == .trashed || job.state == .complete
+            }
+        }
+    }
+
+    /// With a limit of 3, the job is trashed after 3 failures from the run with the step on.
+    @Test(arguments: [(1, ["3"], 0), (2, ["2", "4"], 1)])
+    func `a handler knows its last attempt under a default limit, or is warned`(
+        stepAfter: Int, seenAsLast: [String], warnings: Int
+    ) async throws {
+        let bench = WorkflowBench()
+        var job = try NewJob("flow", details: 7)
+        job.maxFailures = 3
+        job.isMaxFailuresDefault = true
+        let id = try await bench.post(job) { [notes = bench.notes] (context: Context) -> Int in
+            let job = context.job
+            if job.failures >= stepAfter { try await context.step("charge") {} }
+            let isLast = job.failures + 1 >= job.maxFailures ?? .max
+            #expect(isLast == (job.failures - job.overcomeFailures + 1 >= job.maxFailures ?? .max))
+            if isLast { notes.add("\(job.failures)") }
+            throw Declined()
+        }
+        #expect(try await finish(id, on: bench).failures == stepAfter + 3)
+        #expect(bench.notes.all == seenAsLast)
+        #expect(bench.warnings(with: "not the last attempt").count == warnings)
+    }
+}
