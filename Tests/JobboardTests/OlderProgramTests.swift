@@ -40,4 +40,24 @@ import Testing
         #expect(bench.notes.all == seenAsLast)
         #expect(bench.warnings(with: "not the last attempt").count == warnings)
     }
+
+    @Test(arguments: [false, true])
+    func `a job that rejects itself after a child's failure is warned if a restore won't repeat the child`(
+        callsAlert: Bool
+    ) async throws {
+        let bench = WorkflowBench()
+        let id = try await bench.post { (context: Context) -> Int in
+            do {
+                return try await context.call("ship", try NewJob("double", details: -1), as: Int.self)
+            } catch is JobboardWorker.ChildFailed {
+                bench.board.clock.advance(by: .milliseconds(1))
+                if callsAlert { try await context.call("alert", try NewJob("double", details: 1)) }
+                throw JobboardWorker.Reject("not shipped")
+            }
+        }
+        #expect(try await bench.finish(id).state == .trashed)
+        #expect(bench.warnings(with: "--from-step 'ship'").count == (callsAlert ? 1 : 0))
+        _ = try await bench.board.restore(id)
+        #expect(try await bench.board.steps(of: id).first?.state == (callsAlert ? .failed : .reopened))
+    }
 }

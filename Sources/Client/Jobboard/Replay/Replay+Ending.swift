@@ -41,4 +41,15 @@ extension Replay {
             .unreadSignal,
             "a signal was not received, since the handler didn't stay for its wait '\(name)'; race waits with first")
     }
+
+    /// For a run that trashes its job: a failed child that a restore won't call again, since the job has waited or called since.
+    /// The job may only have reported that failure. Nil if the run ends with the error of a step.
+    var childThatStaysFailed: String? {
+        guard claim.hasRaces, !thrown.hasUnhandled else { return nil }
+        guard let last = claim.steps.last(where: { $0.kind != .value }) else { return nil }
+        return claim.steps.first { (step: JobStep) -> Bool in
+            guard step.kind == .child, step.state == .failed, !step.isUnhandled, let end = step.endedOn else { return false }
+            return end < last.startedOn
+        }?.name
+    }
 }

@@ -56,6 +56,8 @@ struct Replay: Sendable {
         var groups: [String: [String]] = [:]
         /// The failed children since which the handler has neither waited nor called.
         var children: [JobStep] = []
+        /// Whether the run has told the cluster of errors that it has not handled.
+        var hasUnhandled = false
 
         /// The steps that have failed with the errors that the handler got from these steps.
         func failures(behind steps: [String]) -> [String] { Set(steps.flatMap { groups[$0] ?? [] }).sorted() }

@@ -43,7 +43,11 @@ extension StepStore {
         await report(unhandled: unhandled(by: error))
         guard !Task.isCancelled, !(error is JobboardWorker.CannotRun) else { return }
         let isTrashed = error is JobboardWorker.Reject || error is any StepError || jobWithProgress.isInLastAttempt
-        if !isTrashed, job.isInLastAttempt {
+        if isTrashed, let child = withReplay({ $0.childThatStaysFailed }) {
+            warn(
+                "a plain restore won't call the failed child '\(child)' again, since the job has waited or called since; "
+                    + "to repeat it, run: \(JobboardWorker.Reject.command(restoring: job.id, on: job.board, from: child))")
+        } else if !isTrashed, job.isInLastAttempt {
             warn(
                 "this was not the last attempt after all, since a default maxFailures counts from the last new step; "
                     + "to count all failures, post the job with its own maxFailures")
@@ -67,6 +71,7 @@ extension StepStore {
     /// Tells the cluster that the run fails for these steps, so that a restore gives them another chance.
     func report(unhandled steps: [String]) async {
         guard job.ownerSeesRaces, !steps.isEmpty else { return }
+        withReplay { $0.thrown.hasUnhandled = true }
         var request = StepRequest(loop.credential(of: job), steps: [])
         request.unhandled = Array(steps.prefix(Replay.limits.stepsAtOnce))
         _ = try? await loop.persist { [request] in await loop.attempt(.record(request)) }

@@ -222,9 +222,12 @@ extension Replay.StepAnswer {
 extension JobboardWorker.Reject {
     /// Work whose result can't be stored would otherwise be repeated each time that the job is restored.
     package init(unstored step: String, of job: JobID, on board: String) {
+        let command = Self.command(restoring: job, on: board, from: step)
+        self.init("step '\(step)' has run before, but its result couldn't be stored; to repeat it, run: \(command)")
+    }
+
+    static func command(restoring job: JobID, on board: String, from step: String) -> String {
         let word = "'" + step.split(separator: "'", omittingEmptySubsequences: false).joined(separator: #"'\''"#) + "'"
-        self.init(
-            "step '\(step)' has run before, but its result couldn't be stored; to repeat it, run: "
-                + "jobboard restore \(job) --board \(board) --from-step \(word)")
+        return "jobboard restore \(job) --board \(board) --from-step \(word)"
     }
 }
