@@ -135,6 +135,7 @@ import Testing
 
     /// Reading a job never ends, or finds one that is its own caller, as can be after an id was reused.
     private struct EndlessCallers: BoardWrapper, ReadableJobBoard {
+        func group(of job: Job) -> GroupStatus? { nil }
         let inner: InMemoryJobBoard
         let child: JobID
         let hangs: Bool

@@ -60,4 +60,41 @@ import Testing
         _ = try await bench.board.restore(id)
         #expect(try await bench.board.steps(of: id).first?.state == (callsAlert ? .failed : .reopened))
     }
+
+    /// A step holds the smaller outcome, and nothing holds the larger.
+    @Test(arguments: [40_000, 550_000])
+    func `follow-ups that wait for a quota don't keep their group's only slot`(bytes: Int) async throws {
+        let board = InMemoryJobBoard()
+        let clock = SteppedClock(board.clock)
+        var configuration = JobboardWorker.Configuration()
+        configuration.lease = .seconds(4 * 3600)
+        let worker = JobboardWorker(board: board, name: "w", configuration: configuration, clock: clock)
+        var policy = GroupPolicy(maxJobs: 2)
+        policy.running = 1
+        try await board.flowControl().setPolicy(policy, for: "site")
+        let large = Array("\"\(String(repeating: "x", count: bytes))\"".utf8)
+        let pages = [[], [], large, large].map { (details: [UInt8]) -> NewJob in
+            var page = NewJob("page", detailsJSON: details.isEmpty ? [49] : details)
+            page.group = "site"
+            return page
+        }
+        let first = try await board.post(pages[0]).job.id
+        let second = try await board.post(pages[1]).job.id
+        worker.register("page") { (context: Context) in .consume(followUps: context.job.id == first ? Array(pages[2...]) : []) }
+        let working = Task { try await worker.run() }
+        let passing = Task {
+            while true {
+                try await clock.waitForSleep(of: Duration.zero...Duration.seconds(2))
+                clock.advance(by: .seconds(301))
+            }
+        }
+        defer { passing.cancel() }
+        while try await board.job(second).state != .complete {
+            try Task.checkCancellation()
+            await Task.yield()
+        }
+        #expect(try await board.job(first).failures > 0)
+        working.cancel()
+        try await working.value
+    }
 }

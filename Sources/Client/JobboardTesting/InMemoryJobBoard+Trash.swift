@@ -16,4 +16,5 @@ extension InMemoryJobBoard: TrashingJobBoard {
 
 extension InMemoryJobBoard: ReadableJobBoard {
     package func current(_ job: Job) async -> Job? { try? await self.job(job.id, board: job.board) }
+    package func group(of job: Job) async -> GroupStatus? { await flowControl(board: job.board).group(of: job) }
 }

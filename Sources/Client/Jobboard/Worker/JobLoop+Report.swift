@@ -14,7 +14,8 @@ extension JobLoop {
         case trash(String)
         /// The job has failed, since its outcome is refused for now. The outcome is saved for the next attempt.
         case postpone(SavedOutcome, in: CheckpointStore, refusal: JobboardError)
-        /// The outcome is too large to save, so it waits for a quota for as long as the claim lasts.
+        /// The outcome is too large to save, so it waits for a quota for as long as the claim lasts, unless the job
+        /// `blocksOwnGroup`.
         case hold(SavedOutcome)
     }
 
@@ -52,12 +53,11 @@ extension JobLoop {
                     return .blocked(outcome)
                 }
                 var mayPass = error.isRetriable || error.code == .paused
-                if case .hold = report, error.code == .quotaExceeded {
-                    mayPass = true
-                } else if error.code == .quotaExceeded {
+                if error.code == .quotaExceeded {
                     let since: Duration = fullSince ?? clock.now
                     fullSince = since
                     mayPass = clock.now - since < Self.quotaWait
+                    if !mayPass, case .hold(let outcome) = report { mayPass = await !blocksOwnGroup(job, outcome) }
                 }
                 var isLogged = false
                 if case .suspend(let plan) = report {
@@ -76,6 +76,15 @@ extension JobLoop {
                 do { try await clock.sleep(for: .nanoseconds(pauses.next())) } catch { return .failed }
             }
         }
+    }
+
+    /// Whether follow-ups wait for space in the job's own group, in which no other job can start, and so make space, while this
+    /// one is claimed.
+    private func blocksOwnGroup(_ job: Job, _ outcome: SavedOutcome) async -> Bool {
+        guard job.group != nil, outcome.followUps.contains(where: { $0.group == job.group }),
+            let group = await (board as? any ReadableJobBoard)?.group(of: job)
+        else { return false }
+        return group.claimed >= group.rule?.policy.running ?? .max
     }
 
     /// What to send instead of a report that is refused; nil if nothing else would be accepted.
