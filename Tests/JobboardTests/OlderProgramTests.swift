@@ -1,6 +1,8 @@
 import BoardRules
 import Jobboard
 import JobboardTesting
+import Logging
+import ServiceLifecycle
 import Testing
 
 /// Handlers that were written for 0.4.0 still work, or get a warning.
@@ -96,5 +98,25 @@ import Testing
         #expect(try await board.job(first).failures > 0)
         working.cancel()
         try await working.value
+    }
+
+    @Test(arguments: [false, true])
+    func `a worker warns if the variable for jobboard work cuts its handlers short`(isFromVariable: Bool) async throws {
+        let bench = WorkflowBench { (configuration: inout JobboardWorker.Configuration) in
+            configuration.shutdown = .finish(within: JobboardWorker.Configuration.defaultGrace(["JOBBOARD_WORK_DRAIN": "0s"]))
+            if isFromVariable { configuration.isShutdownDefault = true }
+        }
+        let id = try await bench.post { [notes = bench.notes] (_: Context) -> Int in
+            notes.add("begun")
+            try await Task.sleep(for: .seconds(3600))
+            return 0
+        }
+        let services = ServiceGroup(
+            services: [bench.worker], logger: Logger(label: "", factory: { _ in SwiftLogNoOpLogHandler() }))
+        let running = Task { try await services.run() }
+        try await bench.job(id) { _ in !bench.notes.all.isEmpty }
+        await services.triggerGracefulShutdown()
+        try await running.value
+        #expect(bench.warnings(with: "JOBBOARD_WORK_DRAIN").count == (isFromVariable ? 1 : 0))
     }
 }

@@ -83,7 +83,9 @@ extension JobLoop {
             case .stop:
                 stopping = true
                 stop(&group)
-            case .timeIsUp: group.cancelAll()
+            case .timeIsUp:
+                if handling > 0, !Task.isCancelled { warnOfShortGrace() }
+                group.cancelAll()
             }
         }
         if let fatal { throw fatal }
@@ -126,6 +128,16 @@ extension JobLoop {
                 return .timeIsUp
             }
         }
+    }
+
+    /// The variable may have been meant for `jobboard work`, whose commands inherit it.
+    private func warnOfShortGrace() {
+        guard configuration.isShutdownDefault, case .finish(let grace) = configuration.shutdown,
+            grace < JobboardWorker.Configuration.defaultGrace([:])
+        else { return }
+        logger.warning(
+            "cancelling handlers early because of JOBBOARD_WORK_DRAIN; to give them more time, set the configuration's shutdown",
+            metadata: ["jobboard.grace": "\(grace)"])
     }
 
     /// Claims once. A shutdown cancels the claim; jobs that it got all the same are returned as `claimed`.

@@ -24,7 +24,10 @@ extension JobboardWorker {
         public var wait: Duration = .seconds(30)
         /// What happens to running handlers at a graceful shutdown. Default: they get the time in the variable
         /// `JOBBOARD_WORK_DRAIN` to finish, or 30 s.
-        public var shutdown = Shutdown.finish(within: defaultGrace(ProcessInfo.processInfo.environment))
+        public var shutdown = Shutdown.finish(within: defaultGrace(ProcessInfo.processInfo.environment)) {
+            didSet { isShutdownDefault = false }
+        }
+        package var isShutdownDefault = true
         /// Called with true when a job was claimed, and with false when the worker is done with it. Called in the same way for
         /// each pause.
         package var isBusy: @Sendable (Bool) -> Void = { _ in }
