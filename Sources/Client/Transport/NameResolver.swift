@@ -107,12 +107,12 @@ package enum NameResolver {
 private struct KnownAddresses: Resolver, Sendable {
     let all: EventLoopFuture<[SocketAddress]>
 
-    func initiateAQuery(host: String, port: Int) -> EventLoopFuture<[SocketAddress]> { addresses(.inet, port) }
-    func initiateAAAAQuery(host: String, port: Int) -> EventLoopFuture<[SocketAddress]> { addresses(.inet6, port) }
+    func initiateAQuery(host: String, port: Int) -> EventLoopFuture<[SocketAddress]> { addresses(.inet) }
+    func initiateAAAAQuery(host: String, port: Int) -> EventLoopFuture<[SocketAddress]> { addresses(.inet6) }
     func cancelQueries() {}
 
-    private func addresses(_ family: NIOBSDSocket.ProtocolFamily, _ port: Int) -> EventLoopFuture<[SocketAddress]> {
-        all.map { $0.filter { $0.protocol == family }.map { $0.with(port: port) } }
+    private func addresses(_ family: NIOBSDSocket.ProtocolFamily) -> EventLoopFuture<[SocketAddress]> {
+        all.map { $0.filter { $0.protocol == family } }
     }
 }
 
@@ -126,12 +126,15 @@ extension SocketAddress {
 
 extension ClientBootstrap {
     /// Connects to an address or a name. `loop`: the bootstrap's.
-    package func connect(toHost host: String, port: Int, within limit: TimeAmount, on loop: any EventLoop) -> EventLoopFuture<
-        any Channel
-    > {
+    /// - Parameter ordering: the order in which to try a name's addresses of one family.
+    package func connect(
+        toHost host: String, port: Int, within limit: TimeAmount, on loop: any EventLoop,
+        ordering: @escaping @Sendable ([SocketAddress]) -> [SocketAddress] = { $0 }
+    ) -> EventLoopFuture<any Channel> {
         if let numeric = try? SocketAddress(ipAddress: host, port: port) { return connectTimeout(limit).connect(to: numeric) }
         // The lookup gives up first, so that the error names it.
         let addresses = NameResolver.addresses(of: host, within: .nanoseconds(limit.nanoseconds / 10 * 9), on: loop)
-        return connectTimeout(limit).resolver(KnownAddresses(all: addresses)).connect(host: host, port: port)
+        let ordered = addresses.map { ordering($0.map { $0.with(port: port) }) }
+        return connectTimeout(limit).resolver(KnownAddresses(all: ordered)).connect(host: host, port: port)
     }
 }

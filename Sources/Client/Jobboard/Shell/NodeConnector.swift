@@ -1,4 +1,5 @@
 import BoardRules
+import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
 import Transport
@@ -22,6 +23,7 @@ struct NodeConnector: Sendable {
     private let tls: TLSDialer?
     private let token: JobboardToken?
     private let shortcut: (@Sendable (String) -> CInt?)?
+    private let silent = NIOLockedValueBox(SilentAddresses())
 
     /// TCP keep-alive: seconds of silence before the first probe, seconds between probes, and how many may stay unanswered. A
     /// watch sends nothing, so only the probes notice that the node's machine is gone.
@@ -53,11 +55,13 @@ struct NodeConnector: Sendable {
             return
         }
         let socket = shortcut?(node)
+        let hasGreeted = NIOLockedValueBox(false)
         var bootstrap = ClientBootstrap(group: eventLoop)
             .channelInitializer { [tls] channel in
                 channel.eventLoop.makeCompletedFuture {
                     if socket == nil { try tls?.secure(channel, address.host) }
                     let handler = NodeChannelHandler(connection: connection, hello: hello, owner: bound.value) { theirs, done in
+                        hasGreeted.withLockedValue { $0 = true }
                         guard let clusterGuard else { return done(nil) }
                         clusterGuard.admit(theirs, at: node, on: channel, self, done: done)
                     }
@@ -76,7 +80,16 @@ struct NodeConnector: Sendable {
             let name = NIOBSDSocket.Option(rawValue: option)
             bootstrap = bootstrap.channelOption(ChannelOptions.Types.SocketOption(level: .tcp, name: name), value: value)
         }
-        let attempt = bootstrap.connect(toHost: address.host, port: address.port, within: timeout, on: eventLoop)
+        let attempt = bootstrap.connect(toHost: address.host, port: address.port, within: timeout, on: eventLoop) {
+            [silent] all in
+            silent.withLockedValue { $0.ordering(all) }
+        }
+        attempt.whenSuccess { [silent] channel in
+            guard let remote = channel.remoteAddress else { return }
+            channel.closeFuture.whenComplete { _ in
+                silent.withLockedValue { $0.note(remote, hasGreeted: hasGreeted.withLockedValue { $0 }) }
+            }
+        }
         attempt.hop(to: eventLoop).whenFailure { error in
             bound.value.disconnected(connection, because: .init(error))
         }
