@@ -28,7 +28,7 @@ def test_the_import_loads_only_the_client():
     """Airflow allows a publish one second, and the first includes this import."""
     code = "import sys, kombu.messaging; old = set(sys.modules); import jobboard.celery; print(*sys.modules.keys() - old)"
     loaded = python("-c", code).split()
-    ours = [f"jobboard.{name}" for name in ("_worker", "_app", "_task", "_async", "_convert", "testing")]
+    ours = [f"jobboard.{name}" for name in ("_worker", "_app", "_task", "_async", "_http.async", "_convert", "testing")]
     others = ["asyncio", "aiohttp", "celery", "click", "django", "flower", "multiprocessing", "opentelemetry", "pydantic"]
     assert "jobboard._client" in loaded
     assert [name for name in loaded if name.startswith((*ours, *others))] == []

@@ -7,9 +7,9 @@ from contextlib import closing, contextmanager, suppress
 from types import SimpleNamespace
 
 import pytest
-from jobboard import _connections
 from jobboard._core.calls import Request
 from jobboard._core.security import Credentials, Security
+from jobboard._http import connections
 from jobboard._nodes import TIMEOUT, wait_for
 
 OK = b"HTTP/1.1 200 OK\r\n"
@@ -42,7 +42,7 @@ def serving(answer, *, closes=False):
         url = f"http://127.0.0.1:{listener.getsockname()[1]}/prefix"
         thread.submit(serve)
         try:
-            with closing(pool := _connections.Connections(url, None)):
+            with closing(pool := connections.Connections(url, None)):
                 attempt.pool = pool
                 yield attempt, seen
         finally:
@@ -51,7 +51,7 @@ def serving(answer, *, closes=False):
 
 
 @pytest.mark.parametrize(
-    ("answer", "connections"),
+    ("answer", "count"),
     [
         (PLAIN, 1),
         (b"HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 103 Hints\r\nContent-Length: 9\r\n\r\n" + PLAIN, 1),
@@ -63,21 +63,21 @@ def serving(answer, *, closes=False):
     ],
 )
 @pytest.mark.parametrize("piece", [1, 65536])
-def test_answers_of_proxies(answer, connections, piece, monkeypatch):
-    def reader(connection, timeout, read=_connections._Reader):
+def test_answers_of_proxies(answer, count, piece, monkeypatch):
+    def reader(connection, timeout, read=connections._Reader):
         return read(SimpleNamespace(recv=lambda _: connection.recv(piece)), timeout)
 
-    monkeypatch.setattr(_connections, "_Reader", reader)
+    monkeypatch.setattr(connections, "_Reader", reader)
     with serving(answer) as (attempt, seen):
         assert [(reply.status, reply.body) for reply in (attempt(), attempt())] == [(200, b"{}")] * 2
-        assert len(seen) == connections
+        assert len(seen) == count
 
 
 @pytest.mark.parametrize("answer", [PLAIN, OK + b"\r\n{}"])
 def test_a_connection_that_the_server_has_closed_is_not_used_again(answer):
     with serving(answer, closes=True) as (attempt, _):
         assert attempt().body == b"{}"
-        wait_for(lambda: all(_connections.wait_for_read(each, 0) for each in attempt.pool._idle))
+        wait_for(lambda: all(connections.wait_for_read(each, 0) for each in attempt.pool._idle))
         assert attempt().body == b"{}"
 
 
@@ -116,12 +116,12 @@ def test_a_refusal_is_read_although_the_body_was_not():
     ],
 )
 def test_broken_answers(answer, reason, monkeypatch):
-    monkeypatch.setattr(_connections, "_MAX_BYTES", 200_000)
+    monkeypatch.setattr(connections, "_MAX_BYTES", 200_000)
     with serving(answer, closes=True) as (attempt, _):
         assert reason in (reply := attempt()).reason and reply.was_sent
 
 
 def test_an_answer_that_trickles_forever_times_out(monkeypatch):
-    monkeypatch.setattr(_connections, "time", SimpleNamespace(monotonic=iter(range(100)).__next__))
+    monkeypatch.setattr(connections, "time", SimpleNamespace(monotonic=iter(range(100)).__next__))
     with pytest.raises(TimeoutError):
-        _connections._Reader(SimpleNamespace(recv=lambda _: b"HTTP/1.1 102 Processing\r\n\r\n"), 10).answer()
+        connections._Reader(SimpleNamespace(recv=lambda _: b"HTTP/1.1 102 Processing\r\n\r\n"), 10).answer()

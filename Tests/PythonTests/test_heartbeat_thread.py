@@ -3,7 +3,7 @@ import threading
 from jobboard import _client
 from jobboard._core import sessions
 from jobboard._core.calls import Pause
-from jobboard._transport import Transport
+from jobboard._http.transport import Transport
 
 
 def test_a_heartbeat_that_is_being_retried_ends_with_its_session(monkeypatch):

@@ -11,8 +11,8 @@ from collections import Counter
 from types import SimpleNamespace
 
 import pytest
-from jobboard import _connections
 from jobboard._core.attempts import Reply
+from jobboard._http import connections
 from jobboard._nodes import wait_for
 
 SEEDS = range(int(os.environ.get("PARSER_SEEDS", "1500")))
@@ -80,7 +80,7 @@ def ours(data, dice, *, closes=True):
 
     stream, longest = io.BytesIO(data), dice.choice([1, 3, 50, 100_000]) + len(data) // 500
     try:
-        return _connections._Reader(SimpleNamespace(recv=recv), 3600).answer()
+        return connections._Reader(SimpleNamespace(recv=recv), 3600).answer()
     except OSError:
         return None
 
@@ -141,23 +141,23 @@ def test_a_damaged_answer_is_refused_or_read_alike():
 
 
 def test_a_nodes_answer_has_the_usual_head_and_is_read_as_any_other(direct, monkeypatch, no_copies):
-    def reader(connection, timeout, read=_connections._Reader):
+    def reader(connection, timeout, read=connections._Reader):
         return read(SimpleNamespace(recv=lambda most: pieces.append(connection.recv(most)) or pieces[-1]), timeout)
 
     def has_usual_head():
         pieces.clear()
         direct.post("any")
-        return _connections._USUAL_HEAD.match(b"".join(pieces).decode())
+        return connections._USUAL_HEAD.match(b"".join(pieces).decode())
 
     def read(data):
         try:
-            return _connections._Reader(SimpleNamespace(recv=io.BytesIO(data).read), 3600).answer()
+            return connections._Reader(SimpleNamespace(recv=io.BytesIO(data).read), 3600).answer()
         except OSError:
             return None
 
     pieces = []
     with monkeypatch.context() as patch:
-        patch.setattr(_connections, "_Reader", reader)
+        patch.setattr(connections, "_Reader", reader)
         # A new node may not have named its leader yet.
         wait_for(has_usual_head)
     data = b"".join(pieces)
@@ -165,7 +165,7 @@ def test_a_nodes_answer_has_the_usual_head_and_is_read_as_any_other(direct, monk
     edits = itertools.product(range(len(data) + 1), [b"", b" ", b"0", b"\n", b"\r\n", b"\xb2"], (0, 1))
     answers = [data[:at] + new + data[at + replaced :] for at, new, replaced in edits]
     with_shortcut = list(map(read, answers))
-    monkeypatch.setattr(_connections, "_USUAL_HEAD", re.compile("(?!)"))
+    monkeypatch.setattr(connections, "_USUAL_HEAD", re.compile("(?!)"))
     assert with_shortcut == list(map(read, answers))
 
 
@@ -192,12 +192,12 @@ CHUNKED = b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"
     ],
 )
 def test_an_endless_answer_is_refused_within_bounded_memory(start, repeated, monkeypatch):
-    monkeypatch.setattr(_connections, "_MAX_BYTES", most := 200_000)
+    monkeypatch.setattr(connections, "_MAX_BYTES", most := 200_000)
     pieces = itertools.chain([start + repeated], itertools.repeat(repeated * (4096 // len(repeated))))
     tracemalloc.start()
     try:
         with pytest.raises(OSError, match="too large"):
-            _connections._Reader(SimpleNamespace(recv=lambda _: next(pieces)), 3600).answer()
+            connections._Reader(SimpleNamespace(recv=lambda _: next(pieces)), 3600).answer()
         assert tracemalloc.get_traced_memory()[1] < 3 * most
     finally:
         tracemalloc.stop()

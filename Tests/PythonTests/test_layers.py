@@ -13,11 +13,12 @@ import pytest
 #: From the lowest up, as in ARCHITECTURE.md. A module belongs to the first layer that matches it.
 LAYERS = {
     "values": "errors models _model _board_models _core.values _core.durations",
+    "guesses": "_guesses _guesses.*",
     "core": "_core _core.* _integrations _opentelemetry _sentry",
-    "clients": "_client _async_client _transport _async_transport _connections _async_connections _transfers _lookups",
-    "tasks": "_app _task _context _checkpoint _convert _definitions _handle _rules _step _journal _waits _parking _recorder"
-    " _arguments _parents _run_state _defaults _reach _askers _matching _members _order _polling _versions _wait _waiting"
-    " _wait_journal _waiting_threads _workflow _suspendable _kept_errors _signatures",
+    "clients": "_client _async_client _http _http.*",
+    "tasks": "_app _task _context _convert _handle _rules _step _journal _waits _parking _recorder"
+    " _tasks _tasks.* _run_state _askers _matching _members _order _polling _versions _wait _waiting"
+    " _wait_journal _waiting_threads _workflow _suspendable _kept_errors",
     "worker": "_worker _worker.* _cli __init__ __main__",
     "frameworks": "celery celery.* django django.* testing pytest_plugin _nodes",
 }

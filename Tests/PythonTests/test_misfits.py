@@ -5,7 +5,7 @@ import asyncio
 import jobboard
 import pytest
 from jobboard import NewJob, NewStep, _context, current
-from jobboard._core.plain_posts import is_plain_post
+from jobboard._guesses.plain_posts import is_plain_post
 
 DUE = "2020-01-01T00:00:00Z"
 

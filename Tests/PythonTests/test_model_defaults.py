@@ -14,7 +14,8 @@ from uuid import uuid4
 
 import jobboard
 import pytest
-from jobboard import _defaults, _rules, current, errors
+from jobboard import _rules, current, errors
+from jobboard._guesses import defaults as guess
 from pydantic import BaseModel, Field, create_model
 
 LIMIT = 5 * 60
@@ -225,7 +226,7 @@ def test_a_partial_update_is_recognised_through_the_program_s_other_code(flat):
 
 
 def test_a_module_is_parsed_once_for_all_its_models(monkeypatch):
-    for cached in (_defaults._is_computed, _defaults._source, _defaults._parsed):
+    for cached in (guess.is_computed, guess._source, guess._parsed):
         cached.cache_clear()
     sources, parse = [], ast.parse
     with monkeypatch.context() as patch:

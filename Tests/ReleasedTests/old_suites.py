@@ -22,6 +22,7 @@ import releases
 from Harness import inherited
 from Harness.suites import run_pytest
 from old_differences import DIFFERENCES, explanation, problems, unexplained
+from old_names import with_current_names
 from releases import NUMBERED, ROOT, SINCE_0_4, commit_of
 
 HERE = Path(__file__).resolve().parent
@@ -71,7 +72,7 @@ def unpack(release, tree):
     """Without the release's packages, so that no test can import them."""
     releases.unpack(commit_of(release.name), tree, ".", ":!Clients")
     for file in tree.glob("Tests/**/*.py"):
-        file.write_text(with_optional_private_imports(file.read_text()))
+        file.write_text(with_optional_private_imports(with_current_names(file.read_text())))
     if (roles := tree / "Tests/SecurityTests/test_access.py").exists():
         roles.write_text(with_known_routes_only(roles.read_text()))
     (tree / "Tests/Examples").mkdir()

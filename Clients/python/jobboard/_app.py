@@ -11,8 +11,7 @@ from contextlib import AbstractAsyncContextManager, AbstractContextManager
 from typing import TYPE_CHECKING, Any, ClassVar, Generic, ParamSpec, TypeVar, cast, overload
 from uuid import UUID
 
-from jobboard import _convert, _signatures
-from jobboard._arguments import bind_details, by_name
+from jobboard import _convert
 from jobboard._client import Client
 from jobboard._context import Context
 from jobboard._core import values
@@ -22,12 +21,14 @@ from jobboard._core.flow import ScheduleOptions
 from jobboard._core.posts import JobOptions, NewJob, Post
 from jobboard._core.security import Credentials, File
 from jobboard._core.values import Duration, board_name
-from jobboard._definitions import redefine
 from jobboard._handle import JobHandle
 from jobboard._rules import DEFAULT, Rules, RunOptions, TaskOptions, checked, warn_once, with_hook
 from jobboard._run_state import in_thread
 from jobboard._task import TaskSchedule as TaskSchedule
 from jobboard._task import current_trace
+from jobboard._tasks import signatures
+from jobboard._tasks.arguments import bind_details, by_name
+from jobboard._tasks.definitions import redefine
 from jobboard.errors import Forgotten, InvalidArgument, NotFound
 from jobboard.models import Job
 
@@ -274,7 +275,7 @@ class Task(Generic[_P, _R]):
         self._converter = _convert.Converter(function) if rules.convert else None
         #: Gets an entry when another function takes the name. The variants of `using` share it.
         self._replaced: list[str] = []
-        self._signature = _signatures.for_binding(function)
+        self._signature = signatures.for_binding(function)
         for parameter in self._signature.parameters.values():
             if parameter.kind in (parameter.POSITIONAL_ONLY, parameter.VAR_POSITIONAL):
                 raise TypeError(f"the parameter {parameter} of {self.name} can't be passed by keyword, as a job's details are")

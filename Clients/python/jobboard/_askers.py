@@ -5,12 +5,10 @@ from __future__ import annotations
 import sys
 import threading
 import time
-from types import FrameType
 from typing import Any
 
 from jobboard._core import digests
-
-POOL = "concurrent.futures.thread"
+from jobboard._guesses import threads as guess
 
 
 def digest_after(step: str) -> str:
@@ -47,14 +45,6 @@ def _running_loop() -> Any:
     return find and find()
 
 
-def pool_call() -> FrameType | None:
-    """A thread of a pool runs one branch after another."""
-    frame: FrameType | None = sys._getframe()
-    while frame is not None and not (frame.f_code.co_name == "run" and frame.f_globals.get("__name__") == POOL):
-        frame = frame.f_back
-    return frame
-
-
 class Askers:
     """`handler`: the thread that has called the task, unless that is a coroutine. `tasks`: those in the worker's event loop."""
 
@@ -75,7 +65,7 @@ class Askers:
             key = sys.modules["asyncio"].current_task(loop)
         elif (key := threading.current_thread()) is not self.handler:
             self.threads.add(threading.current_thread())
-            key = pool_call() or key
+            key = guess.pool_call() or key
         self.active = time.monotonic()
         if (asker := self._known.get(key)) is None:
             is_handler = loop is None and key is self.handler

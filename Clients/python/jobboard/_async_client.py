@@ -5,10 +5,10 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable
 
-from jobboard._async_transport import AsyncTransport
 from jobboard._core import exchange_sessions, sessions
 from jobboard._core.methods import Async, BaseClient, BaseSession
 from jobboard._core.values import Duration
+from jobboard._http.async_transport import AsyncTransport
 from jobboard.models import Job
 
 

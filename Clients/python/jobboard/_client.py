@@ -9,7 +9,7 @@ from contextlib import suppress
 from jobboard._core import exchange_sessions, sessions
 from jobboard._core.methods import BaseClient, BaseSession, Blocking
 from jobboard._core.values import Duration
-from jobboard._transport import Transport
+from jobboard._http.transport import Transport
 from jobboard.models import Job
 
 

@@ -6,16 +6,16 @@ import inspect
 from collections.abc import Awaitable, Callable
 from typing import Any, ParamSpec, Protocol, TypeVar, overload
 
-from jobboard._checkpoint import VALUE, copied, warn_of_transaction
 from jobboard._client import Client
 from jobboard._core import calls, values
 from jobboard._core.endings import check_follow_up
 from jobboard._core.posts import NewJob
 from jobboard._core.running import running
-from jobboard._parents import Parents
 from jobboard._rules import Exceptions, warn_once
 from jobboard._run_state import in_thread
 from jobboard._step import StepCall, current_step
+from jobboard._tasks.checkpoint import VALUE, copied, warn_of_transaction
+from jobboard._tasks.parents import Parents
 from jobboard._workflow import Workflow
 from jobboard.errors import ClaimLost, InvalidArgument, JobboardError, TooLarge
 

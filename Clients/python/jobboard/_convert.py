@@ -16,9 +16,9 @@ from contextlib import suppress
 from enum import Enum
 from typing import TYPE_CHECKING, Any
 
-from jobboard import _defaults, _signatures
 from jobboard._core import values
 from jobboard._rules import warn_once
+from jobboard._tasks import defaults, signatures
 from jobboard.errors import InvalidArgument, JobboardError
 
 if TYPE_CHECKING:
@@ -96,11 +96,11 @@ class Type:
         changes = list(filter(None, itertools.starmap(_change, pairs)))
         if changes and omits_unset:
             unset = [(new, name) for old, new, _ in pairs for name in _fields(old) if _has_default(old, name)]
-            omitted = [(model, name) for model, name in unset if _defaults.is_omitted(type(model), name, self.reader)]
+            omitted = [(model, name) for model, name in unset if defaults.is_omitted(type(model), name, self.reader)]
             if (lean := self._without(omitted, value, arrived)) is not None:
                 plain, changes = lean, []
                 for kind, name in dict.fromkeys((type(model), name) for model, name in omitted):
-                    _defaults.warn_of_omitted(kind, name, is_argument=old_forms is not None)
+                    defaults.warn_of_omitted(kind, name, is_argument=old_forms is not None)
             if old_forms is not None and len(unset) > len(omitted) and (lean := self._without(unset, value, arrived)):
                 old_forms[values.encode(plain, self._what)] = values.encode(lean, self._what)
         if changes:
@@ -167,7 +167,7 @@ def _fields(value: Any) -> Mapping[str, Any]:
 
 def _has_default(model: Any, name: str) -> bool:
     """Whether the field is unset, and a reader with the same class would fill it in alike."""
-    if name in model.model_fields_set or not _defaults.can_be_omitted(field := _fields(model)[name]):
+    if name in model.model_fields_set or not defaults.can_be_omitted(field := _fields(model)[name]):
         return False
     return bool(_are_equal(getattr(model, name, None), field.get_default(call_default_factory=True)))
 
@@ -203,7 +203,7 @@ def _change(sent: Any, arrived: Any, path: str) -> str | None:
     if isinstance(sent, Mapping) and isinstance(arrived, Mapping):
         if any(isinstance(new, str) and not isinstance(old, str) for old, new in zip(sent, arrived, strict=False)):
             raise InvalidArgument(f"{path} has keys that would arrive as text; annotate their type")
-    elif _fields(sent) and (names := arrived.model_fields_set - sent.model_fields_set) and _defaults.choice(type(sent)) != "send":
+    elif _fields(sent) and (names := arrived.model_fields_set - sent.model_fields_set) and defaults.choice(type(sent)) != "send":
         return f"unset fields of {kind} arrive as set: {', '.join(sorted(names))}"
     elif hasattr(getattr(sent, "tzinfo", None), "key") and getattr(arrived, "tzinfo", None) != sent.tzinfo:
         return "a time zone arrives as a fixed offset"
@@ -229,7 +229,7 @@ def annotated(function: Callable[..., Any], annotation: Any, what: str) -> Type:
 def result_of(function: Callable[..., Any], what: str) -> Type:
     """The type that a function says it returns."""
     try:
-        annotation = function if isinstance(function, type) else _signatures.for_converting(function).return_annotation
+        annotation = function if isinstance(function, type) else signatures.for_converting(function).return_annotation
     except ValueError:
         annotation = inspect.Parameter.empty
     return annotated(function, annotation, what)
@@ -241,7 +241,7 @@ class Converter:
     def __init__(self, function: Callable[..., Any], takes_context: bool = False) -> None:
         require_pydantic()
         self._function = function
-        self.signature = inspect.Signature(list(_signatures.for_binding(function).parameters.values())[takes_context:])
+        self.signature = inspect.Signature(list(signatures.for_binding(function).parameters.values())[takes_context:])
 
     @functools.cached_property
     def result(self) -> Type:
@@ -251,7 +251,7 @@ class Converter:
     def _types(self) -> dict[object, Type]:
         """By position and by name. `int` stands for all other positions, and `str` for all other names."""
         found: dict[object, Type] = {}
-        resolved = _signatures.for_converting(self._function).parameters
+        resolved = signatures.for_converting(self._function).parameters
         for index, (name, each) in enumerate(self.signature.parameters.items()):
             # In the order of the kinds, which is that of a signature.
             keys = ((index,), (index, name), (int,), (name,), (str,))[each.kind]

@@ -12,13 +12,13 @@ from contextlib import suppress
 from typing import Any, Protocol
 
 from jobboard import _recorder
-from jobboard._checkpoint import ERRORS, STEPS, UNSTORED, Checkpoint, copied
 from jobboard._client import Client
 from jobboard._core import formats, values, workflows
 from jobboard._core.calls import TRANSIENT, Call, T
 from jobboard._core.steps import NewStep, is_name
 from jobboard._order import Order
 from jobboard._rules import warn_of_refusal
+from jobboard._tasks.checkpoint import ERRORS, STEPS, UNSTORED, Checkpoint, copied
 from jobboard.errors import ClaimLost, JobboardError, QuotaExceeded, TooLarge, Unsupported
 from jobboard.models import Job, Step
 

@@ -16,6 +16,7 @@ from contextlib import suppress
 from typing import Any
 
 from jobboard._core.running import running
+from jobboard._guesses import coroutines as guess
 from jobboard._suspendable import Suspendable
 from jobboard._versions import PREFIX
 from jobboard._wait import Wait
@@ -31,38 +32,6 @@ _SHORTEST_PAUSE, _LONGEST_PAUSE = 0.001, 0.02
 _RETRY = 0.1
 #: Turns of the event loop in which the end of one task reaches the next, and after which a task is taken to be spinning.
 _TURNS, _MAX_TURNS = 3, 100
-_JOINS = {("asyncio.tasks", name) for name in ("_wait", "_wait_for_one", "wait_for")}
-
-
-def _is_of_tasks(future: asyncio.Future[Any]) -> bool:
-    """A future of `gather` has children."""
-    if (children := getattr(future, "_children", None)) is None:
-        return isinstance(future, asyncio.Task)
-    return all(child.done() or _is_of_tasks(child) for child in children)
-
-
-def _is_runnable(task: asyncio.Task[Any]) -> bool:
-    return (waiter := getattr(task, "_fut_waiter", None)) is None or waiter.done()
-
-
-def _waits_for_tasks(task: Any) -> bool:
-    """As opposed to a timer, a socket, a thread or a lock that other jobs may hold, after which it would go on."""
-    if _is_runnable(task):
-        return False
-    if _is_of_tasks(task._fut_waiter):
-        return True
-    inner: Any = task.get_coro()
-    while hasattr(getattr(inner, "cr_await", None), "cr_frame"):
-        inner = inner.cr_await
-    if (frame := getattr(inner, "cr_frame", None)) is None:
-        return False
-    module = frame.f_globals.get("__name__")
-    return module == "asyncio.taskgroups" or (module, frame.f_code.co_name) in _JOINS
-
-
-def _is_timeout(callback: object) -> bool:
-    """Those of `asyncio.timeout`, of `wait_for` and `wait`, and of anyio. A timer that was cancelled has none."""
-    return getattr(callback, "__name__", None) in ("_on_timeout", "_release_waiter", "_timeout")
 
 
 def _excuse(task: asyncio.Task[Any]) -> None:
@@ -192,7 +161,7 @@ class Parking:
             # A callback has the context of the run that it is for. This is exact, and doesn't grow with the branches.
             is_calm = not any(each._context.get(running) is self._context for each in ready.copy())
         else:
-            self._calm = 0 if any(map(_is_runnable, self._others())) else self._calm + 1
+            self._calm = 0 if any(map(guess.is_runnable, self._others())) else self._calm + 1
             is_calm = self._calm > _TURNS
         return is_calm or self._turns > _MAX_TURNS
 
@@ -229,18 +198,14 @@ class Parking:
         if self._gap_seen is not None:
             self._gap_time -= now - self._gap_seen
         in_steps = {step.task for step in list(self._run._steps.values()) if step.task and step.is_open}
-        is_waiting = self._gap_time > 0 and not all(task in in_steps or _waits_for_tasks(task) for task in self._others())
+        is_waiting = self._gap_time > 0 and not all(task in in_steps or guess.waits_for_tasks(task) for task in self._others())
         is_waiting = is_waiting and not self._has_time_limit(self._gap_time + _GAP_TIMEOUT)
         self._gap_seen = now if is_waiting else None
         return is_waiting
 
     def _has_time_limit(self, seconds: float) -> bool:
         """Whether a timeout of the run is due by then. Holding back a recorded step could make it expire."""
-        due = self._loop.time() + seconds
-        return any(
-            timer.when() < due and timer._context.get(running) is self._context and _is_timeout(timer._callback)
-            for timer in getattr(self._loop, "_scheduled", ())
-        )
+        return any(each.get(running) is self._context for each in guess.timeouts_before(self._loop, self._loop.time() + seconds))
 
     def _lacks_place(self) -> bool:
         """Whether a branch waits only to learn when its step was settled."""
@@ -253,7 +218,7 @@ class Parking:
             return False
         if any(future.done() or future.wait is None for future in self._parked.values()):
             return False
-        return now - run._askers.active > _BRANCH_TIMEOUT or all(map(_waits_for_tasks, self._others()))
+        return now - run._askers.active > _BRANCH_TIMEOUT or all(map(guess.waits_for_tasks, self._others()))
 
     def _poll(self, now: float) -> None:
         def poll() -> None:

@@ -6,20 +6,20 @@ import functools
 import sys
 import threading
 import time
-import traceback
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any, ParamSpec, TypeVar
 
-from jobboard._askers import Askers, pool_call
-from jobboard._checkpoint import Checkpoint
+from jobboard._askers import Askers
 from jobboard._client import Client, Session
 from jobboard._core import calls
 from jobboard._core.default_limit import counted_failures
 from jobboard._core.posts import NewJob
+from jobboard._guesses import threads, tracebacks
 from jobboard._polling import Poller
 from jobboard._rules import DEFAULT, FinalErrors, is_group, warn_of_refusal, with_members
 from jobboard._step import StepCall, current_step
+from jobboard._tasks.checkpoint import Checkpoint
 from jobboard._versions import Versions
 from jobboard._wait_journal import WaitJournal
 from jobboard._waits import Waits
@@ -39,19 +39,6 @@ async def in_thread(function: Callable[_P, _T], *args: _P.args, **kwargs: _P.kwa
     import asyncio
 
     return await asyncio.to_thread(function, *args, **kwargs)
-
-
-def _is_from_timeout(error: BaseException) -> bool:
-    """Whether a time limit of asyncio has caused it. A socket's or a library's timeout cancels nothing."""
-    # Before Python 3.11, asyncio has a class of its own.
-    timeouts = [each for each in (error, error.__context__) if each is not None and type(each).__name__ == "TimeoutError"]
-    return any(type(each.__context__).__name__ == "CancelledError" for each in timeouts)
-
-
-def _is_from_future(error: BaseException) -> bool:
-    """Whether a wait for a thread has timed out, as in `future.result(5)`, and not something in that thread."""
-    frames = [frame for frame, _ in traceback.walk_tb(error.__traceback__)]
-    return type(error).__name__ == "TimeoutError" and frames[-1].f_globals.get("__name__") == "concurrent.futures._base"
 
 
 class RunState:
@@ -140,7 +127,7 @@ class RunState:
             return False
         if not str(sys._getframe(1).f_globals.get("__name__")).startswith("jobboard."):
             own, thread = current_step(self), threading.current_thread()
-            is_in_pool = thread is not self._thread and pool_call() is not None
+            is_in_pool = thread is not self._thread and threads.pool_call() is not None
             for step in list(self._steps.values()) if own is None else [own]:
                 # A pool's thread, or one that the step may have started, can work for it without its context.
                 step.has_seen_loss |= step is own or is_in_pool or thread not in step.older_threads
@@ -200,9 +187,9 @@ class RunState:
         """After an exception, yields pauses until the open steps have ended. The next run would do them a second time."""
         self._has_failed, began = True, time.monotonic()
         # A TaskGroup cancels its other tasks when one fails, which says nothing about their steps.
-        self._awaits_all = is_group(error) and not any(map(_is_from_timeout, with_members(error)))
+        self._awaits_all = is_group(error) and not any(map(tracebacks.is_from_timeout, with_members(error)))
         # Of several, there is no telling which the task has waited for.
-        if _is_from_future(error) and len(steps := [step for step in list(self._steps.values()) if step.is_open]) == 1:
+        if tracebacks.is_from_future(error) and len(steps := [step for step in list(self._steps.values()) if step.is_open]) == 1:
             steps[0].give_up()
         while steps := [step for step in list(self._steps.values()) if self._is_awaited(step)]:
             waited = time.monotonic() - began

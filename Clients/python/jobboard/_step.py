@@ -13,9 +13,10 @@ from contextvars import ContextVar
 from typing import Any, Protocol
 
 from jobboard import _convert, _kept_errors, _recorder
-from jobboard._askers import Askers, pool_call
+from jobboard._askers import Askers
 from jobboard._core.requests import is_proxy_limit
 from jobboard._core.steps import NewStep
+from jobboard._guesses import threads
 from jobboard._journal import Journal, value_of
 from jobboard._rules import Exceptions, FinalErrors, Rules, classes, of_steps, summary
 from jobboard._wait import check_kind, used_twice
@@ -61,7 +62,7 @@ def current_step(run: object) -> StepCall | None:
     if (step := running_step.get()) is None or not _THREADS_INHERIT:
         return step
     # In free-threaded Python, a pool's thread keeps the context of the step that has started it.
-    is_stale = step._context is not run or (step._has_ended and not step.is_open and pool_call() is not None)
+    is_stale = step._context is not run or (step._has_ended and not step.is_open and threads.pool_call() is not None)
     return None if is_stale else step
 
 

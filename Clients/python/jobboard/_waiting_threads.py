@@ -5,18 +5,11 @@ A task doesn't tell the worker of its threads, so they are found in the local va
 
 from __future__ import annotations
 
-import itertools
-import linecache
-import re
 import sys
 import threading
 import time
-import weakref
-from collections.abc import Iterator
-from types import FrameType
-from typing import Any
 
-from jobboard._askers import POOL
+from jobboard._guesses import threads as guess
 from jobboard._suspendable import Suspendable
 from jobboard._wait import Wait
 from jobboard._waits import Suspended
@@ -28,59 +21,6 @@ _BRANCH_TIMEOUT, _START_TIMEOUT = 2, 0.25
 _CALM, _PAUSE = 0.02, 0.01
 #: Seconds after which steps that all wait for locks are taken to need those of the waiting threads.
 _DEADLOCK = 5
-_LOCKING = re.compile(r"^\s*with\b|\.acquire\(")
-_EVENT_WAIT = threading.Event.wait.__code__
-_JOINS = ("concurrent.futures._base", POOL, "multiprocessing.pool")
-
-
-def _callers(frame: FrameType | None) -> Iterator[FrameType]:
-    """Without the worker's own."""
-    while frame is not None and frame.f_globals.get("__name__") != "jobboard._worker.run":
-        yield frame
-        frame = frame.f_back
-
-
-def _threads_in(top: FrameType | None) -> Iterator[threading.Thread]:
-    pool: Any = getattr(sys.modules.get(POOL), "ThreadPoolExecutor", ())
-    for frame in _callers(top):
-        if (module := str(frame.f_globals.get("__name__"))).startswith("jobboard."):
-            continue
-        for value in list(frame.f_locals.values()):
-            # `isinstance` would make a lazy object load itself.
-            if issubclass(kind := type(value), weakref.ref) and module == POOL:
-                kind = type(value := value())
-            if issubclass(kind, pool):
-                yield from list(value._threads)
-            elif issubclass(kind, threading.Thread):
-                yield value
-            elif kind in (list, tuple) and value and issubclass(type(value[0]), threading.Thread):
-                yield from (each for each in value if isinstance(each, threading.Thread))
-
-
-def _is_idle(top: FrameType | None) -> bool:
-    """Whether it waits for other threads, or for a call from its pool."""
-    for frame in _callers(top):
-        module, function = frame.f_globals.get("__name__"), frame.f_code.co_name
-        if module == "threading" and function in ("join", "start"):
-            return function == "join" and bool(frame.f_locals["self"].is_alive())
-        if module != "threading":
-            if (module, function) == (POOL, "_worker"):
-                return bool(frame.f_locals["work_queue"].empty())
-            is_waiting = module in _JOINS and (frame is not top or function == "worker")
-            return is_waiting and not (function == "result" and getattr(frame.f_locals.get("self"), "done", bool)())
-    return False
-
-
-def _is_locking(top: FrameType | None) -> bool:
-    """Whether it waits for a lock, a semaphore, a queue or a future. A plain lock has no frame, so the line has to tell."""
-    frames = list(_callers(top))
-    for frame, caller in itertools.pairwise(frames):
-        # A waiting thread may be the one that sets an event, which it can't once it is unwound.
-        if frame.f_code is _EVENT_WAIT and caller.f_globals.get("__name__") not in _JOINS:
-            return False
-    if any(frame.f_code.co_name == "acquire" for frame in frames):
-        return True
-    return top is not None and bool(_LOCKING.search(linecache.getline(top.f_code.co_filename, top.f_lineno or 0)))
 
 
 class WaitingThreads:
@@ -153,7 +93,7 @@ class WaitingThreads:
     def _are_steps_locking(self) -> bool:
         frames = sys._current_frames()
         threads = [step.thread for step in list(self._run._steps.values()) if step.is_open and step.thread]
-        return bool(threads) and all(_is_locking(frames.get(thread.ident or 0)) for thread in threads)
+        return bool(threads) and all(guess.is_locking(frames.get(thread.ident or 0)) for thread in threads)
 
     def _is_any_over(self) -> bool:
         return any(not wait.pending for wait in list(self.waits.values()))
@@ -162,7 +102,7 @@ class WaitingThreads:
         """Whether another thread may be on its way to a step. None if there is no other."""
         askers, own, quiet = self._run._askers, threading.current_thread(), time.monotonic() - since
         known = askers.threads.copy()
-        if known == {own} == {askers.handler} and not any(_threads_in(sys._getframe())):
+        if known == {own} == {askers.handler} and not any(guess.threads_in(sys._getframe())):
             return None
         frames, alive = sys._current_frames(), set(threading.enumerate())
         others = known & alive
@@ -170,9 +110,9 @@ class WaitingThreads:
             if askers.handler is None:
                 # Its coroutines may be.
                 return True
-            others |= {each for thread in others for each in _threads_in(frames.get(thread.ident or 0))} & alive
+            others |= {each for thread in others for each in guess.threads_in(frames.get(thread.ident or 0))} & alive
         others -= {own, *excepted, *self.waits.copy()}
-        return quiet < _BRANCH_TIMEOUT and not all(_is_idle(frames.get(thread.ident or 0)) for thread in others)
+        return quiet < _BRANCH_TIMEOUT and not all(guess.is_idle(frames.get(thread.ident or 0)) for thread in others)
 
     def let_others_replay(self) -> None:
         """Returns when the other threads have had their chance to ask for recorded steps."""

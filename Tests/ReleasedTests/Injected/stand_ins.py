@@ -1,9 +1,18 @@
 """Private names that are gone from our packages, but that the tests of a release need only to set themselves up."""
 
+from pkgutil import resolve_name
 from types import ModuleType
 
-from jobboard import _connections, _context, _journal
+from jobboard import _context, _journal
+from jobboard._http import connections as _connections
 from jobboard._nodes import free_port
+
+#: Where the modules and names are that have moved.
+_MOVED = {
+    "Transport": "_http.transport:Transport",
+    "_defaults": "_guesses.defaults",
+    "is_plain_post": "_guesses.plain_posts:is_plain_post",
+}
 
 
 class _WithOldLimits(ModuleType):
@@ -24,7 +33,9 @@ def _free_ports(count):
 
 
 def __getattr__(name):
-    """Names that the worker of 0.4.0 had. Only tests that ask for them load and patch the worker."""
+    if name in _MOVED:
+        return resolve_name(f"jobboard.{_MOVED[name]}")
+    # The worker of 0.4.0 had these. Only tests that ask for them load and patch the worker.
     if name not in ("Wish", "solitude"):
         raise AttributeError(name)
     from jobboard._worker import core, quarantine, turns

@@ -9,12 +9,13 @@ from typing import TYPE_CHECKING, Any, Literal, Protocol, TypedDict
 from uuid import UUID, uuid5
 
 from jobboard import _integrations
-from jobboard._core import default_limit, exchange, formats, old_posts, plain_posts, post_answers, values
+from jobboard._core import default_limit, exchange, formats, old_posts, post_answers, values
 from jobboard._core.calls import Call, Request, T, log, new_key, send
 from jobboard._core.cluster import Cluster
 from jobboard._core.jobs import JobRef, uuid_of
 from jobboard._core.post_arrays import InArray
 from jobboard._core.values import Duration
+from jobboard._guesses import plain_posts
 from jobboard.errors import InvalidArgument, JobboardError
 from jobboard.models import Book, Job
 
@@ -179,7 +180,8 @@ class NewJob:
         return default_limit.marked(text) if is_default else text
 
     def _new_uuid(self) -> str:
-        return plain_posts.new_uuid(is_plain=self._home is None and bool(self.fields.get("max_failures")))
+        uuid = values.new_uuid()
+        return plain_posts.marked(uuid) if self._home is None and self.fields.get("max_failures") else uuid
 
     def _with(self, **attributes: Any) -> NewJob:
         vars(other := copy.copy(self)).update(attributes)

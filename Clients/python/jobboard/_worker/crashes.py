@@ -8,10 +8,10 @@ from __future__ import annotations
 
 from typing import Any
 
-from jobboard._checkpoint import STEPS, own_checkpoint
 from jobboard._client import Client
 from jobboard._core.endings import Abandon, Ending, Trash
 from jobboard._core.requests import is_proxy_limit
+from jobboard._tasks.checkpoint import STEPS, own_checkpoint
 from jobboard.errors import InvalidArgument, JobboardError, TooLarge, Unsupported
 from jobboard.models import Claim, Job
 

@@ -7,7 +7,6 @@ from collections.abc import Callable
 from datetime import datetime, timedelta, timezone
 from typing import Any
 
-from jobboard._checkpoint import OUTCOME, STEPS
 from jobboard._client import Client
 from jobboard._context import Context
 from jobboard._core import calls, default_limit, stored_outcomes, values, workflows
@@ -17,6 +16,7 @@ from jobboard._core.steps import NewStep
 from jobboard._core.stored_outcomes import STEP
 from jobboard._core.workflows import Continue, Suspend
 from jobboard._rules import warn_of_refusal
+from jobboard._tasks.checkpoint import OUTCOME, STEPS
 from jobboard._worker.logs import log
 from jobboard.errors import ClaimLost, InvalidArgument, JobboardError, NotFound, QuotaExceeded, TooLarge
 from jobboard.models import Claim, Job

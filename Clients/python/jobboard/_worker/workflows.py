@@ -5,7 +5,6 @@ from __future__ import annotations
 import math
 import threading
 import time
-import traceback
 from collections import deque
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
@@ -16,6 +15,7 @@ from jobboard._context import Context
 from jobboard._core import workflows
 from jobboard._core.calls import TRANSIENT
 from jobboard._core.endings import Ending
+from jobboard._guesses import tracebacks
 from jobboard._rules import handled_steps, steps_behind, with_members
 from jobboard._worker.logs import log
 from jobboard.errors import ClaimLost, JobboardError
@@ -35,8 +35,7 @@ def unhandled_steps(context: Context, error: BaseException) -> list[str]:
 
 def _given_up_children(context: Context, error: BaseException) -> list[str]:
     """For a task's own error: those in whose `except` block it was raised, or with no wait or call since their failure."""
-    frames = (frame for each in with_members(error) for frame, _ in traceback.walk_tb(each.__traceback__))
-    if not context._journal.failed_waits or any(frame.f_code in _STEP_CODE for frame in frames):
+    if not context._journal.failed_waits or tracebacks.passes_through(with_members(error), _STEP_CODE):
         return []
     steps, names = context._journal.steps.copy(), handled_steps(error)
     last = max((step for step in steps.values() if step.kind != "value"), key=lambda step: _time(step.started_on))

@@ -19,8 +19,8 @@ from jobboard._core import values
 from jobboard._core.default_limit import MAX_FAILURES
 from jobboard._core.posts import NewJob
 from jobboard._core.security import Credentials
-from jobboard._definitions import is_same_task
 from jobboard._rules import DEFAULT, Rules, with_hook
+from jobboard._tasks.definitions import is_same_task
 from jobboard.django import _attempt, records
 from jobboard.django._arguments import converter_of, job_options, options_of, rules_of
 from jobboard.models import Job

@@ -15,9 +15,9 @@ from django.tasks.backends.base import BaseTaskBackend
 from django.tasks.base import Task, TaskContext, TaskError, TaskResultStatus
 from django.tasks.signals import task_finished, task_started
 from django.utils import timezone
-from jobboard._arguments import arguments
 from jobboard._client import Client
 from jobboard._context import Context, Failure, Retry
+from jobboard._tasks.arguments import arguments
 from jobboard._worker.logs import log
 from jobboard._worker.run import cause_of
 from jobboard.django import _arguments, records

@@ -1,7 +1,6 @@
-"""Decides which of a pydantic model's unset fields are left out of its JSON.
+"""Guesses whether a pydantic model's unset field should be sent, from the model's source and names, and the task's bytecode.
 
-A field that is left out stays unset, which a partial update needs, but takes the reader's default. No JSON can give both, so a
-default is sent if another process may have another, unless the model seems to be a partial update.
+A default such as `os.environ["CURRENCY"]` may differ in the worker, so it is sent, unless the model seems to be a partial update.
 """
 
 from __future__ import annotations
@@ -12,7 +11,6 @@ import importlib.util
 import inspect
 import re
 import sys
-import typing
 from collections import Counter
 from collections.abc import Hashable
 from contextlib import suppress
@@ -20,36 +18,18 @@ from enum import Enum
 from types import ModuleType
 from typing import Any
 
-from jobboard._reach import used_names
-from jobboard._rules import warn_once
-from jobboard.errors import InvalidArgument
+from jobboard._guesses.reach import used_names
 
 #: A name's value, or the module and name that it is imported from.
 _Constants = dict[str, ast.expr | tuple[str, str]]
-_OPTION = "__jobboard_defaults__"
-_ADVICE = f'set {_OPTION} = "send" in the class to send all defaults, or "omit" to keep its fields unset'
 _SECRET = re.compile(r"secret|passw|token|credential|(api|access|private)_?key|_keys?$|dsn|cookie|auth(?!or)|authoriz", re.I)
 _URL_WITH_PASSWORD = re.compile(r"://[^/:\s]*:[^/\s]+@")
 _SIGNS_OF_UPDATES = frozenset(("exclude_unset", "model_fields_set", "__fields_set__", "__pydantic_fields_set__"))
 
 
-def choice(model: type) -> str | None:
-    if (chosen := getattr(model, _OPTION, None)) not in (None, "send", "omit"):
-        raise InvalidArgument(f'{model.__name__}.{_OPTION} must be "send" or "omit"; got {chosen!r}')
-    return chosen
-
-
-def can_be_omitted(field: Any) -> bool:
-    """Not a union's tag, or a value from a factory such as `uuid4`. 0.4.0 left out all others."""
-    is_tag = typing.get_origin(field.annotation) is typing.Literal and len(typing.get_args(field.annotation)) == 1
-    return not is_tag and field.default_factory in (None, list, dict, set)
-
-
-def is_omitted(model: Any, name: str, task: object) -> bool:
-    """For an unset field that has its default, and can be omitted. `task`: the function that gets the model, if any."""
-    if (chosen := choice(model)) is not None:
-        return chosen == "omit"
-    if not _is_computed(model, name) or _is_update(model):
+def is_better_omitted(model: Any, name: str, task: object) -> bool:
+    """For an unset field that has its default. `task`: the function that gets the model, if any."""
+    if not is_computed(model, name) or is_update(model):
         return True
     # A secret from the poster's environment must not end up in the job.
     if _SECRET.search(name) or _URL_WITH_PASSWORD.search(repr(model.model_fields[name].default)):
@@ -57,27 +37,9 @@ def is_omitted(model: Any, name: str, task: object) -> bool:
     return _reads_unset(task if isinstance(task, Hashable) else type(task), model)
 
 
-def warn_of_omitted(model: Any, name: str, *, is_argument: bool) -> None:
-    """Only the task itself reads a step's result."""
-    if choice(model) is not None:
-        return
-    if _is_computed(model, name):
-        warn_once(f"{model.__name__}.{name} is unset and not sent, although a worker may compute another default; {_ADVICE}")
-    elif is_argument and name in (names := _literal_defaults(model)):
-        effect = f"a worker without this class lacks the defaults of {', '.join(names)}"
-        warn_once(f"unset fields of {model.__name__} are not sent, so {effect}; {_ADVICE}")
-
-
 @functools.lru_cache(maxsize=1024)
-def _literal_defaults(model: Any) -> list[str]:
-    """The fields that a reader would miss."""
-    fields = model.model_fields.items()
-    optional = [name for name, each in fields if not each.is_required() and each.default is not None and can_be_omitted(each)]
-    return [] if _is_update(model) else [name for name in optional if is_omitted(model, name, None)]
-
-
-@functools.lru_cache(maxsize=1024)
-def _is_update(model: Any) -> bool:
+def is_update(model: Any) -> bool:
+    """Whether the model seems to be a partial update, by its fields or its name."""
     fields = model.model_fields.values()
     is_optional = not any(each.is_required() for each in fields) and any(each.default is None for each in fields)
     return is_optional or any(word in model.__name__ for word in ("Update", "Patch", "Partial"))
@@ -89,7 +51,7 @@ def _reads_unset(task: Hashable, model: Hashable) -> bool:
 
 
 @functools.lru_cache(maxsize=4096)
-def _is_computed(model: Any, name: str) -> bool:
+def is_computed(model: Any, name: str) -> bool:
     """Whether the class's source shows that the default may differ between processes. Without a source, it doesn't."""
     # A class of settings reads the environment there.
     if getattr(model, "__pydantic_custom_init__", False) and hasattr(model, "settings_customise_sources"):
@@ -97,7 +59,7 @@ def _is_computed(model: Any, name: str) -> bool:
     default = model.model_fields[name].default
     inner: Any = type(default)
     fields = getattr(inner, "model_fields", {})
-    if any(each.default_factory or _is_computed(inner, key) for key, each in fields.items() if _is_unset(default, key)):
+    if any(each.default_factory or is_computed(inner, key) for key, each in fields.items() if _is_unset(default, key)):
         return True
     for kind in model.__mro__:
         constants, body = _source(kind)

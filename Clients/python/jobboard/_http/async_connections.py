@@ -13,9 +13,9 @@ from weakref import WeakKeyDictionary
 import aiohttp
 from aiohttp.abc import AbstractResolver
 from aiohttp.connector import Connection
-from jobboard import _lookups
 from jobboard._core.flights import Flight
-from jobboard._transfers import unacknowledged
+from jobboard._http import lookups
+from jobboard._http.transfers import unacknowledged
 
 #: That of the task which carries it out.
 current: ContextVar[AsyncFlight] = ContextVar("jobboard.flight")
@@ -44,13 +44,13 @@ class AsyncFlight(Flight):
 
 class _Resolver(AbstractResolver):
     def __init__(self) -> None:
-        self._names: dict[tuple[str, int], _lookups.Name] = {}
+        self._names: dict[tuple[str, int], lookups.Name] = {}
 
     async def resolve(self, host: str, port: int = 0, family: socket.AddressFamily = socket.AF_UNSPEC) -> list[Any]:
-        name = self._names.setdefault((host, port), _lookups.Name(host, port))
+        name = self._names.setdefault((host, port), lookups.Name(host, port))
         known, pending = name.known, asyncio.wrap_future(name.look_up())
         try:
-            await asyncio.wait([pending], timeout=_lookups.GRACE if known else None)
+            await asyncio.wait([pending], timeout=lookups.GRACE if known else None)
             found = pending.result() if pending.done() else known
         finally:
             pending.cancel()

@@ -8,11 +8,11 @@ import time
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 
-from jobboard._connections import Connections
 from jobboard._core.attempts import Attempt, NoReply, Reply, Wait, Where
 from jobboard._core.calls import Background, Call, Step, Stream, T
 from jobboard._core.flights import Flight
 from jobboard._core.forking import PerProcess
+from jobboard._http.connections import Connections
 
 
 class Transport:

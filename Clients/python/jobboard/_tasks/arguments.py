@@ -9,8 +9,8 @@ from typing import Any
 
 from jobboard import _convert
 from jobboard._context import UNKNOWN_DELAY, Context, Reject, Retry
-from jobboard._core.plain_posts import is_plain_post
 from jobboard._core.running import running
+from jobboard._guesses import plain_posts
 from jobboard.errors import InvalidArgument
 from jobboard.models import Job
 
@@ -35,7 +35,7 @@ def arguments(job: Job, converter: _convert.Converter, args: list[Any], kwargs: 
         return converter.load(args, kwargs)
     except (InvalidArgument, TypeError) as error:
         problem = f"the details don't fit {job.name}: {error}"
-        if is_plain_post(job):
+        if plain_posts.is_plain_post(job):
             # The board's backoff could hold up the job's group for longer than all the delays would.
             raise Retry(min(2**job.failures, UNKNOWN_DELAY), failure=True) from InvalidArgument(problem)
         # A task's post has checked the values by its own version of the code, and by default sets `max_failures`.

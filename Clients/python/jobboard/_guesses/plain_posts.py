@@ -5,15 +5,13 @@ The uuid of such a job ends with its own first digits. A tag or another field wo
 
 from __future__ import annotations
 
-from jobboard._core import values
 from jobboard.models import Job
 
 _DIGITS = 6
 
 
-def new_uuid(*, is_plain: bool) -> str:
-    uuid = values.new_uuid()
-    return uuid[:-_DIGITS] + uuid[:_DIGITS] if is_plain else uuid
+def marked(uuid: str) -> str:
+    return uuid[:-_DIGITS] + uuid[:_DIGITS]
 
 
 def is_plain_post(job: Job) -> bool:

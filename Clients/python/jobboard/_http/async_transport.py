@@ -16,7 +16,7 @@ from jobboard._core.security import tls_context
 
 try:
     import aiohttp
-    from jobboard._async_connections import AsyncFlight, Connector, current
+    from jobboard._http.async_connections import AsyncFlight, Connector, current
     from yarl import URL
 except ImportError as error:
     raise ImportError("the asyncio interface needs aiohttp: pip install aiohttp") from error

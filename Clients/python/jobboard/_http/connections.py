@@ -13,12 +13,12 @@ from concurrent import futures
 from contextlib import ExitStack, suppress
 from urllib.parse import quote, urlsplit
 
-from jobboard import _lookups
 from jobboard._core.attempts import Attempt, NoReply, Reply
 from jobboard._core.flights import SLOWEST, TICK, Flight
 from jobboard._core.proxies import Proxy, refusal
 from jobboard._core.security import tls_context
-from jobboard._transfers import Transfer
+from jobboard._http import lookups
+from jobboard._http.transfers import Transfer
 
 #: Idle connections that are kept per node. More can be in use.
 _MAX_IDLE = 256
@@ -155,7 +155,7 @@ class Connections:
             else:
                 self._prefix, self._common = f"http://{host}{port}{self._prefix}", self._common + login
             self._host, self._port = proxy.host, proxy.port
-        self._lookup = None if _lookups.is_address(self._host) else _lookups.Name(self._host, self._port)
+        self._lookup = None if lookups.is_address(self._host) else lookups.Name(self._host, self._port)
         self._idle: list[socket.socket] = []
         #: Most requests repeat the head before them. This has what it was made of, and its bytes without the length.
         self._last_head: tuple[object, bytes] = None, b""
@@ -258,7 +258,7 @@ class Connections:
             return socket.create_connection((self._host, self._port), timeout)
         found = name.known
         with suppress(futures.TimeoutError):
-            found = name.look_up().result(min(_lookups.GRACE, timeout) if found else timeout)
+            found = name.look_up().result(min(lookups.GRACE, timeout) if found else timeout)
         failure: OSError = TimeoutError()
         for family, kind, protocol, _, address in found:
             try:

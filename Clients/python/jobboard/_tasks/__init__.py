@@ -1,0 +1,1 @@
+"""What every task needs: its definition, its arguments, and the state of a run."""

@@ -1,0 +1,33 @@
+"""Tells a task that is defined again from a second task with the same name."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any, Protocol
+
+from jobboard._core.calls import log
+from jobboard._guesses import definitions as guess
+from jobboard._rules import Rules
+from jobboard.errors import InvalidArgument
+
+
+class _Task(Protocol):
+    name: str
+    origin: str
+    function: Callable[..., Any]
+    _rules: Rules
+    _replaced: list[str]
+
+
+def redefine(earlier: _Task, later: _Task) -> None:
+    """Tests and reloads define a task again, so that is allowed. But no job may run another function than its own."""
+    if earlier.origin != later.origin:
+        raise InvalidArgument(f"{later.origin} and {earlier.origin} are both named {later.name!r}; set name= on one")
+    if not guess.is_same_task(earlier.function, later.function):
+        problem = f"{later.origin} has made two tasks named {later.name!r}, and the second replaces the first; set name= on each"
+        earlier._replaced.append(problem)
+        log.warning("%s", problem)
+        return
+    later._replaced = earlier._replaced
+    if earlier._rules != later._rules:
+        log.warning("%s is registered again with other options, which now hold for all its jobs", later.name)

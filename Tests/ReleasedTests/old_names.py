@@ -1,0 +1,14 @@
+"""Private names of the Python package that the tests of releases use, and what they are called today."""
+
+import re
+
+#: They are replaced in the tests' text, so that they also hold in the programs that a test starts.
+#: Injected/stand_ins.py has the names that tests import.
+RENAMED = {
+    "_defaults._is_computed": "_defaults.is_computed",
+}
+_OLD = re.compile("|".join(rf"{re.escape(name)}\b" for name in RENAMED))
+
+
+def with_current_names(source):
+    return _OLD.sub(lambda match: RENAMED[match[0]], source)
