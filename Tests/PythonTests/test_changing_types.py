@@ -10,7 +10,8 @@ from zoneinfo import ZoneInfo
 
 import jobboard
 import pytest
-from jobboard import _context, _rules, current
+from jobboard import _rules, current
+from jobboard._tasks import run_state
 from pydantic import BaseModel, Field, RootModel
 
 Old, New = enum.Enum("Old", {"A": "a"}), enum.Enum("New", {"A": "a", "B": "b"})
@@ -67,7 +68,7 @@ def test_a_value_that_only_new_code_knows_waits_for_a_new_worker(job_board, capl
 
 @pytest.mark.parametrize("details", [{"value": "a", "optional": 1}, {"value": "b"}])
 def test_an_unknown_name_from_any_program_waits_but_not_forever(job_board, direct, monkeypatch, details):
-    monkeypatch.setattr(_context, "_MAX_DELAYS", 2)
+    monkeypatch.setattr(run_state, "_MAX_DELAYS", 2)
     app, job = version(Old).app, direct.post("take", details)
     waits(job_board, app, job)
     job_board.run_until_idle(app)

@@ -8,15 +8,16 @@ from contextlib import suppress
 
 import jobboard
 import pytest
-from jobboard import _run_state, current
+from jobboard import current
 from jobboard._nodes import TIMEOUT, wait_for
+from jobboard._workflows import open_steps
 from support import working
 
 
 @pytest.fixture
 def app(direct, monkeypatch):
-    monkeypatch.setattr(_run_state, "_STEP_GRACE", 0)
-    monkeypatch.setattr(_run_state, "_QUIET_WAIT", 0)
+    monkeypatch.setattr(open_steps, "_STEP_GRACE", 0)
+    monkeypatch.setattr(open_steps, "_QUIET_WAIT", 0)
     direct.configure(first_backoff=0)
     return jobboard.App()
 
@@ -120,8 +121,8 @@ def test_other_open_steps_are_still_awaited_and_named(app, direct, hung, caplog,
     async def both():
         if (run := current()).job.failures:
             return slow.may_end.is_set()
-        is_awaited = run._is_awaited
-        run._is_awaited = lambda step: looks.append(step.name) or is_awaited(step)
+        is_awaited = run._steps._is_awaited
+        run._steps._is_awaited = lambda step: looks.append(step.name) or is_awaited(step)
         if other == "step":
             step = asyncio.to_thread(run.step, "slow", slow)
         else:

@@ -4,24 +4,31 @@ import ast
 import graphlib
 import pickle
 import typing
-from fnmatch import fnmatch
 from pathlib import Path
 
 import jobboard
 import pytest
 
-#: From the lowest up, as in ARCHITECTURE.md. A module belongs to the first layer that matches it.
-LAYERS = {
+#: The folders from the lowest up, as in ARCHITECTURE.md. A module belongs to the layer of its folder.
+FOLDERS = ["values", "_guesses", "_core", "_replay", "_http", "_tasks", "_workflows", "_worker", "frameworks"]
+#: The modules that lie outside their layer's folder, mostly since pickles or programs name them.
+ELSEWHERE = {
     "values": "errors models _model _board_models _core.values _core.durations",
-    "guesses": "_guesses _guesses.*",
-    "core": "_core _core.* _integrations _opentelemetry _sentry",
-    "clients": "_client _async_client _http _http.*",
-    "tasks": "_app _task _context _convert _handle _rules _step _journal _waits _parking _recorder"
-    " _tasks _tasks.* _run_state _askers _matching _members _order _polling _versions _wait _waiting"
-    " _wait_journal _waiting_threads _workflow _suspendable _kept_errors",
-    "worker": "_worker _worker.* _cli __init__ __main__",
-    "frameworks": "celery celery.* django django.* testing pytest_plugin _nodes",
+    "_core": "_integrations _opentelemetry _sentry",
+    "_replay": "_members",
+    "_http": "_client _async_client",
+    "_tasks": "_rules _convert _context _task _handle",
+    "_workflows": "_waits _app",
+    "_worker": "_cli __init__ __main__",
+    "frameworks": "celery django testing pytest_plugin _nodes",
 }
+
+
+def layer(module):
+    folder = module.partition(".")[0]
+    home = next((home for home, names in ELSEWHERE.items() if {module, folder} & set(names.split())), folder)
+    assert home in FOLDERS, f"move {module} into the folder of a layer"
+    return FOLDERS.index(home)
 
 
 def imports(package):
@@ -41,11 +48,8 @@ def imports(package):
 
 
 def problems(package):
-    graph, layers = imports(package), {}
-    for module in graph:
-        matches = [any(fnmatch(module, pattern) for pattern in patterns.split()) for patterns in LAYERS.values()]
-        assert any(matches), f"add {module} to a layer"
-        layers[module] = matches.index(True)
+    graph = imports(package)
+    layers = {module: layer(module) for module in graph}
     found = [
         f"{module} imports {other} from above" for module in graph for other in graph[module] if layers[other] > layers[module]
     ]
@@ -65,14 +69,27 @@ def test_no_module_imports_a_higher_layer_or_in_a_circle():
     [
         ("models", "if TYPE_CHECKING:\n from jobboard._client import Client", "models imports _client from above"),
         ("models", "import jobboard", "models imports __init__ from above"),
-        ("_task", "def later():\n from jobboard import _app", "a circle: _app _task"),
-        ("_task", "from ._app import App", "a circle: _app _task"),
+        ("_replay/new", "from .. import _client", "_replay.new imports _client from above"),
+        ("_task", "def later():\n from jobboard import _handle", "a circle: _handle _task"),
+        ("_task", "from ._handle import JobHandle", "a circle: _handle _task"),
     ],
 )
 def test_a_wrong_import_is_found(tmp_path, module, text, problem):
-    for name, content in {"__init__": "", "_client": "", "_task": "", "_app": "import jobboard._task", module: text}.items():
+    (tmp_path / "_replay").mkdir()
+    for name, content in {"__init__": "", "_client": "", "_task": "", "_handle": "import jobboard._task", module: text}.items():
         (tmp_path / f"{name}.py").write_text(content)
     assert problems(tmp_path) == [problem]
+
+
+def test_the_replay_core_has_no_thread_clock_log_or_input():
+    allowed = {"__future__", "collections", "contextlib", "dataclasses", "datetime", "functools", "itertools", "math", "re"}
+    allowed |= {"shlex", "traceback", "typing", "jobboard"}
+    for path in (Path(jobboard.__file__).parent / "_replay").glob("*.py"):
+        nodes = list(ast.walk(ast.parse(path.read_text(encoding="utf-8"))))
+        names = {node.module for node in nodes if isinstance(node, ast.ImportFrom)}
+        names |= {alias.name for node in nodes if isinstance(node, ast.Import) for alias in node.names}
+        assert {name.partition(".")[0] for name in names} <= allowed, path.name
+        assert "jobboard._core.calls" not in names, path.name
 
 
 def test_classes_are_still_found_where_the_pickles_of_releases_name_them():
@@ -80,7 +97,9 @@ def test_classes_are_still_found_where_the_pickles_of_releases_name_them():
         "_app": "App Task TaskSchedule JobHandle",
         "_task": "Task TaskSchedule Post",
         "_handle": "JobHandle",
-        "_context": "Retry Reject Failure",
+        "_context": "Retry Reject Failure Context current",
+        "_members": "WaitFor Sleep Call",
+        "_waits": "Suspended",
         "_rules": "Backoff Rules",
         "_convert": "Converter",
         "_core.posts": "NewJob",

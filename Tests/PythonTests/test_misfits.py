@@ -4,15 +4,16 @@ import asyncio
 
 import jobboard
 import pytest
-from jobboard import NewJob, NewStep, _context, current
+from jobboard import NewJob, NewStep, current
 from jobboard._guesses.plain_posts import is_plain_post
+from jobboard._tasks import run_state
 
 DUE = "2020-01-01T00:00:00Z"
 
 
 @pytest.fixture(autouse=True)
 def three_delays(monkeypatch):
-    monkeypatch.setattr(_context, "_MAX_DELAYS", 3)
+    monkeypatch.setattr(run_state, "_MAX_DELAYS", 3)
 
 
 def version(annotation, is_async=False):

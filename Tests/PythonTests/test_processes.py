@@ -245,7 +245,7 @@ def test_green_threads(project, direct, patch):
         def meet(number):
             everyone.wait(TIMEOUT)
             # Heartbeats are answered while another thread waits for a job.
-            ledger = jobboard.current()._session._keeper.get().state.ledger
+            ledger = jobboard.current()._state.session._keeper.get().state.ledger
             wait_for(lambda before=ledger.expires: ledger.expires > before)
             return app.client.using(board=app.client.board + "-b").post("echo", jobboard.current().job.details).details["number"]
 

@@ -11,9 +11,10 @@ from contextlib import suppress
 
 import jobboard
 import pytest
-from jobboard import _run_state, current, errors
-from jobboard._journal import Journal
+from jobboard import current, errors
 from jobboard._nodes import TIMEOUT, wait_for
+from jobboard._workflows import open_steps
+from jobboard._workflows.journal import Journal
 
 
 @pytest.fixture
@@ -31,7 +32,7 @@ class Slow:
     def work(self, run):
         self.events.append("start")
         self.started.set()
-        wait_for(lambda: run._has_failed or run.lost or run.job.failures)
+        wait_for(lambda: run._state.has_failed or run.lost or run.job.failures)
         self.events.append("end")
 
     def fail(self, run):
@@ -94,7 +95,7 @@ def test_the_thread_of_a_cancelled_step_ends_before_the_retry(app, job_board):
 
 @pytest.mark.parametrize("limit", ["grace", "timeout"])
 def test_a_step_that_never_ends_is_cancelled_and_can_clean_up(app, job_board, monkeypatch, limit):
-    monkeypatch.setattr(_run_state, "_STEP_GRACE", 0 if limit == "grace" else TIMEOUT)
+    monkeypatch.setattr(open_steps, "_STEP_GRACE", 0 if limit == "grace" else TIMEOUT)
     events = []
 
     async def endless(started):

@@ -122,7 +122,7 @@ def test_an_outage_does_not_trash_a_task_that_retries_only_other_errors(job_boar
     @app.task(retry_on=KeyError, backoff=HOUR)
     def cut_off():
         # As when no heartbeat was answered for the ttl, but a new leader has kept the session.
-        jobboard.current()._session = type("Silent", (), {"holds": lambda *_: False})()
+        jobboard.current()._state.session = type("Silent", (), {"holds": lambda *_: False})()
         raise errors.Unavailable("no leader")
 
     handle = cut_off.post()

@@ -12,7 +12,6 @@ from types import SimpleNamespace
 import jobboard
 import pytest
 from jobboard import errors
-from jobboard._context import Context
 from jobboard._core import calls
 from jobboard._worker import outcomes
 from jobboard._worker.actions import Activity, Work
@@ -20,6 +19,7 @@ from jobboard._worker.core import WorkerCore
 from jobboard._worker.run import Run
 from jobboard._worker.turns import Turn
 from jobboard._worker.worker import WorkerLoop
+from jobboard._workflows.context import Context
 from jobboard.models import Job
 
 FOLDER = Path(__file__).parents[1] / "Conformance/transcripts"

@@ -7,15 +7,16 @@ import sys
 
 import jobboard
 import pytest
-from jobboard import _parking, current
+from jobboard import current
 from jobboard._nodes import TIMEOUT, wait_for
+from jobboard._workflows import parking
 from support import HOUR, working
 
 
 @pytest.fixture
 def app(direct, monkeypatch):
     # No test may rely on it, except those of semaphores and background tasks.
-    monkeypatch.setattr(_parking, "_BRANCH_TIMEOUT", HOUR)
+    monkeypatch.setattr(parking, "_BRANCH_TIMEOUT", HOUR)
     direct.configure(first_backoff=0)
     return jobboard.App()
 
@@ -115,7 +116,7 @@ def test_a_branch_that_waits_for_another_job_s_lock_is_not_left_behind(app, job_
 
 
 def test_branches_behind_a_semaphore_take_turns(app, job_board, monkeypatch):
-    monkeypatch.setattr(_parking, "_BRANCH_TIMEOUT", 0.01)
+    monkeypatch.setattr(parking, "_BRANCH_TIMEOUT", 0.01)
     child = app.task(name="child")(lambda number: number)
 
     @app.task
@@ -133,7 +134,7 @@ def test_branches_behind_a_semaphore_take_turns(app, job_board, monkeypatch):
 
 
 def test_a_background_task_does_not_keep_the_job_from_being_suspended(app, job_board, direct, monkeypatch):
-    monkeypatch.setattr(_parking, "_BRANCH_TIMEOUT", 0.01)
+    monkeypatch.setattr(parking, "_BRANCH_TIMEOUT", 0.01)
 
     @app.task
     async def noisy():
@@ -212,7 +213,7 @@ def test_a_coroutine_s_result_that_can_not_be_stored_does_not_hurt_those_beside_
 
 
 def test_a_recorded_step_is_not_held_back_until_a_timeout_around_it_expires(app, job_board, monkeypatch):
-    monkeypatch.setattr(_parking, "_GAP_TIMEOUT", HOUR)
+    monkeypatch.setattr(parking, "_GAP_TIMEOUT", HOUR)
 
     @app.task(max_failures=1)
     async def quote():

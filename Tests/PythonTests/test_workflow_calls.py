@@ -109,7 +109,7 @@ def test_continuing_gives_back_the_signal_of_a_wait_that_was_left_and_lets_open_
     @app.task
     async def looping(is_last):
         async def work():
-            await asyncio.to_thread(wait_for, lambda: run._is_suspending)
+            await asyncio.to_thread(wait_for, lambda: run._state.is_suspending)
             ended.append(1)
 
         run = current()

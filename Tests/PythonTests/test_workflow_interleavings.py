@@ -6,22 +6,23 @@ from concurrent.futures import ThreadPoolExecutor
 
 import jobboard
 import pytest
-from jobboard import NewJob, _waiting_threads, current
+from jobboard import NewJob, current
 from jobboard._nodes import TIMEOUT, wait_for
-from jobboard._wait_journal import WaitJournal
-from jobboard._workflow import Workflow
+from jobboard._workflows import waiting_threads
+from jobboard._workflows.journal import Journal
+from jobboard._workflows.workflow import Workflow
 from support import HOUR, working
 from workflow_support import STYLES, states, task
 
 
 def before_recording_waits(monkeypatch, action):
-    record = WaitJournal.record_waits
-    monkeypatch.setattr(WaitJournal, "record_waits", lambda *args, **kwargs: (action(), record(*args, **kwargs)))
+    record = Journal.record_waits
+    monkeypatch.setattr(Journal, "record_waits", lambda *args, **kwargs: (action(), record(*args, **kwargs)))
 
 
 @STYLES
 def test_a_run_does_not_see_the_end_of_a_child_that_its_own_cancel_has_caused(app, direct, style, monkeypatch):
-    caught, looks, refresh = [], [], WaitJournal.refresh
+    caught, looks, refresh = [], [], Journal.refresh
     # No heartbeat tells it of the cancel.
     monkeypatch.setattr(jobboard.Session, "holds", lambda *_: True)
     monkeypatch.setattr("jobboard._worker.run.Run.cancel", lambda _: None)
@@ -32,7 +33,7 @@ def test_a_run_does_not_see_the_end_of_a_child_that_its_own_cancel_has_caused(ap
         looks.append(is_late)
         return is_read
 
-    monkeypatch.setattr(WaitJournal, "refresh", looking)
+    monkeypatch.setattr(Journal, "refresh", looking)
     monkeypatch.setattr("jobboard._worker.run.Run.end", lambda *_: None)
 
     @task(app, style)
@@ -87,7 +88,7 @@ def test_a_signal_that_a_thread_takes_after_continue_with_goes_to_the_next_round
             return current().wait_for("note", 0)
         run = current()
         with monkeypatch.context() as patch, ThreadPoolExecutor(1) as pool:
-            before_recording_waits(patch, lambda: (is_taking.set(), wait_for(lambda: run._is_suspending)))
+            before_recording_waits(patch, lambda: (is_taking.set(), wait_for(lambda: run._state.is_suspending)))
             pool.submit(run.wait_for, "note")
             assert is_taking.wait(TIMEOUT)
             run.continue_with(True)
@@ -98,7 +99,7 @@ def test_a_signal_that_a_thread_takes_after_continue_with_goes_to_the_next_round
 
 
 def test_a_signal_that_is_taken_while_the_ending_is_on_its_way_goes_to_the_next_round(app, job_board, direct, monkeypatch):
-    has_ending, interruption = threading.Event(), Workflow._interruption
+    has_ending, interruption = threading.Event(), Workflow.interruption
 
     def ending(run):
         made = interruption(run)
@@ -106,7 +107,7 @@ def test_a_signal_that_is_taken_while_the_ending_is_on_its_way_goes_to_the_next_
         wait_for(lambda: "note" in states(direct, run.job))
         return made
 
-    monkeypatch.setattr(Workflow, "_interruption", ending)
+    monkeypatch.setattr(Workflow, "interruption", ending)
     before_recording_waits(monkeypatch, lambda: has_ending.wait(TIMEOUT))
 
     @app.task
@@ -134,17 +135,17 @@ def test_a_thread_that_waits_long_for_the_cluster_is_not_left_behind(app, direct
         def slowly():
             if not is_taking.is_set():
                 is_taking.set()
-                wait_for(lambda: run._is_suspending or "answer" in run._journal._sent)
+                wait_for(lambda: run._state.is_suspending or "answer" in run._workflow.journal.history.sent)
 
         run = current()
         before_recording_waits(monkeypatch, slowly)
         with ThreadPoolExecutor(1) as pool:
             pool.submit(side)
             assert is_taking.wait(TIMEOUT)
-            run._waiting_threads._is_any_busy = lambda *_: "ready" in run._journal.steps
+            run._workflow.waiting.threads._is_any_busy = lambda *_: "ready" in run._workflow.journal.history.steps
             return run.wait_for("answer")
 
-    monkeypatch.setattr(_waiting_threads, "_CALM", 0)
+    monkeypatch.setattr(waiting_threads, "_CALM", 0)
     (handle := asking.post()).signal("ready")
     with working(app):
         wait_for(lambda: (job := direct.get(handle)).suspended or job.state == "COMPLETE")

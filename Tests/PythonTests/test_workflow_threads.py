@@ -5,8 +5,9 @@ from concurrent.futures import ThreadPoolExecutor
 
 import jobboard
 import pytest
-from jobboard import Suspended, _polling, _waiting_threads, current
+from jobboard import Suspended, current
 from jobboard._nodes import TIMEOUT, wait_for
+from jobboard._workflows import polling, waiting_threads
 from support import HOUR, working
 from workflow_support import STYLES, states, task
 
@@ -14,7 +15,7 @@ from workflow_support import STYLES, states, task
 @pytest.fixture
 def without_timeouts(monkeypatch):
     for name in "_BRANCH_TIMEOUT", "_START_TIMEOUT":
-        monkeypatch.setattr(_waiting_threads, name, HOUR)
+        monkeypatch.setattr(waiting_threads, name, HOUR)
 
 
 def in_pool(side, own):
@@ -58,7 +59,7 @@ def test_a_thread_goes_as_far_as_it_can_while_the_task_s_own_waits(app, job_boar
 
 @pytest.mark.usefixtures("without_timeouts")
 def test_a_sequential_task_is_suspended_without_a_pause(app, job_board, direct, monkeypatch):
-    monkeypatch.setattr(_waiting_threads, "_CALM", HOUR)
+    monkeypatch.setattr(waiting_threads, "_CALM", HOUR)
     handle = app.task(name="t")(lambda: current().wait_for("go")).post()
     job_board.run_until_idle(app)
     assert direct.get(handle).suspended.step.name == "go"
@@ -110,9 +111,9 @@ def test_a_task_that_returns_while_its_thread_waits_is_suspended(app, job_board,
 @STYLES
 @pytest.mark.parametrize(("concurrency", "timeout", "runs"), [(2, None, 3), (1, None, 6), (2, HOUR, 6)])
 def test_a_run_with_many_steps_waits_for_its_child_if_that_harms_no_one(app, monkeypatch, style, concurrency, timeout, runs):
-    monkeypatch.setattr(_polling, "_MANY_STEPS", 2)
+    monkeypatch.setattr(polling, "_MANY_STEPS", 2)
     for name in "_FOR_EACH_STEP", "_LONGEST_LINGER":
-        monkeypatch.setattr(_polling, name, HOUR)
+        monkeypatch.setattr(polling, name, HOUR)
     child, begun = app.task(name="child")(lambda number: number), []
 
     @task(app, style, timeout=timeout)
@@ -125,8 +126,8 @@ def test_a_run_with_many_steps_waits_for_its_child_if_that_harms_no_one(app, mon
 
 
 def test_a_run_with_many_steps_is_suspended_for_a_slow_child(app, job_board, direct, monkeypatch):
-    monkeypatch.setattr(_polling, "_MANY_STEPS", 1)
-    monkeypatch.setattr(_polling, "_MAX_LINGERS", 1e9)
+    monkeypatch.setattr(polling, "_MANY_STEPS", 1)
+    monkeypatch.setattr(polling, "_MAX_LINGERS", 1e9)
     slow = jobboard.NewJob("later", delay=HOUR)
     handle = app.task(name="t")(lambda: [current().sleep("resume", 0), current().call("slow", slow)]).post()
     job_board.run_until_idle(app, concurrency=2)
@@ -136,7 +137,7 @@ def test_a_run_with_many_steps_is_suspended_for_a_slow_child(app, job_board, dir
 @pytest.mark.parametrize("kind", [threading.Lock, threading.Semaphore])
 @pytest.mark.usefixtures("without_timeouts")
 def test_a_step_gets_the_lock_that_a_waiting_thread_holds(app, direct, kind, monkeypatch):
-    monkeypatch.setattr(_waiting_threads, "_DEADLOCK", 0.05)
+    monkeypatch.setattr(waiting_threads, "_DEADLOCK", 0.05)
     asked = []
 
     @app.task
@@ -167,7 +168,7 @@ def test_a_step_gets_the_lock_that_a_waiting_thread_holds(app, direct, kind, mon
 
 @pytest.mark.parametrize("is_raised", [True, False])
 def test_a_step_that_fails_once_it_has_the_lock_is_not_repeated_forever(app, direct, is_raised, monkeypatch):
-    monkeypatch.setattr(_waiting_threads, "_DEADLOCK", 0.05)
+    monkeypatch.setattr(waiting_threads, "_DEADLOCK", 0.05)
     tries = []
 
     @app.task(max_failures=2, backoff=0)
@@ -196,9 +197,9 @@ def test_a_step_that_fails_once_it_has_the_lock_is_not_repeated_forever(app, dir
 
 
 def test_a_step_that_waits_for_an_event_does_not_unwind_the_thread_that_will_set_it(app, direct, monkeypatch):
-    stop, looks, are_locking = threading.Event(), [], _waiting_threads.WaitingThreads._are_steps_locking
-    monkeypatch.setattr(_waiting_threads, "_DEADLOCK", 0.05)
-    monkeypatch.setattr(_waiting_threads.WaitingThreads, "_are_steps_locking", lambda it: looks.append(are_locking(it)))
+    stop, looks, are_locking = threading.Event(), [], waiting_threads.WaitingThreads._are_steps_locking
+    monkeypatch.setattr(waiting_threads, "_DEADLOCK", 0.05)
+    monkeypatch.setattr(waiting_threads.WaitingThreads, "_are_steps_locking", lambda it: looks.append(are_locking(it)))
 
     @app.task
     def serve():

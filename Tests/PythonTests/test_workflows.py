@@ -5,8 +5,9 @@ import datetime
 
 import jobboard
 import pytest
-from jobboard import NewJob, _journal, current, errors
+from jobboard import NewJob, current, errors
 from jobboard._nodes import TIMEOUT, wait_for
+from jobboard._replay import room
 from jobboard._worker import outcomes
 from support import HOUR, working
 from workflow_support import states
@@ -267,7 +268,7 @@ def test_a_mistake_with_a_wait_trashes_the_job_at_once(app, job_board):
 
 
 def test_a_step_beyond_the_last_that_fits_is_refused_before_its_work(app, job_board, monkeypatch):
-    monkeypatch.setattr(_journal, "_MAX_STEPS", 3)
+    monkeypatch.setattr(room, "_MAX_STEPS", 3)
     calls = []
 
     @app.task

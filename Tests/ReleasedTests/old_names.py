@@ -6,6 +6,15 @@ import re
 #: Injected/stand_ins.py has the names that tests import.
 RENAMED = {
     "_defaults._is_computed": "_defaults.is_computed",
+    "current()._session": "current()._state.session",
+    "run._has_failed": "run._state.has_failed",
+    "run._is_awaited": "run._steps._is_awaited",
+    "run._is_suspending": "run._state.is_suspending",
+    "run._journal._sent": "run._workflow.journal.history.sent",
+    "run._journal.steps": "run._workflow.journal.history.steps",
+    "run._waiting_threads": "run._workflow.waiting.threads",
+    "Workflow._interruption": "Workflow.interruption",
+    'Workflow, "_interruption': 'Workflow, "interruption',
 }
 _OLD = re.compile("|".join(rf"{re.escape(name)}\b" for name in RENAMED))
 

@@ -13,7 +13,6 @@ from uuid import UUID
 
 from jobboard import _convert
 from jobboard._client import Client
-from jobboard._context import Context
 from jobboard._core import values
 from jobboard._core.cluster import default_board
 from jobboard._core.default_limit import MAX_FAILURES
@@ -23,12 +22,13 @@ from jobboard._core.security import Credentials, File
 from jobboard._core.values import Duration, board_name
 from jobboard._handle import JobHandle
 from jobboard._rules import DEFAULT, Rules, RunOptions, TaskOptions, checked, warn_once, with_hook
-from jobboard._run_state import in_thread
 from jobboard._task import TaskSchedule as TaskSchedule
 from jobboard._task import current_trace
 from jobboard._tasks import signatures
 from jobboard._tasks.arguments import bind_details, by_name
 from jobboard._tasks.definitions import redefine
+from jobboard._tasks.run_state import in_thread
+from jobboard._workflows.context import Context
 from jobboard.errors import Forgotten, InvalidArgument, NotFound
 from jobboard.models import Job
 

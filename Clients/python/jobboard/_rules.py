@@ -6,9 +6,7 @@ import functools
 import math
 import random
 import time
-import traceback
-from collections.abc import Iterable, Iterator, Mapping
-from contextlib import contextmanager
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any, TypedDict, cast
 
@@ -17,6 +15,7 @@ from jobboard._core.calls import log
 from jobboard._core.posts import JobOptions, NewJob, option_fields
 from jobboard._core.requests import is_proxy_limit
 from jobboard._core.values import Duration
+from jobboard._replay.final_errors import FINAL, with_members
 from jobboard.errors import InvalidArgument, JobboardError
 from jobboard.models import Claim, Job
 
@@ -138,69 +137,12 @@ class Rules:
         errors = list(with_members(error))
         # `reject_on=ValueError` is about the job's values, and not about a proxy's limit.
         named = (JobboardError(str(each)) if is_proxy_limit(each) else each for each in errors)
-        if any(isinstance(each, self.reject_on) or hasattr(each, _FINAL) for each in named):
+        if any(isinstance(each, self.reject_on) or hasattr(each, FINAL) for each in named):
             return True
         return self.retry_on is not None and not any(isinstance(each, self.retry_on) for each in errors)
 
 
 DEFAULT = Rules()
-_FINAL, _STEPS = "_jobboard_is_final", "_jobboard_steps"
-
-
-def final(error: Exception) -> Exception:
-    """Another run would only repeat it. If the task lets it pass, its job is trashed."""
-    setattr(error, _FINAL, True)
-    return error
-
-
-def of_steps(error: Exception, names: list[str]) -> Exception:
-    """The final error that these recorded steps raise."""
-    setattr(error, _STEPS, names)
-    return final(error)
-
-
-def steps_behind(error: BaseException) -> list[str]:
-    """The recorded steps whose errors it is, groups or has as its cause. One that was merely being handled doesn't count."""
-    names: dict[str, None] = {}
-    found = [error]
-    for each in found:
-        for member in with_members(each):
-            # A cause is the user's, and its `__getattr__` may do anything.
-            names |= dict.fromkeys(vars(member).get(_STEPS, ()))
-            if member.__cause__ is not None and not any(member.__cause__ is other for other in found):
-                found.append(member.__cause__)
-    return list(names)
-
-
-class FinalErrors(set[str]):
-    """The summaries of those among a run's final errors that are mistakes, which the task should not catch."""
-
-    def mark(self, error: Exception) -> Exception:
-        if is_proxy_limit(error):
-            return error
-        self.add(summary(error))
-        return final(error)
-
-    @contextmanager
-    def marking(self, kinds: type[Exception] | tuple[type[Exception], ...] = Exception) -> Iterator[None]:
-        try:
-            yield
-        except kinds as error:
-            self.mark(error)
-            raise
-
-
-def handled_steps(error: BaseException) -> list[str]:
-    """The recorded steps whose errors were being handled when it was raised."""
-    chain = [error]
-    while (earlier := chain[-1].__context__) is not None and not any(earlier is each for each in chain):
-        chain.append(earlier)
-    return [name for each in chain[1:] for name in steps_behind(each)]
-
-
-def summary(error: BaseException) -> str:
-    """Its class and message, even if its `__str__` is broken."""
-    return "".join(traceback.format_exception_only(error)).strip()
 
 
 def classes(given: Exceptions, what: str) -> tuple[type[BaseException], ...]:
@@ -208,18 +150,6 @@ def classes(given: Exceptions, what: str) -> tuple[type[BaseException], ...]:
     if not all(isinstance(each, type) and issubclass(each, BaseException) for each in classes):
         raise InvalidArgument(f"{what} must be an exception class or a list of them; got {given!r}")
     return classes
-
-
-def is_group(error: BaseException) -> bool:
-    """Python 3.10 has groups only as a package."""
-    return any(kind.__name__ == "BaseExceptionGroup" for kind in type(error).__mro__)
-
-
-def with_members(error: BaseException) -> Iterator[BaseException]:
-    yield error
-    if is_group(error):
-        for member in getattr(error, "exceptions", ()):
-            yield from with_members(member)
 
 
 def checked(name: str, options: JobOptions) -> JobOptions:

@@ -6,11 +6,11 @@ from importlib import import_module
 from typing import Generic, ParamSpec, Protocol
 
 from jobboard import _integrations
-from jobboard._context import Postable
 from jobboard._core.calls import log
 from jobboard._core.flow import ScheduleOptions
 from jobboard._core.posts import Post as Post
 from jobboard._core.running import running
+from jobboard._tasks.follow_ups import Postable
 from jobboard.models import Schedule
 
 _P = ParamSpec("_P")

@@ -3,13 +3,22 @@
 from pkgutil import resolve_name
 from types import ModuleType
 
-from jobboard import _context, _journal
+from jobboard import _context
 from jobboard._http import connections as _connections
 from jobboard._nodes import free_port
+from jobboard._replay import room as _journal
+from jobboard._tasks import run_state
 
 #: Where the modules and names are that have moved.
 _MOVED = {
     "Transport": "_http.transport:Transport",
+    "Journal": "_workflows.journal:Journal",
+    "WaitJournal": "_workflows.journal:Journal",
+    "Workflow": "_workflows.workflow:Workflow",
+    "_parking": "_workflows.parking",
+    "_polling": "_workflows.polling",
+    "_run_state": "_workflows.open_steps",
+    "_waiting_threads": "_workflows.waiting_threads",
     "_defaults": "_guesses.defaults",
     "is_plain_post": "_guesses.plain_posts:is_plain_post",
 }
@@ -22,7 +31,18 @@ class _WithOldLimits(ModuleType):
         vars(self).update({name: value, name.replace("_MOST_", "_MAX_"): value})
 
 
-for module in _connections, _context, _journal:
+class _WithDelayLimit(ModuleType):
+    """Tests of 0.4.0 and 0.5.0 lower this limit in the module that had it."""
+
+    def __setattr__(self, name, value):
+        vars(self)[name] = value
+        if name in ("_MOST_DELAYS", "_MAX_DELAYS"):
+            run_state._MAX_DELAYS = value
+
+
+_context._MOST_DELAYS = _context._MAX_DELAYS = run_state._MAX_DELAYS
+_context.__class__ = _WithDelayLimit
+for module in _connections, _journal:
     vars(module).update({name.replace("_MAX_", "_MOST_"): value for name, value in vars(module).items()})
     module.__class__ = _WithOldLimits
 

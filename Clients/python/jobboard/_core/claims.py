@@ -121,7 +121,7 @@ def extend(
     None leaves either as it is. The answer omits the details and the checkpoint.
     """
     run: Any = running.get()
-    has_steps = getattr(claim, "steps", ()) or (getattr(run, "job", None) is claim and run._steps)
+    has_steps = getattr(claim, "steps", ()) or (getattr(run, "job", None) is claim and run._steps.calls)
     if has_steps and checkpoint in ({}, {"$steps": {}}):
         calls.log.warning("clearing the checkpoint of job %s doesn't repeat its steps from format 4 on; use restore", claim.uuid)
     return (yield from store(cluster, claim, lease, progress, checkpoint))

@@ -209,8 +209,8 @@ class Cluster:
         """Forgets the claims after the block, except those that it adds to the list. Heartbeats abandon any that survive."""
         context = running.get()
         if context is not None and (context.job.uuid, context.job.fence) in ((claim.uuid, claim.fence) for claim in claims):
-            context._has_ended_job = True
-            context._tell_of_ending(context.fence)
+            context._state.has_ended_job = True
+            context._state.tell_of_ending(context.fence)
         ledgers = self._ledgers()
         kept: list[Claim | Job] = []
         for ledger in ledgers:

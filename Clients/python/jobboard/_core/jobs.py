@@ -100,7 +100,7 @@ def stored(cluster: Cluster, job: JobRef) -> Call[Job]:
 def wait(cluster: Cluster, job: JobRef, timeout: Duration | None = None) -> Call[Job]:
     """Waits until the job is COMPLETE or TRASHED. Returns it in its current state if the timeout passes first."""
     end = calls.deadline(timeout, "timeout")
-    with nullcontext() if (context := running.get()) is None else context._waiting():
+    with nullcontext() if (context := running.get()) is None else context._state.waiting():
         named = identity(cluster, job)
         return (yield from awaiting.wait(cluster, values.board_name(named["board"]), named["uuid"], end))
 

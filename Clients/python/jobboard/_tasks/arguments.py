@@ -8,9 +8,10 @@ from collections.abc import Callable
 from typing import Any
 
 from jobboard import _convert
-from jobboard._context import UNKNOWN_DELAY, Context, Reject, Retry
+from jobboard._context import Reject, Retry
 from jobboard._core.running import running
 from jobboard._guesses import plain_posts
+from jobboard._tasks.run_state import UNKNOWN_DELAY
 from jobboard.errors import InvalidArgument
 from jobboard.models import Job
 
@@ -40,8 +41,8 @@ def arguments(job: Job, converter: _convert.Converter, args: list[Any], kwargs: 
             raise Retry(min(2**job.failures, UNKNOWN_DELAY), failure=True) from InvalidArgument(problem)
         # A task's post has checked the values by its own version of the code, and by default sets `max_failures`.
         may_fit = job.max_failures is not None or getattr(error, "details", {}).get(_convert.UNKNOWN)
-        if may_fit and isinstance(context := running.get(), Context):
-            context._leave_to_another(problem)
+        if may_fit and (context := running.get()) is not None:
+            context._state.leave_to_another(problem)
         raise Reject(problem) from error
 
 

@@ -8,13 +8,13 @@ from typing import Any
 
 from jobboard._client import Client
 from jobboard._core import claims, stored_outcomes, values
+from jobboard._replay.history import STEPS, UNSTORED
 from jobboard._rules import warn_once
 from jobboard.models import Job
 
-#: An object with the first key is an envelope. Any other checkpoint is the task's value alone.
-STEPS, VALUE, OUTCOME = "$steps", "$checkpoint", stored_outcomes.MEMBER
-#: By a step's name, like `STEPS`: the error that it has kept, and that it has run although its result is missing.
-ERRORS, UNSTORED = "$errors", "$unstored"
+#: An object with the key `STEPS` is an envelope, which may also have these. Any other checkpoint is the task's value alone.
+VALUE = "$checkpoint"
+OUTCOME = stored_outcomes.MEMBER
 #: How often in a row the job was delayed for values that don't fit, and its `claims` at the last time.
 MISFIT = "$misfit"
 
@@ -44,7 +44,8 @@ def _stored(members: dict[str, Any]) -> Any:
 
 class Checkpoint:
     def __init__(self, job: Job, client: Client) -> None:
-        self._job, self._client = job, client
+        self._job = job
+        self._client = client
         is_opened = _is_envelope(job.checkpoint) and isinstance(job.checkpoint[STEPS], dict)
         self.members: dict[str, Any] = own_checkpoint(job) if is_opened else {STEPS: {}, VALUE: job.checkpoint}
         self._misfit = self.members.get(MISFIT)
@@ -57,12 +58,8 @@ class Checkpoint:
     def _with(self, section: str, name: str | None, value: Any) -> dict[str, Any]:
         return self.members | {section: value if name is None else self.members.get(section, {}) | {name: value}}
 
-    def is_unstored(self, name: str) -> bool:
-        """Whether an earlier run has done the step, but couldn't store its result."""
-        return name in self._claimed.get(UNSTORED, ())
-
     def is_too_full_for(self, name: str) -> bool:
-        """Whether an earlier run couldn't even have said so."""
+        """Whether an earlier run couldn't even have marked the step as unstored."""
         return self.members is self._claimed and len(values.encode(self._with(UNSTORED, name, 1))) > values.CHECKPOINT_BYTES
 
     def save(self, section: str, name: str | None, value: Any) -> None:
@@ -102,8 +99,3 @@ def _is_in_transaction() -> bool:
         return False
     connections, settings = sys.modules["django.db"].connections, sys.modules["django.conf"].settings
     return settings.configured and any(each.in_atomic_block for each in connections.all(initialized_only=True))
-
-
-def copied(value: Any, what: str) -> Any:
-    """A value as a later run will see it, which shares nothing with the original."""
-    return values.decode(values.encode(value, what))

@@ -7,7 +7,7 @@ from collections.abc import AsyncIterator, Iterator
 from itertools import islice
 
 from jobboard._core import calls
-from jobboard._run_state import RunState, in_thread
+from jobboard._tasks.run_state import RunState, in_thread
 from jobboard.errors import Forgotten, Unavailable
 from jobboard.models import Job
 
@@ -15,23 +15,24 @@ from jobboard.models import Job
 class Parents:
     """A job's parents, for `for` and `async for`. Each loop reads them again."""
 
-    def __init__(self, context: RunState) -> None:
-        self._context = context
+    def __init__(self, state: RunState) -> None:
+        self._state = state
 
     def __iter__(self) -> Iterator[Job]:
-        context, seen = self._context, 0
+        state = self._state
+        seen = 0
         while True:
             try:
-                for job in islice(context._client.parents(context.job), seen, None):
+                for job in islice(state.client.parents(state.job), seen, None):
                     seen += 1
                     yield job
                 return
             except Forgotten as error:
-                context._finals.mark(error)
+                state.finals.mark(error)
                 raise
             except Unavailable as error:
                 # Failing would use up the job's attempts while the node with its parents is away.
-                if not calls.is_of_archive(error) or context.lost:
+                if not calls.is_of_archive(error) or state.is_lost:
                     raise
                 time.sleep(calls.backoff(5))
 

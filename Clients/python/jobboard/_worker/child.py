@@ -9,7 +9,7 @@ import time
 
 from jobboard import _integrations
 from jobboard._client import Client, Session
-from jobboard._context import Context
+from jobboard._tasks.run_state import RunState
 from jobboard._worker import processes, workflows
 from jobboard._worker.actions import WorkerSettings
 from jobboard._worker.blame import Exit, State
@@ -27,7 +27,7 @@ class Supervision:
         self.status, self.isolation = SharedStatus(role.channel, settings.concurrency), Isolation(command, settings)
         os.close(role.channel)
         self._measured = 0.0
-        Context._tell_of_ending = self.status.note_ending
+        RunState.tell_of_ending = self.status.note_ending
         self.status.advance(State.SERVING)
 
     def tend(self, client: Client, session: Session) -> None:
@@ -46,7 +46,7 @@ class Supervision:
         if unended:
             # An isolated run may outlast this process.
             here = (run for run in unended if not run.is_alone)
-            self.status.name_unended([run.job for run in here if workflows.may_be_awaited(run.job, run.context._has_recorded)])
+            self.status.name_unended([run.job for run in here if workflows.may_be_awaited(run.job, run.state.has_recorded)])
             _integrations.flush()
         self.status.leave(Exit.FORCED if unended else Exit.CLEAN)
         self.isolation.close(self.status.pulse)

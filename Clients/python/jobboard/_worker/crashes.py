@@ -11,7 +11,8 @@ from typing import Any
 from jobboard._client import Client
 from jobboard._core.endings import Abandon, Ending, Trash
 from jobboard._core.requests import is_proxy_limit
-from jobboard._tasks.checkpoint import STEPS, own_checkpoint
+from jobboard._replay.history import STEPS
+from jobboard._tasks.checkpoint import own_checkpoint
 from jobboard.errors import InvalidArgument, JobboardError, TooLarge, Unsupported
 from jobboard.models import Claim, Job
 

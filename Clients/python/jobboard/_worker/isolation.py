@@ -19,8 +19,8 @@ from typing import TYPE_CHECKING, Any, cast
 from jobboard import _integrations
 from jobboard._app import App
 from jobboard._client import Client, Session
-from jobboard._context import Context
 from jobboard._core.endings import Abandon, Ending
+from jobboard._tasks.run_state import RunState
 from jobboard._worker import processes, stacks
 from jobboard._worker.actions import WorkerSettings
 from jobboard._worker.crashes import Crashed
@@ -28,6 +28,8 @@ from jobboard._worker.logs import log
 from jobboard._worker.processes import Command, Process, Role
 from jobboard._worker.run import Run
 from jobboard._worker.signals import handling_stops
+from jobboard._workflows.context import Context
+from jobboard._workflows.open_steps import OpenSteps
 from jobboard.models import Job
 
 if TYPE_CHECKING:
@@ -149,7 +151,7 @@ class Isolation:
         """Returns None if the job should go back to the board."""
         with self._changed:
             while True:
-                if run.context.lost or (run.job.max_run and time.monotonic() - run.claimed > _LONGEST_WAIT):
+                if run.state.is_lost or (run.job.max_run and time.monotonic() - run.claimed > _LONGEST_WAIT):
                     return None
                 if (cell := self._take_idle()) is not None:
                     break
@@ -181,7 +183,7 @@ class Isolation:
             while not cell.is_ready and cell.receive() is None:
                 if (now := time.monotonic()) - cell.started > _LONGEST_START:
                     raise TimeoutError(f"the app was not imported within {_LONGEST_START} s")
-                if run.context.lost or (run.job.max_run and now - run.claimed > _SLOW_START):
+                if run.state.is_lost or (run.job.max_run and now - run.claimed > _SLOW_START):
                     # If it were killed, an app that is slow to import could never run such a job.
                     cell.idle_since = now
                     with self._changed:
@@ -206,13 +208,13 @@ class Isolation:
             cell.channel.send(job)
             while not isinstance(message := cell.receive(), tuple):
                 if message == _HAS_ENDED_JOB:
-                    run.context._has_ended_job = True
-                    run.context._tell_of_ending(run.context.fence)
+                    run.state.has_ended_job = True
+                    run.state.tell_of_ending(run.context.fence)
                 elif message in (_HAS_RECORDED, _HAS_PROGRESSED):
-                    run.context._note_step(message == _HAS_PROGRESSED)
+                    run.state.note_step(message == _HAS_PROGRESSED)
                 elif message is not None:
-                    run.context._count_waits(message)
-                if self._is_closed or (run.context.lost and not run.context._has_ended_job):
+                    run.state.count_waits(message)
+                if self._is_closed or (run.state.is_lost and not run.state.has_ended_job):
                     return Abandon(job), None
                 if time.monotonic() > deadline:
                     return run.timed_out(cell.process.stacks()), None
@@ -255,28 +257,42 @@ class Isolation:
             cell.close(5 if cell.is_ready else 0)
 
 
-class _IsolatedContext(Context):
+class _IsolatedState(RunState):
+    """Passes on to the worker what that would otherwise see for itself."""
+
     def __init__(self, job: Job, client: Client, channel: _Channel) -> None:
         super().__init__(job, client, cast(Session, None))
-        self._channel, self._tell_of_ending = channel, lambda _: self._send(_HAS_ENDED_JOB)
+        self._channel = channel
+        self.tell_of_ending = lambda _: self._send(_HAS_ENDED_JOB)
 
     @property
-    def lost(self) -> bool:
+    def is_lost(self) -> bool:
         """The worker sends nothing else during a run."""
         return self._channel.has_more()
 
-    def _note_step(self, is_progress: bool) -> None:
-        if not (self._has_progressed if is_progress else self._has_recorded):
+    def note_step(self, is_progress: bool) -> None:
+        if not (self.has_progressed if is_progress else self.has_recorded):
             self._send(_HAS_PROGRESSED if is_progress else _HAS_RECORDED)
-        super()._note_step(is_progress)
+        super().note_step(is_progress)
 
-    def _count_waits(self, change: int) -> None:
+    def count_waits(self, change: int) -> None:
         self._send(change)
 
     def _send(self, message: object) -> None:
         # The worker hangs up before the cleanup.
         with suppress(OSError):
             self._channel.send(message)
+
+
+class _IsolatedContext(Context):
+    def __init__(self, job: Job, client: Client, channel: _Channel) -> None:
+        super().__init__(job, client, cast(Session, None))
+        self._state = _IsolatedState(job, client, channel)
+        self._steps = OpenSteps(self._state)
+
+    @property
+    def lost(self) -> bool:
+        return self._state.is_lost
 
 
 def serve(app: App, role: Role) -> None:
@@ -298,7 +314,7 @@ def serve(app: App, role: Role) -> None:
 
     def stop(number: int, _: object) -> None:
         """The worker decides when to stop, though a service manager may signal all processes."""
-        if run is not None and run.context.lost and run.verdict is None:
+        if run is not None and run.state.is_lost and run.verdict is None:
             run.end(Abandon(run.job))
             _integrations.disown(run.job)
             if run.task is None and not run.is_async:

@@ -14,8 +14,8 @@ from contextlib import AbstractAsyncContextManager, contextmanager, suppress
 from typing import Any, TypeVar
 
 from jobboard._core.running import running
-from jobboard._step import Caller, running_step, this_thread
 from jobboard._worker.logs import log
+from jobboard._workflows.step import Caller, running_step, this_thread
 from jobboard.models import Job
 
 _T = TypeVar("_T")
@@ -40,9 +40,10 @@ class _Executor(concurrent.futures.ThreadPoolExecutor):
 
         reference = weakref.ref(future := super().submit(call))
         vars(future).update(caller=caller, cancel=cancel)
-        for owner in filter(None, (running.get(), running_step.get())):
-            owner._threads.add(future)
-            future.add_done_callback(owner._threads.discard)
+        context = running.get()
+        for owner in filter(None, (context and context._state, running_step.get())):
+            owner.threads.add(future)
+            future.add_done_callback(owner.threads.discard)
         return future
 
 
@@ -50,8 +51,8 @@ def _new_task(loop: asyncio.AbstractEventLoop, coroutine: Any, **options: Any) -
     """Tells runs of their tasks, since a job is not suspended while one of them can go on."""
     task = asyncio.Task(coroutine, loop=loop, **options)
     if (context := running.get()) is not None:
-        context._branches.add(task)
-        task.add_done_callback(context._branches.discard)
+        context._state.tasks.add(task)
+        task.add_done_callback(context._state.tasks.discard)
     return task
 
 

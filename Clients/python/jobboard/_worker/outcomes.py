@@ -8,16 +8,17 @@ from datetime import datetime, timedelta, timezone
 from typing import Any
 
 from jobboard._client import Client
-from jobboard._context import Context
 from jobboard._core import calls, default_limit, stored_outcomes, values, workflows
 from jobboard._core.endings import Abandon, Consume, Ending, Trash
 from jobboard._core.posts import NewJob
 from jobboard._core.steps import NewStep
 from jobboard._core.stored_outcomes import STEP
 from jobboard._core.workflows import Continue, Suspend
+from jobboard._replay.history import STEPS
 from jobboard._rules import warn_of_refusal
-from jobboard._tasks.checkpoint import OUTCOME, STEPS
+from jobboard._tasks.checkpoint import OUTCOME
 from jobboard._worker.logs import log
+from jobboard._workflows.context import Context
 from jobboard.errors import ClaimLost, InvalidArgument, JobboardError, NotFound, QuotaExceeded, TooLarge
 from jobboard.models import Claim, Job
 
@@ -136,7 +137,7 @@ def _can_wait(ending: Ending) -> bool:
 def kept(context: Context) -> Ending | None:
     """The outcome that `_postponed` has stored in an earlier attempt."""
     in_step = next((step.value for step in context.job.steps if step.name == STEP and step.state == "done"), None)
-    if not isinstance(outcome := context._checkpoint.members.get(OUTCOME, in_step), dict):
+    if not isinstance(outcome := context._state.checkpoint.members.get(OUTCOME, in_step), dict):
         return None
     try:
         return _Stored(context.job, outcome)

@@ -16,15 +16,17 @@ from typing import TYPE_CHECKING, Any
 
 from jobboard import _convert, _integrations
 from jobboard._app import App
-from jobboard._context import UNKNOWN_DELAY, Context, Failure, Reject, Retry
+from jobboard._context import Failure, Reject, Retry
 from jobboard._core.calls import TRANSIENT
 from jobboard._core.endings import Abandon, Consume, Ending, Trash
 from jobboard._core.running import running
-from jobboard._rules import DEFAULT, is_group, summary, warn_once, with_members
-from jobboard._run_state import in_thread
+from jobboard._replay.final_errors import is_group, summary, with_members
+from jobboard._rules import DEFAULT, warn_once
+from jobboard._tasks.run_state import UNKNOWN_DELAY, in_thread
 from jobboard._waits import Suspended
 from jobboard._worker import crashes, outcomes, stacks, workflows
 from jobboard._worker.logs import log
+from jobboard._workflows.context import Context
 from jobboard.errors import ClaimLost, Duplicate, InvalidArgument, NotFound, TooLarge
 
 if TYPE_CHECKING:
@@ -62,13 +64,14 @@ class Run:
 
     def __init__(self, app: App, context: Context) -> None:
         self.context, self.job, self._app = context, context.job, app
-        self.claimed, context._app = time.monotonic(), app
+        self.state = context._state
+        self.claimed, self.state.app = time.monotonic(), app
         is_suspect = crashes.unmark(self.job)
         self._kept = outcomes.kept(context) if self.job.checkpoint or self.job.steps else None
         try:
             if self._kept is None:
                 self._handler = app.handler(self.job)
-                self.rules = context._rules = app._rules_for(self.job)
+                self.rules = self.state.rules = app._rules_for(self.job)
         except Exception as error:
             self._error = error
         function = self._handler.func if isinstance(self._handler, functools.partial) else None
@@ -83,11 +86,11 @@ class Run:
     @property
     def delay(self) -> float | None:
         """After a failure."""
-        return self.rules.delay(self.context._failures)
+        return self.rules.delay(self.state.failures)
 
     def call(self, loop: Callable[[], Loop]) -> Ending:
         """Runs the handler from a thread."""
-        if self._handler is None or self.context.lost:
+        if self._handler is None or self.state.is_lost:
             return self._skipped()
         if self.is_async:
             return contextvars.Context().run(loop().wait, self.acall())
@@ -95,8 +98,8 @@ class Run:
 
     def _call(self, handler: Callable[[], Any], loop: Callable[[], Loop]) -> Ending:
         running.set(self.context)
-        self.context._checkpoint.hide_misfits()
-        self._thread, self.began, self.context._thread = stacks.this_thread(), time.monotonic(), threading.current_thread()
+        self.state.checkpoint.hide_misfits()
+        self._thread, self.began, self.state.thread = stacks.this_thread(), time.monotonic(), threading.current_thread()
         with _integrations.observing(self.job):
             try:
                 if not self._app._middleware_for(self.job):
@@ -109,13 +112,13 @@ class Run:
                 self._check_not_suspending()
                 return self._succeeded(self._looked(ending))
             except BaseException as error:
-                for pause in self.context._ending_steps(error):
+                for pause in self.context._steps.ending(error):
                     time.sleep(pause)
                 return self._raised(error)
 
     def _looked(self, ending: Ending | None) -> Ending | None:
         if workflows.may_have_taken_signals(self.context):
-            self.context._journal.refresh()
+            self.context._workflow.journal.refresh()
         return ending
 
     def _handled(self, handler: Callable[[], Any], loop: Callable[[], Loop]) -> Ending:
@@ -125,10 +128,10 @@ class Run:
 
     async def acall(self) -> Ending:
         """Runs a coroutine function. The caller provides a fresh context."""
-        if self._handler is None or self.context.lost:
+        if self._handler is None or self.state.is_lost:
             return self._skipped()
         running.set(self.context)
-        self.context._checkpoint.hide_misfits()
+        self.state.checkpoint.hide_misfits()
         self.began = time.monotonic()
         with _integrations.observing(self.job):
             try:
@@ -138,8 +141,8 @@ class Run:
                 return self._succeeded(ending)
             except BaseException as error:
                 context = self.context
-                has_requests = context._is_suspending and context._waiting_steps.needs_several_requests
-                if has_requests or context._misfit or workflows.unhandled_steps(context, error):
+                has_requests = context._state.is_suspending and context._workflow.suspender.needs_several_requests
+                if has_requests or context._state.misfit or workflows.unhandled_steps(context, error):
                     return await in_thread(self._raised, error)
                 return self._raised(error)
 
@@ -154,15 +157,15 @@ class Run:
             try:
                 ending = self._consumed(await handler())
             finally:
-                self.context._has_returned = True
+                self.state.has_returned = True
         self._check_not_suspending()
         return ending
 
     def _check_not_suspending(self) -> None:
         """What a task or a middleware makes of a wait that has not ended is no result."""
-        if (threads := vars(self.context).get("_waiting_threads")) is not None and threads.waits:
-            self.context._suspend()
-        if self.context._is_suspending:
+        if self.context._is_workflow and self.context._workflow.waiting.threads.waits:
+            self.context._workflow.suspender.suspend()
+        if self.state.is_suspending:
             warn_once(f"{self.job.name} has caught Suspended, and is suspended all the same; catch Exception instead")
             raise Suspended
 
@@ -177,22 +180,22 @@ class Run:
         import asyncio
 
         self.task = asyncio.current_task()
-        self.context._branches.add(self.task)
+        self.state.tasks.add(self.task)
         try:
-            if self.context.lost:
+            if self.state.is_lost:
                 self.cancel()
             return await awaitable
         except BaseException as error:
-            self.context._has_returned = True
-            for pause in self.context._ending_steps(error):
+            self.state.has_returned = True
+            for pause in self.context._steps.ending(error):
                 # The steps are cancelled instead, since the claim has ended.
                 with suppress(asyncio.CancelledError):
                     await asyncio.sleep(pause)
             raise
         finally:
-            self.context._branches.discard(self.task)
-            self.task, self.context._has_returned = None, True
-            while (self.context._threads or self.context._is_recording()) and self.context.lost:
+            self.state.tasks.discard(self.task)
+            self.task, self.state.has_returned = None, True
+            while (self.state.threads or self.context._steps.is_recording()) and self.state.is_lost:
                 await asyncio.sleep(0.02)
 
     def cancel(self) -> None:
@@ -209,7 +212,7 @@ class Run:
 
     def end(self, verdict: Ending | None) -> None:
         """Tells the handler to end."""
-        self.verdict, self.context._is_over = verdict, True
+        self.verdict, self.state.is_over = verdict, True
         self.cancel()
 
     def stack(self, loop: Loop | None) -> str:
@@ -242,7 +245,7 @@ class Run:
                 ending._rejected = tuple(each for each in self.rules.reject_on if each in (Duplicate, NotFound))
             return ending
         except Exception as error:
-            with self.context._finals.marking():
+            with self.state.finals.marking():
                 if isinstance(error, InvalidArgument | TooLarge):
                     cause = error if self.rules.convert else _convert.advised(error)
                     raise type(error)(f"{outcomes.UNSTORED}: {cause}") from None
@@ -262,7 +265,7 @@ class Run:
 
     def _succeeded(self, ending: Ending | None) -> Ending:
         """`ending` is None if a middleware has suppressed an exception."""
-        if self.context._finals:
+        if self.state.finals:
             self._warn_of_swallowed(())
         if self.verdict is None:
             log.debug("%s %s finished in %.3f s", self.job.name, self.job.uuid, time.monotonic() - self.began)
@@ -280,11 +283,11 @@ class Run:
 
     def _warn_of_swallowed(self, passed: Iterable[BaseException]) -> None:
         """A broad `except` in the task would hide them, and the work that they have prevented."""
-        for text in sorted(self.context._finals.difference(map(summary, passed))):
+        for text in sorted(self.state.finals.difference(map(summary, passed))):
             log.warning("%s %s has caught an error that would have trashed it: %s", self.job.name, self.job.uuid, text)
 
     def _fate(self) -> str:
-        job, failures = self.job, self.context._failures
+        job, failures = self.job, self.state.failures
         count = f"failure {failures + 1}" + (f" of {job.max_failures}" if job.max_failures else "")
         is_last = job.max_failures and failures + 1 >= job.max_failures
         return f"{'goes to the trash' if is_last else 'will run again'} ({count})"
@@ -297,7 +300,7 @@ class Run:
             if isinstance(error, Exception):
                 log.warning("%s %s is suspended, although it has raised meanwhile: %s", job.name, job.uuid, summary(error))
         log.debug("%s %s is suspended", job.name, job.uuid)
-        return self.context._interruption()
+        return self.context._workflow.interruption()
 
     def _ending_for(self, error: BaseException) -> Ending:
         job = self.job
@@ -306,17 +309,17 @@ class Run:
             return Abandon(job)
         # A TaskGroup wraps what its tasks raise.
         errors = [each for each in with_members(error) if not is_group(each)]
-        if self.context._is_suspending and not self.context._is_stopped_by(errors):
+        if self.state.is_suspending and not self.context._steps.is_stopped_by(errors):
             return self._suspension(errors)
         if errors and all(isinstance(each, Retry) for each in errors):
             error = errors[0]
         raised = (error.__cause__ or error) if isinstance(error, Failure) else error
         self._warn_of_swallowed(with_members(raised))
         if isinstance(error, Retry) and not error.failure:
-            if self.context._misfit is None or self.context._count_misfit():
+            if self.state.misfit is None or self.state.count_misfit():
                 return Abandon(job, delay=error.delay)
-            error = Reject(self.context._misfit)
-        if not isinstance(error, Exception) and self.context.lost:
+            error = Reject(self.state.misfit)
+        if not isinstance(error, Exception) and self.state.is_lost:
             log.warning("%s %s was cancelled, since its claim has ended", job.name, job.uuid)
             return Abandon(job)
         workflows.report_unhandled(self.context, error)
@@ -329,7 +332,7 @@ class Run:
         retry = raised if isinstance(raised, Retry) else None
         cause, frames = cause_of(raised)
         # An outage is not the task's fault, and the claim may have survived it.
-        is_cut_off = isinstance(raised, (ClaimLost, *TRANSIENT)) and self.context.lost
+        is_cut_off = isinstance(raised, (ClaimLost, *TRANSIENT)) and self.state.is_lost
         is_rejected = retry is None and not is_cut_off and self.rules.rejects(raised)
         _integrations.record_failure(job, cause)
         if isinstance(error, Failure):

@@ -101,7 +101,7 @@ class Runners:
             return ending
         # One suspect at a time, or the same jobs would crash together until all are trashed.
         while not self._suspect_lock.acquire(timeout=0.1):
-            if run.context.lost or self._has_stuck_run or run.job.max_run:
+            if run.state.is_lost or self._has_stuck_run or run.job.max_run:
                 return Abandon(run.job, delay=1, unstarted=True)
         try:
             with self._lock:
@@ -134,7 +134,7 @@ class Runners:
         run: Run = work.run
         holds_loop = self.loop is not None and self.loop.is_running(run.task)
         holds_up_hook = workflows.holds_up_hook(run.context)
-        return Activity(run.began, run.is_alone, run.task is not None, holds_loop, run.context._waits > 0, holds_up_hook)
+        return Activity(run.began, run.is_alone, run.task is not None, holds_loop, run.state.waits > 0, holds_up_hook)
 
     def blocked_for(self) -> float:
         if self.loop is None:

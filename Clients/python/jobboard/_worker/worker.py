@@ -14,7 +14,6 @@ from typing import TYPE_CHECKING, Any
 
 from jobboard import _integrations
 from jobboard._app import App
-from jobboard._context import Context
 from jobboard._core import calls, exchange_sessions, values
 from jobboard._core.claims import Boards
 from jobboard._core.endings import Ending
@@ -30,6 +29,7 @@ from jobboard._worker.prefetch import UNSET, Unset
 from jobboard._worker.run import Run
 from jobboard._worker.runners import Runners
 from jobboard._worker.turns import Turn
+from jobboard._workflows.context import Context
 from jobboard.errors import InvalidArgument, JobboardError
 from jobboard.models import Job
 
@@ -171,7 +171,7 @@ class WorkerLoop:
                 # A handler that returns from now on may leave threads and programs behind.
                 unended = [work.run for work in (*core.stuck, *core.running.values())]
                 for work in core.running.values():
-                    work.run.context._is_over = True
+                    work.run.state.is_over = True
             self._runners.close()
             self._wind_ups.send()
             if not unended or supervision is None:
@@ -233,7 +233,7 @@ class WorkerLoop:
 
     def _lost(self, job: Job) -> None:
         with self._lock:
-            if (work := self._core.running.get(id(job))) is not None and not work.run.context._has_ended_job:
+            if (work := self._core.running.get(id(job))) is not None and not work.run.state.has_ended_job:
                 self._step(self._core.lost, job)
 
     def _finished(self, work: Work, ending: Ending) -> None:
@@ -255,11 +255,11 @@ class WorkerLoop:
         may_wait = self._core.prefetch.is_possible or len(jobs) + len(self._core.running) > self._worker._settings.concurrency
         runs = [Run(self._worker._app, Context(job, self._client, self._session)) for job in jobs]
         for run in runs if self._worker._skipped else ():
-            run.context._skipped = self._worker._skipped
+            run.state.skipped = self._worker._skipped
         works = []
         for run in runs:
             if run.job.steps:
-                run.context._has_free_slot = self._has_free_slot
+                run.state.has_free_slot = self._has_free_slot
             is_unknown, is_urgent = run.is_unknown and self._names() is not None, may_wait and self._limits.apply_to(run.job)
             works.append(Work(run.job, run, run.rules.timeout or math.inf, run.is_async, is_urgent, is_unknown))
         return works

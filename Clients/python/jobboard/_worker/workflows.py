@@ -11,13 +11,13 @@ from contextlib import suppress
 from datetime import datetime
 
 from jobboard._client import Client
-from jobboard._context import Context
 from jobboard._core import workflows
 from jobboard._core.calls import TRANSIENT
 from jobboard._core.endings import Ending
 from jobboard._guesses import tracebacks
-from jobboard._rules import handled_steps, steps_behind, with_members
+from jobboard._replay.final_errors import handled_steps, steps_behind, with_members
 from jobboard._worker.logs import log
+from jobboard._workflows.context import Context
 from jobboard.errors import ClaimLost, JobboardError
 from jobboard.models import Claim, Job, JobLink
 
@@ -28,18 +28,19 @@ _STEP_CODE = Context.step.__code__, Context.astep.__code__
 
 
 def unhandled_steps(context: Context, error: BaseException) -> list[str]:
-    if not context.job.steps_version or "_journal" not in vars(context):
+    if not context.job.steps_version or not context._is_workflow:
         return []
     return steps_behind(error) or _given_up_children(context, error)
 
 
 def _given_up_children(context: Context, error: BaseException) -> list[str]:
     """For a task's own error: those in whose `except` block it was raised, or with no wait or call since their failure."""
-    if not context._journal.failed_waits or tracebacks.passes_through(with_members(error), _STEP_CODE):
+    history = context._workflow.journal.history
+    if not history.failed_waits or tracebacks.passes_through(with_members(error), _STEP_CODE):
         return []
-    steps, names = context._journal.steps.copy(), handled_steps(error)
+    steps, names = history.steps.copy(), handled_steps(error)
     last = max((step for step in steps.values() if step.kind != "value"), key=lambda step: _time(step.started_on))
-    for wait in context._journal.failed_waits:
+    for wait in history.failed_waits:
         is_last = last.name in wait
         names += [name for name in wait if is_last or (name in steps and _time(steps[name].ended_on) > _time(last.started_on))]
     return [name for name in dict.fromkeys(names) if (step := steps.get(name)) and (step.kind, step.state) == ("child", "failed")]
@@ -52,11 +53,11 @@ def _time(moment: datetime | None) -> float:
 
 def report_unhandled(context: Context, error: BaseException) -> None:
     """Before the error fails or trashes the job."""
-    if (names := unhandled_steps(context, error)) and not context.lost:
-        client = context._client
+    if (names := unhandled_steps(context, error)) and not context._state.is_lost:
+        client = context._state.client
         # The ending meets the same refusal.
         with suppress(JobboardError):
-            context._insist(lambda: client._transport.run(workflows.record_unhandled(client._cluster, context.job, names)))
+            context._state.insist(lambda: client._transport.run(workflows.record_unhandled(client._cluster, context.job, names)))
 
 
 def note_timeout(context: Context) -> None:
@@ -68,40 +69,40 @@ def note_timeout(context: Context) -> None:
         seen: set[JobLink] = set()
         # If they can't be read, one may have such a job.
         with suppress(JobboardError):
-            while link is not None and not (caller := context._client.using(board=link.board).get(link.uuid)).on_trash:
+            while link is not None and not (caller := context._state.client.using(board=link.board).get(link.uuid)).on_trash:
                 seen.add(link)
                 link = None if caller.called_by in seen else caller.called_by
-        context._has_hook_above = link is not None
+        context._state.has_hook_above = link is not None
 
-    context._has_timed_out = True
+    context._state.has_timed_out = True
     if context.job.called_by is not None:
-        context._has_hook_above = True
+        context._state.has_hook_above = True
         with suppress(RuntimeError):
             threading.Thread(target=read_callers, name="jobboard-worker", daemon=True).start()
 
 
 def holds_up_hook(context: Context) -> bool:
     """Whether reporting a timeout now could start an `on_trash` job beside a step, also through a retry or a cancel."""
-    is_in_step = bool(context._threads) or any(step.is_open for step in list(context._steps.values()))
-    return context._has_timed_out and (context._has_hook_above or (is_in_step and bool(context.job.on_trash)))
+    is_in_step = bool(context._state.threads or context._steps.open())
+    return context._state.has_timed_out and (context._state.has_hook_above or (is_in_step and bool(context.job.on_trash)))
 
 
 def may_have_taken_signals(context: Context) -> bool:
     """Whether a wait that the task has left is still pending, as far as the run knows."""
-    if not (context.job.steps or "_waiting_steps" in vars(context)):
+    if not (context.job.steps or context._is_workflow):
         return False
-    journal = context._journal
-    return bool(journal.order.pending) and not journal.order.pending.isdisjoint(journal.unread())
+    history = context._workflow.journal.history
+    return bool(history.order.pending) and not history.order.pending.isdisjoint(history.unread())
 
 
 def signal_warning(context: Context) -> str:
     """For a run that completes its job. Empty if it knows of no signal that it loses."""
-    if not (context.job.signals or context.job.steps or "_waiting_steps" in vars(context)):
+    if not (context.job.signals or context.job.steps or context._is_workflow):
         return ""
-    journal, problems = context._journal, []
-    if journal.inbox:
-        problems.append(f"{_listed(each.name for each in journal.inbox)} stayed in its inbox; {_LOOP_ADVICE}")
-    steps = [step for name in journal.unread() if (step := journal.steps.get(name)) and step.state == "done"]
+    history, problems = context._workflow.journal.history, []
+    if history.inbox:
+        problems.append(f"{_listed(each.name for each in history.inbox)} stayed in its inbox; {_LOOP_ADVICE}")
+    steps = [step for name in history.unread() if (step := history.steps.get(name)) and step.state == "done"]
     if steps:
         advice = "the losers of first take none, and continue_with gives them back"
         problems.append(f"{_listed(step.signal or '' for step in steps)} went to a wait that the task had left; {advice}")
@@ -133,7 +134,7 @@ class WindUps:
     @staticmethod
     def note_end(context: Context) -> None:
         # Of a run, only the job reaches the report.
-        if context._has_recorded:
+        if context._state.has_recorded:
             vars(context.job)[_HAS_RECORDED] = True
 
     def add(self, job: object) -> bool:

@@ -13,14 +13,14 @@ from django.tasks.exceptions import InvalidTask
 from django.utils import timezone
 from jobboard._app import App, Middleware
 from jobboard._client import Client
-from jobboard._context import Context
 from jobboard._convert import OldForms
 from jobboard._core import values
 from jobboard._core.default_limit import MAX_FAILURES
 from jobboard._core.posts import NewJob
 from jobboard._core.security import Credentials
+from jobboard._guesses import definitions as guess
 from jobboard._rules import DEFAULT, Rules, with_hook
-from jobboard._tasks.definitions import is_same_task
+from jobboard._workflows.context import Context
 from jobboard.django import _attempt, records
 from jobboard.django._arguments import converter_of, job_options, options_of, rules_of
 from jobboard.models import Job
@@ -97,7 +97,7 @@ class DjangoApp(App):
         rules, options, run_after = rules_of(task, backend), job_options(options_of(task)), task.run_after
         # Not in validate_task, which Django calls before the task has its name.
         found = records.find_task(task.module_path)
-        if found is None or not is_same_task(found.func, task.func):
+        if found is None or not guess.is_same_task(found.func, task.func):
             raise InvalidTask(f"a worker looks for this task as {task.module_path}, which is something else; use @task there")
         if found.func is task.func and (rules_of(found, backend), found.takes_context) != (rules, task.takes_context):
             raise InvalidTask(f"a worker would run {task.module_path} with the options that it has under that name")

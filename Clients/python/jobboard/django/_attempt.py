@@ -16,10 +16,11 @@ from django.tasks.base import Task, TaskContext, TaskError, TaskResultStatus
 from django.tasks.signals import task_finished, task_started
 from django.utils import timezone
 from jobboard._client import Client
-from jobboard._context import Context, Failure, Retry
+from jobboard._context import Failure, Retry
 from jobboard._tasks.arguments import arguments
 from jobboard._worker.logs import log
 from jobboard._worker.run import cause_of
+from jobboard._workflows.context import Context
 from jobboard.django import _arguments, records
 from jobboard.errors import JobboardError
 
@@ -30,7 +31,11 @@ class Attempt:
     """`around` and `aaround` are the outermost middleware, so that the user's sees the task's own exceptions."""
 
     def __init__(self, backend: BaseTaskBackend, client: Client, task: Task[..., Any], context: Context) -> None:
-        self._backend, self._client, self._task, self._context, self._job = backend, client, task, context, context.job
+        self._backend = backend
+        self._client = client
+        self._task = task
+        self._state = context._state
+        self._job = context.job
         self._plain_value: Any = None
 
     @contextmanager
@@ -60,7 +65,7 @@ class Attempt:
                 yield
             except BaseException as error:
                 # A cancelled coroutine has nothing to report, and a closed one can't await.
-                if not isinstance(error, GeneratorExit) and not self._context.lost:
+                if not isinstance(error, GeneratorExit) and not self._state.is_lost:
                     await sync_to_async(self._fail)(error)
                 raise
             await sync_to_async(self._succeed)()
@@ -87,31 +92,31 @@ class Attempt:
         return [TaskContext(task_result=self._result), *args] if self._task.takes_context else args, kwargs
 
     def stored(self, value: Any) -> dict[str, Any]:
-        if self._context._is_suspending:
+        if self._state.is_suspending:
             return {}
-        with self._context._finals.marking():
+        with self._state.finals.marking():
             converter = _arguments.converter_of(self._result.task)
             self._plain_value = _arguments.normalized(value) if converter is None else converter.result.dump_loosely(value)
             return records._result_record(self._job, self._plain_value)
 
     def _succeed(self) -> None:
-        if not self._context.lost and not self._context._is_suspending:
+        if not self._state.is_lost and not self._state.is_suspending:
             records._set_return_value(self._result, self._plain_value)
             self._finish(TaskResultStatus.SUCCESSFUL)
 
     def _fail(self, raised: BaseException) -> None:
         """Raises a `Failure` that names the exception's class, unless the run doesn't count as failed."""
-        if isinstance(raised, KeyboardInterrupt) or (isinstance(raised, Retry) and not raised.failure) or self._context.lost:
+        if isinstance(raised, KeyboardInterrupt) or (isinstance(raised, Retry) and not raised.failure) or self._state.is_lost:
             return
-        if self._context._is_suspending:
+        if self._state.is_suspending:
             return
         job, (cause, frames) = self._job, cause_of(raised, globals())
         error = TaskError(
             exception_class_path=f"{type(cause).__module__}.{type(cause).__qualname__}",
             traceback="".join(traceback.format_exception(type(cause), cause, frames)),
         )
-        is_rejected = not isinstance(raised, Retry) and self._context._rules.rejects(raised)
-        if is_rejected or 0 < (job.max_failures or 0) <= self._context._failures + 1:
+        is_rejected = not isinstance(raised, Retry) and self._state.rules.rejects(raised)
+        if is_rejected or 0 < (job.max_failures or 0) <= self._state.failures + 1:
             self._result.errors.append(error)
             self._finish(TaskResultStatus.FAILED)
         else:

@@ -14,15 +14,17 @@ class Order:
         numbered = sorted((step.order, step.name) for step in steps if step.order)
         self.names = [name for _, name in numbered]
         self.places = {name: place for place, name in enumerate(self.names)}
-        #: How many came with the claim, and the cluster's number up to which all have been read.
-        self.claimed, self.read = len(numbered), numbered[-1][0] if numbered else 0
+        #: How many places came with the claim.
+        self.claimed = len(numbered)
+        #: The cluster's number up to which all settled steps have been read.
+        self.read = numbered[-1][0] if numbered else 0
         #: The recorded waits, which the cluster may settle at any time.
         self.pending = {step.name for step in steps if step.state == "pending"}
         #: The steps that this run is recording or has recorded, and whose place only the cluster knows.
         self.unplaced: set[str] = set()
 
     def is_open(self, name: str) -> bool:
-        """Whether it has yet to get its place."""
+        """Whether the step has yet to get its place."""
         return (name in self.unplaced or name in self.pending) and name not in self.places
 
     def place(self, name: str) -> None:

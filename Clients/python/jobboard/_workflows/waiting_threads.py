@@ -10,15 +10,18 @@ import threading
 import time
 
 from jobboard._guesses import threads as guess
-from jobboard._suspendable import Suspendable
-from jobboard._wait import Wait
+from jobboard._replay.wait import Wait
 from jobboard._waits import Suspended
+from jobboard._workflows.suspender import Suspender
 from jobboard.errors import ClaimLost
 
 #: Seconds that a thread may spend between steps, and before its first one. After that it is taken for a background thread.
-_BRANCH_TIMEOUT, _START_TIMEOUT = 2, 0.25
-#: Seconds for which all must look idle, since one that was just woken still does; and between two looks.
-_CALM, _PAUSE = 0.02, 0.01
+_BRANCH_TIMEOUT = 2
+_START_TIMEOUT = 0.25
+#: Seconds for which all threads must look idle, since one that was just woken still does.
+_CALM = 0.02
+#: Seconds between two looks.
+_PAUSE = 0.01
 #: Seconds after which steps that all wait for locks are taken to need those of the waiting threads.
 _DEADLOCK = 5
 
@@ -26,29 +29,31 @@ _DEADLOCK = 5
 class WaitingThreads:
     """For one run. One of the waiting threads looks on behalf of all."""
 
-    def __init__(self, run: Suspendable) -> None:
+    def __init__(self, run: Suspender) -> None:
         self._run = run
         self.waits: dict[threading.Thread, Wait] = {}
-        #: Those in `let_others_replay`.
+        #: The threads in `let_others_replay`.
         self._behind: set[threading.Thread] = set()
-        self._changed, self._has_looker = threading.Condition(), False
+        self._changed = threading.Condition()
+        self._has_looker = False
 
     def wait(self, wait: Wait) -> None:
-        """Returns when it is settled, or raises `Suspended`."""
-        run, thread = self._run, threading.current_thread()
+        """Returns when the wait is settled, or raises `Suspended`."""
+        run = self._run
+        thread = threading.current_thread()
         self.waits[thread] = wait
-        run._poller.open(wait)
+        run.poller.open(wait)
         try:
-            while wait.pending and not run._is_suspending:
-                if run._has_failed or run.lost:
+            while wait.pending and not run.state.is_suspending:
+                if run.state.has_failed or run.state.is_lost:
                     raise ClaimLost(f"the step {wait.names[0]!r} is no longer awaited, since the job's claim or run has ended")
                 self._look_or_rest()
-            if run._is_suspending:
+            if run.state.is_suspending:
                 raise Suspended
         finally:
-            run._askers.active = time.monotonic()
+            run.branches.active = time.monotonic()
             del self.waits[thread]
-            run._poller.close(wait)
+            run.poller.close(wait)
 
     def _look_or_rest(self) -> None:
         with self._changed:
@@ -65,25 +70,28 @@ class WaitingThreads:
 
     def _look(self) -> None:
         """Until a wait is over, or the run is."""
-        run, calm_since, quiet_since, looked = self._run, None, 0.0, 0.0
-        while not (run._is_suspending or run._has_failed or run.lost or self._is_any_over()):
+        run = self._run
+        calm_since = None
+        quiet_since = looked = 0.0
+        while not (run.state.is_suspending or run.state.has_failed or run.state.is_lost or self._is_any_over()):
             now = time.monotonic()
-            if run._has_open_steps() or self._behind:
+            if run.has_work() or self._behind:
                 # Any branch that begins or ends a step changes `active`.
-                quiet_since = quiet_since if run._askers.active == looked else now
-                run._askers.active, looked, calm_since = now, now, None
+                quiet_since = quiet_since if run.branches.active == looked else now
+                run.branches.active = looked = now
+                calm_since = None
                 if now - quiet_since > _DEADLOCK:
                     if self._are_steps_locking():
-                        return run._unwind_for_locks()
+                        return run.unwind_for_locks()
                     quiet_since = now
-            elif (is_busy := self._is_any_busy(set(), run._askers.active)) is None:
-                return run._suspend()
+            elif (is_busy := self._is_any_busy(set(), run.branches.active)) is None:
+                return run.suspend()
             elif is_busy:
                 calm_since = None
-            elif now - max(calm_since := calm_since or now, run._askers.active) >= _CALM:
-                return run._suspend()
-            if run._poller.is_due and (calm_since is None or now - calm_since > _CALM):
-                run._poller.poll()
+            elif now - max(calm_since := calm_since or now, run.branches.active) >= _CALM:
+                return run.suspend()
+            if run.poller.is_due and (calm_since is None or now - calm_since > _CALM):
+                run.poller.poll()
                 if self._is_any_over():
                     return None
             time.sleep(_PAUSE)
@@ -92,7 +100,7 @@ class WaitingThreads:
 
     def _are_steps_locking(self) -> bool:
         frames = sys._current_frames()
-        threads = [step.thread for step in list(self._run._steps.values()) if step.is_open and step.thread]
+        threads = [step.thread for step in self._run.steps.open() if step.thread]
         return bool(threads) and all(guess.is_locking(frames.get(thread.ident or 0)) for thread in threads)
 
     def _is_any_over(self) -> bool:
@@ -100,15 +108,18 @@ class WaitingThreads:
 
     def _is_any_busy(self, excepted: set[threading.Thread | None], since: float) -> bool | None:
         """Whether another thread may be on its way to a step. None if there is no other."""
-        askers, own, quiet = self._run._askers, threading.current_thread(), time.monotonic() - since
-        known = askers.threads.copy()
-        if known == {own} == {askers.handler} and not any(guess.threads_in(sys._getframe())):
+        branches = self._run.branches
+        own = threading.current_thread()
+        quiet = time.monotonic() - since
+        known = branches.threads.copy()
+        if known == {own} == {branches.handler} and not any(guess.threads_in(sys._getframe())):
             return None
-        frames, alive = sys._current_frames(), set(threading.enumerate())
+        frames = sys._current_frames()
+        alive = set(threading.enumerate())
         others = known & alive
         if quiet < _START_TIMEOUT:
-            if askers.handler is None:
-                # Its coroutines may be.
+            if branches.handler is None:
+                # The task's coroutines may be busy.
                 return True
             others |= {each for thread in others for each in guess.threads_in(frames.get(thread.ident or 0))} & alive
         others -= {own, *excepted, *self.waits.copy()}
@@ -116,11 +127,14 @@ class WaitingThreads:
 
     def let_others_replay(self) -> None:
         """Returns when the other threads have had their chance to ask for recorded steps."""
-        run, own, began, calm = self._run, threading.current_thread(), time.monotonic(), 0
+        run = self._run
+        own = threading.current_thread()
+        began = time.monotonic()
+        calm = 0
         self._behind.add(own)
         try:
             while calm < _CALM / _PAUSE and time.monotonic() - began < _BRANCH_TIMEOUT:
-                at_work = {step.thread for step in list(run._steps.values()) if step.is_open and not step.is_replayed}
+                at_work = {step.thread for step in run.steps.open() if not step.is_replayed}
                 if (is_busy := self._is_any_busy(at_work | self._behind, began)) is None:
                     return
                 calm = 0 if is_busy else calm + 1

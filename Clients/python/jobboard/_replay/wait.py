@@ -4,10 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from jobboard._core import formats
-from jobboard._journal import value_of
-from jobboard._rules import of_steps
-from jobboard._wait_journal import NewWait, WaitJournal
+from jobboard._replay.final_errors import of_steps
+from jobboard._replay.history import History, NewWait, value_of
 from jobboard.errors import InvalidArgument, JobboardError, JobCancelled, JobFailed
 from jobboard.models import Step
 
@@ -28,23 +26,26 @@ def check_kind(step: Step | None, kind: str) -> None:
 
 
 class Wait:
-    """It is over when all its steps are settled."""
+    """A wait is over when all its steps are settled."""
 
     #: Its new steps have been sent while the claim goes on.
     was_sent = False
 
-    def __init__(self, journal: WaitJournal, kind: str, names: list[str], new: list[NewWait]) -> None:
+    def __init__(self, history: History, kind: str, names: list[str], new: list[NewWait]) -> None:
         """`new`: the steps that the job lacks."""
-        self._journal, self.kind, self.names, self.new = journal, kind, names, new
-        journal.planned += [each.step.name for each in new if each.kind == "signal"]
+        self._history = history
+        self.kind = kind
+        self.names = names
+        self.new = new
+        history.planned += [each.name for each in new if each.kind == "signal"]
 
     @property
     def missing(self) -> list[NewWait]:
-        return [each for each in self.new if each.step.name not in self._journal.steps]
+        return [each for each in self.new if each.name not in self._history.steps]
 
     @property
     def pending(self) -> list[str]:
-        steps = self._journal.steps
+        steps = self._history.steps
         return [name for name in self.names if name not in steps or steps[name].state == "pending"]
 
     @property
@@ -53,60 +54,54 @@ class Wait:
         return self.names
 
     @property
-    def may_block(self) -> bool:
-        """Whether `prepare` may send a request."""
-        return bool(self.new) and (not self._journal.is_known_to_record or self._journal.has_signal_for(self.new))
+    def has_references(self) -> bool:
+        """Whether children's results have to be read before `results`."""
+        return self.kind in ("child", "race") and any(self._history.steps[name].referenced for name in self.deciding)
 
-    def prepare(self) -> None:
-        """Checks its new steps, and records them if a signal has come with the claim."""
-        journal = self._journal
-        if not journal.can_record(fresh=True):
-            raise formats.unsupported(f"{KINDS[self.kind]} needs", 4)
+    def admit(self) -> bool:
+        """Keeps room for the new steps. Returns whether to record them at once, since a signal has come with the claim."""
         try:
             for each in self.new:
-                journal.reserve(each.step.name, each.subject)
+                self._history.room.reserve(each.name, each.subject)
         except JobboardError:
             self.give_up()
             raise
-        if journal.has_signal_for(self.new):
-            journal.record_waits(self.new, is_race=self.kind == "race", needs_room=True)
-
-    @property
-    def has_references(self) -> bool:
-        """Whether `resolve` has results to read."""
-        return self.kind in ("child", "race") and any(self._journal.steps[name].referenced for name in self.deciding)
-
-    def resolve(self) -> None:
-        self._journal.resolve(self.deciding)
+        return self._history.has_signal_for(self.new)
 
     def give_up(self) -> None:
+        """The branch has left the wait, as after a cancel."""
         for each in self.missing:
-            self._journal.release(each.step.name)
+            self._history.room.release(each.name)
+
+    def discard(self) -> None:
+        """The new steps have turned out to be invalid."""
+        names = {each.name for each in self.new}
+        self._history.planned = [name for name in self._history.planned if name not in names]
 
     def results(self) -> list[Any]:
         """Every run would get the same error, so it is final."""
-        steps = [self._journal.steps[name] for name in self.deciding]
+        steps = [self._history.steps[name] for name in self.deciding]
         for step in steps:
             if step.state == "timed_out":
                 raise of_steps(TimeoutError(f"the signal {step.signal!r} has not come in time"), [step.name])
             if step.state == "failed":
-                self._journal.failed_waits.append(self.names)
+                self._history.failed_waits.append(self.names)
                 raise of_steps(_failure(step), [each.name for each in steps if each.state == "failed"])
             if step.kind == "signal":
-                self._journal.received.add(step.name)
+                self._history.received.add(step.name)
         return [value_of(step) for step in steps]
 
 
 class Race(Wait):
-    """It is over when one of its steps is settled. `asked`: each member's kind and signal in this run's code."""
+    """A race is over when one of its steps is settled. `asked`: each member's kind and signal in this run's code."""
 
-    def __init__(self, journal: WaitJournal, names: list[str], new: list[NewWait], asked: list[tuple[str, str | None]]) -> None:
-        super().__init__(journal, "race", names, new)
+    def __init__(self, history: History, names: list[str], new: list[NewWait], asked: list[tuple[str, str | None]]) -> None:
+        super().__init__(history, "race", names, new)
         self._asked = asked
 
     @property
     def deciding(self) -> list[str]:
-        steps = self._journal.steps
+        steps = self._history.steps
         return [name for name in self.names if name in steps and steps[name].state not in ("pending", "withdrawn")]
 
     @property
@@ -115,7 +110,7 @@ class Race(Wait):
 
     def results(self) -> list[Any]:
         """The winner's index and value."""
-        step = self._journal.steps[self.deciding[0]]
+        step = self._history.steps[self.deciding[0]]
         index = self.names.index(step.name)
         if self._asked[index : index + 1] != [(step.kind, step.signal)]:
             recorded = f"a wait for the signal {step.signal!r}" if step.signal else KINDS[step.kind]

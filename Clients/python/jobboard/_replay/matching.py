@@ -1,4 +1,8 @@
-"""Finds the recorded step that belongs to a wait or a child, since a later run may ask in another order."""
+"""Finds the recorded step that belongs to a wait or a child, since a later run may ask in another order.
+
+Two threads that both call `sleep("nap")` record "nap" and "nap#2". If the second is faster next time, it must still get "nap#2".
+So a wait is matched by its digest, which names its branch's previous step, or else by its signal or duration.
+"""
 
 from __future__ import annotations
 
@@ -11,17 +15,18 @@ from dataclasses import dataclass
 from datetime import timedelta
 from typing import NamedTuple
 
-from jobboard._askers import Asker, digest_after
 from jobboard._core import digests
-from jobboard._core.calls import log
 from jobboard._core.posts import NewJob
+from jobboard._replay.branch import Asking, Branch, digest_after
+from jobboard._replay.notice import Notice
 from jobboard.models import Job, Step
 
 _NUMBERED = re.compile(r"(.+)#([2-9]|[1-9][0-9]+)")
 _MILLISECOND = timedelta(milliseconds=1)
-#: The digest of a loop's waits after one whose signal was renamed. Otherwise that one would take them for their signal.
+#: A loop's "ask" has received the signal "old", and the code now waits for "new". This is the digest of the loop's later waits.
+#: Without it, the next run's first round would take "ask#2", whose signal fits.
 AFTER_RENAMING = digest_after("$renamed")
-#: The digest of a wait that a thread begins with. Otherwise the task's own thread could take it for its own, renamed.
+#: The digest of a thread's first wait. Without it, the handler could take that step for a wait of its own with a renamed signal.
 NEW_THREAD = digest_after("$thread")
 
 
@@ -32,15 +37,6 @@ class Want(NamedTuple):
     kind: str
     #: The duration in milliseconds or the time, the signal, or the `member_key`s.
     key: Hashable
-
-
-class Asking(NamedTuple):
-    asker: Asker
-    has_company: bool
-    #: Its run gives steps to the branches in their recorded order, so they ask in the same order each time.
-    is_ordered: bool
-    #: It can let the other branches take their steps first.
-    may_defer: bool
 
 
 @dataclass(slots=True)
@@ -67,7 +63,7 @@ def members(steps: Mapping[str, Step], name: str) -> Iterator[Step]:
 
 
 def _is_of(job: NewJob, step: Step) -> bool:
-    """Without a digest, only its name tells."""
+    """Without a digest, only the step's name tells."""
     return step.digest is None or digests.is_of(job, step.digest)
 
 
@@ -88,10 +84,10 @@ class _Series:
         #: The lowest number that is not used.
         self.position = 1
         #: The branch that has last taken a step which might have been another's.
-        self.guessed: dict[Want, Asker] = {}
+        self.guessed: dict[Want, Branch] = {}
 
     def alike(self, want: Want) -> list[_Recorded]:
-        """The first two that are not used."""
+        """The first two recorded waits of this sort that are not used."""
         found = self._by_want[want]
         while found and found[0].number in self.used:
             found.popleft()
@@ -113,10 +109,12 @@ class _Series:
 
 
 class Matching:
-    """For one run. The caller holds a lock."""
+    """For one run. It adds its warnings to `notices`."""
 
-    def __init__(self, job: Job) -> None:
+    def __init__(self, job: Job, notices: list[Notice]) -> None:
         self._job = job
+        self._notices = notices
+        self._is_format_5 = (job.steps_version or 0) >= 2
         self._series: dict[str, _Series] = {}
         self._warned: set[str] = set()
         #: The names of the waits that the job has passed with another signal.
@@ -131,7 +129,8 @@ class Matching:
     def _recorded(self) -> dict[str, list[_Recorded]]:
         found: dict[str, list[_Recorded]] = defaultdict(list)
         for step in self._job.steps:
-            name, digest = step.name, None if step.digest == NEW_THREAD else step.digest
+            name = step.name
+            digest = None if step.digest == NEW_THREAD else step.digest
             if step.race and name.endswith("[0]"):
                 race = list(members(self.steps, name := name[:-3]))
                 wants = [Want("race", tuple(map(member_key, race)))]
@@ -148,7 +147,7 @@ class Matching:
         return found
 
     def name_of_wait(self, name: str, want: Want, asking: Asking) -> str | None:
-        """None if the step that it would get may be another branch's, and it can wait to see that."""
+        """None if the step that the wait would get may be another branch's, and the caller can wait to see that."""
         series = self._series_of(name)
         # A name like "order#17" that the task has chosen isn't a repeat of "order".
         if match := _NUMBERED.fullmatch(name):
@@ -163,41 +162,43 @@ class Matching:
         return self._series[name]
 
     def _number(self, name: str, series: _Series, want: Want, asking: Asking) -> int | None:
-        asker = asking.asker
-        own = series.by_digest.get(asker.digest or "", ()) if series.by_digest else ()
+        branch = asking.branch
+        own = series.by_digest.get(branch.digest or "", ()) if series.by_digest else ()
         if first := next((each for each in own if each.number not in series.used and each.fits(want)), None):
             return first.number
         # A number without a step is from a wait that an earlier run has left before it was recorded.
-        keeps_gap = series.position not in series.recorded and (asker.loop is not None or not asking.has_company)
+        keeps_gap = series.position not in series.recorded and (branch.is_coroutine or not asking.has_company)
         alike = [] if keeps_gap else series.alike(want)
         # Before format 5, waits have no digests.
-        has_own = bool(alike) and alike[0].digest != AFTER_RENAMING and (self._job.steps_version or 0) >= 2
+        has_own = bool(alike) and alike[0].digest != AFTER_RENAMING and self._is_format_5
         is_alone = not (has_own or asking.has_company)
-        if is_alone and self._is_passed(series.recorded.get(series.position), want, asker, has_alike=bool(alike)):
+        if is_alone and self._is_passed(series.recorded.get(series.position), want, branch, has_alike=bool(alike)):
             self.renamed.add(name)
             problem = f"the wait {name!r} is now for the signal {want.key!r}, but the job has passed it with another"
-            self._warn(name, f"{problem}, and keeps that outcome")
+            self._warn("renamed", name, f"{problem}, and keeps that outcome")
             return series.position
         number = alike[0].number if alike else series.next_for(want, skips_kinds=asking.has_company)
         found = series.recorded.get(number)
         is_foreign = found is not None and found.digest is not None
-        if found is not None and asking.may_defer and (is_foreign or (asking.has_company and not alike)):
+        # Coroutines get their steps in the recorded order, so they ask in the same order in each run.
+        is_ordered = branch.is_coroutine and self._is_format_5
+        if found is not None and asking.may_defer and not is_ordered and (is_foreign or (asking.has_company and not alike)):
             return None
-        if asking.has_company and (is_foreign or not asking.is_ordered):
+        if asking.has_company and (is_foreign or not is_ordered):
             overlap = len(alike) == 2 and (alike[0].step.ended_on is None or alike[1].step.started_on < alike[0].step.ended_on)
-            if overlap or series.guessed.get(want, asker) is not asker:
+            if overlap or series.guessed.get(want, branch) is not branch:
                 problem = f"the wait {name!r} is ambiguous: concurrent branches use it alike, and may get each other's"
-                self._warn(name, f"{problem}; give each branch its own name")
+                self._warn("ambiguous", name, f"{problem}; give each branch its own name")
             if found is not None:
-                series.guessed[want] = asker
+                series.guessed[want] = branch
         return number
 
-    def _is_passed(self, wait: _Recorded | None, want: Want, asker: Asker, *, has_alike: bool) -> bool:
-        """Whether only its signal differs. If another wait fits, the job must also have gone on from this one."""
+    def _is_passed(self, wait: _Recorded | None, want: Want, branch: Branch, *, has_alike: bool) -> bool:
+        """Whether only the recorded wait's signal differs. If another wait fits, the job must also have gone on from this one."""
         if wait is None or wait.fits(want) or not want.kind == wait.wants[0].kind == "signal":
             return False
-        # With another digest it is from elsewhere in the code, as from the handler of an error that no longer occurs.
-        own = asker.digest if asker.is_after_failure else None
+        # With another digest the wait is from elsewhere in the code, as from the handler of an error that no longer occurs.
+        own = branch.digest if branch.is_after_failure else None
         if wait.step.state not in ("done", "timed_out") or wait.step.digest not in (None, AFTER_RENAMING, own):
             return False
         later = itertools.takewhile(lambda step: step is not wait.step, reversed(self._job.steps))
@@ -206,7 +207,7 @@ class Matching:
     def check_child(self, name: str, job: NewJob, step: Step | None) -> None:
         if step is not None and step.kind == "child" and not _is_of(job, step):
             problem = f"a child of {name!r} matches no recorded child, and gets the result of {step.name!r} all the same"
-            self._warn("", f"{problem}; compute its details in a step, so that every run has the same")
+            self._warn("other_child", "", f"{problem}; compute its details in a step, so that every run has the same")
 
     def names_of_children(self, name: str, jobs: list[NewJob]) -> list[str]:
         names = [f"{name}[{index}]" for index in range(len(jobs))]
@@ -229,7 +230,8 @@ class Matching:
                 self.check_child(name, jobs[index], recorded)
         return names
 
-    def _warn(self, subject: str, text: str) -> None:
-        if subject not in self._warned:
-            self._warned.add(subject)
-            log.warning("%s %s: %s", self._job.name, self._job.uuid, text)
+    def _warn(self, subject: str, name: str, text: str) -> None:
+        """Once for each name."""
+        if name not in self._warned:
+            self._warned.add(name)
+            self._notices.append(Notice(subject, "%s %s: %s", text))

@@ -1,7 +1,8 @@
 """Coroutines that wait for steps.
 
-They get those one at a time, in the order of settling, and each when the branches have done all that the previous one allows.
-So every run sees the same sequence. The run is suspended only when none of its branches can go on.
+If `asyncio.wait` returns the first of two sleeps, a later run finds both settled, and must still see the same one end first. So
+coroutines get their steps one at a time, in the order of settling, and each when the branches have done all that the previous one
+allows. The run is suspended only when none of its branches can go on.
 """
 
 from __future__ import annotations
@@ -17,25 +18,28 @@ from typing import Any
 
 from jobboard._core.running import running
 from jobboard._guesses import coroutines as guess
-from jobboard._suspendable import Suspendable
-from jobboard._versions import PREFIX
-from jobboard._wait import Wait
+from jobboard._replay.versions import PREFIX
+from jobboard._replay.wait import Wait
 from jobboard._waits import Suspended
+from jobboard._workflows.suspender import Suspender
 
 #: Seconds that a branch may spend between steps. After that it is taken for a background task, which never ends.
 _BRANCH_TIMEOUT = 2
 #: Seconds that a run waits in all for such branches to ask for earlier steps. The code may no longer have those.
 _GAP_TIMEOUT = 1
 #: The bounds of the seconds between two looks.
-_SHORTEST_PAUSE, _LONGEST_PAUSE = 0.001, 0.02
+_SHORTEST_PAUSE = 0.001
+_LONGEST_PAUSE = 0.02
 #: Seconds until a poll that has failed is repeated.
 _RETRY = 0.1
-#: Turns of the event loop in which the end of one task reaches the next, and after which a task is taken to be spinning.
-_TURNS, _MAX_TURNS = 3, 100
+#: Turns of the event loop in which the end of one task reaches the next.
+_TURNS = 3
+#: Turns after which a task is taken to be spinning.
+_MAX_TURNS = 100
 
 
 def _excuse(task: asyncio.Task[Any]) -> None:
-    """Its parent may be unwound before it awaits this task, and asyncio would log that as an error."""
+    """A task's parent may be unwound before it awaits the task, and asyncio would log that as an error."""
     if not task.cancelled():
         task.exception()
 
@@ -49,20 +53,27 @@ class _Parked(asyncio.Future[None]):
 class Parking:
     """For one run in one event loop."""
 
-    def __init__(self, run: Suspendable) -> None:
-        self._run, self._loop, self._order = run, asyncio.get_running_loop(), run._journal.order
+    def __init__(self, run: Suspender) -> None:
+        self._run = run
+        self._loop = asyncio.get_running_loop()
+        self._order = run.journal.history.order
         #: The run, or None in a thread that was started without its context.
         self._context = running.get()
         self._parked: dict[Any, _Parked] = {}
-        #: Those whose steps lack a place, by name; those that have all, by the last place; and those that wait for the replay.
+        #: The coroutines whose steps lack a place in the order, by those steps' names.
         self._unsettled: dict[str, list[_Parked]] = {}
+        #: A heap of the coroutines whose steps all have their places, by the last place.
         self._ready: list[tuple[int, int, _Parked]] = []
+        #: The coroutines in `replayed`, each with its `by_all`.
         self._behind: dict[_Parked, bool] = {}
         self._arrivals = itertools.count()
-        #: Places in the order: the first that has not been looked at, and the first that has not had its turn.
-        self._followed, self._passed = len(self._order.names), 0
+        #: The first place in the order that has not been looked at.
+        self._followed = len(self._order.names)
+        #: The first place that has not had its turn.
+        self._passed = 0
         self._next_look: asyncio.Handle | None = None
-        self._is_polling, self._retry_at = False, 0.0
+        self._is_polling = False
+        self._retry_at = 0.0
         self._turns = self._calm = 0
         #: When the last look was, if it waited for a branch to ask; and the seconds left for that.
         self._gap_seen: float | None = None
@@ -70,28 +81,31 @@ class Parking:
 
     async def turn_of(self, what: Wait | str) -> None:
         """Returns when a wait or the step with this name is settled, and it is its turn. It may raise `Suspended` instead."""
-        order, journal, future = self._order, self._run._journal, _Parked(loop=self._loop)
+        order = self._order
+        journal = self._run.journal
+        future = _Parked(loop=self._loop)
         with journal.lock:
             wait, names = (None, [what]) if isinstance(what, str) else (what, what.deciding or what.names)
-            left = [name for name in names if (wait is not None and name not in journal.steps) or order.is_open(name)]
+            left = [name for name in names if (wait is not None and name not in journal.history.steps) or order.is_open(name)]
         if not left:
             if (place := max((order.places.get(name, -1) for name in names), default=-1)) < 0:
                 return
             heapq.heappush(self._ready, (place, next(self._arrivals), future))
-        future.wait, future.needed = wait, 1 if wait is not None and wait.kind == "race" else len(left)
+        future.wait = wait
+        future.needed = 1 if wait is not None and wait.kind == "race" else len(left)
         for name in left:
             self._unsettled.setdefault(name, []).append(future)
         if wait is not None:
-            self._run._poller.open(wait)
+            self._run.poller.open(wait)
         try:
             await self._park(future)
         except asyncio.CancelledError:
             if wait is not None:
-                wait.give_up()
+                journal.apply(wait.give_up)
             raise
         finally:
             if wait is not None:
-                self._run._poller.close(wait)
+                self._run.poller.close(wait)
 
     @property
     def is_replaying(self) -> bool:
@@ -107,7 +121,7 @@ class Parking:
 
     async def _park(self, future: _Parked) -> None:
         self._parked[task := asyncio.current_task()] = future
-        self._run._askers.active = time.monotonic()
+        self._run.branches.active = time.monotonic()
         self.wake()
         try:
             await future
@@ -121,10 +135,12 @@ class Parking:
             self._next_look = self._loop.call_soon(self._look, context=contextvars.Context())
 
     def _look(self) -> None:
-        run, now, self._next_look = self._run, time.monotonic(), None
+        run = self._run
+        now = time.monotonic()
+        self._next_look = None
         if not self._parked:
             return None
-        if run._is_suspending or run._has_returned:
+        if run.state.is_suspending or run.state.has_returned:
             return self._unwind()
         self._follow()
         if self._ready or self._behind:
@@ -133,11 +149,11 @@ class Parking:
         elif self._is_stuck(now):
             self._calm += 1
             if self._calm > _TURNS:
-                run._suspend()
+                run.suspend()
             return self.wake()
         self._turns = self._calm = 0
         self._poll(now)
-        pause = min(max((now - run._askers.active) / 4, _SHORTEST_PAUSE), _LONGEST_PAUSE)
+        pause = min(max((now - run.branches.active) / 4, _SHORTEST_PAUSE), _LONGEST_PAUSE)
         self._next_look = self._loop.call_later(pause, self._look)
         return None
 
@@ -152,7 +168,7 @@ class Parking:
             heapq.heappop(self._ready)
 
     def _others(self) -> list[asyncio.Task[Any]]:
-        return [task for task in self._run._askers.tasks(self._loop).difference(self._parked) if not task.done()]
+        return [task for task in self._run.branches.tasks(self._loop).difference(self._parked) if not task.done()]
 
     def _is_calm(self) -> bool:
         """Whether no branch can run before the next event from outside."""
@@ -168,7 +184,7 @@ class Parking:
     def _release(self, now: float) -> bool:
         """Lets the next branch go on, or all that wait for the end of the replay. Returns whether there was one."""
         self._turns = self._calm = 0
-        if self._run._preparing:
+        if self._run.preparing:
             return False
         place = self._ready[0][0] if self._ready else None
         is_next = place is not None and self._is_next(place, now)
@@ -180,13 +196,17 @@ class Parking:
                 return True
         if is_next:
             place, _, future = heapq.heappop(self._ready)
-            self._passed, self._gap_seen, self._run._askers.active = max(self._passed, place + 1), None, now
+            self._passed = max(self._passed, place + 1)
+            self._gap_seen = None
+            self._run.branches.active = now
             future.set_result(None)
         return is_next
 
     def _is_next(self, place: int, now: float) -> bool:
         """Whether no earlier step is still to be asked for or to arrive."""
-        steps, asked, has_gap = self._run._steps, self._run._askers.asked, False
+        steps = self._run.steps.calls
+        asked = self._run.journal.replay.asked
+        has_gap = False
         for name in self._order.names[self._passed : place]:
             if (step := steps.get(name)) is not None and step.is_arriving:
                 return False
@@ -197,7 +217,7 @@ class Parking:
         """Whether a branch is busy between steps, and there is time left to wait for it."""
         if self._gap_seen is not None:
             self._gap_time -= now - self._gap_seen
-        in_steps = {step.task for step in list(self._run._steps.values()) if step.task and step.is_open}
+        in_steps = {step.task for step in list(self._run.steps.calls.values()) if step.task and step.is_open}
         is_waiting = self._gap_time > 0 and not all(task in in_steps or guess.waits_for_tasks(task) for task in self._others())
         is_waiting = is_waiting and not self._has_time_limit(self._gap_time + _GAP_TIMEOUT)
         self._gap_seen = now if is_waiting else None
@@ -213,17 +233,17 @@ class Parking:
 
     def _is_stuck(self, now: float) -> bool:
         run = self._run
-        if run._has_open_steps() or self._lacks_place():
-            run._askers.active = now
+        if run.has_work() or self._lacks_place():
+            run.branches.active = now
             return False
         if any(future.done() or future.wait is None for future in self._parked.values()):
             return False
-        return now - run._askers.active > _BRANCH_TIMEOUT or all(map(guess.waits_for_tasks, self._others()))
+        return now - run.branches.active > _BRANCH_TIMEOUT or all(map(guess.waits_for_tasks, self._others()))
 
     def _poll(self, now: float) -> None:
         def poll() -> None:
             try:
-                if not self._run._poller.poll():
+                if not self._run.poller.poll():
                     self._retry_at = time.monotonic() + _RETRY
             finally:
                 self._is_polling = False
@@ -232,18 +252,19 @@ class Parking:
                     self._loop.call_soon_threadsafe(self.wake)
 
         # During the replay, a new wait may be one that the first run has left.
-        is_due = self._lacks_place() or (self._run._poller.is_due and not self._ready)
+        is_due = self._lacks_place() or (self._run.poller.is_due and not self._ready)
         if is_due and not self._is_polling and now >= self._retry_at:
             self._is_polling = True
             try:
                 # Long steps may have all threads of the event loop's pool.
                 threading.Thread(target=poll, name="jobboard-waits", daemon=True).start()
             except RuntimeError:
-                self._is_polling, self._retry_at = False, now + _RETRY
+                self._is_polling = False
+                self._retry_at = now + _RETRY
 
     def _unwind(self) -> None:
-        is_suspending = self._run._is_suspending
-        for task in self._run._askers.tasks(self._loop) if is_suspending else ():
+        is_suspending = self._run.state.is_suspending
+        for task in self._run.branches.tasks(self._loop) if is_suspending else ():
             task.add_done_callback(_excuse)
         for future in self._parked.values():
             if future.done():

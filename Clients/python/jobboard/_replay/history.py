@@ -1,0 +1,198 @@
+"""A run's view of its job's steps and signals: those of the claim, and all that the run has recorded or learned since."""
+
+from __future__ import annotations
+
+import math
+import shlex
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
+from typing import Any
+
+from jobboard._core import values
+from jobboard._core.steps import NewStep, is_name
+from jobboard._replay.order import Order
+from jobboard._replay.room import Room
+from jobboard.models import Job, Step
+
+#: The sections of a checkpoint that hold steps by name: their results, their kept errors, and that a result is missing.
+STEPS = "$steps"
+ERRORS = "$errors"
+UNSTORED = "$unstored"
+
+
+@dataclass(slots=True, eq=False)
+class NewWait:
+    """A sleep, wait for a signal or child that the job lacks."""
+
+    name: str
+    kind: str
+    #: Its position among the children of a call, or the members of a race.
+    index: int
+    digest: str | None
+    #: The signal, or the child's board. The caller adds the board and the following fields.
+    subject: str | None = None
+    #: By this machine's clock.
+    deadline: float = math.inf
+    step: NewStep = field(init=False)
+
+
+def _local_step(name: str, kind: str, state: str, value: Any = None, signal: str | None = None) -> Step:
+    return Step.from_json({"name": name, "kind": kind, "state": state, "value": value, "signal": signal})
+
+
+def copied(value: Any, what: str) -> Any:
+    """A value as a later run will see it, which shares nothing with the original."""
+    return values.decode(values.encode(value, what))
+
+
+def value_of(step: Step) -> Any:
+    """The task may change what it gets."""
+    return copied(step.value, "the result") if isinstance(step.value, dict | list) else step.value
+
+
+class History:
+    def __init__(self, job: Job, checkpoint: Mapping[str, Any]) -> None:
+        self.job = job
+        self.is_format_5 = (job.steps_version or 0) >= 2
+        #: It has the results that can't be steps of their own, as before format 4. The caller replaces it after each write.
+        self.checkpoint = checkpoint
+        self._unstored = checkpoint.get(UNSTORED, ())
+        #: The steps that the cluster has. A reopened one must be recorded again.
+        self.steps = {step.name: step for step in job.steps if step.state != "reopened"}
+        self.order = Order(job.steps)
+        self.room = Room(job, len(self.steps))
+        #: The signals of the claim that no wait has taken.
+        self.inbox = list(job.signals)
+        #: The waits whose signals the task has been given.
+        self.received: set[str] = set()
+        #: The new waits for signals. Another thread may send one while the run ends.
+        self.planned: list[str] = []
+        #: The steps of each call or race whose failure the task has been given.
+        self.failed_waits: list[list[str]] = []
+        #: The waits that this run has sent before its end.
+        self.sent: dict[str, NewWait] = {}
+
+    def claimed_steps(self) -> list[Step]:
+        """The steps that earlier runs have recorded, oldest first."""
+        members = self.checkpoint
+        return [*filter(None, map(self.find, [*members[STEPS], *members.get(ERRORS, ())])), *self.job.steps]
+
+    def find(self, name: str, *, with_errors: bool = True) -> Step | None:
+        """The step that a run must not repeat."""
+        step = self.steps.get(name)
+        if step is not None and (step.state == "done" or step.kind != "value"):
+            return step
+        members = self.checkpoint
+        if name in members[STEPS]:
+            return _local_step(name, "value", "done", members[STEPS][name])
+        if with_errors and name in members.get(ERRORS, ()):
+            return _local_step(name, "value", "failed", members[ERRORS][name])
+        return step if with_errors and step is not None and step.state == "failed" else None
+
+    def has_own_place(self, name: str) -> bool:
+        """Any other result goes into the checkpoint, which takes every name, also one that an error has used."""
+        return name not in self.steps and is_name(name)
+
+    def is_unstored(self, name: str) -> bool:
+        """Whether an earlier run has done the step, but couldn't store its result."""
+        step = self.steps.get(name)
+        # This run's own marks have no time. It may try such a step again.
+        return (step is not None and step.state == "unstored" and step.ended_on is not None) or name in self._unstored
+
+    def how_to_repeat(self, name: str) -> str:
+        """For a step whose result couldn't be stored. `--from-step` doesn't find the marks in a checkpoint."""
+        if name not in self.steps:
+            return "to repeat it, make room and rename it"
+        option = shlex.quote(f"--from-step={name}") if name.startswith("-") else f"--from-step {shlex.quote(name)}"
+        return f"to repeat it, correct the task and run: jobboard restore {self.job.uuid} --board {self.job.board} {option}"
+
+    def note_result(self, new: NewStep, state: str) -> None:
+        """The cluster has recorded this result. As there, the first one of a name stays."""
+        step = _local_step(new.name, "value", state, values.decode(new._value) if new._value else None)
+        if self.steps.setdefault(new.name, step) is step:
+            self.room.fill(new.name, len(new._value))
+        order = self.order
+        # Shared requests are sent one at a time. Any other step may have been settled before or after this one.
+        if self.is_format_5 and (order.pending or order.unplaced) and new.name not in order.places:
+            order.unplaced.add(new.name)
+        elif self.is_format_5:
+            order.place(new.name)
+
+    def doubt_place(self, name: str) -> None:
+        """Before a step is sent in a request of its own."""
+        if self.is_format_5 and name not in self.order.places:
+            self.order.unplaced.add(name)
+
+    def has_signal_for(self, waits: list[NewWait]) -> bool:
+        """Whether one of the waits would take a signal that came with the claim."""
+        if not self.inbox:
+            return False
+        return not {each.subject for each in waits if each.kind == "signal"}.isdisjoint(each.name for each in self.inbox)
+
+    def note_sending(self, waits: list[NewWait]) -> None:
+        self.sent.update((each.name, each) for each in waits)
+        self.order.pending.update([each.name for each in waits])
+
+    def note_refusal(self, waits: list[NewWait]) -> None:
+        self.order.pending.difference_update([each.name for each in waits])
+
+    def note_waits(self, waits: list[NewWait], *, is_race: bool) -> None:
+        """The cluster has recorded them. Only this run can take the signals of the claim, so it knows which waits get those."""
+        for each in waits:
+            self.room.fill(each.name)
+            signal = each.subject if each.kind == "signal" else None
+            self.steps[each.name] = _local_step(each.name, each.kind, "pending", signal=signal)
+        self._take_signals([each for each in waits if each.kind == "signal"], is_race)
+
+    def _take_signals(self, waits: list[NewWait], is_race: bool) -> None:
+        for signal in list(self.inbox) if waits else ():
+            if (wait := next((each for each in waits if each.subject == signal.name), None)) is None:
+                continue
+            waits = [each for each in waits if each is not wait]
+            self.inbox = [each for each in self.inbox if each is not signal]
+            self.room.take_from_inbox(signal)
+            self.doubt_place(wait.name)
+            self._settle(_local_step(wait.name, "signal", "done", signal.value, signal.name), is_race)
+            if not self.is_format_5:
+                self.order.place(wait.name)
+            self.order.pending.discard(wait.name)
+            if is_race or not waits:
+                return
+
+    def is_awaited(self, name: str) -> bool:
+        return name in self.order.pending or (name in self.sent and name not in self.steps)
+
+    def note_settled(self, step: Step) -> None:
+        """For each step that the cluster lists as settled, in that order."""
+        if self.is_awaited(step.name):
+            self._settle(step, bool(step.race))
+            self.room.settle(step)
+        self.order.place(step.name)
+
+    def _settle(self, step: Step, is_race: bool) -> None:
+        self.steps[step.name] = step
+        race = step.name.rpartition("[")[0]
+        for name in [name for name in self.order.pending if name.rpartition("[")[0] == race] if is_race else ():
+            if name != step.name:
+                self.steps[name] = _local_step(name, self.steps[name].kind, "withdrawn")
+                self.order.pending.discard(name)
+
+    def note_referenced(self, step: Step) -> None:
+        """For a step that was read again, with a child's result that the claim only referred to."""
+        if step.name in self.steps and self.steps[step.name].referenced:
+            self.steps[step.name] = step
+
+    def deadlines(self) -> Iterator[float]:
+        """Of the pending waits."""
+        for name in list(self.order.pending):
+            if name in self.sent:
+                yield self.sent[name].deadline
+            elif (until := self.steps[name].until) is not None:
+                yield until.timestamp()
+
+    def unread(self) -> list[str]:
+        """The waits that have taken a signal or may still do so, although the task was not given it."""
+        steps = self.steps.copy()
+        names = [name for name, step in steps.items() if step.kind == "signal" and step.state in ("done", "pending")]
+        names += [name for name in self.planned if name not in steps]
+        return [name for name in names if name not in self.received]

@@ -1,0 +1,206 @@
+"""Answers a handler's requests from the steps that earlier runs have recorded.
+
+Each run starts at the top of its handler. So `step("charge")` must get the recorded result in a later run, and the second
+`sleep("poll")` must get "poll#2". Tests/Conformance/transcripts/replay has an example of each rule.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Hashable, Mapping, Sequence
+from typing import Any, NamedTuple
+
+from jobboard._core import digests, formats
+from jobboard._core.posts import NewJob
+from jobboard._core.steps import MAX_AT_ONCE, checked_name
+from jobboard._members import Call, Member, Sleep, WaitFor
+from jobboard._replay.branch import Asking, Branch
+from jobboard._replay.history import History, NewWait
+from jobboard._replay.matching import AFTER_RENAMING, NEW_THREAD, Matching, Want, members
+from jobboard._replay.notice import Notice
+from jobboard._replay.versions import Versions
+from jobboard._replay.wait import Race, Wait, check_kind, used_twice
+from jobboard.errors import InvalidArgument, TooLarge
+from jobboard.models import Job, Step
+
+
+class Suspension(NamedTuple):
+    #: The steps whose ends wake the job.
+    names: list[str]
+    needs_all: bool
+
+
+class Replay:
+    """For one run. Calls that change it must not overlap, but any thread may read it meanwhile.
+
+    A request that is a mistake raises an error. One for a wait returns None if the branch should first let the others take
+    their recorded steps. The caller tells `history` what the cluster has recorded and settled, and logs the `notices`.
+    """
+
+    def __init__(self, job: Job, checkpoint: Mapping[str, Any]) -> None:
+        self.history = History(job, checkpoint)
+        self.notices: list[Notice] = []
+        #: The branch that has asked for each step.
+        self.asked: dict[str, Branch] = {}
+        #: The names that no step with a function can have. One that fails frees its name.
+        self._taken: set[str] = set()
+        self.versions = Versions(self.history, self.asked, self.notices)
+        self._matching = Matching(job, self.notices)
+        #: The waits that branches are blocked in, oldest first.
+        self.blocking: dict[Wait, None] = {}
+        #: The waits that the job is being suspended for.
+        self.awaited: dict[Wait, None] = {}
+
+    def step(self, name: str, branch: Branch, keeps_errors: bool, is_nested: bool) -> Step | None:
+        """Returns the step to replay, or None if its function must run. `end_step` follows both."""
+        if name in self._taken or name in self.versions.names:
+            raise used_twice(name)
+        recorded = self.history.find(name, with_errors=keeps_errors)
+        if recorded is not None and recorded.kind != "value":
+            check_kind(recorded, "value")
+        self._taken.add(name)
+        self.asked[name] = branch
+        if not is_nested:
+            branch.previous = name
+        return recorded
+
+    def admit_result(self, name: str, is_own: bool, is_checkpoint_full: bool) -> None:
+        """Raises what would keep a new result from being stored. `is_own`: it will be a step, and not in the checkpoint."""
+        if self.history.is_unstored(name) or is_checkpoint_full:
+            problem = "an earlier run may have done it, but couldn't store its result"
+            raise TooLarge(f"the step {name!r} was not started: {problem}; {self.history.how_to_repeat(name)}")
+        if is_own:
+            self.history.room.reserve(name)
+
+    def end_step(self, name: str, branch: Branch, keeps_errors: bool, is_nested: bool) -> bool:
+        """Returns whether the step has failed, so that nothing was recorded."""
+        has_failed = self.history.find(name, with_errors=keeps_errors) is None
+        if not is_nested:
+            branch.failed = name if has_failed else None
+        if has_failed:
+            self._taken.discard(name)
+            self.history.room.release(name)
+        return has_failed
+
+    def sleep(self, asking: Asking, name: str, end: Hashable) -> Wait | None:
+        """`end`: the duration in milliseconds, or the time."""
+        return self._single(asking, name, Want("sleep", end), None)
+
+    def signal(self, asking: Asking, name: str, signal: str | None) -> Wait | None:
+        signal = checked_name(name) if signal is None else checked_name(signal, "a signal's name")
+        return self._single(asking, name, Want("signal", signal), signal)
+
+    def _single(self, asking: Asking, name: str, want: Want, signal: str | None) -> Wait | None:
+        if (numbered := self._matching.name_of_wait(checked_name(name), want, asking)) is None:
+            return None
+        history = self.history
+        digest = AFTER_RENAMING if name in self._matching.renamed and history.is_format_5 else self._digest(asking)
+        if want.kind == "signal" and history.is_format_5 and not (asking.branch.is_handler or asking.branch.is_coroutine):
+            digest = digest or NEW_THREAD
+        self._take([numbered], asking)
+        check_kind(recorded := history.find(numbered), want.kind)
+        return Wait(history, want.kind, [numbered], [NewWait(numbered, want.kind, 0, digest, signal)] if recorded is None else [])
+
+    def child(self, asking: Asking, name: str, job: NewJob) -> Wait:
+        if not isinstance(job, NewJob) or not isinstance(name, str):
+            raise InvalidArgument('a call takes a name and a job, as in call("label", print_label.job(7))')
+        self._take([name], asking)
+        check_kind(recorded := self.history.find(name), "child")
+        self._matching.check_child(name, job, recorded)
+        return Wait(self.history, "child", [name], [self._new_child(name, 0, job)] if recorded is None else [])
+
+    def children(self, asking: Asking, name: str, jobs: list[NewJob]) -> Wait:
+        names = self._matching.names_of_children(checked_name(name), jobs)
+        self._take(names, asking)
+        asking.branch.previous = name
+        new = []
+        for index, each in enumerate(names):
+            check_kind(recorded := self.history.find(each), "child")
+            if recorded is None:
+                new.append(self._new_child(each, index, jobs[index]))
+        return Wait(self.history, "child", names, new)
+
+    def _new_child(self, name: str, index: int, job: NewJob) -> NewWait:
+        return NewWait(name, "child", index, digests.of_child(job) if self.history.is_format_5 else None)
+
+    def race(self, asking: Asking, name: str, waits: Sequence[Member]) -> Wait | None:
+        history = self.history
+        keys = tuple(map(_member_key, waits))
+        if not 0 < len(waits) <= MAX_AT_ONCE:
+            raise InvalidArgument(f"first takes 1 to {MAX_AT_ONCE} waits")
+        if not history.is_format_5:
+            raise formats.unsupported("first needs", 5)
+        if (numbered := self._matching.name_of_wait(checked_name(name), Want("race", keys), asking)) is None:
+            return None
+        check_kind(history.find(numbered), "race")
+        for step in (recorded := list(members(history.steps, numbered))):
+            check_kind(step, "race")
+        names = [f"{numbered}[{index}]" for index in range(len(recorded) or len(waits))]
+        digest = self._digest(asking)
+        self._take(names, asking)
+        for step, wait in zip(recorded, waits, strict=False):
+            if isinstance(wait, Call):
+                self._matching.check_child(name, wait.job, step)
+        asked = [(kind, subject if kind == "signal" else None) for kind, subject in keys]
+        new = [
+            NewWait(names[index], kind, index, keys[index][1] if kind == "child" else digest, signal)
+            for index, (kind, signal) in enumerate(() if recorded else asked)
+        ]
+        return Race(history, names, new, asked)
+
+    def _take(self, names: list[str], asking: Asking) -> None:
+        for name in names:
+            if name in self.asked or name in self.versions.names:
+                raise used_twice(name)
+            self.asked[name if name in self.history.steps else checked_name(name)] = asking.branch
+            self._taken.add(name)
+            asking.branch.previous = name
+
+    def _digest(self, asking: Asking) -> str | None:
+        """After a failure, the digest tells a version that the wait may be a pause between two tries."""
+        is_needed = asking.has_company or asking.branch.is_after_failure
+        return asking.branch.digest if is_needed and self.history.is_format_5 else None
+
+    def block(self, wait: Wait) -> None:
+        """A branch goes no further until this wait is over."""
+        self.blocking[wait] = None
+
+    def unblock(self, wait: Wait) -> None:
+        del self.blocking[wait]
+
+    def start_early(self) -> list[Wait]:
+        """The waits whose missing steps should be recorded now, since other branches keep the run going."""
+        waits = [wait for wait in self.blocking if not wait.was_sent]
+        for wait in waits:
+            wait.was_sent = True
+        return waits
+
+    def suspend(self, *others: Wait) -> bool:
+        """For when no branch can go on. Returns whether there is anything to wait for."""
+        self.awaited.update(dict.fromkeys([*others, *self.blocking]))
+        return bool(self.awaited)
+
+    def suspension(self) -> Suspension:
+        """The missing steps of `awaited` are recorded with it."""
+        waits = list(self.awaited)
+        if len(waits) == 1 and waits[0].kind != "race":
+            return Suspension((waits[0].pending or waits[0].names)[-MAX_AT_ONCE:], needs_all=True)
+        # Each can go on alone, but not before its last step is settled. If they are too many, some children are left out.
+        waits.sort(key=lambda wait: wait.kind == "child")
+        names = [name for wait in waits for name in (wait.names if wait.kind == "race" else (wait.pending or wait.names)[-1:])]
+        return Suspension(names[:MAX_AT_ONCE], needs_all=False)
+
+    def restart(self) -> list[str]:
+        """For `continue_with`. Returns the waits whose signals go back to the inbox."""
+        if not self.history.is_format_5:
+            raise formats.unsupported("continue_with needs", 5)
+        return self.history.unread()
+
+
+def _member_key(wait: Member) -> tuple[str, str | None]:
+    if isinstance(wait, WaitFor):
+        return "signal", checked_name(wait.signal, "a signal's name")
+    if isinstance(wait, Sleep):
+        return "sleep", None
+    if isinstance(wait, Call) and isinstance(wait.job, NewJob):
+        return "child", digests.of_child(wait.job)
+    raise InvalidArgument(f'first takes waits such as WaitFor("approval"), Sleep("3d") and Call(task.job(7)); got {wait!r:.80}')

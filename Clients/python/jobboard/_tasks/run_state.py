@@ -1,0 +1,139 @@
+"""What a task's calls share with the worker that runs it."""
+
+from __future__ import annotations
+
+import threading
+import time
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from typing import Any, ParamSpec, Protocol, TypeVar
+
+from jobboard._client import Client, Session
+from jobboard._context import Retry
+from jobboard._core import calls
+from jobboard._core.default_limit import counted_failures
+from jobboard._core.posts import NewJob
+from jobboard._replay.final_errors import FinalErrors
+from jobboard._rules import DEFAULT, warn_of_refusal
+from jobboard._tasks.checkpoint import Checkpoint
+from jobboard.errors import ClaimLost, JobboardError, ReadOnly
+from jobboard.models import Job
+
+_P = ParamSpec("_P")
+_T = TypeVar("_T")
+#: Seconds until a job that this worker's code doesn't know is offered again.
+UNKNOWN_DELAY = 10
+#: How often in a row that happens, if only the job's values are unknown.
+_MAX_DELAYS = 360
+
+
+async def in_thread(function: Callable[_P, _T], *args: _P.args, **kwargs: _P.kwargs) -> _T:
+    import asyncio
+
+    return await asyncio.to_thread(function, *args, **kwargs)
+
+
+class _App(Protocol):
+    def _task_of(self, job: Job) -> Any: ...
+    def _function_of(self, name: str) -> object: ...
+    def _board_of(self, child: NewJob) -> str | None: ...
+    def _result_of(self, child: NewJob, plain: Any) -> Any: ...
+
+
+class RunState:
+    app: _App
+    rules = DEFAULT
+    #: The kinds of waits that a test lets end at once.
+    skipped: frozenset[str] = frozenset()
+    #: The thread that has called the task, unless that is a coroutine.
+    thread: threading.Thread | None = None
+    #: Whether the worker could run a child while this run keeps its slot.
+    has_free_slot: Callable[[], bool] = staticmethod(lambda: False)
+    #: The worker has given up on this run.
+    is_over = False
+    has_timed_out = False
+    #: One of the job's callers may have `on_trash`. Only set after a timeout.
+    has_hook_above = False
+    #: The task has ended its own claim, which is no reason to stop it.
+    has_ended_job = False
+    #: Passes that on to the process that watches this one.
+    tell_of_ending: Callable[[int], None] = staticmethod(lambda fence: None)
+    #: How many of the task's calls are waiting for other jobs.
+    waits = 0
+    #: The task has raised an exception, so no further step starts.
+    has_failed = False
+    #: The task is being unwound, and the job will be suspended.
+    is_suspending = False
+    #: The task's coroutine has ended, one way or another.
+    has_returned = False
+    #: The run has begun a new step.
+    has_recorded = False
+    #: The run has recorded a step that counts as progress.
+    has_progressed = False
+    #: Why the job is left to another worker.
+    misfit: str | None = None
+    follow_up_bytes = 0
+    has_too_many_follow_ups = False
+
+    def __init__(self, job: Job, client: Client, session: Session) -> None:
+        self.job = job
+        self.client = client
+        self.session = session
+        self.checkpoint = Checkpoint(job, client)
+        self.finals = FinalErrors()
+        #: The run's calls in the event loop's threads, which a cancel doesn't end.
+        self.threads: set[object] = set()
+        #: The run's asyncio tasks.
+        self.tasks: set[Any] = set()
+
+    @property
+    def is_lost(self) -> bool:
+        return self.is_over or not self.session.holds(self.job)
+
+    @property
+    def failures(self) -> int:
+        """The failures that count towards the job's limit."""
+        return counted_failures(self.job, has_progressed=self.has_progressed)
+
+    def note_step(self, is_progress: bool) -> None:
+        self.has_recorded = True
+        self.has_progressed |= is_progress
+
+    def insist(self, call: Callable[[], _T], *, needs_room: bool = True) -> _T:
+        """Outlasts an outage for as long as the claim does; with `needs_room`, also a lack of memory or disk space."""
+        while True:
+            try:
+                return call()
+            except (*calls.TRANSIENT, ReadOnly) as error:
+                if isinstance(error, ReadOnly):
+                    warn_of_refusal(self.job, error, "has to wait")
+                if self.is_lost or (isinstance(error, ReadOnly) and not needs_room):
+                    raise
+                time.sleep(calls.backoff(5))
+
+    @contextmanager
+    def waiting(self) -> Iterator[None]:
+        self.count_waits(1)
+        try:
+            yield
+        finally:
+            self.count_waits(-1)
+
+    def count_waits(self, change: int) -> None:
+        self.waits += change
+
+    def leave_to_another(self, problem: str) -> None:
+        """During a deployment, another worker may have the code that the values were written for."""
+        if self.checkpoint.misfits < _MAX_DELAYS:
+            self.misfit = problem
+            text = "%s; job %s is delayed by %d s, for a worker with other code"
+            calls.log.warning(text, problem, self.job.uuid, UNKNOWN_DELAY)
+            raise Retry(UNKNOWN_DELAY)
+
+    def count_misfit(self) -> bool:
+        """Returns whether the job may be delayed. Without a checkpoint for the count, all its claims count."""
+        try:
+            self.checkpoint.save_misfits()
+        except JobboardError as error:
+            return isinstance(error, (ClaimLost, *calls.TRANSIENT)) or self.job.claims < _MAX_DELAYS
+        return True

@@ -1,0 +1,56 @@
+"""The branches of a run that ask for steps: its thread, coroutines, and the calls that it gives to other threads."""
+
+from __future__ import annotations
+
+import sys
+import threading
+import time
+from typing import Any
+
+from jobboard._guesses import threads as guess
+from jobboard._replay.branch import Branch
+
+
+def _running_loop() -> Any:
+    # A task in threads must not pay for importing asyncio.
+    find = getattr(sys.modules.get("asyncio.events"), "_get_running_loop", None)
+    return find and find()
+
+
+class Branches:
+    """`handler`: the thread that has called the task, unless that is a coroutine. `tasks`: those in the worker's event loop."""
+
+    def __init__(self, handler: threading.Thread | None, tasks: set[Any]) -> None:
+        self.handler = handler
+        self._tasks = tasks
+        self.threads = {handler} if handler else set()
+        #: When a branch has last asked for a step or got one, by the monotonic clock.
+        self.active = time.monotonic()
+        self._known: dict[object, Branch] = {}
+
+    def current(self) -> Branch:
+        key: object
+        if (loop := _running_loop()) is not None:
+            key = sys.modules["asyncio"].current_task(loop)
+        elif (key := threading.current_thread()) is not self.handler:
+            self.threads.add(threading.current_thread())
+            key = guess.pool_call() or key
+        self.active = time.monotonic()
+        if (branch := self._known.get(key)) is None:
+            is_handler = loop is None and key is self.handler
+            is_one_branch = is_handler or not isinstance(key, threading.Thread)
+            branch = self._known[key] = Branch(is_coroutine=loop is not None, is_handler=is_handler, is_one_branch=is_one_branch)
+        return branch
+
+    def tasks(self, loop: Any) -> set[Any]:
+        """A task that has started its own event loop has that to itself. Call it in that loop."""
+        if (some := next(iter(self._tasks), None)) and some.get_loop() is loop:
+            return self._tasks
+        found: set[Any] = sys.modules["asyncio"].all_tasks(loop)
+        return found
+
+    def has_company(self, branch: Branch) -> bool:
+        """Whether other branches may ask at the same time as this one, which must be the caller."""
+        if branch.is_coroutine:
+            return len(self.tasks(_running_loop())) > 1
+        return not branch.is_handler or len(self.threads) > 1

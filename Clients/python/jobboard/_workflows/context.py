@@ -1,0 +1,287 @@
+"""What a running task can see and do."""
+
+from __future__ import annotations
+
+import functools
+from collections.abc import Awaitable, Callable, Iterable
+from typing import Any, NoReturn, ParamSpec, TypeVar, overload
+
+from jobboard._client import Client, Session
+from jobboard._core import values
+from jobboard._core.posts import NewJob
+from jobboard._core.running import running
+from jobboard._members import Member
+from jobboard._replay.history import copied
+from jobboard._rules import Exceptions
+from jobboard._tasks.checkpoint import VALUE, warn_of_transaction
+from jobboard._tasks.follow_ups import Postable, add_follow_up
+from jobboard._tasks.parents import Parents
+from jobboard._tasks.run_state import RunState, in_thread
+from jobboard._workflows.open_steps import OpenSteps
+from jobboard._workflows.requests import Requests
+from jobboard._workflows.step import current_step, note_seen_loss
+from jobboard._workflows.workflow import Workflow
+from jobboard.errors import InvalidArgument
+from jobboard.models import Job
+
+_P = ParamSpec("_P")
+_T = TypeVar("_T")
+
+
+class Context:
+    """What `current()` returns in a task. Each run starts with fresh context variables.
+
+    `job`: the job as it was claimed.
+    `follow_ups`: the jobs that `post` has collected.
+
+    Some errors would recur in every run, such as an invalid follow-up or a step's name used twice. They trash the job unless the
+    task catches them. If it does, the worker warns of them when the run ends.
+    """
+
+    job: Job
+    follow_ups: list[NewJob]
+
+    def __init__(self, job: Job, client: Client, session: Session) -> None:
+        self.job = job
+        self.follow_ups = []
+        self._state = RunState(job, client, session)
+        self._steps = OpenSteps(self._state)
+
+    @functools.cached_property
+    def _workflow(self) -> Workflow:
+        """Most jobs need none. If two threads make one, both get the first."""
+        workflow: Workflow = vars(self).setdefault("_workflow", Workflow(self._state, self._steps))
+        return workflow
+
+    @property
+    def _is_workflow(self) -> bool:
+        return "_workflow" in vars(self)
+
+    @property
+    def lost(self) -> bool:
+        """True once the claim has ended, as by a cancel or a time limit. A long task should check it and return.
+
+        A step that has seen it true may have stopped early, so the next run does it again. A read in a pool's thread, or
+        in one that was started after the step began, counts as the step's.
+        """
+        if is_lost := self._state.is_lost:
+            note_seen_loss(self._state, list(self._steps.calls.values()))
+        return is_lost
+
+    def sleep(self, name: str, duration: values.Duration | None = None, *, until: values.Time | None = None) -> None:
+        """Suspends the job for a duration, or until a time. It holds no worker meanwhile, and then runs again from the top.
+
+        A name that sleeps or waits have used in this run gets a number, as in "poll#2". Like `wait_for` and `call`, this
+        needs format 4 and can't be used inside a step. A negative duration or timeout counts as 0.
+
+        Concurrent branches can share a name: a later run gives each the wait with its signal or duration, or else the one that
+        followed the same step. If it can't tell, the worker warns that the wait is ambiguous.
+        """
+        self._workflow.waiting.wait(Requests.sleep, name, duration, until)
+
+    async def asleep(self, name: str, duration: values.Duration | None = None, *, until: values.Time | None = None) -> None:
+        """`sleep` for coroutines. Several can wait at once; the job is suspended when no branch can go on."""
+        await self._workflow.waiting.await_(Requests.sleep, name, duration, until)
+
+    def wait_for(
+        self, name: str, timeout: values.Duration | None = None, *, until: values.Time | None = None, signal: str | None = None
+    ) -> Any:
+        """Returns the value of the oldest signal with the name `signal`, by default the step's. Suspends the job until then.
+
+        After `timeout` or at `until`, this run and all later ones get `TimeoutError`, which trashes the job unless it is caught.
+        """
+        return self._workflow.waiting.wait(Requests.signal, name, signal, timeout, until)[0]
+
+    async def await_for(
+        self, name: str, timeout: values.Duration | None = None, *, until: values.Time | None = None, signal: str | None = None
+    ) -> Any:
+        """`wait_for` for coroutines."""
+        return (await self._workflow.waiting.await_(Requests.signal, name, signal, timeout, until))[0]
+
+    def call(self, name: str, job: NewJob, *, detach: bool = False) -> Any:
+        """Posts a child, as in `call("label", print_label.job(7))`, and suspends this job until it has the child's result.
+
+        If the child is trashed, it raises `JobFailed` or `JobCancelled`, which trashes this job unless it is caught.
+        Trashing this job cancels the child, unless `detach` is set or another job waits for it.
+
+        A child goes to the board where `Task.post` would send it. If a quota, a pause or a busy or read-only cluster refuses it,
+        this job tries again a few seconds later, without a failure. Each call of a run needs its own name.
+
+        A job with over 200 steps first waits up to 1 s for the child, as long as resuming would take. That needs a free
+        slot in the worker, and a task without `timeout`, `max_run` or `isolated`.
+        """
+        return self._workflow.loaded([job], self._workflow.waiting.wait(Requests.child, name, job, detach))[0]
+
+    async def acall(self, name: str, job: NewJob, *, detach: bool = False) -> Any:
+        """`call` for coroutines."""
+        return self._workflow.loaded([job], await self._workflow.waiting.await_(Requests.child, name, job, detach))[0]
+
+    def call_all(self, name: str, jobs: Iterable[NewJob], *, detach: bool = False) -> list[Any]:
+        """Calls children side by side, as the steps "NAME[0]", "NAME[1]" and so on.
+
+        When all have ended, it returns their results in order, or raises for the first that has failed.
+
+        Children that don't fit a quota together are called in parts. From format 5 on, a later run may pass the jobs in another
+        order, as from a set. One whose name or details have changed gets the result at its position, with a warning.
+        """
+        jobs = values.one_or_many(jobs)
+        return self._workflow.loaded(jobs, self._workflow.waiting.wait(Requests.children, name, jobs, detach))
+
+    async def acall_all(self, name: str, jobs: Iterable[NewJob], *, detach: bool = False) -> list[Any]:
+        """`call_all` for coroutines."""
+        jobs = values.one_or_many(jobs)
+        return self._workflow.loaded(jobs, await self._workflow.waiting.await_(Requests.children, name, jobs, detach))
+
+    def first(self, name: str, /, *waits: Member) -> tuple[int, Any]:
+        """Waits for the first of several `WaitFor`, `Sleep` and `Call`. Returns its index, and its signal's value or result.
+
+        The winner is recorded, so every run gets the same. The others take no signal, and their children are cancelled. If a
+        failed child wins, it raises as `call` does. A signal that is in the inbox wins at once, the oldest first.
+
+        The steps are named "NAME[0]", "NAME[1]" and so on, and in a loop "NAME#2[0]". All children must be for one board. It
+        needs format 5.
+        """
+        return self._workflow.winner(waits, self._workflow.waiting.wait(Requests.race, name, waits))
+
+    async def afirst(self, name: str, /, *waits: Member) -> tuple[int, Any]:
+        """`first` for coroutines."""
+        return self._workflow.winner(waits, await self._workflow.waiting.await_(Requests.race, name, waits))
+
+    def continue_with(self, /, *args: Any, **kwargs: Any) -> NoReturn:
+        """Starts the job again with these arguments for its task, and without its steps and checkpoint. Also for coroutines.
+
+        The job keeps its uuid, key, callers, `on_trash` and the signals that the task has not received. Its unfinished children
+        are cancelled, unless they are detached.
+
+        It raises `Suspended`, and open steps end first, unless a `TaskGroup` cancels them. It needs format 5, and can't be used
+        inside a step or after `post`.
+        """
+        self._workflow.continue_with(args, kwargs, has_follow_ups=bool(self.follow_ups))
+
+    def version(self, name: str) -> bool:
+        """False for a job that had passed this point before the call was deployed, and True for all others.
+
+        Put the new code under `if run.version("name")`, and the old under `else`. The answer is recorded as the step
+        "$version:NAME", and you can ask again. A job has passed the point if it has steps that this run hasn't asked for, so
+        the old code must have a step. Steps that you have removed may count too, as do those of branches that are slow to replay.
+
+        A result that was recorded before one that this run has asked for doesn't count, since it may be from a step inside that.
+        So ask for the version before any `step` that you add with it.
+        """
+        return self._workflow.version(name)
+
+    async def aversion(self, name: str) -> bool:
+        """`version` for coroutines."""
+        return await self._workflow.aversion(name)
+
+    @property
+    def fence(self) -> int:
+        """Increases with every claim. Pass it to the systems you write to, so that they can refuse an earlier owner."""
+        return self.job.fence or 0
+
+    def progress(self, value: Any) -> None:
+        """Records up to 1 KiB of JSON. If this run ends early, the next one finds it in `job.last_progress`."""
+        self._state.client.extend(self.job, progress=value)
+
+    async def aprogress(self, value: Any) -> None:
+        """`progress` for coroutines."""
+        await in_thread(self.progress, value)
+
+    @property
+    def checkpoint(self) -> Any:
+        """What this or an earlier run has saved last, or None."""
+        return copied(self._state.checkpoint.members.get(VALUE), "the checkpoint")
+
+    def save_checkpoint(self, value: Any) -> None:
+        """Stores up to 64 KiB of JSON with the job until it is complete. Raises `ClaimLost` if this run no longer owns it."""
+        if value is None:
+            raise InvalidArgument("a checkpoint can't be None; to start over, save an empty value such as {}")
+        self._state.checkpoint.save(VALUE, None, copied(value, "the checkpoint"))
+        warn_of_transaction(self.job)
+
+    async def asave_checkpoint(self, value: Any) -> None:
+        """`save_checkpoint` for coroutines."""
+        await in_thread(self.save_checkpoint, value)
+
+    def step(self, name: str, function: Callable[[], _T], *, returns: Any = None, keep_on: Exceptions = ()) -> _T:
+        """Calls the function and stores its result with the job. A later run gets that result without the call.
+
+        The result comes back as JSON would give it, or converted to `returns`. With `convert`, the default for that is
+        the function's return annotation, which a lambda lacks.
+
+        A step that raised can be tried again under its name, unless the error is one of `keep_on`: that is stored, and
+        this run and all later ones get `StepFailed`. Branch on its `details`, or test its `__cause__` with `isinstance`. In
+        later runs, that cause has the original's message, and the public attributes that are stored with it: numbers, truth
+        values, None, and a text of up to 64 bytes named `code`, also one level down, as in `response.status_code`. Any other
+        attribute may hold a secret, and comes back as an empty text, as do its attributes, its items and calls of it.
+
+        Unless the task catches the error, the job is trashed after `StepFailed`, or if a name is used twice in one run, `post` is
+        called inside a step, or the cluster is not finalized to format 3. A step needs the claim, so it raises `ClaimLost` in the
+        cleanup after a timeout or a cancel. If one is running when the job is cancelled, `on_trash` waits up to 60 s, and sees
+        its result. This needs format 5, and a function that the cancel doesn't interrupt. After a restore, that step runs again.
+
+        A result has up to 1 MiB. If the job has no room for another step, the step is refused before its function runs. A result
+        that can't be stored trashes the job, and a restore doesn't repeat that step unless you rename it or pass `from_step`.
+
+        Before format 4, all results share the job's checkpoint. So do those of steps whose names have control characters or over
+        255 bytes; `Client.steps` doesn't list these.
+
+        Steps can run concurrently, in threads or under `gather`. If the task raises an exception, no further step starts, and the
+        job stays claimed until the open ones have ended. Coroutines among them are cancelled after 60 s, or when the claim ends;
+        only the task's `timeout` limits the wait for threads. But a thread that the task has given up gets 60 s, and may then
+        overlap with the next run. That is one under `wait_for` or `timeout` of asyncio, or the only open step when the task fails
+        with the timeout of `Future.result`. A task that returns normally must wait for its steps itself.
+        """
+        result: _T = self._workflow.step(name, function, returns, keep_on)
+        return result
+
+    @overload
+    async def astep(
+        self, name: str, function: Callable[[], Awaitable[_T]], *, returns: Any = None, keep_on: Exceptions = ()
+    ) -> _T: ...
+
+    @overload
+    async def astep(self, name: str, function: Callable[[], _T], *, returns: Any = None, keep_on: Exceptions = ()) -> _T: ...
+
+    async def astep(self, name: str, function: Callable[[], Any], *, returns: Any = None, keep_on: Exceptions = ()) -> Any:
+        """`step` for coroutines. It awaits what the function returns. Steps may run concurrently."""
+        return await self._workflow.astep(name, function, returns, keep_on)
+
+    def parents(self) -> Parents:
+        """The jobs that this one was posted after, with state and result, for `for` and `async for`.
+
+        In an `on_trash` task, that is the trashed job, with its `steps` and `last_failure`.
+
+        If the cluster knows that a parent is missing, the loop raises `Forgotten`, which trashes the job unless it is caught.
+        While no node with an archived parent can be reached, the loop waits.
+        """
+        return Parents(self._state)
+
+    def post(self, task: Postable[_P], /, *args: _P.args, **kwargs: _P.kwargs) -> None:
+        """Posts a follow-up job to this job's board if this run succeeds, atomically with its result.
+
+        An invalid follow-up trashes this job, as do more than 4,096 or 4 MiB. To make one wait for another, give that a `uuid`.
+        If `task` isn't a task, the call raises `AttributeError`, which is an ordinary failure.
+
+        A task that names another board is refused, and if its app's board is another, the worker warns. To reach that board, call
+        `Task.post` in a step, or `call` the task as a child.
+
+        The job fails if its follow-ups are refused for now: by a quota, a key's holder, an unknown dependency or a read-only
+        cluster. The next attempt submits the saved result and follow-ups without running the task. To trash the job at once for a
+        key's holder or a dependency, name `Duplicate` or `NotFound` in `reject_on`.
+
+        If they exceed 64 KiB, or before format 3, the worker keeps the claim instead, and submits them again for up to an hour.
+        When it stops, or nears `max_run`, it saves them as a step. If that fails, as above 1 MiB, it trashes the job. A worker
+        that holds 63 outcomes saves further ones as steps at once, if they fit.
+        """
+        if (step := current_step(self._state)) is not None:
+            problem = f"a follow-up in the step {step.name!r} would be lost when a run skips it; post it after"
+            raise self._state.finals.mark(InvalidArgument(problem))
+        add_follow_up(self._state, self.follow_ups, task, args, kwargs)
+
+
+def current() -> Context:
+    """The context of the job that this thread or coroutine is running."""
+    if not isinstance(context := running.get(), Context):
+        raise RuntimeError("jobboard.current() only works inside a task that a worker runs")
+    return context

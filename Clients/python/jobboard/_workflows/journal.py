@@ -1,0 +1,198 @@
+"""Keeps a run's `Replay` and the cluster in step: it sends the records, and tells the replay what has become of them."""
+
+from __future__ import annotations
+
+import re
+import threading
+import time
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from typing import Any
+
+from jobboard._core import formats, values, workflows
+from jobboard._core.calls import TRANSIENT, Call, T, log
+from jobboard._core.steps import NewStep
+from jobboard._replay.history import ERRORS, STEPS, UNSTORED, NewWait, copied
+from jobboard._replay.notice import Notice
+from jobboard._replay.replay import Replay
+from jobboard._replay.wait import KINDS, Wait
+from jobboard._rules import warn_of_refusal
+from jobboard._tasks.run_state import RunState
+from jobboard._workflows import recorder
+from jobboard._workflows.news import News
+from jobboard.errors import ClaimLost, JobboardError, QuotaExceeded, Unsupported
+from jobboard.models import Step
+
+#: The libraries' own steps, which the cluster doesn't count as progress.
+_INTERNAL = re.compile(r"\$(version:|schema:|refused outcome|retry#|retry\Z)")
+
+
+class Journal:
+    def __init__(self, state: RunState) -> None:
+        self._state = state
+        self.job = state.job
+        self.client = state.client
+        self.replay = Replay(state.job, state.checkpoint.members)
+        self.history = self.replay.history
+        self._news = News(state, self.history)
+        #: When the task asked for its first step, by the monotonic clock.
+        self.began = time.monotonic()
+        #: The seconds from then until the first new step.
+        self.replay_time = 0.0
+        #: How many results this run has recorded.
+        self.records = 0
+        #: Held while the replay changes. The garbage collector may end a coroutine's step meanwhile, in the same thread.
+        self.lock = threading.RLock()
+        #: Held during requests, so that a wait is noted before its end is read.
+        self._waits_lock = threading.Lock()
+
+    def apply(self, change: Callable[..., T], *arguments: Any) -> T:
+        """Calls a method that changes the replay, and logs its warnings."""
+        notices: Sequence[Notice] = ()
+        try:
+            with self.lock:
+                try:
+                    return change(*arguments)
+                finally:
+                    if self.replay.notices:
+                        notices = self.replay.notices.copy()
+                        self.replay.notices.clear()
+        finally:
+            for notice in notices:
+                log.warning(notice.template, self.job.name, self.job.uuid, notice.argument)
+
+    def _run(self, call: Callable[[], Call[T]], *, needs_room: bool = True) -> T:
+        result: T = self._state.insist(lambda: self.client._transport.run(call()), needs_room=needs_room)
+        return result
+
+    @property
+    def is_known_to_record(self) -> bool:
+        return formats.is_known_as_format_4(self.client._cluster)
+
+    def can_record(self, *, fresh: bool = False) -> bool:
+        return self.is_known_to_record or self._run(lambda: formats.has_format_4(self.client._cluster, self.job, fresh=fresh))
+
+    def _end_replay(self) -> None:
+        self.replay_time = self.replay_time or time.monotonic() - self.began
+
+    def admit_result(self, name: str) -> bool:
+        """Raises what would keep a result from being stored. Returns whether it will be recorded as a step of its own."""
+        is_own = self.history.has_own_place(name) and self.can_record()
+        if not is_own and not self._run(lambda: formats.has_format_3(self.client._cluster, self.job, fresh=True)):
+            raise formats.unsupported("steps need", 3)
+        if is_own:
+            self._end_replay()
+        self.apply(self.replay.admit_result, name, is_own, not is_own and self._state.checkpoint.is_too_full_for(name))
+        return is_own
+
+    def admit_wait(self, wait: Wait) -> None:
+        """Checks the wait's new steps, and records them if a signal has come with the claim."""
+        if not self.can_record(fresh=True):
+            raise formats.unsupported(f"{KINDS[wait.kind]} needs", 4)
+        self._end_replay()
+        if self.apply(wait.admit):
+            self.record_waits(wait.new, is_race=wait.kind == "race", needs_room=True)
+
+    def may_block(self, wait: Wait) -> bool:
+        """Whether `admit_wait` may send a request."""
+        return bool(wait.new) and (not self.is_known_to_record or self.history.has_signal_for(wait.new))
+
+    def note(self, new: NewStep, state: str) -> None:
+        """The cluster has recorded this result."""
+        with self.lock:
+            self.history.note_result(new, state)
+            self.records += 1
+        self._state.note_step(not _INTERNAL.match(new.name))
+
+    def record(self, steps: list[NewStep], *, is_race: bool = False, needs_room: bool = True) -> None:
+        record = workflows.record_race if is_race else workflows.record_without_answer
+        try:
+            self._run(lambda: record(self.client._cluster, self.job, steps), needs_room=needs_room)
+        except QuotaExceeded as error:
+            warn_of_refusal(self.job, error, "has to wait")
+            raise
+
+    def store(self, name: str, state: str, value: Any, *, is_own: bool) -> None:
+        """`state`: done, failed or unstored."""
+        if is_own:
+            try:
+                new = _new_step(name, state, value)
+                if not (recorder.is_shared(new) and recorder.record(self.client, self.job, new)):
+                    self._record_alone(new, state)
+                self.note(new, state)
+                return
+            except Unsupported:
+                # An older gateway has answered.
+                formats.lack_format_4(self.client._cluster)
+        checkpoint = self._state.checkpoint
+        section = {"done": STEPS, "failed": ERRORS, "unstored": UNSTORED}[state]
+        self._state.insist(lambda: checkpoint.save(section, name, 1 if state == "unstored" else copied(value, "it")))
+        with self.lock:
+            self.history.checkpoint = checkpoint.members
+
+    def _record_alone(self, new: NewStep, state: str) -> None:
+        # The end of the claim may be what has made the step fail.
+        is_worth_keeping = not (state == "failed" and self._state.is_lost)
+        self.apply(self.history.doubt_place, new.name)
+        try:
+            self.record([new])
+        except JobboardError as error:
+            self.apply(self.history.order.unplaced.discard, new.name)
+            if is_worth_keeping and isinstance(error, (ClaimLost, *TRANSIENT)):
+                self.wind_up(new)
+            raise
+
+    def wind_up(self, new: NewStep) -> None:
+        """If the job was cancelled, its compensation must see the work."""
+        if self.history.is_format_5:
+            with suppress(JobboardError):
+                self.client._transport.run(workflows.wind_up(self.client._cluster, self.job, [new]))
+
+    def record_waits(self, waits: list[NewWait], *, is_race: bool, needs_room: bool = False) -> None:
+        with self._waits_lock:
+            self.apply(self.history.note_sending, waits)
+            try:
+                self.record([each.step for each in waits], is_race=is_race, needs_room=needs_room)
+            except JobboardError:
+                self.apply(self.history.note_refusal, waits)
+                raise
+            self._state.note_step(True)
+            with self.lock:
+                self.history.note_waits(waits, is_race=is_race)
+
+    def refresh(self) -> bool:
+        """Reads which steps have been settled. Returns False if the cluster can't be reached."""
+        history = self.history
+        with self._waits_lock:
+            recorded = [name for name in list(history.order.unplaced) if name in history.steps]
+            try:
+                for step in self._news.settled_steps():
+                    self.apply(history.note_settled, step)
+            except TRANSIENT:
+                if not self._state.is_lost:
+                    return False
+            except JobboardError as error:
+                # A proxy may not pass the route on. The waits then end after a suspension.
+                log.debug("can't read the steps of job %s: %s", self.job.uuid, error)
+            # Then, or if a restore has dropped them, the recorded steps must not wait for a place any longer.
+            with self.lock:
+                for name in recorded:
+                    history.order.place(name)
+        return True
+
+    def resolve(self, wait: Wait) -> None:
+        """Reads the results of children that the wait's steps only refer to."""
+        for name in wait.deciding:
+            if self.history.steps[name].referenced:
+                self._read_from(self._news.offsets[name])
+
+    def _read_from(self, offset: int) -> None:
+        page = self._run(lambda: workflows.steps_page(self.client._cluster, self.job, str(offset)))
+        for step in map(Step.from_json, page["steps"]):
+            self.apply(self.history.note_referenced, step)
+
+
+def _new_step(name: str, state: str, value: Any) -> NewStep:
+    if state == "failed":
+        return NewStep._of(name, "error", {}, value=values.encode(value))
+    return NewStep.unstored(name) if state == "unstored" else NewStep(name, value)

@@ -1,0 +1,78 @@
+"""Keeps a failed run claimed while its steps still work.
+
+If one branch of a `gather` raises while another charges a card, the next run must not start before that charge is recorded.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterator
+
+from jobboard._core.calls import log
+from jobboard._guesses import tracebacks
+from jobboard._replay.final_errors import is_group, with_members
+from jobboard._tasks.run_state import RunState
+from jobboard._workflows.step import StepCall
+
+#: Seconds after a run's failure at which its open `astep`s are cancelled. They may be waiting for the part that has failed.
+#: A step that the task has given up gets as long.
+_STEP_GRACE = 60
+#: Seconds after which it is logged that a failed run waits for steps.
+_QUIET_WAIT = 5
+
+
+class OpenSteps:
+    #: The steps for whose locks the run is unwound. Its branches could go on, so the job is not suspended.
+    locked: list[StepCall] | None = None
+    #: The run also waits for the steps that were cancelled.
+    _awaits_all = False
+    _has_named_steps = False
+
+    def __init__(self, state: RunState) -> None:
+        self._state = state
+        #: The last call of each step that this run has begun.
+        self.calls: dict[str, StepCall] = {}
+
+    def open(self) -> list[StepCall]:
+        return [step for step in list(self.calls.values()) if step.is_open]
+
+    def is_stopped_by(self, errors: list[BaseException]) -> bool:
+        """Whether a run that was unwound for its locks has failed in one of the steps that needed them."""
+        return any(step.has_failed for step in self.locked or ()) and any(isinstance(each, Exception) for each in errors)
+
+    def is_recording(self) -> bool:
+        """Whether the result of a coroutine that was cancelled is on its way."""
+        return any(step.threads for step in list(self.calls.values()))
+
+    def is_any_awaited(self) -> bool:
+        return any(map(self._is_awaited, reversed(list(self.calls.values()))))
+
+    def _is_awaited(self, step: StepCall) -> bool:
+        """A thread that the task has given up, as with `asyncio.wait_for`, may never end."""
+        if not step.is_open or step.is_forgotten:
+            return False
+        if time.monotonic() > step.given_up + _STEP_GRACE and not self._awaits_all:
+            step.is_forgotten = True
+            text = "%s %s has given up the step %r, whose thread still runs after %d s; the next run may overlap with it"
+            log.warning(text, self._state.job.name, self._state.job.uuid, step.name, _STEP_GRACE)
+        return not step.is_forgotten
+
+    def ending(self, error: BaseException) -> Iterator[float]:
+        """After an exception, yields pauses until the open steps have ended. The next run would do them a second time."""
+        state = self._state
+        state.has_failed = True
+        began = time.monotonic()
+        # A TaskGroup cancels its other tasks when one fails, which says nothing about their steps.
+        self._awaits_all = is_group(error) and not any(map(tracebacks.is_from_timeout, with_members(error)))
+        # Of several open steps, there is no telling which the task has waited for.
+        if len(steps := self.open()) == 1 and tracebacks.is_from_future(error):
+            steps[0].give_up()
+        while steps := [step for step in list(self.calls.values()) if self._is_awaited(step)]:
+            waited = time.monotonic() - began
+            if waited > _QUIET_WAIT and not self._has_named_steps:
+                self._has_named_steps = True
+                text = "%s %s has ended, but stays claimed for its open steps: %s; the task's timeout limits that"
+                log.warning(text, state.job.name, state.job.uuid, ", ".join(repr(step.name) for step in steps[:5]))
+            for step in steps if state.is_lost or waited > _STEP_GRACE else ():
+                step.cancel()
+            yield 0.02
