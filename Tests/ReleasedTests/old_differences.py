@@ -107,9 +107,12 @@ DIFFERENCES = [
         "0.4.0", "GoTests/library/inside/outbox::TestEachDialectHasItsPlaceholders", '"max_failures_is_default":true', ALLOWED,
         "a row's options have a new key, which older relays ignore",
     ),
-    Difference(
-        "0.4.0", "PythonTests/test_layers.py::test_no_module_imports", "to a layer", PRIVATE,
-        "it lists the private modules of its own package",
+    *(
+        Difference(
+            release, "PythonTests/test_layers.py::test_no_module_imports", "to a layer", PRIVATE,
+            "it lists the private modules of its own package",
+        )
+        for release in ("0.4.0", "0.5.0")
     ),
     Difference(
         "0.4.0", "PythonTests/test_lost_claims.py::test_a_follow_up_that_is_refused_for_now_is_posted_later[*-100000",
