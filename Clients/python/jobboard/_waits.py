@@ -16,6 +16,10 @@ class Suspended(BaseException):
     then fails, so does the run. A step that needs a coroutine's lock, or one in a database, keeps the job claimed until the wait
     ends.
 
+    Waits that end beside steps could keep one run going until its `timeout` or `max_run`. So after half of that, if all open
+    steps have followed such waits, further branches go on in the next run. If the steps haven't ended after seven eighths of the
+    limit, the branches go on at once.
+
     From format 5 on, coroutines get their steps in the order in which those were settled. So each run has the same winner of
     `asyncio.wait`, and the same error from `gather`. Threads have no such order, and no run has the same timers: use `first`.
     """

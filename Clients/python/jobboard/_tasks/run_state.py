@@ -79,6 +79,8 @@ class RunState:
         self.job = job
         self.client = client
         self.session = session
+        #: By the monotonic clock.
+        self.claimed = time.monotonic()
         self.checkpoint = Checkpoint(job, client)
         self.finals = FinalErrors()
         #: The run's calls in the event loop's threads, which a cancel doesn't end.

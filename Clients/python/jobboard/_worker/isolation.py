@@ -151,7 +151,7 @@ class Isolation:
         """Returns None if the job should go back to the board."""
         with self._changed:
             while True:
-                if run.state.is_lost or (run.job.max_run and time.monotonic() - run.claimed > _LONGEST_WAIT):
+                if run.state.is_lost or (run.job.max_run and time.monotonic() - run.state.claimed > _LONGEST_WAIT):
                     return None
                 if (cell := self._take_idle()) is not None:
                     break
@@ -183,7 +183,7 @@ class Isolation:
             while not cell.is_ready and cell.receive() is None:
                 if (now := time.monotonic()) - cell.started > _LONGEST_START:
                     raise TimeoutError(f"the app was not imported within {_LONGEST_START} s")
-                if run.state.is_lost or (run.job.max_run and now - run.claimed > _SLOW_START):
+                if run.state.is_lost or (run.job.max_run and now - run.state.claimed > _SLOW_START):
                     # If it were killed, an app that is slow to import could never run such a job.
                     cell.idle_since = now
                     with self._changed:

@@ -65,7 +65,7 @@ class Run:
     def __init__(self, app: App, context: Context) -> None:
         self.context, self.job, self._app = context, context.job, app
         self.state = context._state
-        self.claimed, self.state.app = time.monotonic(), app
+        self.state.app = app
         is_suspect = crashes.unmark(self.job)
         self._kept = outcomes.kept(context) if self.job.checkpoint or self.job.steps else None
         try:

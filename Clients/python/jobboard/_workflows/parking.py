@@ -143,7 +143,11 @@ class Parking:
         if run.state.is_suspending or run.state.has_returned:
             return self._unwind()
         self._follow()
-        if self._ready or self._behind:
+        if self._is_held():
+            if not run.has_work():
+                run.suspend()
+                return self.wake()
+        elif self._ready or self._behind:
             if not self._is_calm() or self._release(now):
                 return self.wake()
         elif self._is_stuck(now):
@@ -166,6 +170,13 @@ class Parking:
             self._followed += 1
         while self._ready and self._ready[0][2].done():
             heapq.heappop(self._ready)
+
+    def _is_held(self) -> bool:
+        """Whether the next turn is that of a wait which is left to the next run. All later turns then are too."""
+        if self._behind or not self._ready:
+            return False
+        place, _, future = self._ready[0]
+        return future.wait is not None and place >= self._order.claimed and self._run.holds_waits()
 
     def _others(self) -> list[asyncio.Task[Any]]:
         return [task for task in self._run.branches.tasks(self._loop).difference(self._parked) if not task.done()]

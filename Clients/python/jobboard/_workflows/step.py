@@ -28,6 +28,8 @@ from jobboard.errors import ClaimLost, InvalidArgument, StepFailed, TooLarge, Un
 from jobboard.models import Step
 
 running_step: ContextVar[StepCall | None] = ContextVar("jobboard_step", default=None)
+#: The run in which a wait of this branch has ended without a suspension.
+woken_in: ContextVar[object] = ContextVar("jobboard_woken_in", default=None)
 _THREADS_INHERIT = getattr(sys.flags, "thread_inherit_context", False)
 
 #: In the event loop's threads, this has the `caller` of the current call.
@@ -97,6 +99,7 @@ class StepCall:
         self._branches = branches
         self._calls = calls
         self.name = name
+        self.woken_in = woken_in.get()
         #: The step's calls in the event loop's threads, and its record while that is on its way.
         self.threads: set[object] = set()
 

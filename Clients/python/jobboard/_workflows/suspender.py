@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+import time
 from collections.abc import Iterable
 
 from jobboard._core.calls import log
@@ -13,7 +14,12 @@ from jobboard._workflows.branches import Branches
 from jobboard._workflows.journal import Journal
 from jobboard._workflows.open_steps import OpenSteps
 from jobboard._workflows.polling import Poller, in_requests
+from jobboard._workflows.step import woken_in
 from jobboard.errors import JobboardError
+
+#: The shares of a run's time limit between which `holds_waits` applies. A step may need a held branch, which then gets the rest.
+_HOLD_FROM = 0.5
+_HOLD_UNTIL = 0.875
 
 
 class Suspender:
@@ -26,6 +32,9 @@ class Suspender:
         self.preparing = 0
         #: One token for each thread whose wait or version does so.
         self.requests: set[object] = set()
+        self._has_woken = False
+        #: Stands for this run in `woken_in`, which a pool's thread keeps after the run.
+        self._token = object()
 
     @functools.cached_property
     def poller(self) -> Poller:
@@ -36,6 +45,23 @@ class Suspender:
     def has_work(self) -> bool:
         """Whether a branch is in a step or a request, after which it goes on."""
         return bool(self.preparing or self.requests) or self.steps.is_any_awaited()
+
+    def note_waking(self) -> None:
+        """In a branch whose wait has ended without a suspension."""
+        self._has_woken = True
+        woken_in.set(self._token)
+
+    def holds_waits(self) -> bool:
+        """Whether waits that have ended should go on only in the next run, which has the whole time limit again.
+
+        If many branches each sleep and then run a step, and the steps overlap, a run would go on until it times out. So late in
+        a run that only such steps keep going, no further branch wakes. The job is then suspended, and resumed at once.
+        """
+        state = self.state
+        limit = min(filter(None, (state.rules.timeout, state.job.max_run)), default=0)
+        if not (self._has_woken and _HOLD_FROM * limit <= time.monotonic() - state.claimed < _HOLD_UNTIL * limit):
+            return False
+        return all(step.woken_in is self._token for step in self.steps.open())
 
     def suspend(self, *others: Wait) -> None:
         """For all the waits that branches are in, and these."""

@@ -94,6 +94,7 @@ class Waiting:
             self._suspender.poller.linger(wait, seconds)
         if wait.pending and may_block:
             self.threads.wait(wait)
+            self._suspender.note_waking()
         elif wait.pending:
             self._suspender.suspend(wait)
             raise Suspended
@@ -114,8 +115,11 @@ class Waiting:
             self._prepare(wait)
         if wait.new and (seconds := self._time_to_linger(wait, branch)):
             await self.aside(self._suspender.poller.linger, wait, seconds)
-        if wait.pending or self._state.is_suspending or self._branches.has_company(branch):
+        was_pending = bool(wait.pending)
+        if was_pending or self._state.is_suspending or self._branches.has_company(branch):
             await self.parking().turn_of(wait)
+        if was_pending:
+            self._suspender.note_waking()
         if wait.has_references:
             await self.aside(self.checked, self._journal.resolve, wait)
         return self._results(wait)

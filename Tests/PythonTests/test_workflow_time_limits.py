@@ -1,0 +1,71 @@
+"""Runs that go on because one wait after another ends beside a step."""
+
+import pytest
+from jobboard._nodes import TIMEOUT, wait_for
+from jobboard._workflows import suspender
+from support import HOUR, working
+from workflow_support import STYLES, states, task
+
+
+def relay(app, client, style, runs, steps):
+    """Each branch's step wakes the next branch, and lasts until that has begun its own step or is held."""
+
+    @task(app, style, timeout=HOUR, max_failures=1)
+    async def mailing(calls):
+        def mail(number):
+            steps.append(number)
+            if number < 3:
+                wait_for(lambda: len(calls.run._steps.open()) == 1)
+                client.signal(calls.run.job, f"go {number + 1}")
+                wait_for(lambda: number + 1 in steps or is_held(f"go {number + 1}"))
+
+        def is_held(name):
+            step = calls.run._workflow.journal.history.steps.get(name)
+            return step is not None and step.state == "done" and calls.run._workflow.suspender.holds_waits()
+
+        async def branch(number):
+            await calls.wait_for(f"go {number}")
+            await calls.blocking(f"mail {number}", lambda: mail(number))
+
+        runs.append(1)
+        await calls.together(*map(branch, range(4)))
+
+    with working(app):
+        handle = mailing.post()
+        wait_for(lambda: client.get(handle).suspended)
+        runs.clear()
+        handle.signal("go 0")
+        handle.result(TIMEOUT)
+
+
+@STYLES
+@pytest.mark.parametrize(("share", "run_count"), [(0.5, 1), (0, 2)])
+def test_only_a_run_that_nears_its_time_limit_is_suspended_between_branches(app, direct, monkeypatch, style, share, run_count):
+    monkeypatch.setattr(suspender, "_HOLD_FROM", share)
+    runs = []
+    steps = []
+    relay(app, direct, style, runs, steps)
+    assert (len(runs), steps) == (run_count, [0, 1, 2, 3])
+
+
+@STYLES
+def test_a_step_that_has_not_followed_such_a_wait_holds_none_up(app, direct, monkeypatch, style):
+    monkeypatch.setattr(suspender, "_HOLD_FROM", 0)
+    heard = []
+
+    @task(app, style, timeout=HOUR)
+    async def serving(calls):
+        async def listen():
+            heard.extend([await calls.wait_for("note"), await calls.wait_for("note")])
+
+        def serve():
+            for name in "note", "note#2":
+                wait_for(lambda name=name: name in states(direct, calls.run.job))
+                direct.signal(calls.run.job, "note", name)
+            wait_for(lambda: heard)
+
+        await calls.together(calls.blocking("serve", serve), listen())
+
+    with working(app):
+        serving.post().result(TIMEOUT)
+    assert heard == ["note", "note#2"]
