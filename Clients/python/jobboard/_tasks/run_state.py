@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 import threading
 import time
 from collections.abc import Callable, Iterator
@@ -74,6 +75,8 @@ class RunState:
     misfit: str | None = None
     follow_up_bytes = 0
     has_too_many_follow_ups = False
+    #: A copy from before `show_job` has changed the limit.
+    _claimed_job: Job | None = None
 
     def __init__(self, job: Job, client: Client, session: Session) -> None:
         self.job = job
@@ -94,12 +97,30 @@ class RunState:
 
     @property
     def failures(self) -> int:
-        """The failures that count towards the job's limit."""
-        return counted_failures(self.job, has_progressed=self.has_progressed)
+        """The failures that count towards `max_failures`."""
+        return counted_failures(self._claimed_job or self.job, has_progressed=self.has_progressed)
+
+    @property
+    def max_failures(self) -> int | None:
+        return (self._claimed_job or self.job).max_failures
+
+    def show_job(self) -> None:
+        """Makes the job what the task should read."""
+        self.checkpoint.hide_misfits()
+        if self.job.failures and self.job.max_failures_is_default:
+            self._claimed_job = copy.copy(self.job)
+            self._show_limit()
+
+    def _show_limit(self) -> None:
+        """A task may refund if `failures + 1 >= max_failures`. So the failures that no longer count are added to the limit."""
+        if self._claimed_job is not None and (limit := self.max_failures):
+            vars(self.job).update(max_failures=limit + self.job.failures - self.failures, overcome_failures=0)
 
     def note_step(self, is_progress: bool) -> None:
         self.has_recorded = True
-        self.has_progressed |= is_progress
+        if is_progress:
+            self.has_progressed = True
+            self._show_limit()
 
     def insist(self, call: Callable[[], _T], *, needs_room: bool = True) -> _T:
         """Outlasts an outage for as long as the claim does; with `needs_room`, also a lack of memory or disk space."""

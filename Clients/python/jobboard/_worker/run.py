@@ -98,7 +98,7 @@ class Run:
 
     def _call(self, handler: Callable[[], Any], loop: Callable[[], Loop]) -> Ending:
         running.set(self.context)
-        self.state.checkpoint.hide_misfits()
+        self.state.show_job()
         self._thread, self.began, self.state.thread = stacks.this_thread(), time.monotonic(), threading.current_thread()
         with _integrations.observing(self.job):
             try:
@@ -131,7 +131,7 @@ class Run:
         if self._handler is None or self.state.is_lost:
             return self._skipped()
         running.set(self.context)
-        self.state.checkpoint.hide_misfits()
+        self.state.show_job()
         self.began = time.monotonic()
         with _integrations.observing(self.job):
             try:
@@ -287,9 +287,9 @@ class Run:
             log.warning("%s %s has caught an error that would have trashed it: %s", self.job.name, self.job.uuid, text)
 
     def _fate(self) -> str:
-        job, failures = self.job, self.state.failures
-        count = f"failure {failures + 1}" + (f" of {job.max_failures}" if job.max_failures else "")
-        is_last = job.max_failures and failures + 1 >= job.max_failures
+        limit, failures = self.state.max_failures, self.state.failures
+        count = f"failure {failures + 1}" + (f" of {limit}" if limit else "")
+        is_last = limit and failures + 1 >= limit
         return f"{'goes to the trash' if is_last else 'will run again'} ({count})"
 
     def _suspension(self, errors: list[BaseException]) -> Ending:

@@ -34,6 +34,9 @@ class Context:
     `job`: the job as it was claimed.
     `follow_ups`: the jobs that `post` has collected.
 
+    A failure trashes the job if `job.failures + 1 >= job.max_failures`. The default limit counts from the last new step, so here
+    it includes the earlier failures, and rises when this run records a step.
+
     Some errors would recur in every run, such as an invalid follow-up or a step's name used twice. They trash the job unless the
     task catches them. If it does, the worker warns of them when the run ends.
     """

@@ -116,7 +116,7 @@ class Attempt:
             traceback="".join(traceback.format_exception(type(cause), cause, frames)),
         )
         is_rejected = not isinstance(raised, Retry) and self._state.rules.rejects(raised)
-        if is_rejected or 0 < (job.max_failures or 0) <= self._state.failures + 1:
+        if is_rejected or 0 < (self._state.max_failures or 0) <= self._state.failures + 1:
             self._result.errors.append(error)
             self._finish(TaskResultStatus.FAILED)
         else:

@@ -1,0 +1,24 @@
+"""A task can tell from its job whether another failure would trash it."""
+
+import pytest
+from jobboard import current
+from workflow_support import STYLES, task
+
+
+@STYLES
+@pytest.mark.parametrize(("options", "runs"), [({}, 39), ({"max_failures": 20}, 20)])
+def test_a_task_that_compares_its_failures_with_the_limit_finds_its_last_run(app, job_board, direct, style, options, runs):
+    is_last = []
+
+    @task(app, style, **options)
+    async def shipping(calls):
+        job = current().job
+        if job.failures >= 19:
+            await calls.step("pack", int)
+        is_last.append((job.failures + 1 >= job.max_failures, job.failures - job.overcome_failures + 1 >= job.max_failures))
+        raise ConnectionError
+
+    handle = shipping.post()
+    job_board.run_until_idle(app)
+    assert is_last == [(False, False)] * (runs - 1) + [(True, True)]
+    assert (direct.get(handle).state, direct.get(handle).max_failures) == ("TRASHED", 20)
