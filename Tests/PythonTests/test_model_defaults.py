@@ -309,3 +309,23 @@ def test_a_post_that_0_4_0_has_made_can_be_repeated(direct, by):
     for other in Money(amount=2), Money(amount=1, currency="JPY"):
         with pytest.raises(errors.Duplicate if by == "uuid" else errors.IdempotencyKeyReused):
             direct.post_many([pay.using(**options).job([other])], idempotency_key=key)
+
+
+class Login(BaseModel):
+    user: str
+    pwd: str = os.environ.get("NO_SUCH_PWD", "hidden")
+    headers: dict[str, str] = {"X-Api": CURRENCY}
+
+
+class Order(BaseModel):
+    __jobboard_defaults__ = "omit"
+    login: Login
+    price: Money
+
+
+def test_each_default_that_is_sent_unasked_gets_a_warning_with_the_way_out(caplog):
+    assert details(Order(login=Login(user="ann"), price=Money(amount=1)))["login"]["pwd"] == "hidden"
+    for record, names in zip(caplog.records, ["Login.pwd, Login.headers", "Money.currency"], strict=True):
+        assert f"the defaults of {names} are stored in the job" in record.getMessage()
+        assert '__jobboard_defaults__ = "omit"' in record.getMessage()
+    assert "hidden" not in caplog.text

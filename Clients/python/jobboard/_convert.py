@@ -27,6 +27,8 @@ if TYPE_CHECKING:
 Arguments = tuple[list[Any], dict[str, Any]]
 #: The JSON of the arguments whose computed defaults are sent, each with what 0.4.0 sent instead.
 OldForms = dict[bytes, bytes]
+#: Fields of models, by their classes and names.
+_Fields = Collection[tuple[type, str]]
 #: In an error's `details`: the value has a name, a member or a tag that this code doesn't know.
 UNKNOWN = "is_unknown"
 _UNKNOWN = {"enum", "literal_error", "union_tag_invalid", "extra_forbidden", "unexpected_keyword_argument"}
@@ -87,34 +89,41 @@ class Type:
         _refuse_losses(exact, plain, self._what)
         return value, plain
 
-    def _compared(self, value: Any, plain: Any, omits_unset: bool = True, old_forms: OldForms | None = None) -> Any:
+    def _compared(
+        self, value: Any, plain: Any, omits_unset: bool = True, old_forms: OldForms | None = None, guessed: _Fields = ()
+    ) -> Any:
         """Reads it back, since making a dataclass checks nothing, and the writer can do more about a misfit than the reader.
 
-        Only an argument has `old_forms`.
+        Only an argument has `old_forms`. `guessed`: the unset fields that are sent although they could be omitted.
         """
         pairs = list(_pairs(value, arrived := self.load(plain), self._what))
-        changes = list(filter(None, itertools.starmap(_change, pairs)))
+        changes = [(pair[0], change) for pair in pairs if (change := _change(*pair))]
         if changes and omits_unset:
             unset = [(new, name) for old, new, _ in pairs for name in _fields(old) if _has_default(old, name)]
             omitted = [(model, name) for model, name in unset if defaults.is_omitted(type(model), name, self.reader)]
-            if (lean := self._without(omitted, value, arrived)) is not None:
+            sent = {(type(model), name) for model, name in unset} - {(type(model), name) for model, name in omitted}
+            if (lean := self._without(omitted, value, arrived, sent)) is not None:
                 plain, changes = lean, []
                 for kind, name in dict.fromkeys((type(model), name) for model, name in omitted):
                     defaults.warn_of_omitted(kind, name, is_argument=old_forms is not None)
             if old_forms is not None and len(unset) > len(omitted) and (lean := self._without(unset, value, arrived)):
                 old_forms[values.encode(plain, self._what)] = values.encode(lean, self._what)
-        if changes:
+        for number, (part, change) in enumerate(changes, 1):
+            names = [name for name in _fields(part) if (type(part), name) in guessed and name not in part.model_fields_set]
+            if names:
+                warn_once(f"in {self._what}, {change}; {defaults.effect_of_sending(type(part), names)}")
             # The last is the innermost.
-            warn_once(f"in {self._what}, {changes[-1]}")
+            elif number == len(changes):
+                warn_once(f"in {self._what}, {change}")
         return plain
 
-    def _without(self, fields: list[tuple[Any, str]], value: Any, arrived: Any) -> Any:
+    def _without(self, fields: list[tuple[Any, str]], value: Any, arrived: Any, guessed: _Fields = ()) -> Any:
         """Unsets these fields within `arrived`, and returns its JSON. None if they tell the members of a union apart."""
         for model, name in fields:
             model.model_fields_set.discard(name)
         with suppress(InvalidArgument):
             if _are_equal(self.load(lean := self._dumped(arrived, mode="json", exclude_unset=True)), arrived) is not False:
-                return self._compared(value, lean, omits_unset=False)
+                return self._compared(value, lean, omits_unset=False, guessed=guessed)
         return None
 
     def dump_loosely(self, value: Any, omits_unset: bool = False) -> Any:

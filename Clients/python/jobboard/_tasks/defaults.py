@@ -48,6 +48,12 @@ def warn_of_omitted(model: Any, name: str, *, is_argument: bool) -> None:
         warn_once(f"unset fields of {model.__name__} are not sent, so {effect}; {_ADVICE}")
 
 
+def effect_of_sending(model: type, names: list[str]) -> str:
+    fields = ", ".join(f"{model.__name__}.{name}" for name in names)
+    risk = "which exposes a secret, and overwrites a value in a partial update"
+    return f'the defaults of {fields} are stored in the job, {risk}; set {_OPTION} = "omit" in the class to stop that, or "send"'
+
+
 @functools.lru_cache(maxsize=1024)
 def _literal_defaults(model: Any) -> list[str]:
     """The fields that a reader would miss."""
