@@ -148,3 +148,20 @@ def test_another_language_s_stored_outcome_keeps_its_digits(app, direct, is_in_s
     for uuid, key in (job.uuid, b"result"), (job.follow_ups[0], b"details"):
         with urlopen(f"{direct.urls[0]}/v1/boards/{direct.board}/jobs/{uuid}") as answer:
             assert b'"%s":%s' % (key, digits) in answer.read()
+
+
+def test_a_job_does_not_keep_the_only_slot_of_its_group(direct):
+    fan = FanOut(direct, group="g2")
+    direct.set_group("g2", running=1)
+    behind = fan.child.using(group="g2").post()
+    with working(fan.app):
+        behind.result(TIMEOUT)
+        direct.cancel(fan.blocker)
+        make_due(direct, fan.handle)
+        assert (fan.handle.result(TIMEOUT), fan.runs, fan.handle.job.failures) == ("done", 1, 1)
+
+
+def test_a_job_stays_claimed_in_a_group_without_a_limit(direct, caplog):
+    fan = FanOut(direct, group="g2")
+    with working(fan.app):
+        wait_for(lambda: "stays claimed" in caplog.text)

@@ -5,7 +5,7 @@ import time
 from jobboard._client import Client
 from jobboard._worker.crashes import max_lost_claims
 from jobboard.errors import JobboardError
-from jobboard.models import GroupPolicy, Job
+from jobboard.models import Claim, GroupPolicy, Job
 
 #: Seconds that a board's policies are remembered.
 _MEMORY = 10
@@ -39,6 +39,17 @@ class Limits:
 
     def _limits(self, policy: GroupPolicy) -> bool:
         return bool(policy.rates) or (not self._only_rates and (policy.running is not None or policy.order == "fifo"))
+
+
+def takes_group_slot(client: Client, job: Claim | Job) -> bool:
+    """Whether the job's group limits its running jobs. It may if the policies can't be read."""
+    if not isinstance(job, Job) or job.group is None:
+        return False
+    try:
+        policies = client.using(board=job.board, timeout=1).group_policies()
+    except JobboardError:
+        return True
+    return any(policy.running is not None and _matches(policy.pattern, job.group) for policy in policies)
 
 
 def _matches(pattern: str, group: str) -> bool:

@@ -17,6 +17,7 @@ from jobboard._core.workflows import Continue, Suspend
 from jobboard._replay.history import STEPS
 from jobboard._rules import warn_of_refusal
 from jobboard._tasks.checkpoint import OUTCOME
+from jobboard._worker.limits import takes_group_slot
 from jobboard._worker.logs import log
 from jobboard._workflows.context import Context
 from jobboard.errors import ClaimLost, InvalidArgument, JobboardError, NotFound, QuotaExceeded, TooLarge
@@ -96,7 +97,8 @@ def _postponed(client: Client, ending: Consume, error: JobboardError, has_room: 
     try:
         if ending._refusals or not _succeeds(lambda: client.extend(job, checkpoint={STEPS: {}, OUTCOME: outcome})):
             can_wait = _can_wait(ending)
-            if not (can_wait and (has_room or ending._refusals)) and _succeeds(lambda: _save_as_step(client, job, outcome)):
+            should_wait = can_wait and (ending._refusals or (has_room and not takes_group_slot(client, job)))
+            if not should_wait and _succeeds(lambda: _save_as_step(client, job, outcome)):
                 return postponed
             if can_wait:
                 if not ending._refusals:

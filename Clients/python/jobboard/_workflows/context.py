@@ -275,7 +275,7 @@ class Context:
 
         If they exceed 64 KiB, or before format 3, the worker keeps the claim instead, and submits them again for up to an hour.
         When it stops, or nears `max_run`, it saves them as a step. If that fails, as above 1 MiB, it trashes the job. A worker
-        that holds 63 outcomes saves further ones as steps at once, if they fit.
+        saves them as a step at once, if they fit, when it holds 63 outcomes or the job's group has a limit of running jobs.
         """
         if (step := current_step(self._state)) is not None:
             problem = f"a follow-up in the step {step.name!r} would be lost when a run skips it; post it after"
