@@ -108,3 +108,10 @@ def test_only_plain_posts_with_a_limit_say_so(direct):
     assert [is_plain_post(job) for job in direct.post_many(jobs)] == [True, False, False]
     direct.record(claim := direct.claim(direct.post("parent")), [NewStep.child(str(n), job) for n, job in enumerate(jobs)])
     assert [is_plain_post(direct.get(step.child.uuid)) for step in direct.steps(claim)] == [True, False, False]
+
+
+def test_a_plain_post_with_a_new_argument_waits_for_a_newer_worker(job_board, direct):
+    job = direct.post("take", {"value": 1, "unit": "kg"}, max_failures=1)
+    assert states(job_board, version(int).app, job, 2) == ["UNCLAIMED"] * 2
+    newer = jobboard.App(convert=True).task(name="take")(lambda value, unit: unit)
+    assert (states(job_board, newer.app, job, 1), direct.get(job).failures) == (["COMPLETE"], 0)

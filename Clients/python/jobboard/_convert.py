@@ -292,6 +292,18 @@ class Converter:
                 raise InvalidArgument(f"{name}: Field required")
         return arguments
 
+    def lacks_only_parameters(self, args: Sequence[Any], kwargs: Mapping[str, Any]) -> bool:
+        """Whether some arguments are unknown and the others fit, as when a newer task has another parameter."""
+        known_args = [value for index, value in enumerate(args) if index in self._types or int in self._types]
+        known_kwargs = {name: value for name, value in kwargs.items() if name in self._types or str in self._types}
+        if len(known_args) + len(known_kwargs) == len(args) + len(kwargs):
+            return False
+        try:
+            self.load(known_args, known_kwargs)
+        except (InvalidArgument, TypeError):
+            return False
+        return True
+
 
 def advised(error: JobboardError) -> JobboardError:
     """For a value of a task without `convert`."""

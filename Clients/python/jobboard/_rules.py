@@ -98,7 +98,8 @@ class TaskOptions(JobOptions, RunOptions, total=False):
     - A job without `max_failures` is taken to come from another program. Its details wait for another worker only if they have an
       unknown argument, field, enum member or tag. Any other mismatch trashes it at once.
     - A job with `max_failures` that a library has posted without a task, as with `Client.post`, fails instead of waiting, until
-      it reaches that limit. A worker can tell this only if the library is of 0.5.0 or later, and has chosen the job's uuid.
+      it reaches that limit. It does wait if it has an unknown argument, and all others fit. A worker can tell such a job only if
+      the library is of 0.5.0 or later, and has chosen the job's uuid.
     - By default, pydantic drops a field that the worker's model lacks. Give the model `extra="forbid"` if such a job must wait.
     """
 

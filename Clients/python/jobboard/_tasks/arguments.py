@@ -36,7 +36,7 @@ def arguments(job: Job, converter: _convert.Converter, args: list[Any], kwargs: 
         return converter.load(args, kwargs)
     except (InvalidArgument, TypeError) as error:
         problem = f"the details don't fit {job.name}: {error}"
-        if plain_posts.is_plain_post(job):
+        if plain_posts.is_plain_post(job) and not converter.lacks_only_parameters(args, kwargs):
             # The board's backoff could hold up the job's group for longer than all the delays would.
             raise Retry(min(2**job.failures, UNKNOWN_DELAY), failure=True) from InvalidArgument(problem)
         # A task's post has checked the values by its own version of the code, and by default sets `max_failures`.
