@@ -125,7 +125,9 @@ def members(kind):
         if isinstance(member := getattr(kind, name), property):
             yield f"`{name}: {type_text(member.fget.__annotations__['return'])}`\n"
         else:
-            yield signature(name, member, *re.findall(rf"def {name}\(.*\) -> (.*): \.\.\.", source)[-1:])
+            # The result of the last overload, preferably of one that fits on a line.
+            results = (re.findall(rf"def {name}\({gap}.*{gap}\) -> (.*): \.\.\.", source) for gap in ("", r"\s*"))
+            yield signature(name, member, *next(filter(None, results), [])[-1:])
         yield from prose(member)
 
 

@@ -125,3 +125,21 @@ def test_no_step_starts_once_the_claim_has_ended(app, direct):
     cancelled.post()
     with working(app):
         assert wait_for(lambda: calls) == ["refused"]
+
+
+@pytest.mark.parametrize("is_async", [False, True])
+def test_a_step_can_do_without_the_stand_in_for_its_kept_error(app, job_board, is_async):
+    causes = []
+
+    @app.task
+    async def parsing():
+        run = current()
+        with pytest.raises(jobboard.errors.StepFailed) as raised:
+            result = (run.astep if is_async else run.step)("fetch", lambda: {}["id"], keep_on=KeyError, stand_in=False)
+            await result
+        causes.append(type(raised.value.__cause__))
+        await run.asleep("resume", 0)
+
+    parsing.post()
+    job_board.run_until_idle(app)
+    assert causes == [KeyError, type(None)]

@@ -206,7 +206,9 @@ class Context:
         """`save_checkpoint` for coroutines."""
         await in_thread(self.save_checkpoint, value)
 
-    def step(self, name: str, function: Callable[[], _T], *, returns: Any = None, keep_on: Exceptions = ()) -> _T:
+    def step(
+        self, name: str, function: Callable[[], _T], *, returns: Any = None, keep_on: Exceptions = (), stand_in: bool = True
+    ) -> _T:
         """Calls the function and stores its result with the job. A later run gets that result without the call.
 
         The result comes back as JSON would give it, or converted to `returns`. With `convert`, the default for that is
@@ -216,7 +218,8 @@ class Context:
         this run and all later ones get `StepFailed`. Branch on its `details`, or test its `__cause__` with `isinstance`. In
         later runs, that cause has the original's message, and the public attributes that are stored with it: numbers, truth
         values, None, and a text of up to 64 bytes named `code`, also one level down, as in `response.status_code`. Any other
-        attribute may hold a secret, and comes back as an empty text, as do its attributes, its items and calls of it.
+        attribute may hold a secret, and comes back as an empty text, as do its attributes, its items and calls of it. With
+        `stand_in=False`, the error has no cause in later runs.
 
         Unless the task catches the error, the job is trashed after `StepFailed`, or if a name is used twice in one run, `post` is
         called inside a step, or the cluster is not finalized to format 3. A step needs the claim, so it raises `ClaimLost` in the
@@ -235,20 +238,30 @@ class Context:
         overlap with the next run. That is one under `wait_for` or `timeout` of asyncio, or the only open step when the task fails
         with the timeout of `Future.result`. A task that returns normally must wait for its steps itself.
         """
-        result: _T = self._workflow.step(name, function, returns, keep_on)
+        result: _T = self._workflow.step(name, function, returns, keep_on, stand_in)
         return result
 
     @overload
     async def astep(
-        self, name: str, function: Callable[[], Awaitable[_T]], *, returns: Any = None, keep_on: Exceptions = ()
+        self,
+        name: str,
+        function: Callable[[], Awaitable[_T]],
+        *,
+        returns: Any = None,
+        keep_on: Exceptions = (),
+        stand_in: bool = True,
     ) -> _T: ...
 
     @overload
-    async def astep(self, name: str, function: Callable[[], _T], *, returns: Any = None, keep_on: Exceptions = ()) -> _T: ...
+    async def astep(
+        self, name: str, function: Callable[[], _T], *, returns: Any = None, keep_on: Exceptions = (), stand_in: bool = True
+    ) -> _T: ...
 
-    async def astep(self, name: str, function: Callable[[], Any], *, returns: Any = None, keep_on: Exceptions = ()) -> Any:
+    async def astep(
+        self, name: str, function: Callable[[], Any], *, returns: Any = None, keep_on: Exceptions = (), stand_in: bool = True
+    ) -> Any:
         """`step` for coroutines. It awaits what the function returns. Steps may run concurrently."""
-        return await self._workflow.astep(name, function, returns, keep_on)
+        return await self._workflow.astep(name, function, returns, keep_on, stand_in)
 
     def parents(self) -> Parents:
         """The jobs that this one was posted after, with state and result, for `for` and `async for`.

@@ -91,6 +91,8 @@ class StepCall:
     _caller = Caller()
     #: The error of `keep_on` that the function has raised.
     kept: BaseException | None = None
+    #: A replay of that error gets a cause that looks like the original.
+    has_stand_in = True
 
     def __init__(self, state: RunState, journal: Journal, branches: Branches, calls: dict[str, StepCall], name: str) -> None:
         self._state = state
@@ -262,7 +264,7 @@ class StepCall:
             kept = {"type": "an error", "message": step.value} | (step.value if isinstance(step.value, dict) else {})
             attributes = kept.pop(kept_errors.ATTRIBUTES, None)
             error = StepFailed(f"the step {self.name!r} has raised {kept['type']}: {kept['message']}", details=kept)
-            if (cause := self.kept) is None:
+            if (cause := self.kept) is None and self.has_stand_in:
                 cause = kept_errors.stand_in(self.keep_on, str(kept["type"]), str(kept["message"]), attributes)
             raise of_steps(error, [self.name]) from cause
         plain = value_of(step)

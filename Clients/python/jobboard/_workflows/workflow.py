@@ -40,13 +40,14 @@ class Workflow:
         self.waiting = Waiting(self.suspender)
         self._version_lock = threading.Lock()
 
-    def _step_call(self, name: str, function: Callable[[], Any], returns: Any, keep_on: Exceptions) -> StepCall:
+    def _step_call(self, name: str, function: Callable[[], Any], returns: Any, keep_on: Exceptions, stand_in: bool) -> StepCall:
         step = StepCall(self._state, self.journal, self._branches, self._steps.calls, name)
+        step.has_stand_in = stand_in
         step.configure(function, returns, keep_on)
         return step
 
-    def step(self, name: str, function: Callable[[], Any], returns: Any, keep_on: Exceptions) -> Any:
-        with self._step_call(name, function, returns, keep_on) as step:
+    def step(self, name: str, function: Callable[[], Any], returns: Any, keep_on: Exceptions, stand_in: bool) -> Any:
+        with self._step_call(name, function, returns, keep_on, stand_in) as step:
             if not step.is_replayed:
                 step.prepare()
                 try:
@@ -57,10 +58,10 @@ class Workflow:
                 warn_of_transaction(self.job)
             return step.result()
 
-    async def astep(self, name: str, function: Callable[[], Any], returns: Any, keep_on: Exceptions) -> Any:
+    async def astep(self, name: str, function: Callable[[], Any], returns: Any, keep_on: Exceptions, stand_in: bool) -> Any:
         import asyncio
 
-        with self._step_call(name, function, returns, keep_on) as step:
+        with self._step_call(name, function, returns, keep_on, stand_in) as step:
             if not step.is_replayed:
                 if not step.is_nested:
                     await self.waiting.after_replay(step.branch)
