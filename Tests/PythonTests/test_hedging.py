@@ -244,3 +244,23 @@ def test_a_proxy_that_cuts_waits_short_is_named(one):
     one.script((2, reply(b"", 504)))
     with pytest.raises(errors.Unavailable, match="read timeout"):
         one.client._transport.run(calls.send(one.client._cluster, calls.Request("GET", "/x", {}, wait_until=NEVER)))
+
+
+@pytest.mark.parametrize(("size", "attempts"), [(600_000, 1), (900_000, 2)])
+def test_a_large_post_gets_through_a_slow_tunnel(one, size, attempts):
+    def play(step):
+        # The tunnel takes each request at once, and its link passes them on in turn, also those whose senders have left.
+        free_at[0] = max(free_at[0], one.now) + len(step.body) / 250_000
+        return free_at[0] - one.now, reply(POSTED)
+
+    free_at = [0]
+    one.play = play
+    one.client.post("x", "x" * size)
+    assert one.asked == "a" * attempts
+
+
+def test_a_large_post_soon_leaves_a_silent_node_once_the_link_has_proved_fast(three):
+    three.script((0, reply(POSTED)), (NEVER, reply()), (0, reply(POSTED)))
+    for _ in range(2):
+        three.client.post("x", "x" * 900_000)
+    assert three.asked == "aab" and three.now < 1001.5

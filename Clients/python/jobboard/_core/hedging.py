@@ -26,6 +26,8 @@ _GAP = 2 / 3
 #: Seconds that the first attempt of a claim gets after a copy's answer. If it has taken a job, it is answered at the same time.
 _GRACE = 0.05
 _LARGE = 256 << 10
+#: Bytes per second. A tunnel may take a large request at once, and pass it on this slowly. Copies would only share its link.
+_SLOW_LINK = 128 << 10
 
 _Outcome = tuple[str, Reply | NoReply]
 
@@ -68,6 +70,8 @@ def _learn(pace: Pace, step: Attempt, began: float, reply: Reply | NoReply) -> N
         is_telling = reply.status < 300 and (taken > PROMPT / 2 or not step.wait) and len(reply.body) < _LARGE
     if is_telling and len(step.body or b"") < _LARGE:
         pace.took(taken, now)
+    elif isinstance(reply, Reply) and reply.status < 300 and (size := len(step.body or b"")) >= _LARGE:
+        pace.is_link_fast = taken < size / (8 * _SLOW_LINK)
 
 
 def _again(cluster: Cluster, request: Request, first: Attempt, node: str) -> Attempt:
@@ -153,6 +157,9 @@ class _Race(Signal):
             return math.inf
         # Nothing is sent again while it flows.
         quiet = max(each.owed_since + (1 if each is self._first else _GAP) * self._threshold for each in self._open)
+        size = len(self._first.step.body or b"")
+        if self._first.was_sent and size >= _LARGE and not self._cluster.nodes.write_pace.is_link_fast:
+            quiet = max(quiet, self._first.began + size / _SLOW_LINK)
         return max(quiet, self._next_copy)
 
     def _send_copy(self, now: float) -> Generator[Attempt, Any, None]:

@@ -19,6 +19,8 @@ class Pace:
         self._times: deque[float] = deque(maxlen=_SAMPLES)
         #: When the last two slow requests ended that didn't overlap.
         self._slow_at = self._slow_before = -math.inf
+        #: The last large request was answered quickly.
+        self.is_link_fast = False
 
     def took(self, seconds: float, now: float) -> None:
         self._times.append(seconds)
