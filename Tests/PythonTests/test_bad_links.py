@@ -129,3 +129,10 @@ def test_a_look_up_does_not_need_the_executor_of_the_event_loop(monkeypatch):
     with serving() as (port, _):
         resolve(monkeypatch, port)
         asyncio.run(main(port))
+
+
+def test_a_name_s_other_address_is_tried_when_the_first_accepts_but_is_silent(connect, monkeypatch):
+    with socket.create_server(("127.0.0.1", 0)) as frozen, serving() as (port, _):
+        resolve(monkeypatch, frozen.getsockname()[1], port)
+        client = connect(f"http://nodes.test:{port}", timeout=TIMEOUT)
+        assert [client.count(), client.count()] == [7, 7]

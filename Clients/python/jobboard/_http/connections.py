@@ -222,14 +222,21 @@ class Connections:
             if not (is_kept := is_timeout(error)):
                 return NoReply.of(error, was_sent=True)
             transfer.measure()
-            if transfer.is_reused and transfer.is_silent(time.monotonic()):
-                # The others may lead to the same silent node.
-                transfer.is_reused = False
-                _close_all(self._idle)
+            if transfer.is_silent(time.monotonic()):
+                self._distrust(transfer, connection)
             return None
         finally:
             if not is_kept:
                 transfer.drop()
+
+    def _distrust(self, transfer: Transfer, connection: socket.socket) -> None:
+        if self._lookup is not None:
+            with suppress(OSError):
+                self._lookup.note_silence(connection.getpeername())
+        if transfer.is_reused:
+            # The pool's other connections may lead to the same silent node.
+            transfer.is_reused = False
+            _close_all(self._idle)
 
     def _message(self, step: Attempt) -> bytes:
         known, head = self._last_head
@@ -260,7 +267,7 @@ class Connections:
         with suppress(futures.TimeoutError):
             found = name.look_up().result(min(lookups.GRACE, timeout) if found else timeout)
         failure: OSError = TimeoutError()
-        for family, kind, protocol, _, address in found:
+        for family, kind, protocol, _, address in name.best_first(found):
             try:
                 with ExitStack() as unless_connected:
                     connection = unless_connected.enter_context(socket.socket(family, kind, protocol))
@@ -269,6 +276,8 @@ class Connections:
                     unless_connected.pop_all()
                     return connection
             except OSError as error:
+                if is_timeout(error):
+                    name.note_silence(address)
                 failure = error
         raise failure
 

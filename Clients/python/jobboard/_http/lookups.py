@@ -5,6 +5,7 @@ from __future__ import annotations
 import ipaddress
 import socket
 import threading
+import time
 from concurrent.futures import Future
 from typing import Any
 
@@ -28,6 +29,16 @@ class Name:
         #: The last result of `getaddrinfo`.
         self.known: list[Any] = []
         self._latest: Future[list[Any]] | None = None
+        #: When each address was last silent, by the monotonic clock.
+        self._silent_at: dict[object, float] = {}
+
+    def note_silence(self, address: object) -> None:
+        """A frozen node still accepts connections, so only its silence tells that another address is better."""
+        known = {each[4] for each in self.known}
+        self._silent_at = {each: at for each, at in self._silent_at.items() if each in known} | {address: time.monotonic()}
+
+    def best_first(self, found: list[Any]) -> list[Any]:
+        return sorted(found, key=lambda each: self._silent_at.get(each[4], 0))
 
     def look_up(self) -> Future[list[Any]]:
         if (future := self._latest) is None or future.done():
