@@ -1,10 +1,14 @@
-"""Runs that go on because one wait after another ends beside a step."""
+"""Runs that steps beside waits keep going, and steps that outlast their claims."""
 
+import threading
+
+import jobboard
 import pytest
 from jobboard._nodes import TIMEOUT, wait_for
+from jobboard._rules import warn_once
 from jobboard._workflows import suspender
 from support import HOUR, working
-from workflow_support import STYLES, states, task
+from workflow_support import STYLES, states, task, warnings
 
 
 def relay(app, client, style, runs, steps):
@@ -69,3 +73,35 @@ def test_a_step_that_has_not_followed_such_a_wait_holds_none_up(app, direct, mon
     with working(app):
         serving.post().result(TIMEOUT)
     assert heard == ["note", "note#2"]
+
+
+@STYLES
+def test_a_step_that_may_need_the_lock_of_a_waiting_branch_gets_a_warning(app, monkeypatch, caplog, style):
+    monkeypatch.setattr(suspender, "_LONG_STEP", 0)
+    warn_once.cache_clear()
+
+    @task(app, style)
+    async def locking(calls):
+        step = calls.blocking("write", lambda: bool(wait_for(lambda: warnings(caplog, "lock"))))
+        await calls.together(step, calls.wait_for("approval"))
+
+    with working(app):
+        handle = locking.post()
+        wait_for(lambda: app.client.get(handle).suspended)
+    (warning,) = warnings(caplog, "lock")
+    assert "the step 'write'" in warning and "the wait 'approval'" in warning
+
+
+def test_a_step_that_has_read_lost_gets_a_warning_that_it_will_run_again(app, direct, caplog, heartbeats):
+    @app.task
+    def charging():
+        run = jobboard.current()
+        run.step("charge", lambda: wait_for(lambda: begun.set() or run.lost))
+
+    begun = threading.Event()
+    with working(app):
+        handle = charging.post()
+        assert begun.wait(TIMEOUT)
+        direct.cancel(handle)
+        heartbeats.set()
+        wait_for(lambda: warnings(caplog, "has read lost in the step 'charge'"))

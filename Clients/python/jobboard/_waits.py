@@ -13,8 +13,8 @@ class Suspended(BaseException):
     between them, also behind a lock or a semaphore, is left behind until the job wakes. So is a thread that takes over 0.25 s to
     reach its first step, and a call that finds all threads of its pool waiting. A branch keeps its locks while it waits. If
     steps in threads do nothing but wait for locks, queues or futures for 5 s, the task is unwound and runs again; if one of them
-    then fails, so does the run. A step that needs a coroutine's lock, or one in a database, keeps the job claimed until the wait
-    ends.
+    then fails, so does the run. A step that needs a coroutine's lock, or one of a file or a database, keeps the job claimed until
+    the wait ends. The worker warns of any step that runs beside a wait after 60 s.
 
     Waits that end beside steps could keep one run going until its `timeout` or `max_run`. So after half of that, if all open
     steps have followed such waits, further branches go on in the next run. If the steps haven't ended after seven eighths of the

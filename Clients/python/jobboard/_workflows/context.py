@@ -64,8 +64,8 @@ class Context:
     def lost(self) -> bool:
         """True once the claim has ended, as by a cancel or a time limit. A long task should check it and return.
 
-        A step that has seen it true may have stopped early, so the next run does it again. A read in a pool's thread, or
-        in one that was started after the step began, counts as the step's.
+        A step that has seen it true may have stopped early, so the next run does it again, and the worker warns. A read in a
+        pool's thread, or in one that was started after the step began, counts as the step's.
         """
         if is_lost := self._state.is_lost:
             note_seen_loss(self._state, list(self._steps.calls.values()))

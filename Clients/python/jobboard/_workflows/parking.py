@@ -157,6 +157,7 @@ class Parking:
             return self.wake()
         self._turns = self._calm = 0
         self._poll(now)
+        run.warn_of_long_step(now)
         pause = min(max((now - run.branches.active) / 4, _SHORTEST_PAUSE), _LONGEST_PAUSE)
         self._next_look = self._loop.call_later(pause, self._look)
         return None

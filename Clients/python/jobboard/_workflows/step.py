@@ -13,6 +13,7 @@ from contextvars import ContextVar
 from typing import Any
 
 from jobboard import _convert
+from jobboard._core.calls import log
 from jobboard._core.requests import is_proxy_limit
 from jobboard._core.steps import NewStep
 from jobboard._guesses import threads as guess
@@ -85,7 +86,7 @@ class StepCall:
     _is_own = False
     task: Any = None
     thread: threading.Thread | None = None
-    _began = math.inf
+    began = math.inf
     keep_on: tuple[type[BaseException], ...] = ()
     _type: _convert.Type | None = None
     _caller = Caller()
@@ -141,7 +142,7 @@ class StepCall:
         if not self.is_nested:
             self.thread = threading.current_thread()
         self._outer = running_step.set(self)
-        self._began = time.monotonic()
+        self.began = time.monotonic()
         self._caller = getattr(this_thread, "caller", self._caller)
         return self
 
@@ -173,7 +174,7 @@ class StepCall:
     def given_up(self) -> float:
         """Since when the step runs although the task has stopped waiting for it, by the monotonic clock."""
         if not self._has_ended:
-            return max(self._caller.left, self._began)
+            return max(self._caller.left, self.began)
         lefts = [getattr(each, "caller", Caller).left for each in list(self.threads)]
         return math.inf if self._is_cancelled else max(lefts, default=math.inf)
 
@@ -210,6 +211,8 @@ class StepCall:
                 with self._finals.marking():
                     result = kind.dump_loosely(result, omits_unset=True)
             if self.has_seen_loss:
+                text = "%s %s has read lost in the step %r, so the next run repeats it; if it never stops early, don't read lost"
+                log.warning(text, self._state.job.name, self._state.job.uuid, self.name)
                 # After a timeout the claim still lasts, so the cluster would take the step for a finished one.
                 if self._is_own and self.kept is None:
                     self._journal.wind_up(NewStep(self.name, result))

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import functools
+import math
 import time
 from collections.abc import Iterable
 
 from jobboard._core.calls import log
 from jobboard._core.workflows import Suspend, SuspendForRace
 from jobboard._replay.wait import Wait
+from jobboard._rules import warn_once
 from jobboard._tasks.run_state import RunState
 from jobboard._workflows.branches import Branches
 from jobboard._workflows.journal import Journal
@@ -20,6 +22,8 @@ from jobboard.errors import JobboardError
 #: The shares of a run's time limit between which `holds_waits` applies. A step may need a held branch, which then gets the rest.
 _HOLD_FROM = 0.5
 _HOLD_UNTIL = 0.875
+#: Seconds after which a step beside a wait gets a warning about locks.
+_LONG_STEP = 60
 
 
 class Suspender:
@@ -33,6 +37,7 @@ class Suspender:
         #: One token for each thread whose wait or version does so.
         self.requests: set[object] = set()
         self._has_woken = False
+        self._warn_at = time.monotonic() + _LONG_STEP
         #: Stands for this run in `woken_in`, which a pool's thread keeps after the run.
         self._token = object()
 
@@ -67,6 +72,17 @@ class Suspender:
         """For all the waits that branches are in, and these."""
         if self.journal.apply(self.journal.replay.suspend, *others):
             self.state.is_suspending = True
+
+    def warn_of_long_step(self, now: float) -> None:
+        """A lock of a file, a database or asyncio can't be seen from here, and neither can a deadlock over one."""
+        if now < self._warn_at:
+            return
+        self._warn_at = now + _LONG_STEP / 4
+        waits = list(self.journal.replay.blocking)
+        if waits and (steps := [step for step in self.steps.open() if now - step.began > _LONG_STEP]):
+            self._warn_at = math.inf
+            fact = f"the step {steps[0].name!r} of {self.state.job.name} still runs beside the wait {waits[0].names[0]!r}"
+            warn_once(f"{fact}; a branch keeps its locks while it waits, so if the step needs one, release it before the wait")
 
     def unwind_for_locks(self) -> None:
         text = "%s %s has steps that wait for locks, which a waiting thread may hold; it is unwound, and runs again"

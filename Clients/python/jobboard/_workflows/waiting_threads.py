@@ -75,6 +75,7 @@ class WaitingThreads:
         quiet_since = looked = 0.0
         while not (run.state.is_suspending or run.state.has_failed or run.state.is_lost or self._is_any_over()):
             now = time.monotonic()
+            run.warn_of_long_step(now)
             if run.has_work() or self._behind:
                 # Any branch that begins or ends a step changes `active`.
                 quiet_since = quiet_since if run.branches.active == looked else now
