@@ -99,3 +99,14 @@ def test_a_mistake_in_the_tasks_is_reported_once(project, direct):
 def test_a_stop_is_not_lost_while_the_supervisor_gives_up_django(project, direct):
     startup = "open('pid', 'x').close(); atexit.register(os.kill, os.getpid(), 15); atexit.register(os.remove, 'pid')"
     assert start(project, direct.board, startup, "--until-idle", "0").wait(TIMEOUT) == -signal.SIGTERM
+
+
+@long
+@pytest.mark.parametrize(("options", "threads"), [((), 3), (("--drop-django",), 1)])
+def test_a_thread_from_an_import_is_named_unless_the_supervisor_drops_django(project, direct, options, threads):
+    worker = start(project, direct.board, "pass", *options)
+    look(direct)
+    assert len(os.listdir(f"/proc/{worker.pid}/task")) == threads
+    assert ("(sleep)" in project.output and "--drop-django" in project.output) == (not options)
+    worker.terminate()
+    assert worker.wait(TIMEOUT) == 0

@@ -35,9 +35,18 @@ _EARLY_THREADS = {thread for thread in threading.enumerate() if thread.daemon}
 _EARLY_HANDLERS = _ExitHandlers()
 
 
+def early_threads() -> list[str]:
+    """The names of the threads that the settings or an import have started, and that don't count as held."""
+    return sorted(thread.name for thread in _EARLY_THREADS if thread.is_alive() and not _is_log_listener(thread))
+
+
+def _is_log_listener(thread: threading.Thread) -> bool:
+    return isinstance(getattr(getattr(thread, "_target", None), "__self__", None), logging.handlers.QueueListener)
+
+
 def held_resource() -> str | None:
     for thread in set(threading.enumerate()) - _EARLY_THREADS - {threading.current_thread()}:
-        if not isinstance(getattr(getattr(thread, "_target", None), "__self__", None), logging.handlers.QueueListener):
+        if not _is_log_listener(thread):
             return f"a thread ({thread.name})"
     for descriptor in processes.descriptors() - _GIVEN:
         if _is_listening(descriptor):

@@ -15,7 +15,7 @@ from jobboard._app import App
 from jobboard._worker import command, logs, processes, supervisor
 from jobboard._worker.actions import WorkerSettings
 from jobboard._worker.pool import INVALID
-from jobboard.django._startup import held_resource
+from jobboard.django._startup import early_threads, held_resource
 from jobboard.django.backend import JobboardBackend
 from jobboard.errors import JobboardError
 
@@ -31,6 +31,9 @@ class Command(BaseCommand):
     That startup may take what a worker process needs: it listens on a socket, holds a file lock (seen only on Linux), starts a
     thread or registers an `atexit` handler in an app, or fails the second time. The supervisor then logs a warning, runs the
     `atexit` handlers, and goes on without Django, so it reports crashes on standard error. `--keep-django` prevents that.
+
+    A daemon thread that the settings or an import have started runs in the supervisor too, and is named on standard error. With
+    `--drop-django`, the supervisor always goes on without Django, and so without such threads.
     """
 
     help = "Runs the tasks of a jobboard backend. Each queue is a board; the default is all of the backend's QUEUES."
@@ -38,7 +41,10 @@ class Command(BaseCommand):
     def add_arguments(self, parser: CommandParser) -> None:
         parser.add_argument("--backend", default="default", help="the backend's key in TASKS (default: default)")
         keep = "keep Django and LOGGING in the supervisor, even if the startup holds a port, lock or thread"
-        parser.add_argument("--keep-django", action="store_true", help=keep)
+        drop = "run the supervisor without Django, and without any thread that the startup has started"
+        choice = parser.add_mutually_exclusive_group()
+        choice.add_argument("--keep-django", action="store_true", help=keep)
+        choice.add_argument("--drop-django", action="store_true", help=drop)
         command.add_arguments(parser)
 
     def check(self, *args: Any, **kwargs: Any) -> None:
@@ -80,6 +86,8 @@ class Command(BaseCommand):
             # The startup may have opened them, and this thread has no more use for them.
             connections.close_all()
         supervise = _supervise if is_command and not options["keep_django"] else supervisor.supervise
+        if is_command and options["drop_django"]:
+            supervise = supervisor.supervise_afresh
         try:
             status = command.work(load, set_up_logs, argparse.Namespace(**options), again, supervise)
         except JobboardError as error:
@@ -88,7 +96,7 @@ class Command(BaseCommand):
             sys.exit(status)
 
 
-def _supervise(again: processes.Command, worker_settings: WorkerSettings) -> int:
+def _supervise(again: processes.Command, worker_settings: WorkerSettings, /) -> int:
     def drop_django(reason: str) -> NoReturn:
         effect = "runs the atexit handlers now and reports crashes on standard error; --keep-django prevents that"
         logs.log.warning("Django's startup %s, so the supervisor %s", reason, effect)
@@ -96,6 +104,9 @@ def _supervise(again: processes.Command, worker_settings: WorkerSettings) -> int
 
     if (held := held_resource()) is not None:
         drop_django(f"holds {held}")
+    if threads := early_threads():
+        advice = "--drop-django ends them there, and --keep-django only ends this warning"
+        print(f"jobboard: these threads run in the supervisor too: {', '.join(threads)}; {advice}", file=sys.stderr)
     return supervisor.supervise(again, worker_settings, lambda: drop_django("fails in a second process"))
 
 
