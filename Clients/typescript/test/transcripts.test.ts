@@ -147,7 +147,7 @@ class Player {
   }
 }
 
-for (const file of readdirSync(folder)) {
+for (const file of readdirSync(folder).filter((name) => name.endsWith(".txt"))) {
   test(`the transcript ${file}`, () => {
     let player: Player | undefined;
     for (const { line, event, expected } of entriesOf(readFileSync(new URL(file, folder), "utf8"))) {
