@@ -41,7 +41,19 @@ SUBSTITUTIONS_0_4 = {
     "Tests/Conformance/test_fields.py": {r"(?m)^(    fields = .*)": rf"\1 - {NEWER_FIELDS}"},
     "Tests/Conformance/test_posts.py": {r'(OPTIONS.keys\(\) == .*)': r'\1 - {"max_failures_is_default"}'},
 }
-SUBSTITUTIONS = {commit_of("0.4.0"): SUBSTITUTIONS_0_4}
+#: Private TypeScript modules that have moved since 0.5.0.
+MOVED_IN_TYPESCRIPT = {
+    f"{TYPESCRIPT}/test/*.test.ts": {
+        r"#internal/worker/(children|journal|steps)\.js": r"#internal/workflow/core/\1.js",
+        r', withValue \} from "#internal/worker/checkpoint\.js";':
+            ' } from "#internal/worker/kept-outcomes.js"; import { withValue } from "#internal/workflow/core/checkpoint.js";',
+        r', type Suspend (\} from "#internal/worker/endings\.js";)':
+            r' \1 import type { Suspend } from "#internal/workflow/core/steps.js";',
+    },
+    # This test of the worker's purity reads the source. The outcomes' part of that file has stayed with the worker.
+    f"{TYPESCRIPT}/test/layers.test.ts": {r"worker/checkpoint\.ts": "worker/kept-outcomes.ts"},
+}
+SUBSTITUTIONS = {commit_of("0.4.0"): SUBSTITUTIONS_0_4 | MOVED_IN_TYPESCRIPT, commit_of("0.5.0"): MOVED_IN_TYPESCRIPT}
 
 
 def unpack_adapted(tree: Path, commit: str, *paths: str) -> None:

@@ -1,7 +1,7 @@
+import { MARK, MARK_KEY } from "./guesses/index.js";
 import type { Book } from "./models.js";
 import { type JobFields, type JobSettings, NewJob } from "./new-job.js";
 import type { JobOptions } from "./options.js";
-import { MARK, MARK_KEY } from "./values/default-mark.js";
 import { timestamp, toMilliseconds } from "./values/durations.js";
 import { invalid } from "./values/error.js";
 import { members } from "./values/json.js";

@@ -1,3 +1,4 @@
+import { MARK_KEY } from "./guesses/index.js";
 import type { JobHandle } from "./handle.js";
 import { Settings } from "./job-settings.js";
 import type { Link } from "./link.js";
@@ -6,7 +7,6 @@ import type { AppOptions, CallOptions, JobOptions, TaskOptions } from "./options
 import { post } from "./posting.js";
 import type { StandardSchema } from "./schema.js";
 import { shareClass } from "./values/copies.js";
-import { MARK_KEY } from "./values/default-mark.js";
 import { withFinalErrors } from "./values/error.js";
 import { checkedName } from "./values/text.js";
 

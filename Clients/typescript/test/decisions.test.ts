@@ -4,11 +4,13 @@ import { type ErrorCode, JobboardError } from "jobboard";
 import { type History, Pin, parseHistory } from "#internal/net/history.js";
 import { Nodes, parseUrls } from "#internal/net/nodes.js";
 import { Numbering } from "#internal/net/numbering.js";
-import { keptOutcome, withOutcome, withValue } from "#internal/worker/checkpoint.js";
-import { consume, instead, type Suspend } from "#internal/worker/endings.js";
-import { Journal } from "#internal/worker/journal.js";
+import { consume, instead } from "#internal/worker/endings.js";
+import { keptOutcome, withOutcome } from "#internal/worker/kept-outcomes.js";
 import { Ledger } from "#internal/worker/ledger.js";
-import { batches, newStep } from "#internal/worker/steps.js";
+import { withValue } from "#internal/workflow/core/checkpoint.js";
+import { Journal } from "#internal/workflow/core/journal.js";
+import type { Suspend } from "#internal/workflow/core/steps.js";
+import { batches, newStep } from "#internal/workflow/core/steps.js";
 import { hasCode, quiet } from "./support.js";
 
 const observation = (url: string, text: string) => ({ url, history: parseHistory(text) as History, hasLeader: false });

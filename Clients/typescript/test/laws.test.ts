@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { test } from "node:test";
 import type { JobboardError, Run } from "jobboard";
-import { digestOf, positions } from "#internal/worker/children.js";
+import { digestOf, positions } from "#internal/workflow/core/children.js";
 import { ask, leftBy, pathOf, setUp, stepsOf } from "./on-node.js";
 import { latch } from "./support.js";
 

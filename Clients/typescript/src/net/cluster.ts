@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
+import { refusesMark, unmarked } from "../guesses/index.js";
 import type { AppOptions, Logger } from "../options.js";
-import { refusesMark, unmarked } from "../values/default-mark.js";
 import { toMilliseconds } from "../values/durations.js";
 import { variable } from "../values/environment.js";
 import { invalid, isDenied, isTransient, JobboardError } from "../values/error.js";

@@ -1,7 +1,7 @@
 // Posts, signals, claims and endings are the operations of exchanges, which the cluster applies once however often they are sent.
 
 import { clearImmediate, setImmediate } from "node:timers";
-import { MARK, refusesMark, unmarked } from "../values/default-mark.js";
+import { MARK, refusesMark, unmarked } from "../guesses/index.js";
 import { errorOf, hasCode, isTransient, JobboardError } from "../values/error.js";
 import { after, backoff, now } from "../values/time.js";
 import { ignore } from "../values/waiting.js";

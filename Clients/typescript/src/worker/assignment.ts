@@ -3,16 +3,16 @@ import type { WireOutcome } from "../net/wire.js";
 import type { Rules } from "../rules.js";
 import { hasCode, isLoss, JobboardError } from "../values/error.js";
 import { messageOf, shown } from "../values/text.js";
-import { outcomeStep, withOutcome } from "./checkpoint.js";
-import { type ClaimedJob, hasFormatFive } from "./claimed-job.js";
+import { type ClaimedJob, hasFormatFive } from "../workflow/core/claimed-job.js";
+import type { Journal } from "../workflow/core/journal.js";
+import { type NewStep, newStep, recordMembers } from "../workflow/core/steps.js";
 import { type Action, Work } from "./core/actions.js";
 import type { WorkerCore } from "./core/core.js";
 import { type Consume, type Ending, operation, operationOf } from "./endings.js";
 import { Execution, type Observer, type Surroundings } from "./execution.js";
-import type { Journal } from "./journal.js";
+import { outcomeStep, withOutcome } from "./kept-outcomes.js";
 import type { Claim, Ledger } from "./ledger.js";
 import type { Session } from "./session.js";
-import { type NewStep, newStep, recordMembers } from "./steps.js";
 import type { WindUps } from "./wind-ups.js";
 
 /** What an assignment needs of its worker. */

@@ -1,15 +1,15 @@
 // How a claim ends, and what to do if the cluster refuses that.
 
 import { Reject, Retry } from "../errors.js";
+import type { NewJob } from "../new-job.js";
 import type { Rules } from "../rules.js";
 import { hasCode, isFinal, type JobboardError } from "../values/error.js";
-import { members } from "../values/json.js";
-import { describe, failureText } from "../values/text.js";
+import { encode, members } from "../values/json.js";
+import { describe, failureText, messageOf } from "../values/text.js";
+import { type Continue, isRace, MAX_AT_ONCE, recordMembers, type Suspend } from "../workflow/core/steps.js";
+import type { Fate } from "../workflow/host.js";
 import type { ClaimName } from "./ledger.js";
-import { isRace, MAX_AT_ONCE, type NewStep, recordMembers } from "./steps.js";
 
-/** A job that this worker's code doesn't know is offered again after this long. */
-export const UNKNOWN_DELAY = 10_000;
 /** A job tries again after about this long to call children that were refused for now. */
 const POSTPONEMENT = 5000;
 
@@ -27,19 +27,6 @@ export interface Abandon {
   readonly delay_ms?: number | undefined;
   readonly failure?: string | undefined;
   readonly unstarted?: boolean | undefined;
-}
-
-export interface Suspend {
-  readonly action: "record";
-  readonly steps: readonly NewStep[];
-  readonly names: readonly string[];
-  readonly needsAll: boolean;
-}
-
-export interface Continue {
-  readonly action: "continue";
-  /** The details and the unread waits as JSON members, each after a comma. */
-  readonly members: string;
 }
 
 export type Ending = Consume | Abandon | Suspend | Continue | { readonly action: "trash"; readonly reason: string | undefined };
@@ -77,6 +64,24 @@ export function operationOf(claim: ClaimName, ending: Ending): string {
   return operation(claim, "record", recordMembers(ending.steps, claim.board) + members({ suspend }));
 }
 
+/** A follow-up, and its JSON. */
+export interface FollowUp {
+  readonly job: NewJob;
+  readonly text: string;
+}
+
+/** The ending for what a handler has returned. */
+export function endingWith(value: unknown, followUps: readonly FollowUp[] | undefined): Ending {
+  try {
+    const result = encode(value, "the result");
+    if (!followUps) return consume(result, [], "");
+    const fields = followUps.map(({ job }) => job.fields);
+    return consume(result, fields, `[${followUps.map(({ text }) => text).join(",")}]`);
+  } catch (error) {
+    return trash(`the task has run, but its outcome can't be stored: ${messageOf(error)}`);
+  }
+}
+
 /** The ending for what a handler has thrown. */
 export function endingFor(error: unknown, rules: Rules, failures: number): Ending {
   if (error instanceof Reject) return trash(String(error.message));
@@ -90,6 +95,11 @@ export function endingFor(error: unknown, rules: Rules, failures: number): Endin
     failure += `\nretryIf has failed too: ${describe(another)}`;
   }
   return abandon({ failure, delay_ms: rules.delay(failures) });
+}
+
+export function fateOf(ending: Ending): Fate {
+  if (ending.action === "consume") return "result";
+  return ending.action === "abandon" && !ending.failure ? "retry" : "failure";
 }
 
 const childrenOf = (ending: Ending) => (ending.action === "record" ? ending.steps.filter((step) => step.board) : []);

@@ -6,22 +6,22 @@ import { Repeat } from "../net/operation.js";
 import { NewJob } from "../new-job.js";
 import type { Rules } from "../rules.js";
 import type { Middleware, Run } from "../run.js";
+import { checkedDetails } from "../schema/details.js";
 import { final, hasCode, invalid, isLoss, isTransient, JobboardError } from "../values/error.js";
-import { encode } from "../values/json.js";
 import { messageOf, shown } from "../values/text.js";
 import { afterRealTime, backoff } from "../values/time.js";
 import { handled, ignore, pause } from "../values/waiting.js";
-import { CheckpointWriter } from "./checkpoint-writer.js";
-import { type ClaimedJob, encodedFor } from "./claimed-job.js";
+import { CheckpointWriter } from "../workflow/checkpoint-writer.js";
+import type { ClaimedJob } from "../workflow/core/claimed-job.js";
+import type { Journal } from "../workflow/core/journal.js";
+import type { NewStep } from "../workflow/core/steps.js";
+import { encodedFor } from "../workflow/encoding.js";
+import type { Host, Skipped } from "../workflow/host.js";
+import { Workflow } from "../workflow/workflow.js";
 import { Context } from "./context.js";
-import { checkedDetails } from "./details.js";
-import { abandon, consume, type Ending, endingFor, operation, trash } from "./endings.js";
-import type { Host, Skipped } from "./host.js";
-import type { Journal } from "./journal.js";
+import { abandon, type Ending, endingFor, endingWith, type FollowUp, fateOf, operation, trash } from "./endings.js";
 import { throughMiddleware } from "./middleware.js";
-import type { NewStep } from "./steps.js";
 import { mayBeCompensated } from "./wind-ups.js";
-import { Workflow } from "./workflow.js";
 
 const MAX_FOLLOW_UPS = 4096;
 /** Open steps get this long after the handler has failed or raced them. They may be waiting for the part that has failed. */
@@ -65,7 +65,7 @@ export class Execution implements Host {
   #steps: Workflow | undefined;
   #checkpoints: CheckpointWriter | undefined;
   #whyGivenUp: Error | undefined;
-  #followUps: { job: NewJob; text: string }[] | undefined;
+  #followUps: FollowUp[] | undefined;
   #isInMiddleware = false;
   #hasReturned = false;
   #open = 0;
@@ -312,7 +312,7 @@ export class Execution implements Host {
       void steps.ending().then(finish);
     else {
       const ending = this.#endingOf(hasSucceeded, value);
-      void steps.prepare(ending, hasSucceeded ? undefined : value).then(() => finish(ending));
+      void steps.prepare(fateOf(ending), hasSucceeded ? undefined : value).then(() => finish(ending));
     }
   }
 
@@ -334,17 +334,6 @@ export class Execution implements Host {
   #endingOf(hasSucceeded: boolean, value: unknown): Ending {
     if (!hasSucceeded) return endingFor(value, this.#rules, this.#observer.failures);
     if (this.#steps?.hasWaits) this.unawaited("a sleep, wait or call");
-    try {
-      const result = encode(value, "the result");
-      const jobs = this.#followUps;
-      if (!jobs) return consume(result, [], "");
-      return consume(
-        result,
-        jobs.map(({ job }) => job.fields),
-        `[${jobs.map(({ text }) => text).join(",")}]`,
-      );
-    } catch (error) {
-      return trash(`the task has run, but its outcome can't be stored: ${messageOf(error)}`);
-    }
+    return endingWith(value, this.#followUps);
   }
 }

@@ -2,7 +2,7 @@ import type { Cluster } from "../net/cluster.js";
 import type { WireJob } from "../net/wire.js";
 import { after } from "../values/time.js";
 import { ignore } from "../values/waiting.js";
-import type { Host } from "./host.js";
+import type { Host } from "../workflow/host.js";
 import type { ClaimName } from "./ledger.js";
 
 /** The cluster waits this long for a cancelled run. */

@@ -1,7 +1,7 @@
 // What the worker's core knows of its settings and jobs, and what it asks its shell to do. Times are in milliseconds.
 
 import type { JobboardError } from "../../values/error.js";
-import type { ClaimedJob } from "../claimed-job.js";
+import type { ClaimedJob } from "../../workflow/core/claimed-job.js";
 import type { Consume, Ending } from "../endings.js";
 
 const WARNING_INTERVAL = 10_000;

@@ -4,8 +4,9 @@
 
 import { JobboardError } from "../../values/error.js";
 import { messageOf } from "../../values/text.js";
-import { keptOutcome } from "../checkpoint.js";
-import { abandon, type Ending, trash, UNKNOWN_DELAY } from "../endings.js";
+import { UNKNOWN_DELAY } from "../../workflow/core/claimed-job.js";
+import { abandon, type Ending, trash } from "../endings.js";
+import { keptOutcome } from "../kept-outcomes.js";
 import { type Action, Actions, type ClaimRequest, type CoreSettings, type Work } from "./actions.js";
 import { Claims } from "./claims.js";
 import { NameFilter } from "./names.js";

@@ -1,6 +1,7 @@
 import { JobboardError } from "../../values/error.js";
 import { byteLength, shown } from "../../values/text.js";
-import { abandon, type Ending, UNKNOWN_DELAY } from "../endings.js";
+import { UNKNOWN_DELAY } from "../../workflow/core/claimed-job.js";
+import { abandon, type Ending } from "../endings.js";
 import type { Actions, ClaimRequest, CoreSettings, Work } from "./actions.js";
 
 /** Of one claim, the second as JSON. A claim that waits has at most 16 KiB in all. */

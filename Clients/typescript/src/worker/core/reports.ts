@@ -1,6 +1,6 @@
 import { hasCode, isLoss, isTransient, type JobboardError } from "../../values/error.js";
-import { canKeep } from "../checkpoint.js";
 import { abandon, type Consume, type Ending, instead, isPostponedBy, isRefusedBy, mayPass } from "../endings.js";
+import { canKeep } from "../kept-outcomes.js";
 import type { Actions, Work } from "./actions.js";
 
 /** In an outage, a report is sent again after about this long. */

@@ -5,6 +5,7 @@
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import { setImmediate } from "node:timers";
+import { WaitRaces } from "../guesses/index.js";
 import type { NewJob } from "../new-job.js";
 import type { StepOptions, WaitOptions } from "../run.js";
 import type { Duration } from "../values/durations.js";
@@ -13,17 +14,15 @@ import { encode, members, parseJson } from "../values/json.js";
 import { checkedName, checkKeys, messageOf, shown } from "../values/text.js";
 import { handled, ignore } from "../values/waiting.js";
 import type { Wait } from "../wait.js";
-import { demandFormatFive, hasFormatFive } from "./claimed-job.js";
-import type { Ending } from "./endings.js";
-import type { Host } from "./host.js";
-import { Journal } from "./journal.js";
+import { demandFormatFive, hasFormatFive } from "./core/claimed-job.js";
+import { Journal } from "./core/journal.js";
+import { childFailed, keptError, resultOf, stepFailed, stepsBehind, timedOut, unstored } from "./core/step-errors.js";
+import { type Continue, MAX_AT_ONCE, newStep, type RecordedStep, type Suspend } from "./core/steps.js";
+import type { Fate, Host } from "./host.js";
 import { OpenStep } from "./open-step.js";
 import { Parking } from "./parking.js";
 import { type Children, type Plan, Planner } from "./planner.js";
-import { Receipt } from "./receipt.js";
 import { Recorder } from "./recorder.js";
-import { childFailed, keptError, resultOf, stepFailed, stepsBehind, timedOut, unstored } from "./step-errors.js";
-import { MAX_AT_ONCE, newStep, type RecordedStep } from "./steps.js";
 import { Turns } from "./turns.js";
 import { hasPassed, skippedVersion, VERSION_STEP } from "./versions.js";
 
@@ -81,7 +80,7 @@ export class Workflow {
   step(name: string, work: () => unknown, options: StepOptions): Promise<unknown> {
     const step = new OpenStep(name);
     if (this.enclosingStep !== undefined) step.outer = runningStep.getStore();
-    return step.watch(handled(this.#step(step, work, options)));
+    return step.races.watch(handled(this.#step(step, work, options)));
   }
 
   async #step(step: OpenStep, work: () => unknown, options: StepOptions): Promise<unknown> {
@@ -142,11 +141,11 @@ export class Workflow {
   }
 
   waitFor(name: string, options: WaitOptions): Promise<unknown> {
-    const receipt = new Receipt();
-    return receipt.watch(handled(this.#waitFor(name, options, receipt)));
+    const races = new WaitRaces();
+    return races.watch(handled(this.#waitFor(name, options, races)));
   }
 
-  async #waitFor(name: string, options: WaitOptions, receipt: Receipt): Promise<unknown> {
+  async #waitFor(name: string, options: WaitOptions, races: WaitRaces): Promise<unknown> {
     if (this.#host.isPastHandler) return this.#host.tooLate();
     const failedStep = this.#failedStep;
     const choose = (mayGuess: boolean) => this.#beginWait(() => this.#planner.waitFor(name, options, failedStep, mayGuess));
@@ -155,7 +154,7 @@ export class Workflow {
     if (over) await over;
     const step = this.journal.recorded(plan.names[0] as string);
     if (step.state !== "done") throw timedOut(step);
-    return this.#delivered(step, receipt);
+    return this.#delivered(step, races);
   }
 
   async call(prepare: () => Children): Promise<unknown[]> {
@@ -179,7 +178,7 @@ export class Workflow {
     const step = this.journal.recorded(plan.names[index] as string);
     if (step.state === "failed") throw this.#childFailed([step]);
     if (step.state !== "done") throw timedOut(step);
-    if (step.kind === "signal") return { index, value: await this.#delivered(step, new Receipt()) };
+    if (step.kind === "signal") return { index, value: await this.#delivered(step) };
     return { index, value: step.kind === "sleep" ? undefined : step.value };
   }
 
@@ -247,24 +246,22 @@ export class Workflow {
   }
 
   /** The ending of a run that was left at its waits, or at `continueWith`. */
-  async ending(): Promise<Ending> {
+  async ending(): Promise<Suspend | Continue> {
     if (this.next === undefined) return await this.#parking.ending();
     const unread = this.journal.unread.map(({ name }) => name).slice(0, MAX_AT_ONCE);
     return { action: "continue", members: `,"details":${this.next}${members(unread.length > 0 ? { unread } : {})}` };
   }
 
   /** What must precede the ending of a handler that has returned, or has thrown `error`. It never rejects. */
-  async prepare(ending: Ending, error: unknown): Promise<void> {
-    if (ending.action === "consume") {
-      // A wait that the handler has left behind may have taken a signal since.
-      if (this.journal.unread.some(({ state }) => state === "pending")) await this.#recorder.refresh();
-    } else if (hasFormatFive(this.#host.claimed) && (ending.action !== "abandon" || ending.failure)) {
-      // The handler may have given up on its children with an error of its own.
-      const children = this.#failedChildren;
-      const isGivenUp = children.length > 0 && !this.#hasStepFailed && !this.journal.hasWaitedAfter(children);
-      const unhandled = [...new Set([...stepsBehind(error), ...(isGivenUp ? children : [])])].slice(0, MAX_AT_ONCE);
-      if (unhandled.length > 0) await this.#host.write("record", members({ unhandled }), false).catch(ignore);
-    }
+  async prepare(fate: Fate, error: unknown): Promise<void> {
+    // A wait that the handler has left behind may have taken a signal since.
+    if (fate === "result" && this.journal.unread.some(({ state }) => state === "pending")) await this.#recorder.refresh();
+    if (fate !== "failure" || !hasFormatFive(this.#host.claimed)) return;
+    // The handler may have given up on its children with an error of its own.
+    const children = this.#failedChildren;
+    const isGivenUp = children.length > 0 && !this.#hasStepFailed && !this.journal.hasWaitedAfter(children);
+    const unhandled = [...new Set([...stepsBehind(error), ...(isGivenUp ? children : [])])].slice(0, MAX_AT_ONCE);
+    if (unhandled.length > 0) await this.#host.write("record", members({ unhandled }), false).catch(ignore);
   }
 
   #childFailed(failed: readonly RecordedStep[]): JobboardError {
@@ -318,10 +315,9 @@ export class Workflow {
   }
 
   /** A job that is about to continue leaves the signal to its next round. */
-  #delivered(step: RecordedStep, receipt: Receipt): unknown {
+  #delivered(step: RecordedStep, races?: WaitRaces): unknown {
     if (this.next !== undefined) return never();
-    receipt.isReleased = !this.#host.isPastHandler;
-    this.journal.receipts.set(step.name, receipt);
+    if (!this.#host.isPastHandler) this.journal.receipts.set(step.name, races ?? { hasOnlyLost: false });
     return step.value;
   }
 

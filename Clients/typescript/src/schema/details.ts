@@ -2,20 +2,20 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { Reject, Retry } from "../errors.js";
+import { isPlainPost } from "../guesses/index.js";
 import { type StandardSchema, validated } from "../schema.js";
+import { digestOfText } from "../values/digest.js";
 import { SCHEMA_STEP } from "../values/envelope.js";
 import { hasCode, isLoss, isTransient } from "../values/error.js";
 import { messageOf } from "../values/text.js";
 import { ignore } from "../values/waiting.js";
-import { misfitCount, storedStep } from "./checkpoint.js";
-import type { CheckpointWriter } from "./checkpoint-writer.js";
-import { digestOfText } from "./children.js";
-import type { ClaimedJob } from "./claimed-job.js";
-import { UNKNOWN_DELAY } from "./endings.js";
-import type { Host } from "./host.js";
-import { addedMembers, watched, withAdded } from "./schema-defaults.js";
-import { isDerived, type Note, noteOf, type Place, Restoration } from "./schema-output.js";
-import { isCurrent, mayBeTime, varying } from "./schema-variation.js";
+import type { CheckpointWriter } from "../workflow/checkpoint-writer.js";
+import { misfitCount, storedStep } from "../workflow/core/checkpoint.js";
+import { type ClaimedJob, UNKNOWN_DELAY } from "../workflow/core/claimed-job.js";
+import type { Host } from "../workflow/host.js";
+import { addedMembers, watched, withAdded } from "./defaults.js";
+import { isDerived, type Note, noteOf, type Place, Restoration } from "./output.js";
+import { isCurrent, mayBeTime, varying } from "./variation.js";
 
 /** A job whose details don't fit is left to other workers for about an hour. */
 const MAX_DELAYS = 360;
@@ -87,9 +87,6 @@ async function pinned<Output>(host: DetailsHost, name: string, fresh: Output, pl
   }
   return output;
 }
-
-/** Other libraries mark the id of a job that no task has made. Ours can't, since programs of 0.4.0 rely on the delays. */
-const isPlainPost = (uuid: string): boolean => uuid.endsWith(uuid.slice(0, 6));
 
 /** The error that ends a run whose details don't fit. */
 async function misfit(host: DetailsHost, problem: string): Promise<Error> {

@@ -5,17 +5,19 @@ import { types } from "node:util";
 import type { WireStep } from "../net/wire.js";
 import { checkedJob, type NewJob } from "../new-job.js";
 import type { WaitOptions } from "../run.js";
+import { digestOfText } from "../values/digest.js";
 import { type Duration, timestamp, toMilliseconds } from "../values/durations.js";
 import { invalid } from "../values/error.js";
 import { members } from "../values/json.js";
 import { checkedName, checkKeys, shown } from "../values/text.js";
 import type { Wait } from "../wait.js";
-import { digestOf, digestOfText, positions } from "./children.js";
-import { encodedFor, hasFormatFive } from "./claimed-job.js";
+import { digestOf, positions } from "./core/children.js";
+import { hasFormatFive } from "./core/claimed-job.js";
+import type { Journal } from "./core/journal.js";
+import { type Choice, Repeats, type Wanted } from "./core/repeats.js";
+import { MAX_AT_ONCE, type NewStep, newStep } from "./core/steps.js";
+import { encodedFor } from "./encoding.js";
 import type { Host } from "./host.js";
-import type { Journal } from "./journal.js";
-import { type Choice, Repeats, type Wanted } from "./repeats.js";
-import { MAX_AT_ONCE, type NewStep, newStep } from "./steps.js";
 
 /** One call of `sleep`, `waitFor`, `call`, `callAll` or `first`. */
 export interface Plan {

@@ -1,11 +1,10 @@
 import { afterRealTime } from "../values/time.js";
 import { ignore } from "../values/waiting.js";
-import type { Suspend } from "./endings.js";
+import type { Journal } from "./core/journal.js";
+import { batches, MAX_AT_ONCE, type NewStep, recordMembers, type Suspend } from "./core/steps.js";
 import type { Host } from "./host.js";
-import type { Journal } from "./journal.js";
 import type { Plan } from "./planner.js";
 import type { Recorder } from "./recorder.js";
-import { batches, MAX_AT_ONCE, type NewStep, recordMembers } from "./steps.js";
 
 /** The pauses between two reads of the pending steps. */
 const FIRST_PAUSE = 20;

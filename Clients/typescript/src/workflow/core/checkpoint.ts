@@ -1,13 +1,10 @@
 // Reads and writes the parts of a checkpoint's envelope.
 
-import { closed, type Envelope, isEnvelope, isObject, isOfSchema, without } from "../values/envelope.js";
-import { encode, stringifyJson } from "../values/json.js";
-import { OUTCOME_STEP, verbatim } from "../values/stored-outcomes.js";
-import { byteLength } from "../values/text.js";
-import { type Consume, consume } from "./endings.js";
-import { type NewStep, newStep, type RecordedStep } from "./steps.js";
+import { closed, type Envelope, isEnvelope, isObject, isOfSchema, without } from "../../values/envelope.js";
+import { encode } from "../../values/json.js";
+import type { RecordedStep } from "./steps.js";
 
-const CHECKPOINT_BYTES = 64 << 10;
+export const CHECKPOINT_BYTES = 64 << 10;
 
 /** What these functions need of a job. */
 export interface Checkpointed {
@@ -73,25 +70,4 @@ export function misfitCount({ checkpoint }: Checkpointed, claims: number): numbe
 
 export function withMisfit(job: Checkpointed, count: number, claims: number): string {
   return textOf({ ...opened(job), $misfit: { count, claims } });
-}
-
-/** The checkpoint as JSON, after which the next attempt only reports this outcome again. */
-export function withOutcome(ending: Consume): string {
-  return `{"$steps":{},"$outcome":{${ending.members.slice(1)}}}`;
-}
-
-export function canKeep(ending: Consume): boolean {
-  return byteLength(withOutcome(ending)) <= CHECKPOINT_BYTES;
-}
-
-export function outcomeStep(ending: Consume): NewStep {
-  return newStep(OUTCOME_STEP, "value", `,"value":{${ending.members.slice(1)}}`);
-}
-
-export function keptOutcome({ checkpoint, steps }: Checkpointed): Consume | undefined {
-  const inCheckpoint = isEnvelope(checkpoint) ? checkpoint.$outcome : undefined;
-  const outcome = inCheckpoint ?? steps?.find((step) => step.name === OUTCOME_STEP && step.state === "done")?.value;
-  if (!isObject(outcome)) return undefined;
-  const { result, post } = verbatim(outcome);
-  return consume(stringifyJson(result), Array.isArray(post) ? post.filter(isObject) : [], stringifyJson(post));
 }

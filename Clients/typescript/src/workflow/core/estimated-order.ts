@@ -1,4 +1,4 @@
-import type { WireStep } from "../net/wire.js";
+import type { WireStep } from "../../net/wire.js";
 import { isInternal } from "./steps.js";
 
 /**

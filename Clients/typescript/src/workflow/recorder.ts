@@ -1,10 +1,10 @@
 import type { Answers, WireStep } from "../net/wire.js";
 import { hasCode, isLoss, JobboardError } from "../values/error.js";
 import { byteLength, messageOf, shown } from "../values/text.js";
-import { hasFormatFive } from "./claimed-job.js";
+import { hasFormatFive } from "./core/claimed-job.js";
+import type { Journal } from "./core/journal.js";
+import { isInternal, isRace, MAX_AT_ONCE, MAX_BYTES, type NewStep, recordMembers } from "./core/steps.js";
 import type { Host } from "./host.js";
-import type { Journal } from "./journal.js";
-import { isInternal, isRace, MAX_AT_ONCE, MAX_BYTES, type NewStep, recordMembers } from "./steps.js";
 
 interface Request {
   /** Without any, it only reads. */

@@ -1,7 +1,7 @@
 // The errors of steps that every run would get.
 
-import { final, isError, JobboardError, jobFailed } from "../values/error.js";
-import { failureText, messageOf, shown } from "../values/text.js";
+import { final, isError, JobboardError, jobFailed } from "../../values/error.js";
+import { failureText, messageOf, shown } from "../../values/text.js";
 import { type ClaimedJob, hasFormatFive } from "./claimed-job.js";
 import type { RecordedStep } from "./steps.js";
 

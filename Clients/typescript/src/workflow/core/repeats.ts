@@ -1,6 +1,6 @@
 // Sleeps, waits and races may repeat their name. Their steps are NAME, NAME#2 and so on, and a race's members NAME#2[0].
 
-import type { WireStep } from "../net/wire.js";
+import type { WireStep } from "../../net/wire.js";
 
 /** What a run asks for in one wait, or in one member of a race. */
 export interface Wanted {

@@ -5,8 +5,9 @@
 
 import { Buffer } from "node:buffer";
 import { inspect, isDeepStrictEqual, types } from "node:util";
-import { isRecord } from "../values/json.js";
-import { digestOfText } from "./children.js";
+import { canCopy } from "../guesses/index.js";
+import { digestOfText } from "../values/digest.js";
+import { kindOf } from "../values/kinds.js";
 
 type Members = Record<string, unknown>;
 type Notes = { [key: string]: Note };
@@ -41,30 +42,9 @@ export const memberOf = (value: unknown, key: string) =>
 const within = ({ input, twin }: Place, key: string): Place => ({ input: memberOf(input, key), twin: memberOf(twin, key) });
 const listed = ({ input, twin }: Place): Place => ({ input, twin: itemsOf(twin) });
 
-/** By name, since Jest has classes of its own. */
-export function kindOf(value: unknown): string {
-  if (!isObject(value)) return value === null ? "null" : typeof value;
-  if (isRecord(value)) return "Object";
-  const name = value.constructor?.name;
-  const isBuiltIn =
-    Array.isArray(value) || types.isDate(value) || types.isMap(value) || types.isSet(value) || types.isUint8Array(value);
-  return (isBuiltIn && /^(Array|Date|Map|Set|Buffer|Uint8Array)$/.test(name)) || value instanceof URL ? name : "instance";
-}
-
 /** A function, or an object that the schema only refers to, such as a connection. It belongs to the process, not the job. */
 function isShared(value: unknown, twin: unknown): boolean {
   return typeof value === "function" || typeof value === "symbol" || (value === twin && kindOf(value) === "instance");
-}
-
-/** Whether an instance is no more than its class and its properties. */
-function canCopy(value: object): boolean {
-  if (Object.entries(value).some(([key, member]) => typeof member === "function" && key !== "constructor")) return false;
-  for (let each = Object.getPrototypeOf(value); Object.getPrototypeOf(each); each = Object.getPrototypeOf(each)) {
-    // Private fields, also as compilers rewrite them.
-    if (Object.hasOwn(each, "constructor") && /#[\w$]|_(class)?private|\[native code\]/i.test(String(each.constructor)))
-      return false;
-  }
-  return true;
 }
 
 function fingerprint(value: object): string {

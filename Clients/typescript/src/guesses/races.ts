@@ -1,18 +1,40 @@
-import { isRace } from "./open-step.js";
+// JavaScript doesn't tell a promise that it is in a race, as in `Promise.race([run.step(…), timer])`. These classes watch the
+// promises that a handler gets, and read the stack of each call of `then`.
+
+/** `caller` was made in a call of `then`. `Promise.all` subscribes just as a race does; only the frame tells them apart. */
+const isRace = (caller: Error): boolean => /\bat (\w+\.)?(race|any)\b/.test(String(caller.stack).split("\n")[2] ?? "");
 
 /** Unlike a user's callback, the function that resolves a promise takes a thenable for its value. */
 const isResolver = (callback: { name: string }) => callback.name === "" && String(callback).includes("[native code]");
 
-/** Whether the handler has got the value of a wait for a signal. A promise that has only lost a race gives it to no code. */
-export class Receipt {
-  /** The wait has ended while the handler was running. */
-  isReleased = false;
+/** Guesses whether the handler has raced a step, and so may no longer need it. */
+export class StepRaces {
+  /** The callers of `then`. A stack is formatted only when it is read. */
+  readonly #subscribers: Error[] = [];
+
+  get isRaced(): boolean {
+    return this.#subscribers.some(isRace);
+  }
+
+  /** `await` doesn't call `then`, so it costs nothing more. */
+  watch<T>(promise: Promise<T>): Promise<T> {
+    const then: Promise<T>["then"] = (onValue, onError) => {
+      if (onValue && onError) this.#subscribers.push(new Error());
+      return Promise.prototype.then.call(promise, onValue, onError) as Promise<never>;
+    };
+    // biome-ignore lint/suspicious/noThenProperty: It is a promise.
+    return Object.defineProperty(promise, "then", { value: then, configurable: true, writable: true });
+  }
+}
+
+/** Guesses whether a wait for a signal has only lost races, and so has given its value to no code. */
+export class WaitRaces {
   #isRaced = false;
   /** All uses of the promise, except by races that it hasn't won. */
   #uses = 0;
 
-  get isReceived(): boolean {
-    return this.isReleased && (this.#uses > 0 || !this.#isRaced);
+  get hasOnlyLost(): boolean {
+    return this.#isRaced && this.#uses <= 0;
   }
 
   watch<T>(promise: Promise<T>): Promise<T> {

@@ -1,7 +1,7 @@
 // Steps on their way to the cluster.
 
-import type { WireStep } from "../net/wire.js";
-import { byteLength } from "../values/text.js";
+import type { WireStep } from "../../net/wire.js";
+import { byteLength } from "../../values/text.js";
 
 /** The steps of one request, and the names that a job can wait for. */
 export const MAX_AT_ONCE = 1000;
@@ -24,6 +24,21 @@ export interface NewStep {
   readonly board?: string;
   /** What this run knows of it once it is recorded. */
   readonly known: RecordedStep;
+}
+
+/** The ending of a run that records `steps`, and suspends its job until all or any of `names` are settled. */
+export interface Suspend {
+  readonly action: "record";
+  readonly steps: readonly NewStep[];
+  readonly names: readonly string[];
+  readonly needsAll: boolean;
+}
+
+/** The ending of a run whose job starts again. */
+export interface Continue {
+  readonly action: "continue";
+  /** The details and the unread waits as JSON members, each after a comma. */
+  readonly members: string;
 }
 
 const RESULTS: Record<string, RecordedStep["state"]> = { value: "done", error: "failed", unstored: "unstored" };

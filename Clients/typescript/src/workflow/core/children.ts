@@ -1,13 +1,11 @@
 // Which recorded step belongs to which child. A list that is made from a set or a query may have another order in each run.
 
 import { Buffer } from "node:buffer";
-import { createHash } from "node:crypto";
-import type { NewJob } from "../new-job.js";
-import { parseJson } from "../values/json.js";
+import type { NewJob } from "../../new-job.js";
+import { digestOfText } from "../../values/digest.js";
+import { parseJson } from "../../values/json.js";
 
 const bytes = (text: string) => Buffer.from(text).toString("latin1");
-
-export const digestOfText = (text: string): string => createHash("sha256").update(text).digest("hex").slice(0, 16);
 
 /** The form that all libraries hash. */
 function canonical(value: unknown): string {

@@ -2,39 +2,17 @@
 // chance or time. The rest stays current, so that a retry gets a corrected default or a rotated secret, and none is stored.
 
 import { isDeepStrictEqual } from "node:util";
-import { isDerived, itemsOf, kindOf, memberOf, type Note } from "./schema-output.js";
+import { hasTimestamp, hasToday } from "../guesses/index.js";
+import { kindOf } from "../values/kinds.js";
+import { isDerived, itemsOf, memberOf, type Note } from "./output.js";
 
 /** The note for a value that each run takes from its own output. */
 const CURRENT: Note = ["shared"];
-const DAY = 86_400_000;
-/** One of its groups may happen to be the year. */
-const UUID = /[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}/gi;
 
 export const isCurrent = (note: Note): boolean => isDeepStrictEqual(note, CURRENT);
 
 const membersOf = (note: Note | undefined) =>
   Array.isArray(note) && note[0] === "Object" ? (note[1] as Record<string, Note>) : undefined;
-
-/** In milliseconds or seconds. */
-const isNearNow = (number: number): boolean => [number, number * 1000].some((time) => Math.abs(time - Date.now()) < 400 * DAY);
-
-function hasTimestamp(value: unknown): boolean {
-  const kind = kindOf(value);
-  if (kind === "number" || kind === "bigint" || kind === "Date") return isNearNow(Number(value));
-  if (kind !== "string" && kind !== "URL") return false;
-  const numbers = (String(value).match(/(?<![a-z\d])\d{4,13}(?![a-z\d])/gi) ?? []).map(Number);
-  const hasYear = numbers.some((number) => Math.abs(number - new Date().getFullYear()) <= 1);
-  return numbers.some(isNearNow) || (hasYear && /\d:\d\d:\d\d/.test(String(value)));
-}
-
-/** The current year, month or day of any time zone, as in "2027-01" or 20270105. */
-function hasToday(value: unknown): boolean {
-  if (typeof value !== "string" && typeof value !== "number") return false;
-  const days = [-DAY, 0, DAY].map((offset) => new Date(Date.now() + offset).toISOString().replaceAll("-", ""));
-  const text = String(value).replace(UUID, "");
-  const dates = text.match(/(?<![a-z\d])\d{4}(-?\d\d){0,2}(?![a-z\d])/gi) ?? [];
-  return dates.some((date) => days.some((day) => day.startsWith(date.replaceAll("-", ""))));
-}
 
 /** Two validations read nearly the same time, so they don't show that a value comes from the clock. */
 export function mayBeTime(value: unknown, input: unknown, twin?: unknown, seen = new Set<unknown>()): boolean {

@@ -1,7 +1,7 @@
-import type { WireSignal, WireStep } from "../net/wire.js";
-import { final, invalid, JobboardError } from "../values/error.js";
-import { stringifyJson } from "../values/json.js";
-import { byteLength, shown } from "../values/text.js";
+import type { WireSignal, WireStep } from "../../net/wire.js";
+import { final, invalid, JobboardError } from "../../values/error.js";
+import { stringifyJson } from "../../values/json.js";
+import { byteLength, shown } from "../../values/text.js";
 import { storedStep } from "./checkpoint.js";
 import { type ClaimedJob, hasFormatFive } from "./claimed-job.js";
 import { EstimatedOrder } from "./estimated-order.js";
@@ -31,8 +31,8 @@ export class Journal {
   /** Those that the cluster has. A reopened one must be recorded again. */
   readonly steps = new Map<string, RecordedStep>();
   readonly pending = new Set<string>();
-  /** For each signal that a wait has given out. */
-  readonly receipts = new Map<string, { readonly isReceived: boolean }>();
+  /** The waits whose signals were given to the handler. A promise that has only lost races has passed its value to no code. */
+  readonly receipts = new Map<string, { readonly hasOnlyLost: boolean }>();
   /** The signals that came with the claim, and that no wait has taken. */
   readonly inbox: WireSignal[];
   /** Whether the order of all settled steps is known. */
@@ -90,7 +90,8 @@ export class Journal {
 
   /** The waits that have taken a signal which the handler hasn't got, and then those that may still take one. */
   get unread(): RecordedStep[] {
-    const waits = [...this.steps.values()].filter(({ name, kind }) => kind === "signal" && !this.receipts.get(name)?.isReceived);
+    const isUnread = (name: string) => this.receipts.get(name)?.hasOnlyLost ?? true;
+    const waits = [...this.steps.values()].filter(({ name, kind }) => kind === "signal" && isUnread(name));
     return ["done", "pending"].flatMap((state) => waits.filter((step) => step.state === state));
   }
 

@@ -1,11 +1,11 @@
 // `run.version` tells a job that had passed a point before the call was deployed from one that hadn't.
 
 import type { WireStep } from "../net/wire.js";
-import { storedNames } from "./checkpoint.js";
-import { digestOfText } from "./children.js";
-import type { ClaimedJob } from "./claimed-job.js";
-import type { Journal } from "./journal.js";
-import { isInternal } from "./steps.js";
+import { digestOfText } from "../values/digest.js";
+import { storedNames } from "./core/checkpoint.js";
+import type { ClaimedJob } from "./core/claimed-job.js";
+import type { Journal } from "./core/journal.js";
+import { isInternal } from "./core/steps.js";
 import type { Turns } from "./turns.js";
 
 export const VERSION_STEP = "$version:";

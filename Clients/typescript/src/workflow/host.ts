@@ -1,6 +1,6 @@
 import type { Link } from "../link.js";
-import type { ClaimedJob } from "./claimed-job.js";
-import type { NewStep } from "./steps.js";
+import type { ClaimedJob } from "./core/claimed-job.js";
+import type { NewStep } from "./core/steps.js";
 
 /** The kinds of waits that a test lets end at once. */
 export interface Skipped {
@@ -8,7 +8,10 @@ export interface Skipped {
   timeouts?: boolean | undefined;
 }
 
-/** What the parts of a run need of it. */
+/** How a run ends whose handler has returned or thrown. A `retry` counts as no failure. */
+export type Fate = "result" | "failure" | "retry";
+
+/** What the parts of a run need of the worker that executes it. */
 export interface Host {
   readonly claimed: ClaimedJob;
   readonly link: Link;

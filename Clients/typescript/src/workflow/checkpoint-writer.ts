@@ -1,8 +1,8 @@
 import { hasCode } from "../values/error.js";
 import { encode, parseJson } from "../values/json.js";
-import { type Checkpointed, ownValue, schemaStep, withMisfit, withSchemaStep, withValue } from "./checkpoint.js";
+import { type Checkpointed, ownValue, schemaStep, withMisfit, withSchemaStep, withValue } from "./core/checkpoint.js";
+import { newStep, recordMembers } from "./core/steps.js";
 import type { Host } from "./host.js";
-import { newStep, recordMembers } from "./steps.js";
 
 /** Saves a run's checkpoint. Each save replaces all of it, so they are made one after the other. */
 export class CheckpointWriter {
