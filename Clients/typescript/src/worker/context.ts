@@ -10,9 +10,9 @@ import { encode, parseJson } from "../values/json.js";
 import { checkedName, checkKeys, shown } from "../values/text.js";
 import { handled } from "../values/waiting.js";
 import type { ChildOptions, Wait, Winner } from "../wait.js";
+import type { Children } from "../workflow/arguments.js";
 import type { CheckpointWriter } from "../workflow/checkpoint-writer.js";
 import type { Host } from "../workflow/host.js";
-import type { Children } from "../workflow/planner.js";
 import type { Workflow } from "../workflow/workflow.js";
 
 const PROGRESS_BYTES = 1 << 10;

@@ -14,9 +14,10 @@ import { handled, ignore, pause } from "../values/waiting.js";
 import { CheckpointWriter } from "../workflow/checkpoint-writer.js";
 import type { ClaimedJob } from "../workflow/core/claimed-job.js";
 import type { Journal } from "../workflow/core/journal.js";
+import type { Skipped } from "../workflow/core/planner.js";
 import type { NewStep } from "../workflow/core/steps.js";
 import { encodedFor } from "../workflow/encoding.js";
-import type { Host, Skipped } from "../workflow/host.js";
+import type { Host } from "../workflow/host.js";
 import { Workflow } from "../workflow/workflow.js";
 import { Context } from "./context.js";
 import { abandon, type Ending, endingFor, endingWith, type FollowUp, fateOf, operation, trash } from "./endings.js";
@@ -119,7 +120,7 @@ export class Execution implements Host {
     if (job.fields.board && this.link.boardOf(job) !== board) {
       throw invalid(`a follow-up must be on the board ${board}, but ${job.name} is on ${job.fields.board}`);
     }
-    if (this.#steps?.next !== undefined) throw invalid(NO_FOLLOW_UPS);
+    if (this.#steps?.replay.next !== undefined) throw invalid(NO_FOLLOW_UPS);
     this.#followUps ??= [];
     this.#followUps.push({ job, text: encodedFor(this.claimed, job, undefined, this.trace()) });
     if (this.#followUps.length === MAX_FOLLOW_UPS + 1)
@@ -306,9 +307,9 @@ export class Execution implements Host {
     this.cancelTimers();
     if (this.#whyGivenUp) this.abort(this.#whyGivenUp);
     const steps = this.#steps;
-    const finish = (ending: Ending) => this.#observer.finished(ending, steps?.journal);
+    const finish = (ending: Ending) => this.#observer.finished(ending, steps?.replay.journal);
     if (!steps) finish(this.#endingOf(hasSucceeded, value));
-    else if (this.abortReason instanceof Suspended || (hasSucceeded && steps.next !== undefined))
+    else if (this.abortReason instanceof Suspended || (hasSucceeded && steps.replay.next !== undefined))
       void steps.ending().then(finish);
     else {
       const ending = this.#endingOf(hasSucceeded, value);
@@ -333,7 +334,7 @@ export class Execution implements Host {
 
   #endingOf(hasSucceeded: boolean, value: unknown): Ending {
     if (!hasSucceeded) return endingFor(value, this.#rules, this.#observer.failures);
-    if (this.#steps?.hasWaits) this.unawaited("a sleep, wait or call");
+    if (this.#steps?.replay.hasWaits) this.unawaited("a sleep, wait or call");
     return endingWith(value, this.#followUps);
   }
 }

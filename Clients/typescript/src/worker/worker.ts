@@ -13,7 +13,7 @@ import { messageOf } from "../values/text.js";
 import { afterRealTime, now } from "../values/time.js";
 import { abortable, ignore, onAbort } from "../values/waiting.js";
 import type { ClaimedJob } from "../workflow/core/claimed-job.js";
-import type { Skipped } from "../workflow/host.js";
+import type { Skipped } from "../workflow/core/planner.js";
 import { Assignment, type WorkerCallbacks } from "./assignment.js";
 import type { Action, ClaimRequest } from "./core/actions.js";
 import { WorkerCore } from "./core/core.js";

@@ -1,12 +1,7 @@
 import type { Link } from "../link.js";
 import type { ClaimedJob } from "./core/claimed-job.js";
+import type { Skipped } from "./core/planner.js";
 import type { NewStep } from "./core/steps.js";
-
-/** The kinds of waits that a test lets end at once. */
-export interface Skipped {
-  sleeps?: boolean | undefined;
-  timeouts?: boolean | undefined;
-}
 
 /** How a run ends whose handler has returned or thrown. A `retry` counts as no failure. */
 export type Fate = "result" | "failure" | "retry";

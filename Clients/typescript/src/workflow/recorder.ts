@@ -7,9 +7,9 @@ import { isInternal, isRace, MAX_AT_ONCE, MAX_BYTES, type NewStep, recordMembers
 import type { Host } from "./host.js";
 
 interface Request {
-  /** Without any, it only reads. */
+  /** A request without steps only reads. */
   readonly steps: readonly NewStep[];
-  /** Its steps are settled by the record. The others are waits, which the run's ending can still record. */
+  /** The record settles its steps. Other requests have waits, which the run's ending can still record. */
   readonly isKnown: boolean;
   isAlone: boolean;
   resolve(): void;
@@ -21,7 +21,7 @@ interface Request {
  * the steps in the cluster's order. Results that pile up meanwhile share the next request.
  */
 export class Recorder {
-  /** Whether it can still learn that a wait has ended. */
+  /** Whether the run can still learn that a wait has ended. */
   canRead = true;
   readonly #host: Host;
   readonly #journal: Journal;
@@ -43,7 +43,7 @@ export class Recorder {
     return new Promise((resolve, reject) => this.#queue.push({ steps, isKnown, isAlone, resolve, reject }));
   }
 
-  /** It never rejects. */
+  /** Reads the waits that have ended. It never rejects. */
   refresh(): Promise<void> {
     return this.record([]);
   }

@@ -12,10 +12,13 @@ export interface ClaimedJob extends WireJob {
   failures: number;
 }
 
+/** What the replay of a workflow reads of its job. */
+export type ReplayedJob = Pick<WireJob, "uuid" | "board" | "checkpoint" | "steps" | "signals" | "steps_version">;
+
 export const hasFormatFive = (job: Pick<WireJob, "steps_version">): boolean => (job.steps_version ?? 1) >= 2;
 
 /** The error is not final, since the cluster may yet be finalized. */
-export function demandFormatFive(job: ClaimedJob, call: string): void {
+export function demandFormatFive(job: Pick<WireJob, "steps_version">, call: string): void {
   if (hasFormatFive(job)) return;
   throw new JobboardError("unsupported", `${call} needs format 5; upgrade all nodes and run 'jobboard upgrade finalize'`);
 }

@@ -3,7 +3,7 @@ import { final, invalid, JobboardError } from "../../values/error.js";
 import { stringifyJson } from "../../values/json.js";
 import { byteLength, shown } from "../../values/text.js";
 import { storedStep } from "./checkpoint.js";
-import { type ClaimedJob, hasFormatFive } from "./claimed-job.js";
+import { hasFormatFive, type ReplayedJob } from "./claimed-job.js";
 import { EstimatedOrder } from "./estimated-order.js";
 import type { NewStep, RecordedStep } from "./steps.js";
 
@@ -23,12 +23,12 @@ function sizeOf({ name, value, signal, child }: Partial<RecordedStep> & { name: 
   return OVERHEAD + byteLength(name + (child?.board ?? signal ?? "") + text);
 }
 
-type Recorded = Pick<ClaimedJob, "checkpoint" | "steps" | "signals" | "steps_version">;
+type Recorded = Omit<ReplayedJob, "uuid" | "board">;
 
 /** A run's view of its job's steps: which are recorded, which names it has used, and how much room is left. */
 export class Journal {
   readonly #job: Recorded;
-  /** Those that the cluster has. A reopened one must be recorded again. */
+  /** The steps that the cluster has. A reopened one must be recorded again. */
   readonly steps = new Map<string, RecordedStep>();
   readonly pending = new Set<string>();
   /** The waits whose signals were given to the handler. A promise that has only lost races has passed its value to no code. */
@@ -38,7 +38,7 @@ export class Journal {
   /** Whether the order of all settled steps is known. */
   readonly isOrdered: boolean;
   readonly estimates: EstimatedOrder;
-  /** It knows of every step that was settled up to this order. Before format 5, the numbers are this run's own. */
+  /** The journal has every step that was settled up to this order. Before format 5, the numbers are this run's own. */
   lastOrder = 0;
   /** Whether a step has begun that the job didn't have. */
   hasNewWork = false;
@@ -100,11 +100,11 @@ export class Journal {
     const time = (step: object, key: "started_on" | "ended_on") => Date.parse((step as Partial<WireStep>)[key] ?? "");
     const start = Math.max(...names.map((name) => time(this.recorded(name), "started_on")));
     const end = Math.max(...names.map((name) => time(this.recorded(name), "ended_on")), start + 1);
-    // One that this run has recorded has no time.
+    // A wait that this run has recorded has no time.
     return [...this.steps.values()].some((step) => step.kind !== "value" && !(time(step, "started_on") < end));
   }
 
-  /** This run has recorded them. */
+  /** Takes the steps that this run has recorded. */
   add(steps: readonly NewStep[]): void {
     for (const { name, known } of steps) {
       this.steps.set(name, known);

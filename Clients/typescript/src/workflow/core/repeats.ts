@@ -1,4 +1,5 @@
 // Sleeps, waits and races may repeat their name. Their steps are NAME, NAME#2 and so on, and a race's members NAME#2[0].
+// Counting the requests would not do: two branches that both sleep under the name "nap" may ask in another order in each run.
 
 import type { WireStep } from "../../net/wire.js";
 
@@ -18,13 +19,14 @@ interface Entry {
   readonly steps: WireStep[];
 }
 
+/** The waits of one name. */
 interface Series {
   /** In the order of their numbers. */
   unused: Entry[];
   readonly taken: Set<number>;
   /** All lower numbers are taken. */
   lowest: number;
-  /** The last recorded one that was taken. */
+  /** The last recorded wait that was taken. */
   previous?: Entry;
 }
 
@@ -39,7 +41,7 @@ export interface Choice {
 
 const NUMBERED = /^(.+)#([1-9]\d*)$/s;
 
-/** Whether one had ended before the other began, as in a loop. */
+/** Whether one wait had ended before the other began, as in a loop. */
 function precedes(one: Entry, other: Entry): boolean {
   const start = Date.parse(other.steps[0]?.started_on ?? "");
   return one.steps.some(({ ended_on: end }) => Date.parse(end ?? "") <= start);
@@ -49,9 +51,9 @@ function precedes(one: Entry, other: Entry): boolean {
 function isRenamed(next: Entry | undefined, first: Entry | undefined, wanted: Wanted): boolean {
   const wait = next?.steps[0];
   if (!next || next.isRace || !wanted.signal || !wait?.signal || wait.signal === wanted.signal) return false;
-  // It is from elsewhere in the code, such as the handling of an error that no longer occurs.
+  // The recorded wait is from elsewhere in the code, such as the handling of an error that no longer occurs.
   if (wait.digest && wait.digest !== wanted.digest?.()) return false;
-  // Those with the new signal that began afterwards are a loop's later rounds.
+  // Waits with the new signal that began afterwards are a loop's later rounds.
   return (wait.state === "done" || wait.state === "timed_out") && (!first || precedes(next, first));
 }
 
@@ -74,8 +76,8 @@ export class Repeats {
     }
   }
 
-  /** Whether this would get a step only by its position, although another branch may yet ask for exactly that one. */
-  isGuess(given: string, wanted: Wanted): boolean {
+  /** Whether a wait would get a step only by its position, although another branch may yet ask for exactly that one. */
+  shouldYield(given: string, wanted: Wanted): boolean {
     const { unused } = this.#seriesOf(given);
     if (wanted.signal) {
       const [first, ...others] = unused.filter(({ isRace, steps }) => !isRace && steps[0]?.signal === wanted.signal);

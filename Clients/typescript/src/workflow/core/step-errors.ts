@@ -2,7 +2,7 @@
 
 import { final, isError, JobboardError, jobFailed } from "../../values/error.js";
 import { failureText, messageOf, shown } from "../../values/text.js";
-import { type ClaimedJob, hasFormatFive } from "./claimed-job.js";
+import { hasFormatFive, type ReplayedJob } from "./claimed-job.js";
 import type { RecordedStep } from "./steps.js";
 
 const MAX_ATTRIBUTES = 64;
@@ -37,7 +37,7 @@ export function timedOut({ name, signal }: RecordedStep): JobboardError {
   return recorded(new JobboardError("timeout", message, { details: { step: name } }), [name]);
 }
 
-/** It describes the first of them. */
+/** The error describes the first of the failed steps. */
 export function childFailed(failed: readonly RecordedStep[]): JobboardError {
   const { name: step, child, value } = failed[0] as RecordedStep;
   const uuid = child?.uuid;
@@ -46,7 +46,7 @@ export function childFailed(failed: readonly RecordedStep[]): JobboardError {
 }
 
 /** A plain restore or retry doesn't repeat a step that has run. */
-function remedy(step: string, { uuid, board }: ClaimedJob): string {
+function remedy(step: string, { uuid, board }: ReplayedJob): string {
   const word = /^\w[\w.:-]*$/.test(step) ? ` ${step}` : `='${step.replaceAll("'", "'\\''")}'`;
   return `to repeat it, run: jobboard restore ${uuid} --board ${board} --from-step${word}`;
 }
@@ -73,8 +73,8 @@ function attributesOf(error: unknown): object {
   return attributes;
 }
 
-/** Before format 5, it always has attributes, since that tells it from an error that 0.4.0 has stored. */
-export function keptError(error: unknown, job: ClaimedJob): object {
+/** What is stored of an error. Before format 5 it always has attributes, unlike those of 0.4.0. */
+export function keptError(error: unknown, job: ReplayedJob): object {
   const attributes = attributesOf(error);
   const kept = { type: isError(error) ? error.constructor.name : "Error", message: failureText(messageOf(error)) };
   return Object.keys(attributes).length > 0 || !hasFormatFive(job) ? { ...kept, attributes } : kept;
@@ -98,13 +98,13 @@ export function stepFailed(step: string, kept: unknown, options: { cause?: unkno
   return recorded(new JobboardError("step_failed", text, { ...options, details: { step, type, message } }), [step]);
 }
 
-export function unstored(step: string, refusal: JobboardError, job: ClaimedJob): JobboardError {
+export function unstored(step: string, refusal: JobboardError, job: ReplayedJob): JobboardError {
   const problem = `the step ${shown(step)} has run, but its result can't be stored: ${refusal.message}`;
   const advice = "Return only the JSON that later code needs, such as (await fetch(url)).status, or nothing";
   return final(new JobboardError(refusal.code, `${problem}. ${advice}. Then, ${remedy(step, job)}`));
 }
 
-export function resultOf(step: RecordedStep, job: ClaimedJob): unknown {
+export function resultOf(step: RecordedStep, job: ReplayedJob): unknown {
   if (step.state === "done") return step.value;
   if (step.state === "failed") throw stepFailed(step.name, step.value, standIn(step));
   const problem = `an earlier run has done it, but couldn't store its result; ${remedy(step.name, job)}`;

@@ -1,20 +1,21 @@
 // `run.version` tells a job that had passed a point before the call was deployed from one that hadn't.
 
-import type { WireStep } from "../net/wire.js";
-import { digestOfText } from "../values/digest.js";
-import { storedNames } from "./core/checkpoint.js";
-import type { ClaimedJob } from "./core/claimed-job.js";
-import type { Journal } from "./core/journal.js";
-import { isInternal } from "./core/steps.js";
-import type { Turns } from "./turns.js";
+import type { WireStep } from "../../net/wire.js";
+import { digestOfText } from "../../values/digest.js";
+import { storedNames } from "./checkpoint.js";
+import type { ReplayedJob } from "./claimed-job.js";
+import type { Journal } from "./journal.js";
+import { isInternal } from "./steps.js";
+import type { Turn, TurnQueue } from "./turn-queue.js";
 
 export const VERSION_STEP = "$version:";
 
 /**
  * Whether the job has a step that no branch asks for when its turn comes, and that therefore lies beyond this point. Two kinds
  * of step are never asked for again: a result from inside another step, and the pause of a retry that has succeeded.
+ * This yields each turn that must come before it can go on.
  */
-export async function hasPassed(job: ClaimedJob, journal: Journal, turns: Turns): Promise<boolean> {
+export function* hasPassed(job: ReplayedJob, journal: Journal, turns: TurnQueue): Generator<Turn, boolean> {
   const steps = (job.steps ?? []).filter(({ name }) => !isInternal(name));
   const orderOf = ({ name, order }: WireStep) => order ?? journal.estimates.orderOf(name) ?? Infinity;
   const results = steps.filter(({ name, kind }) => kind === "value" && journal.isUsed(name));
@@ -27,13 +28,13 @@ export async function hasPassed(job: ClaimedJob, journal: Journal, turns: Turns)
   ];
   for (const [name, order] of later.sort(([, a], [, b]) => a - b || 0)) {
     if (journal.isUsed(name)) continue;
-    await turns.take(order);
+    yield { order };
     if (!journal.isUsed(name) && !wasPause(name, journal)) return true;
   }
   return false;
 }
 
-/** Whether it is a sleep that followed the failure of a step which this run has asked for. */
+/** Whether a step is a sleep that followed the failure of a step which this run has asked for. */
 function wasPause(name: string, journal: Journal): boolean {
   const sleep = journal.claimed(name);
   if (sleep?.kind !== "sleep" || !sleep.digest) return false;
@@ -42,7 +43,7 @@ function wasPause(name: string, journal: Journal): boolean {
 }
 
 /** The name of a change that the job has gone through, and that this run's code should have asked for by now. */
-export function skippedVersion({ steps }: ClaimedJob, journal: Journal): string | undefined {
+export function skippedVersion({ steps }: ReplayedJob, journal: Journal): string | undefined {
   const all = steps ?? [];
   const isSkipped = ({ name, value }: WireStep, offset: number) =>
     value === true &&

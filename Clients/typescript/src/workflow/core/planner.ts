@@ -1,0 +1,181 @@
+// Turns the requests that wait into steps: it finds the recorded ones, and makes the others.
+
+import type { WireStep } from "../../net/wire.js";
+import { digestOfText } from "../../values/digest.js";
+import { invalid } from "../../values/error.js";
+import { members } from "../../values/json.js";
+import { checkedName, shown } from "../../values/text.js";
+import { positions } from "./children.js";
+import { hasFormatFive, type ReplayedJob } from "./claimed-job.js";
+import type { Journal } from "./journal.js";
+import type { Child, End, Member } from "./members.js";
+import { type Choice, Repeats } from "./repeats.js";
+import { type NewStep, newStep } from "./steps.js";
+
+/** One call of `sleep`, `waitFor`, `call`, `callAll` or `first`. */
+export interface Plan {
+  readonly kind: "single" | "children" | "race";
+  readonly names: string[];
+  /** The plan's steps that the cluster lacks. */
+  missing: NewStep[];
+}
+
+/** The kinds of waits that a test lets end at once. */
+export interface Skipped {
+  sleeps?: boolean | undefined;
+  timeouts?: boolean | undefined;
+}
+
+/** What only the shell knows at the moment of a request. */
+export interface Facts {
+  /** In milliseconds since 1970. */
+  readonly now: number;
+  /** Whether another branch seems to be active. */
+  readonly hasOtherBranches: boolean;
+  readonly skipped: Skipped;
+}
+
+export interface Warning {
+  readonly subject: "renamed" | "ambiguous" | "other_child" | "older_code";
+  readonly message: string;
+}
+
+/** The step's name for each position among a call's children, or undefined beyond the last that there can be. */
+export type NameAt = (position: number) => string | undefined;
+
+const dueAt = ({ ms, until }: End, now: number) => (until === undefined ? now + (ms ?? Infinity) : Date.parse(until));
+
+/** The member that a test lets end at once. */
+function skippedAmong(all: readonly Member[], { now, skipped }: Facts): Member | undefined {
+  const due = ({ end }: Member) => (end ? dueAt(end(), now) : Infinity);
+  const candidates = all.filter((each) => (each.kind === "sleep" ? skipped.sleeps : skipped.timeouts) && due(each) !== Infinity);
+  return candidates.sort((a, b) => due(a) - due(b))[0];
+}
+
+export class Planner {
+  readonly #journal: Journal;
+  readonly #warnings: Warning[];
+  readonly #hasDigests: boolean;
+  readonly #repeats: Repeats;
+  readonly #warned = new Set<string>();
+  #races = 0;
+
+  /** It adds to `warnings`. */
+  constructor(job: ReplayedJob, journal: Journal, warnings: Warning[]) {
+    this.#journal = journal;
+    this.#warnings = warnings;
+    this.#hasDigests = hasFormatFive(job);
+    this.#repeats = new Repeats(job.steps ?? []);
+  }
+
+  /**
+   * A sleep or a wait for a signal. Undefined if the other branches should have their choice first; ask again after theirs.
+   * `failedStep` marks the pause of a retry, which later runs skip, so that `version` and other waits of its name can tell.
+   */
+  single(given: string, wanted: Member, facts: Facts, failedStep: string | undefined, hasYielded: boolean): Plan | undefined {
+    const member = failedStep === undefined ? wanted : { ...wanted, digest: () => digestOfText(failedStep) };
+    if (!hasYielded && this.#repeats.shouldYield(checkedName(given, "a step's name"), member)) return undefined;
+    return this.#plan("single", [this.#numbered(given, [member], false, facts)], [member], facts);
+  }
+
+  call(nameAt: NameAt, children: readonly Member[], facts: Facts): Plan {
+    const stepAt = (position: number) => this.#journal.claimed(nameAt(position) ?? "");
+    const recorded: (string | undefined)[] = [];
+    while (recorded.length < children.length || stepAt(recorded.length))
+      recorded.push(stepAt(recorded.length)?.digest ?? undefined);
+    const digests = recorded.some(Boolean) ? children.map((child) => child.digest?.() as string) : [];
+    const areUnmoved = digests.every((digest, index) => digest === recorded[index]);
+    const chosen = areUnmoved ? [...children.keys()] : positions(digests, recorded);
+    const stranger = chosen.find((at, index) => recorded[at] !== undefined && recorded[at] !== digests[index]);
+    if (stranger !== undefined) this.#warnOfStranger(nameAt(stranger) as string);
+    return this.#plan("children", chosen.map(nameAt) as string[], children, facts);
+  }
+
+  first(given: string, all: readonly Member[], facts: Facts): Plan {
+    const name = this.#numbered(given, all, true, facts);
+    const stepAt = (index: number) => this.#journal.steps.get(`${name}[${index}]`);
+    // The recorded members decide, even if the code has gained or lost some since.
+    const known: Member[] = [];
+    for (let step = stepAt(0); step; step = stepAt(known.length)) {
+      const member = all[known.length] ?? { kind: step.kind, isLike: () => true };
+      if (member.digest && step.digest && step.digest !== member.digest()) this.#warnOfStranger(step.name);
+      known.push(member);
+    }
+    if (known.length > 0 && !stepAt(0)?.race) throw invalid(`the step ${shown(name)} was not recorded as a race; rename it`);
+    const chosen = known.length > 0 ? known : all;
+    const names = Array.from(chosen.keys(), (index) => `${name}[${index}]`);
+    return this.#plan("race", names, chosen, facts);
+  }
+
+  #numbered(given: string, wanted: readonly Member[], isRace: boolean, { hasOtherBranches }: Facts): string {
+    const choice = this.#repeats.choose(checkedName(given, "a step's name"), wanted, isRace, !hasOtherBranches);
+    if (choice.isRenamed)
+      this.#warnOnce("renamed", `has passed the wait ${shown(choice.name)} with another signal, and keeps that`);
+    const isOwnPause = !isRace && choice.twin?.digest && choice.twin.digest === wanted[0]?.digest?.();
+    if (!isOwnPause && this.#isAmbiguous(choice, hasOtherBranches)) {
+      const text = `has ambiguous waits named ${shown(given)}, which its branches may swap; give each branch its own name`;
+      this.#warnOnce("ambiguous", text, `#${given}`);
+    }
+    return choice.name;
+  }
+
+  /** The order of settling keeps equal waits apart, unless it is unknown, or threads have recorded them under a digest. */
+  #isAmbiguous({ own, twin }: Choice, hasOtherBranches: boolean): boolean {
+    if (!twin || (this.#journal.isOrdered && !(twin.digest && twin.kind !== "child"))) return false;
+    const endsAfter = (a: WireStep, b: WireStep) => a.state === "pending" || (a.ended_on ?? "") > b.started_on;
+    return hasOtherBranches || (own !== undefined && endsAfter(own, twin) && endsAfter(twin, own));
+  }
+
+  #warnOfStranger(name: string): void {
+    const text = `has a child that matches no recorded child, and gives it the outcome of the step ${shown(name)}`;
+    this.#warnOnce("other_child", `${text}; compute a child's details from the job's details and its steps alone`);
+  }
+
+  #warnOnce(subject: Warning["subject"], message: string, key: string = subject): void {
+    if (!this.#warned.has(key)) this.#warnings.push({ subject, message });
+    this.#warned.add(key);
+  }
+
+  #plan(kind: Plan["kind"], names: string[], all: readonly Member[], facts: Facts): Plan {
+    const plan: Plan = { kind, names, missing: [] };
+    const isNew = names.map((name, index) => !this.#journal.take(checkedName(name, "a step's name"), all[index]?.kind as string));
+    if (!isNew.includes(true)) return plan;
+    // The cluster's numbers are above 0.
+    const race = kind === "race" ? -++this.#races : undefined;
+    const skipped = skippedAmong(all, facts);
+    for (const [index, member] of all.entries()) {
+      if (!isNew[index]) continue;
+      const name = names[index] as string;
+      const step = member.child ? this.#child(name, member, member.child) : this.#timed(name, member, member === skipped, facts);
+      step.known.race = race;
+      plan.missing.push(step);
+    }
+    this.#takeFromInbox(plan.missing);
+    return plan;
+  }
+
+  #timed(name: string, { kind, signal, digest, end: makeEnd }: Member, isSkipped: boolean, { now }: Facts): NewStep {
+    const end = isSkipped ? { ms: 0 } : (makeEnd?.() as End);
+    const fields = { signal, [kind === "sleep" ? "delay_ms" : "timeout_ms"]: end.ms, until: end.until };
+    this.#journal.reserve(name, signal);
+    const step = newStep(name, kind, members({ ...fields, digest: this.#hasDigests ? digest?.() : undefined }));
+    Object.assign(step.known, { signal, due: dueAt(end, now) });
+    return step;
+  }
+
+  #child(name: string, { digest }: Member, child: Child): NewStep {
+    const board = child.board();
+    const fields = members({ detach: child.detach ? true : undefined, digest: this.#hasDigests ? digest?.() : undefined });
+    this.#journal.reserve(name, board);
+    return { ...newStep(name, "child", `,"job":${child.text()}${fields}`), board };
+  }
+
+  /** Only this run can take a signal that came with the claim, so the outcome is known without a suspension. */
+  #takeFromInbox(steps: NewStep[]): void {
+    const signal = this.#journal.takeSignal(steps.flatMap(({ known }) => known.signal ?? []));
+    if (!signal) return;
+    const winner = steps.find(({ known }) => known.signal === signal.name) as NewStep;
+    for (const { known } of steps) known.state = "withdrawn";
+    Object.assign(winner.known, { state: "done", value: signal.value });
+  }
+}

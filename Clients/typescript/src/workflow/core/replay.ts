@@ -1,0 +1,234 @@
+// A workflow's handler starts from the top in every run. If an earlier run has recorded the step "charge", this one must get that
+// result instead of charging again. `Replay` takes the claim's steps and the handler's requests, and decides what each gets.
+//
+// It has no clock, timer or I/O; `Workflow` performs what it answers. It refuses a request by throwing the handler's error.
+// Tests/Conformance/transcripts/replay has its decisions by example.
+
+import { final, hasCode, invalid, JobboardError } from "../../values/error.js";
+import { encode, members, parseJson } from "../../values/json.js";
+import { checkedName, shown } from "../../values/text.js";
+import { demandFormatFive, hasFormatFive, type ReplayedJob } from "./claimed-job.js";
+import { Journal } from "./journal.js";
+import { type Plan, Planner, type Warning } from "./planner.js";
+import { childFailed, resultOf, stepsBehind, timedOut } from "./step-errors.js";
+import { batches, type Continue, MAX_AT_ONCE, type NewStep, newStep, type RecordedStep, type Suspend } from "./steps.js";
+import { type Turn, TurnQueue } from "./turn-queue.js";
+import { hasPassed, skippedVersion, VERSION_STEP } from "./versions.js";
+
+/** A replay without a turn gets its outcome at once. */
+export type StepAnswer = { kind: "run" } | { kind: "replay"; step: RecordedStep; turn: Turn | undefined };
+
+export class Replay {
+  readonly journal: Journal;
+  /** Finds or makes the steps of a wait. `advance` then says what happens to its plan. */
+  readonly planner: Planner;
+  readonly turns = new TurnQueue();
+  /** The shell takes them out. */
+  readonly warnings: Warning[] = [];
+  /** The details with which the job is to start again, as JSON. */
+  next: string | undefined;
+  /** The step that has just failed without a record. The shell clears it when the next request begins. */
+  failedStep: string | undefined;
+  readonly #job: ReplayedJob;
+  /** The waits that aren't over. */
+  readonly #waiting = new Set<Plan>();
+  #hasCheckedVersions = false;
+  /** The steps of the last call that has failed, and whether the last step since then has failed too. */
+  #failedChildren: string[] = [];
+  #hasStepFailed = false;
+
+  constructor(job: ReplayedJob) {
+    this.#job = job;
+    this.journal = new Journal(job);
+    this.planner = new Planner(job, this.journal, this.warnings);
+  }
+
+  // Steps with a function
+
+  step(name: string): StepAnswer {
+    const step = this.journal.take(checkedName(name, "a step's name"), "value");
+    if (!step) {
+      this.journal.reserve(name);
+      return { kind: "run" };
+    }
+    const order = step.order ?? this.journal.estimates.turnOf([name], this.turns.reached);
+    return { kind: "replay", step, turn: order ? { order, isReplay: true } : undefined };
+  }
+
+  /** The result of a recorded step whose turn has come. It throws a kept error. */
+  replayed(step: RecordedStep): unknown {
+    this.#hasStepFailed = step.state !== "done";
+    return resultOf(step, this.#job);
+  }
+
+  /** The record of a step's result or kept error. `recorded` gives the value as later runs will get it, once it is accepted. */
+  record(name: string, kind: "value" | "error", value: unknown): { step: NewStep; recorded(): unknown } {
+    const text = encode(value, "the result");
+    const recorded = () => {
+      this.journal.grow(text);
+      return parseJson(text);
+    };
+    return { step: newStep(name, kind, `,"value":${text}`), recorded };
+  }
+
+  /** A step has no result. If its value can't be stored, this gives the mark that keeps the step from running again. */
+  unrecorded(name: string, refusal?: unknown): NewStep | undefined {
+    if (refusal instanceof JobboardError && hasCode(refusal, "invalid_argument", "too_large")) return newStep(name, "unstored");
+    this.journal.release(name);
+    return undefined;
+  }
+
+  /** The turn of a step that has run. An error that isn't recorded comes after all that is. */
+  turnAfterRun(name: string): Turn {
+    return { order: this.journal.steps.get(name)?.order ?? Infinity };
+  }
+
+  /** The handler gets the outcome of a step that has run. */
+  ended(name: string): void {
+    if (!this.journal.steps.has(name)) this.failedStep = name;
+    this.#hasStepFailed = this.journal.steps.get(name)?.state !== "done";
+  }
+
+  // Versions
+
+  /** The name of a version's step, and its answer if that is recorded. */
+  version(given: string): { name: string; isNew: boolean | undefined } {
+    const name = checkedName(VERSION_STEP + checkedName(given, "a version's name"), "a step's name");
+    const step = this.journal.take(name, "value");
+    return { name, isNew: step && resultOf(step, this.#job) === true };
+  }
+
+  /** The answer to record for a version that has none. It yields each turn that must come first. */
+  *decideVersion(name: string): Generator<Turn, boolean> {
+    const isNew = !(yield* hasPassed(this.#job, this.journal, this.turns));
+    this.journal.reserve(name);
+    return isNew;
+  }
+
+  /** The old code's steps were settled before the version's, so the answer false must not hold them up. */
+  turnOfVersion(name: string, isNew: boolean): Turn | undefined {
+    const order = isNew && this.journal.steps.get(name)?.order;
+    return order ? { order } : undefined;
+  }
+
+  // Waits
+
+  /** This error isn't final, so it comes before the checks of a request's arguments. */
+  demand(request: "first" | "continueWith"): void {
+    demandFormatFive(this.#job, request);
+  }
+
+  /** `record`: a signal from the inbox settles the plan, once its missing steps are sent. `wait`: see `takeEnded`. */
+  advance(plan: Plan): "replay" | "record" | "wait" {
+    if (this.#isOver(plan)) return "replay";
+    if (plan.missing.some(({ known }) => known.state !== "pending")) return "record";
+    this.#waiting.add(plan);
+    return "wait";
+  }
+
+  get hasWaits(): boolean {
+    return this.#waiting.size > 0;
+  }
+
+  /** The steps of the waits that the cluster lacks. */
+  get missing(): NewStep[] {
+    return [...this.#waiting].flatMap((plan) => plan.missing);
+  }
+
+  /** To be called when the journal has changed. It gives the waits that are now over. */
+  takeEnded(): Plan[] {
+    const ended: Plan[] = [];
+    for (const plan of this.#waiting) {
+      if (plan.missing.length > 0) plan.missing = plan.missing.filter(({ name }) => !this.journal.steps.has(name));
+      if (this.#isOver(plan) && this.#waiting.delete(plan)) ended.push(plan);
+    }
+    return ended;
+  }
+
+  #isOver({ names }: Plan): boolean {
+    return names.every((name) => this.journal.isSettled(name));
+  }
+
+  /** The turn of a wait that is over, unless it has no order; and whether results that are only referenced must be read first. */
+  turnOf({ names }: Plan): { turn: Turn | undefined; isIncomplete: boolean } {
+    const steps = names.map((name) => this.journal.recorded(name));
+    const known = steps.reduce((last, step) => Math.max(last, step.order ?? 0), 0);
+    const order = known || this.journal.estimates.turnOf(names, this.turns.reached);
+    const isReplay = names.every((name) => this.journal.claimed(name));
+    const isIncomplete = steps.some((step) => step.referenced) && !steps.some((step) => step.state === "failed");
+    return { turn: order ? { order, isReplay } : undefined, isIncomplete };
+  }
+
+  /** The steps of a wait whose turn has come, or a race's winner. It throws for a timeout or a failed child. */
+  outcome({ kind, names }: Plan): RecordedStep[] {
+    const all = names.map((name) => this.journal.recorded(name));
+    const steps = kind === "race" ? all.filter(({ state }) => state !== "withdrawn").slice(0, 1) : all;
+    const failed = steps.filter(({ state }) => state === "failed");
+    if (failed.length > 0) {
+      this.#failedChildren = failed.map(({ name }) => name);
+      this.#hasStepFailed = false;
+      throw childFailed(failed);
+    }
+    const [step] = steps;
+    if (step && step.state !== "done" && (kind === "race" || step.kind === "signal")) throw timedOut(step);
+    return steps;
+  }
+
+  /** The position of the winner among the `count` members that a race has in this code. */
+  winnerOf(given: string, { names }: Plan, count: number): number {
+    const index = names.findIndex((name) => this.journal.recorded(name).state !== "withdrawn");
+    if (index < 0 || index >= count) throw final(invalid(`the race ${shown(given)} was won by a wait that it no longer has`));
+    return index;
+  }
+
+  // The end of a run
+
+  /** No branch is between requests. `attend`: other work keeps the claim, so the waits must be recorded and watched. */
+  idle(isBusy: boolean): "suspend" | "attend" | undefined {
+    if (this.journal.hasNewWork && !this.#hasCheckedVersions) {
+      this.#hasCheckedVersions = true;
+      const name = skippedVersion(this.#job, this.journal);
+      const message = `has passed the version ${shown(name)}, which this worker's code doesn't ask for; is it older?`;
+      if (name) this.warnings.push({ subject: "older_code", message });
+    }
+    if (!this.hasWaits && this.next === undefined) return undefined;
+    if (!isBusy) return "suspend";
+    return this.next === undefined ? "attend" : undefined;
+  }
+
+  /** The ending of a run that was left at `continueWith`, if it was. */
+  get continuation(): Continue | undefined {
+    if (this.next === undefined) return undefined;
+    const unread = this.journal.unread.map(({ name }) => name).slice(0, MAX_AT_ONCE);
+    return { action: "continue", members: `,"details":${this.next}${members(unread.length > 0 ? { unread } : {})}` };
+  }
+
+  /** The ending of a run that was left at its waits. It yields the steps that don't fit, and is told if they were sent. */
+  *suspension(): Generator<NewStep[], Suspend, boolean> {
+    const all = batches(this.missing);
+    const steps = all.pop() ?? [];
+    for (const batch of all) {
+      // The ending meets the same refusal, and the worker knows what to do about that.
+      if (!(yield batch))
+        return { action: "record", steps: batch, names: batch.slice(-1).map(({ name }) => name), needsAll: true };
+    }
+    const pending = ({ names }: Plan) => names.filter((name) => !this.journal.isSettled(name));
+    const plans = [...this.#waiting];
+    const [only, second] = plans;
+    if (only && !second && only.kind !== "race")
+      return { action: "record", steps, names: pending(only).slice(-MAX_AT_ONCE), needsAll: true };
+    // Each wait can go on alone, but not before its last step is settled. If they are too many, some children are left out.
+    plans.sort((a, b) => Number(a.kind === "children") - Number(b.kind === "children"));
+    const names = plans.flatMap((plan) => pending(plan).slice(plan.kind === "race" ? 0 : -1));
+    return { action: "record", steps, names: names.slice(0, MAX_AT_ONCE), needsAll: false };
+  }
+
+  /** The failed steps that have made the handler throw `error`, and that a restore should therefore repeat. */
+  unhandled(error: unknown): string[] {
+    if (!hasFormatFive(this.#job)) return [];
+    // The handler may have given up on its children with an error of its own.
+    const children = this.#failedChildren;
+    const isGivenUp = children.length > 0 && !this.#hasStepFailed && !this.journal.hasWaitedAfter(children);
+    return [...new Set([...stepsBehind(error), ...(isGivenUp ? children : [])])].slice(0, MAX_AT_ONCE);
+  }
+}

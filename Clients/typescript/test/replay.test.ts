@@ -1,0 +1,246 @@
+// Feeds the replay transcripts to the core alone. Tests/Conformance/transcripts/replay/README.md describes them.
+
+import assert from "node:assert/strict";
+import { readdirSync, readFileSync } from "node:fs";
+import { test } from "node:test";
+import { JobboardError } from "jobboard";
+import type { WireSignal, WireStep } from "#internal/net/wire.js";
+import { digestOfText } from "#internal/values/digest.js";
+import { called, type Member, timed } from "#internal/workflow/core/members.js";
+import type { Plan } from "#internal/workflow/core/planner.js";
+import { Replay } from "#internal/workflow/core/replay.js";
+import type { NewStep } from "#internal/workflow/core/steps.js";
+import type { Turn } from "#internal/workflow/core/turn-queue.js";
+
+type Options = Record<string, string | undefined>;
+type Case = { event: string; expected: string[] }[];
+
+const folder = new URL("../../../../../../Tests/Conformance/transcripts/replay/", import.meta.url);
+const ERRORS: Options = { step_failed: "kept", timeout: "timed_out", job_failed: "child_failed" };
+const REFUSALS = { used_twice: /used twice/, changed: /rename it|no longer has/, unstored: /store/, unsupported: /format 5/ };
+
+function casesIn(files: string[]): Map<string, Case> {
+  const cases = new Map<string, Case>();
+  let last: Case = [];
+  for (const line of files.flatMap((file) => readFileSync(new URL(file, folder), "utf8").split("\n"))) {
+    if (line.startsWith("case ")) {
+      assert.ok(!cases.has(line.slice(5)), `there is a second ${line}`);
+      last = [];
+      cases.set(line.slice(5), last);
+    } else if (line.startsWith(" ")) last.at(-1)?.expected.push(line.trim());
+    else if (line && !line.startsWith("#")) last.push({ event: line, expected: [] });
+  }
+  return new Map([...cases].map(([title, all]) => [title, all.map((each) => ({ ...each, expected: each.expected.sort() }))]));
+}
+
+function parsed(event: string): [verb: string, words: string[], options: Options] {
+  const [verb = "", ...words] = event.split(" ");
+  const options = Object.fromEntries(words.filter((word) => word.includes("=")).map((word) => word.split("=")));
+  return [verb, words.filter((word) => !word.includes("=")), options];
+}
+
+const time = (seconds: number) => new Date(1000 * seconds).toISOString();
+const valueIn = ({ value = "null" }: Options): unknown => JSON.parse(value);
+const child = (job: string) => called({ digest: () => job, board: () => "b", text: () => "{}", detach: undefined });
+const lasting = (kind: string, ms?: string, signal?: string) => timed(kind, () => (ms ? { ms: Number(ms) } : {}), signal);
+
+function memberOf(word: string): Member {
+  const [kind = "", what = ""] = word.split(":");
+  return kind === "child" ? child(what) : kind === "sleep" ? lasting(kind, what) : lasting(kind, undefined, what);
+}
+
+function replayOf(claim: Case): Replay {
+  const isOld = claim.some(({ event }) => event === "format 4");
+  const steps: WireStep[] = [];
+  const signals: WireSignal[] = [];
+  for (const [verb, [name = "", kind, state = ""], options] of claim.map(({ event }) => parsed(event))) {
+    if (verb === "inbox") signals.push({ name, value: valueIn(options) } as WireSignal);
+    if (verb !== "has") continue;
+    const began = Number(options.began ?? steps.length + 1);
+    steps.push({
+      ...({ name, kind, state } as WireStep),
+      value: valueIn(options),
+      started_on: time(began),
+      ended_on: state === "pending" || state === "reopened" ? null : time(Number(options.ended ?? began + 0.5)),
+      until: options.ms && time(began + Number(options.ms) / 1000),
+      signal: kind === "signal" ? (options.signal ?? name.split("#")[0]) : null,
+      digest: isOld ? null : (options.job ?? (options.after && digestOfText(options.after))),
+      race: options.race ? Number(options.race) : null,
+    });
+  }
+  const settled = isOld ? [] : steps.filter((step) => step.ended_on && step.state !== "withdrawn");
+  settled.sort((a, b) => Date.parse(a.ended_on ?? "") - Date.parse(b.ended_on ?? ""));
+  for (const [index, step] of settled.entries()) step.order = index + 1;
+  return new Replay({ uuid: "u", board: "b", steps, signals, steps_version: isOld ? 1 : 2 });
+}
+
+/** Stands in for the shell around a core, and notes what that answers. */
+class Player {
+  readonly #replay: Replay;
+  /** The steps that are running, and whether each keeps its errors. */
+  readonly #running = new Map<string, boolean>();
+  /** The name of each race, and the number of its members. */
+  readonly #races = new Map<Plan, [string, number]>();
+  readonly #noted: string[] = [];
+
+  constructor(replay: Replay) {
+    this.#replay = replay;
+  }
+
+  play(event: string): string[] {
+    const { turns, warnings } = this.#replay;
+    try {
+      this.#tell(...parsed(event));
+      while (!turns.isEmpty) turns.next()?.();
+    } catch (error) {
+      const [reason] = Object.entries(REFUSALS).find(([, pattern]) => pattern.test(String(error))) ?? assert.fail(error as Error);
+      this.#noted.push(`refuse ${reason}`);
+    }
+    return [...this.#noted.splice(0), ...warnings.splice(0).map(({ subject }) => `warn ${subject}`)].sort();
+  }
+
+  #tell(verb: string, [name = "", ...words]: string[], options: Options): void {
+    const replay = this.#replay;
+    const { planner, journal, failedStep } = replay;
+    const facts = { now: 0, hasOtherBranches: this.#running.size > 0 || replay.hasWaits, skipped: {} };
+    replay.failedStep = undefined;
+    if (verb === "step") this.#step(name, words.includes("keep"));
+    else if (verb === "returned" || verb === "raised" || verb === "refused") this.#end(verb, name, valueIn(options));
+    else if (verb === "sleep" || verb === "wait_for") {
+      const member = verb === "sleep" ? lasting(verb, options.ms) : lasting("signal", options.ms, options.signal ?? name);
+      const ask = (hasYielded: boolean) => planner.single(name, member, facts, failedStep, hasYielded);
+      this.#advance(ask(false) ?? (ask(true) as Plan));
+    } else if (verb === "call") this.#advance(planner.call((at) => (at === 0 ? name : undefined), words.map(child), facts));
+    else if (verb === "call_all") this.#advance(planner.call((at) => `${name}[${at}]`, words.map(child), facts));
+    else if (verb === "first") {
+      replay.demand("first");
+      const plan = planner.first(name, words.map(memberOf), facts);
+      this.#races.set(plan, [name, words.length]);
+      this.#advance(plan);
+    } else if (verb === "version") this.#version(name);
+    else if (verb === "settled") {
+      journal.settle({ ...journal.recorded(name), state: words[0], value: valueIn(options) } as WireStep);
+      this.#record([]);
+    } else if (verb === "fail") {
+      const names = replay.unhandled(new Error("own"));
+      if (names.length > 0) this.#noted.push(`unhandled ${names.join(" ")}`);
+    } else if (verb === "continue" || verb === "busy" || verb === "idle") {
+      if (verb === "continue") replay.next = "null";
+      const answer = replay.idle(verb === "busy");
+      if (answer === "attend") this.#record(replay.missing);
+      if (answer === "suspend") this.#suspend();
+    } else assert.equal(verb, "branch");
+  }
+
+  #step(name: string, keepsErrors: boolean): void {
+    const answer = this.#replay.step(name);
+    if (answer.kind === "replay") this.#give([name], answer.turn, () => [this.#replay.replayed(answer.step)]);
+    else {
+      this.#running.set(name, keepsErrors);
+      this.#noted.push(`run ${name}`);
+    }
+  }
+
+  #end(verb: string, name: string, value: unknown): void {
+    const replay = this.#replay;
+    const refusal = verb === "refused" ? new JobboardError("too_large", "can't be stored") : undefined;
+    const hasRecord = verb === "returned" || (verb === "raised" && this.#running.get(name));
+    const step = hasRecord
+      ? replay.record(name, verb === "raised" ? "error" : "value", value).step
+      : replay.unrecorded(name, refusal);
+    if (step) this.#record([step]);
+    this.#running.delete(name);
+    replay.ended(name);
+    if (refusal) throw refusal;
+  }
+
+  #version(given: string): void {
+    const replay = this.#replay;
+    let { name, isNew } = replay.version(given);
+    if (isNew === undefined) {
+      const question = replay.decideVersion(name);
+      let next = question.next();
+      while (!next.done) next = question.next();
+      isNew = next.value;
+      this.#record([replay.record(name, "value", isNew).step]);
+    }
+    this.#give([name], replay.turnOfVersion(name, isNew), () => [isNew]);
+  }
+
+  #advance(plan: Plan): void {
+    const answer = this.#replay.advance(plan);
+    if (answer === "record") this.#record(plan.missing);
+    if (answer === "wait") this.#noted.push(`wait ${plan.names.join(" ")}`);
+    else this.#resume(plan);
+  }
+
+  #resume(plan: Plan): void {
+    const replay = this.#replay;
+    const race = this.#races.get(plan);
+    const index = race && replay.winnerOf(race[0], plan, race[1]);
+    const values = () =>
+      replay.outcome(plan).map(({ name, kind, value }) => {
+        if (kind === "signal") replay.journal.receipts.set(name, { hasOnlyLost: false });
+        return value;
+      });
+    this.#give(index === undefined ? plan.names : [plan.names[index] as string], replay.turnOf(plan).turn, values, index);
+  }
+
+  #give(names: string[], turn: Turn | undefined, outcome: () => unknown[], index?: number): void {
+    const give = () => {
+      try {
+        const values = outcome().flatMap((value) => (value === null ? [] : JSON.stringify(value)));
+        const words = [...names, index !== undefined && `index=${index}`, values.length > 0 && `value=${values}`];
+        this.#noted.push(`replay ${words.filter(Boolean).join(" ")}`);
+      } catch (error) {
+        const kind = ERRORS[(error as JobboardError).code];
+        if (!kind) throw error;
+        this.#noted.push(`replay ${names.join(" ")} error=${kind}`);
+      }
+    };
+    if (turn) this.#replay.turns.add(turn, give);
+    else give();
+  }
+
+  #record(steps: readonly NewStep[]): void {
+    const { journal } = this.#replay;
+    for (const { name, kind, value, digest } of steps.map(({ text }) => JSON.parse(text))) {
+      const after = digest === digestOfText("charge") ? " after=charge" : "";
+      this.#noted.push(`record ${name} ${kind}${kind === "value" ? ` value=${JSON.stringify(value)}` : after}`);
+    }
+    journal.add(steps);
+    journal.number(steps);
+    for (const plan of this.#replay.takeEnded()) this.#resume(plan);
+  }
+
+  #suspend(): void {
+    const { continuation } = this.#replay;
+    if (continuation) {
+      this.#noted.push(["continue", ...(JSON.parse(`{${continuation.members.slice(1)}}`).unread ?? [])].join(" "));
+      return;
+    }
+    const suspension = this.#replay.suspension();
+    let next = suspension.next();
+    for (; !next.done; next = suspension.next(true)) this.#record(next.value);
+    const { steps, names, needsAll } = next.value;
+    this.#record(steps);
+    this.#noted.push(`suspend ${names.length === 1 ? "" : needsAll ? "all " : "any "}${names.join(" ")}`);
+  }
+}
+
+const shared = casesIn(readdirSync(folder).filter((name) => name.endsWith(".txt")));
+const differences = casesIn(["typescript/differences.txt"]);
+const own = casesIn(["typescript/own.txt"]);
+
+test("each difference replaces a shared case with another, and no case of our own does", () => {
+  for (const [title, lines] of differences) assert.notDeepEqual(lines, shared.get(title) ?? lines, title);
+  for (const title of own.keys()) assert.ok(!shared.has(title), title);
+});
+
+for (const [title, lines] of new Map([...shared, ...differences, ...own])) {
+  test(title, () => {
+    const start = lines.findIndex(({ event }) => !/^(format|has|inbox) /.test(event));
+    const player = new Player(replayOf(lines.slice(0, start)));
+    for (const { event, expected } of lines.slice(start)) assert.deepEqual([event, ...player.play(event)], [event, ...expected]);
+  });
+}
