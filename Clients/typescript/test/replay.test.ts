@@ -104,7 +104,7 @@ class Player {
     const { planner, journal, failedStep } = replay;
     const facts = { now: 0, hasOtherBranches: this.#running.size > 0 || replay.hasWaits, skipped: {} };
     replay.failedStep = undefined;
-    if (verb === "step") this.#step(name, words.includes("keep"));
+    if (verb === "step") this.#step(name, words);
     else if (verb === "returned" || verb === "raised" || verb === "refused") this.#end(verb, name, valueIn(options));
     else if (verb === "sleep" || verb === "wait_for") {
       const member = verb === "sleep" ? lasting(verb, options.ms) : lasting("signal", options.ms, options.signal ?? name);
@@ -132,12 +132,12 @@ class Player {
     } else assert.equal(verb, "branch");
   }
 
-  #step(name: string, keepsErrors: boolean): void {
-    const answer = this.#replay.step(name);
+  #step(name: string, words: string[]): void {
+    const answer = this.#replay.step(name, words.includes("late"));
     if (answer.kind === "replay") this.#give([name], answer.turn, () => [this.#replay.replayed(answer.step)]);
     else {
-      this.#running.set(name, keepsErrors);
-      this.#noted.push(`run ${name}`);
+      if (answer.kind === "run") this.#running.set(name, words.includes("keep"));
+      this.#noted.push(`${answer.kind} ${name}`);
     }
   }
 

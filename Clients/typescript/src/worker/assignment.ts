@@ -9,9 +9,10 @@ import { type NewStep, newStep, recordMembers } from "../workflow/core/steps.js"
 import { type Action, Work } from "./core/actions.js";
 import type { WorkerCore } from "./core/core.js";
 import { type Consume, type Ending, operation, operationOf } from "./endings.js";
-import { Execution, type Observer, type Surroundings } from "./execution.js";
+import { Execution } from "./execution.js";
 import { outcomeStep, withOutcome } from "./kept-outcomes.js";
 import type { Claim, Ledger } from "./ledger.js";
+import type { Observer, Surroundings } from "./observer.js";
 import type { Session } from "./session.js";
 import type { WindUps } from "./wind-ups.js";
 

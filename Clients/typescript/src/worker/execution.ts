@@ -1,11 +1,10 @@
 import { setImmediate } from "node:timers";
 import { Suspended } from "../errors.js";
 import type { Link } from "../link.js";
-import type { Exchange } from "../net/exchange.js";
 import { Repeat } from "../net/operation.js";
 import { NewJob } from "../new-job.js";
 import type { Rules } from "../rules.js";
-import type { Middleware, Run } from "../run.js";
+import type { Run } from "../run.js";
 import { checkedDetails } from "../schema/details.js";
 import { final, hasCode, invalid, isLoss, isTransient, JobboardError } from "../values/error.js";
 import { messageOf, shown } from "../values/text.js";
@@ -13,7 +12,6 @@ import { afterRealTime, backoff } from "../values/time.js";
 import { handled, ignore, pause } from "../values/waiting.js";
 import { CheckpointWriter } from "../workflow/checkpoint-writer.js";
 import type { ClaimedJob } from "../workflow/core/claimed-job.js";
-import type { Journal } from "../workflow/core/journal.js";
 import type { Skipped } from "../workflow/core/planner.js";
 import type { NewStep } from "../workflow/core/steps.js";
 import { encodedFor } from "../workflow/encoding.js";
@@ -22,36 +20,13 @@ import { Workflow } from "../workflow/workflow.js";
 import { Context } from "./context.js";
 import { abandon, type Ending, endingFor, endingWith, type FollowUp, fateOf, operation, trash } from "./endings.js";
 import { throughMiddleware } from "./middleware.js";
+import type { Observer, Surroundings } from "./observer.js";
 import { mayBeCompensated } from "./wind-ups.js";
 
 const MAX_FOLLOW_UPS = 4096;
 /** Open steps get this long after the handler has failed or raced them. They may be waiting for the part that has failed. */
 const STEP_GRACE = 60_000;
 const NO_FOLLOW_UPS = "a run that continues can't have follow-ups, since only a result posts them; post the job in a step";
-
-/** What the runs of one worker share. */
-export interface Surroundings {
-  readonly link: Link;
-  readonly exchange: Exchange;
-  readonly middleware: readonly Middleware[];
-  readonly skipped: Skipped;
-}
-
-export interface Observer {
-  /** The failures that count towards the job's limit and backoff. */
-  readonly failures: number;
-  progressed(): void;
-  recordLate(steps: readonly NewStep[]): Promise<void>;
-  /** A step or child was refused for memory or a quota. */
-  lacksRoom(error: JobboardError): void;
-  /** A request has found that the claim is gone. Answered by `abort`, like the next. */
-  lose(reason: string): void;
-  /** This is the run's ending, whatever its handler does. */
-  timedOut(verdict: Ending, reason: JobboardError): void;
-  holdsUpCompensation(answer: Promise<boolean>): void;
-  /** The handler and its steps are over. */
-  finished(ending: Ending, journal?: Journal): void;
-}
 
 /** One run of a job's handler, up to the choice of its ending. Most jobs use little of it, so its parts are made on demand. */
 export class Execution implements Host {
@@ -178,6 +153,11 @@ export class Execution implements Host {
     this.#observer.progressed();
   }
 
+  timeUntil(share: number): number {
+    const limit = Math.min(this.#rules.timeout ?? Infinity, this.claimed.max_run_ms || Infinity);
+    return this.#observer.claimedAt + share * limit - performance.now();
+  }
+
   trace(): string | undefined {
     return this.link.trace() ?? this.#run.traceparent;
   }
@@ -272,6 +252,7 @@ export class Execution implements Host {
     if (this.isPastHandler) return;
     this.isPastHandler = true;
     this.#hasReturned = hasSucceeded;
+    this.#steps?.postponed.start();
     if (this.#toMiddleware) this.#toMiddleware(hasSucceeded, value);
     else this.#conclude(hasSucceeded, value);
   }

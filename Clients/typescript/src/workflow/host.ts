@@ -25,6 +25,8 @@ export interface Host {
   recordLate(steps: readonly NewStep[]): Promise<void>;
   /** A new step of the handler's was recorded. */
   progressed(): void;
+  /** The milliseconds until the run has used this share of its time limit, which may be infinite. */
+  timeUntil(share: number): number;
   trace(): string | undefined;
   /** Logs a warning, after the job's name and id. */
   warn(message: string): void;

@@ -23,6 +23,7 @@ import type { Continue, RecordedStep, Suspend } from "./core/steps.js";
 import type { Fate, Host } from "./host.js";
 import { OpenStep } from "./open-step.js";
 import { Parking } from "./parking.js";
+import { PostponedSteps } from "./postponed-steps.js";
 import { Recorder } from "./recorder.js";
 import { Turns } from "./turns.js";
 
@@ -34,6 +35,7 @@ const never = (): Promise<never> => new Promise(ignore);
 export class Workflow {
   readonly replay: Replay;
   readonly open = new Set<OpenStep>();
+  readonly postponed: PostponedSteps;
   readonly #host: Host;
   readonly #turns: Turns;
   readonly #recorder: Recorder;
@@ -48,6 +50,7 @@ export class Workflow {
   constructor(host: Host) {
     this.#host = host;
     this.replay = new Replay(host.claimed);
+    this.postponed = new PostponedSteps(host, this.replay.postponement);
     this.#turns = new Turns(this.replay.turns, () => this.consider());
     this.#recorder = new Recorder(host, this.replay.journal, () => {
       this.#parking.review();
@@ -75,13 +78,14 @@ export class Workflow {
       checkKeys(options, ["keepIf"]);
       if (typeof work !== "function")
         throw invalid('a step takes a name and a function, as in step("charge", () => charge(order))');
-      return this.replay.step(name);
+      return this.replay.step(name, !step.outer && this.postponed.isLate);
     });
     if (answer.kind === "replay") {
       if (answer.turn) await this.#turns.take(answer.turn);
       return this.replay.replayed(answer.step);
     }
     this.consider();
+    if (answer.kind === "postpone") await this.postponed.add();
     try {
       return await this.#host.busy(() => this.#perform(step, work, options));
     } finally {
@@ -164,6 +168,7 @@ export class Workflow {
     const { details, check } = this.#beginWait(prepare);
     if (check) await this.#checked([check]);
     this.replay.next ??= details;
+    this.postponed.start();
     this.consider();
     return never();
   }
@@ -212,6 +217,7 @@ export class Workflow {
 
   cancelTimers(): void {
     this.#parking.stop();
+    this.postponed.cancelTimer();
   }
 
   /** The ending of a run that was left at its waits, or at `continueWith`. */
@@ -228,8 +234,8 @@ export class Workflow {
   }
 
   get #facts(): Facts {
-    const { hasWaits, turns } = this.replay;
-    const hasOtherBranches = this.#freshCalls > 1 || this.open.size > 0 || hasWaits || !turns.isEmpty;
+    const { hasWaits, turns, postponement } = this.replay;
+    const hasOtherBranches = this.#freshCalls > 1 || this.open.size > 0 || hasWaits || !turns.isEmpty || !!postponement.wakeUp;
     return { now: Date.now(), hasOtherBranches, skipped: this.#host.skipped };
   }
 

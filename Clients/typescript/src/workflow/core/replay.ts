@@ -10,19 +10,21 @@ import { checkedName, shown } from "../../values/text.js";
 import { demandFormatFive, hasFormatFive, type ReplayedJob } from "./claimed-job.js";
 import { Journal } from "./journal.js";
 import { type Plan, Planner, type Warning } from "./planner.js";
+import { Postponement } from "./postponement.js";
 import { childFailed, resultOf, stepsBehind, timedOut } from "./step-errors.js";
 import { batches, type Continue, MAX_AT_ONCE, type NewStep, newStep, type RecordedStep, type Suspend } from "./steps.js";
 import { type Turn, TurnQueue } from "./turn-queue.js";
 import { hasPassed, skippedVersion, VERSION_STEP } from "./versions.js";
 
 /** A replay without a turn gets its outcome at once. */
-export type StepAnswer = { kind: "run" } | { kind: "replay"; step: RecordedStep; turn: Turn | undefined };
+export type StepAnswer = { kind: "run" | "postpone" } | { kind: "replay"; step: RecordedStep; turn: Turn | undefined };
 
 export class Replay {
   readonly journal: Journal;
   /** Finds or makes the steps of a wait. `advance` then says what happens to its plan. */
   readonly planner: Planner;
   readonly turns = new TurnQueue();
+  readonly postponement = new Postponement();
   /** The shell takes them out. */
   readonly warnings: Warning[] = [];
   /** The details with which the job is to start again, as JSON. */
@@ -45,11 +47,12 @@ export class Replay {
 
   // Steps with a function
 
-  step(name: string): StepAnswer {
+  /** `isLate`: the run has used much of its time limit, and no other step encloses this one. */
+  step(name: string, isLate: boolean): StepAnswer {
     const step = this.journal.take(checkedName(name, "a step's name"), "value");
     if (!step) {
       this.journal.reserve(name);
-      return { kind: "run" };
+      return { kind: this.postponement.takes(name, isLate) ? "postpone" : "run" };
     }
     const order = step.order ?? this.journal.estimates.turnOf([name], this.turns.reached);
     return { kind: "replay", step, turn: order ? { order, isReplay: true } : undefined };
@@ -85,6 +88,7 @@ export class Replay {
 
   /** The handler gets the outcome of a step that has run. */
   ended(name: string): void {
+    this.postponement.stepEnded(name);
     if (!this.journal.steps.has(name)) this.failedStep = name;
     this.#hasStepFailed = this.journal.steps.get(name)?.state !== "done";
   }
@@ -140,7 +144,10 @@ export class Replay {
     const ended: Plan[] = [];
     for (const plan of this.#waiting) {
       if (plan.missing.length > 0) plan.missing = plan.missing.filter(({ name }) => !this.journal.steps.has(name));
-      if (this.#isOver(plan) && this.#waiting.delete(plan)) ended.push(plan);
+      if (!this.#isOver(plan)) continue;
+      this.#waiting.delete(plan);
+      this.postponement.waitEnded(plan.names.find((name) => this.journal.recorded(name).state !== "withdrawn"));
+      ended.push(plan);
     }
     return ended;
   }
@@ -191,7 +198,7 @@ export class Replay {
       const message = `has passed the version ${shown(name)}, which this worker's code doesn't ask for; is it older?`;
       if (name) this.warnings.push({ subject: "older_code", message });
     }
-    if (!this.hasWaits && this.next === undefined) return undefined;
+    if (!this.hasWaits && !this.postponement.wakeUp && this.next === undefined) return undefined;
     if (!isBusy) return "suspend";
     return this.next === undefined ? "attend" : undefined;
   }
@@ -207,11 +214,13 @@ export class Replay {
   *suspension(): Generator<NewStep[], Suspend, boolean> {
     const all = batches(this.missing);
     const steps = all.pop() ?? [];
+    const { wakeUp } = this.postponement;
     for (const batch of all) {
       // The ending meets the same refusal, and the worker knows what to do about that.
       if (!(yield batch))
-        return { action: "record", steps: batch, names: batch.slice(-1).map(({ name }) => name), needsAll: true };
+        return { action: "record", steps: batch, names: [wakeUp ?? (batch.at(-1) as NewStep).name], needsAll: true };
     }
+    if (wakeUp) return { action: "record", steps, names: [wakeUp], needsAll: false };
     const pending = ({ names }: Plan) => names.filter((name) => !this.journal.isSettled(name));
     const plans = [...this.#waiting];
     const [only, second] = plans;

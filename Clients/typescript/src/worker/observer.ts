@@ -1,0 +1,36 @@
+// What an `Execution` needs of its worker, and what it tells the claim that it runs under.
+
+import type { Link } from "../link.js";
+import type { Exchange } from "../net/exchange.js";
+import type { Middleware } from "../run.js";
+import type { JobboardError } from "../values/error.js";
+import type { Journal } from "../workflow/core/journal.js";
+import type { Skipped } from "../workflow/core/planner.js";
+import type { NewStep } from "../workflow/core/steps.js";
+import type { Ending } from "./endings.js";
+
+/** What the runs of one worker share. */
+export interface Surroundings {
+  readonly link: Link;
+  readonly exchange: Exchange;
+  readonly middleware: readonly Middleware[];
+  readonly skipped: Skipped;
+}
+
+export interface Observer {
+  /** The failures that count towards the job's limit and backoff. */
+  readonly failures: number;
+  /** By `performance.now`. */
+  readonly claimedAt: number;
+  progressed(): void;
+  recordLate(steps: readonly NewStep[]): Promise<void>;
+  /** A step or child was refused for memory or a quota. */
+  lacksRoom(error: JobboardError): void;
+  /** A request has found that the claim is gone. Answered by `abort`, like the next. */
+  lose(reason: string): void;
+  /** This is the run's ending, whatever its handler does. */
+  timedOut(verdict: Ending, reason: JobboardError): void;
+  holdsUpCompensation(answer: Promise<boolean>): void;
+  /** The handler and its steps are over. */
+  finished(ending: Ending, journal?: Journal): void;
+}
