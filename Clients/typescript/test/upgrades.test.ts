@@ -50,3 +50,19 @@ test("branches that keep a run going", { concurrency: true }, async (context) =>
   const needed = lateSteps("get a postponed step that an open one needs", true);
   await Promise.all([campaign, needed, lateSteps("get a postponed step if the handler returns", false)]);
 });
+
+test("a handler takes only the attempt that trashes its job for the last, although steps reset the default limit", async () => {
+  const { app, board, warnings } = setUp();
+  const refunds: number[] = [];
+  const task = app.task("order", { backoff: 0 }, async (_, run) => {
+    const { job } = run;
+    if (job.failures === 19) await run.step("charge", () => {});
+    if (job.failures + 1 >= (job.maxFailures as number)) refunds.push(job.failures + 1);
+    throw new Error("declined");
+  });
+  const job = await task.post();
+  await board.runUntilIdle();
+  const { state, failures } = await job.get();
+  assert.deepEqual([state, failures, refunds], ["TRASHED", 39, [39]]);
+  assert.match(warnings.join("\n"), /^order \S+ goes on after 20 failures.*set maxFailures.*$/);
+});

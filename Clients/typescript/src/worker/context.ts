@@ -19,6 +19,8 @@ const PROGRESS_BYTES = 1 << 10;
 
 interface ContextHost extends Host {
   readonly signal: AbortSignal;
+  /** The failures that count towards the job's limit. */
+  readonly failures: number;
   readonly workflow: Workflow;
   readonly checkpoints: CheckpointWriter;
   followUp(job: NewJob): void;
@@ -37,8 +39,19 @@ export class Context implements Run {
   }
 
   get job(): Job {
-    this.#job ??= modelOf<Job>(this.#execution.claimed);
+    this.#job ??= this.#withTrueLimit(modelOf<Job>(this.#execution.claimed));
     return this.#job;
+  }
+
+  /**
+   * A handler may refund an order if `failures + 1 >= maxFailures`. But a default limit counts only from the last new step, so
+   * the job could go on and ship. Where that test would mislead, `maxFailures` includes the failures that don't count.
+   */
+  #withTrueLimit(job: Job): Job {
+    const { failures, maxFailures: limit = Infinity } = job;
+    if (!job.maxFailuresIsDefault || failures + 1 < limit) return job;
+    const get = () => (this.#execution.failures + 1 < limit ? limit + failures - this.#execution.failures : limit);
+    return Object.defineProperty(job, "maxFailures", { get });
   }
 
   get fence(): number {

@@ -117,6 +117,10 @@ export class Execution implements Host {
     return this.#around.skipped;
   }
 
+  get failures(): number {
+    return this.#observer.failures;
+  }
+
   get isBusy(): boolean {
     return this.#open > 0;
   }

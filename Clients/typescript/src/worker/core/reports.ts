@@ -68,6 +68,10 @@ export class Reports<W extends Work> {
       const fate = limit && failures + 1 >= limit ? "goes to the trash" : "will run again";
       const count = `failure ${failures + 1}${limit ? ` of ${limit}` : ""}`;
       this.#actions.log("error", `${work.title} failed and ${fate} (${count}): ${ending.failure}`);
+      if (work.job.failures + 1 === limit && failures + 1 < limit) {
+        const reason = "since the default limit counts from its last new step; set maxFailures to count all";
+        this.#actions.log("warn", `${work.title} goes on after ${limit} failures, ${reason}`);
+      }
     }
     this.send(work, ending);
   }
