@@ -66,3 +66,20 @@ test("a handler takes only the attempt that trashes its job for the last, althou
   assert.deepEqual([state, failures, refunds], ["TRASHED", 39, [39]]);
   assert.match(warnings.join("\n"), /^order \S+ goes on after 20 failures.*set maxFailures.*$/);
 });
+
+test("large follow-ups that a quota refuses leave their group's slot to the jobs that make room", async () => {
+  const { app } = setUp();
+  let crawls = 0;
+  const page = app.task("page", { group: "site" }, (_: string) => {});
+  const crawl = app.task("crawl", { group: "site", maxFailures: 20 }, (_, run) => {
+    crawls++;
+    for (const letter of "ab") run.followUp(page.job(letter.repeat(40_000)));
+  });
+  await app.setGroup("site", { running: 1, maxJobs: 3 });
+  const [job] = await app.postAll([crawl.job(undefined), page.job("c"), page.job("d")]);
+  const stop = new AbortController();
+  const working = app.work({ signal: stop.signal });
+  await job.result({ timeout: "30s" }).finally(() => stop.abort());
+  await working;
+  assert.deepEqual([crawls, (await job.get()).failures], [1, 0]);
+});

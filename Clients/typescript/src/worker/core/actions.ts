@@ -18,7 +18,7 @@ export interface CoreSettings {
 
 type JobFacts = Pick<ClaimedJob, "uuid" | "board" | "name" | "failures"> &
   Partial<Pick<ClaimedJob, "max_failures" | "max_failures_is_default" | "overcome_failures" | "max_run_ms">> &
-  Partial<Pick<ClaimedJob, "checkpoint" | "steps" | "partial" | "on_trash">>;
+  Partial<Pick<ClaimedJob, "checkpoint" | "steps" | "partial" | "on_trash" | "group" | "claims">>;
 
 /** A claimed job, until the cluster has its ending and its handler has returned. Only the core changes it. */
 export class Work<Job extends JobFacts = JobFacts> {

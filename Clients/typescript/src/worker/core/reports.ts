@@ -15,6 +15,13 @@ const MARGIN = 30_000;
 /** With this many waiting outcomes, they may also take the worker's last slot. */
 const MANY_WAITING = 64;
 
+const pauseAfter = (refusals: number): number => Math.min(FIRST_PAUSE * 2 ** refusals, MAX_PAUSE);
+
+/** A job with few failures left waits less, as it would with a checkpoint. */
+function maxRefusalsOf({ job: { max_failures: limit }, failures }: Work): number {
+  return Math.min(limit ? (limit - failures) ** 2 : Infinity, MAX_REFUSALS);
+}
+
 interface Keeping {
   readonly refusal: JobboardError;
   readonly isInStep: boolean;
@@ -155,23 +162,26 @@ export class Reports<W extends Work> {
   /** If the outcome is stored, the next attempt only reports it again. */
   #fail(work: W, refusal: JobboardError, isStored: boolean): void {
     const fate = isStored ? ", which is kept for the next attempt" : "";
+    const { group, claims = 1, failures } = work.job;
+    // A large outcome that has left the worker for its group's sake waits on the board instead, and about as long.
+    const waits = isStored && group && !canKeep(work.ending as Consume) && claims - failures < maxRefusalsOf(work);
+    const failure = `the cluster refused the outcome${fate}: ${refusal.message}`;
     this.#waiting.delete(work);
-    this.send(work, abandon({ failure: `the cluster refused the outcome${fate}: ${refusal.message}` }));
+    this.send(work, abandon(waits ? { delay_ms: pauseAfter(Math.max(claims - failures - 1, 0)) } : { failure }));
   }
 
-  /** Keeps the claim and the outcome for a while. A job with few failures left waits less, as it would with a checkpoint. */
+  /** Keeps the claim and the outcome for a while. */
   #wait(work: W, refusal: JobboardError, now: number, exceedsStep = false): void {
     const { refusals = 0, isLastTry = false } = this.#waiting.get(work) ?? {};
-    const { max_failures: limit, max_run_ms: maxRun } = work.job;
-    const maxRefusals = Math.min(limit ? (limit - work.failures) ** 2 : Infinity, MAX_REFUSALS);
-    if (isLastTry || refusals + 1 >= maxRefusals || (maxRun && work.claimedAt + maxRun - now <= MARGIN))
+    const { group, max_run_ms: maxRun } = work.job;
+    if (isLastTry || refusals + 1 >= maxRefusalsOf(work) || (maxRun && work.claimedAt + maxRun - now <= MARGIN))
       this.#keep(work, refusal, true);
-    // It would take the last slot, and so keep out the jobs whose end makes room for it.
-    else if (refusals === 0 && !exceedsStep && this.refused >= MANY_WAITING - 1) this.#keep(work, refusal, true, true);
+    // It would take the worker's last slot or one of its group's, and so keep out the jobs whose end makes room for it.
+    else if (refusals === 0 && !exceedsStep && (group || this.refused >= MANY_WAITING - 1)) this.#keep(work, refusal, true, true);
     else {
       this.#waiting.set(work, { refusals: refusals + 1, isLastTry });
       work.isEnding = false;
-      this.#retryAt(work, now + Math.min(FIRST_PAUSE * 2 ** refusals, MAX_PAUSE));
+      this.#retryAt(work, now + pauseAfter(refusals));
     }
   }
 
