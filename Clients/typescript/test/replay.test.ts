@@ -122,7 +122,7 @@ class Player {
       journal.settle({ ...journal.recorded(name), state: words[0], value: valueIn(options) } as WireStep);
       this.#record([]);
     } else if (verb === "fail") {
-      const names = replay.unhandled(new Error("own"));
+      const names = replay.unhandled(new Error("own"), name === "finally");
       if (names.length > 0) this.#noted.push(`unhandled ${names.join(" ")}`);
     } else if (verb === "continue" || verb === "busy" || verb === "idle") {
       if (verb === "continue") replay.next = "null";

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
+import { Reject } from "jobboard";
 import { setUp } from "./on-node.js";
 import { latch } from "./support.js";
 
@@ -82,4 +83,22 @@ test("large follow-ups that a quota refuses leave their group's slot to the jobs
   await job.result({ timeout: "30s" }).finally(() => stop.abort());
   await working;
   assert.deepEqual([crawls, (await job.get()).failures], [1, 0]);
+});
+
+test("a job that rejects itself after an alert about its child names the restore that repeats the child", async () => {
+  const { app, board, warnings } = setUp();
+  const ship = app.task("ship", { maxFailures: 1 }, () => (warnings.length > 0 ? "shipped" : assert.fail()));
+  const alert = app.task("alert", () => {});
+  const task = app.task("order", (_, run) =>
+    run.call("ship", ship).catch(async () => {
+      await run.call("alert", alert);
+      throw new Reject("not shipped");
+    }),
+  );
+  const job = await task.post();
+  await board.runUntilIdle();
+  assert.match(warnings.join("\n"), RegExp(`^order .*plain restore won't.*restore ${job.uuid} .*--from-step ship$`));
+  await job.restore({ fromStep: "ship" });
+  await board.runUntilIdle();
+  assert.equal(await job.result({ timeout: 0 }), "shipped");
 });

@@ -97,9 +97,11 @@ export function endingFor(error: unknown, rules: Rules, failures: number): Endin
   return abandon({ failure, delay_ms: rules.delay(failures) });
 }
 
-export function fateOf(ending: Ending): Fate {
-  if (ending.action === "consume") return "result";
-  return ending.action === "abandon" && !ending.failure ? "retry" : "failure";
+/** `isLastAttempt`: a failure would reach the job's limit. */
+export function fateOf(ending: Ending, isLastAttempt: boolean): Fate {
+  if (ending.action !== "abandon") return ending.action === "consume" ? "result" : "trash";
+  if (!ending.failure) return "retry";
+  return isLastAttempt ? "trash" : "failure";
 }
 
 const childrenOf = (ending: Ending) => (ending.action === "record" ? ending.steps.filter((step) => step.board) : []);

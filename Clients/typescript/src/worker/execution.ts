@@ -298,7 +298,8 @@ export class Execution implements Host {
       void steps.ending().then(finish);
     else {
       const ending = this.#endingOf(hasSucceeded, value);
-      void steps.prepare(fateOf(ending), hasSucceeded ? undefined : value).then(() => finish(ending));
+      const fate = fateOf(ending, this.failures + 1 >= (this.claimed.max_failures || Infinity));
+      void steps.prepare(fate, hasSucceeded ? undefined : value).then(() => finish(ending));
     }
   }
 

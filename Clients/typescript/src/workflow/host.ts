@@ -4,7 +4,7 @@ import type { Skipped } from "./core/planner.js";
 import type { NewStep } from "./core/steps.js";
 
 /** How a run ends whose handler has returned or thrown. A `retry` counts as no failure. */
-export type Fate = "result" | "failure" | "retry";
+export type Fate = "result" | "retry" | "failure" | "trash";
 
 /** What the parts of a run need of the worker that executes it. */
 export interface Host {

@@ -229,7 +229,8 @@ export class Workflow {
   async prepare(fate: Fate, error: unknown): Promise<void> {
     // A wait that the handler has left behind may have taken a signal since.
     if (fate === "result" && this.replay.journal.unread.some(({ state }) => state === "pending")) await this.#recorder.refresh();
-    const unhandled = fate === "failure" ? this.replay.unhandled(error) : [];
+    const unhandled = fate === "failure" || fate === "trash" ? this.replay.unhandled(error, fate === "trash") : [];
+    this.#logWarnings();
     if (unhandled.length > 0) await this.#host.write("record", members({ unhandled }), false).catch(ignore);
   }
 

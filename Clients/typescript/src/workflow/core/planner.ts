@@ -36,7 +36,7 @@ export interface Facts {
 }
 
 export interface Warning {
-  readonly subject: "renamed" | "ambiguous" | "other_child" | "older_code";
+  readonly subject: "renamed" | "ambiguous" | "other_child" | "older_code" | "kept_failure";
   readonly message: string;
 }
 

@@ -11,7 +11,7 @@ import { demandFormatFive, hasFormatFive, type ReplayedJob } from "./claimed-job
 import { Journal } from "./journal.js";
 import { type Plan, Planner, type Warning } from "./planner.js";
 import { Postponement } from "./postponement.js";
-import { childFailed, resultOf, stepsBehind, timedOut } from "./step-errors.js";
+import { childFailed, remedy, resultOf, stepsBehind, timedOut } from "./step-errors.js";
 import { batches, type Continue, MAX_AT_ONCE, type NewStep, newStep, type RecordedStep, type Suspend } from "./steps.js";
 import { type Turn, TurnQueue } from "./turn-queue.js";
 import { hasPassed, skippedVersion, VERSION_STEP } from "./versions.js";
@@ -233,11 +233,17 @@ export class Replay {
   }
 
   /** The failed steps that have made the handler throw `error`, and that a restore should therefore repeat. */
-  unhandled(error: unknown): string[] {
+  unhandled(error: unknown, isTrashed: boolean): string[] {
     if (!hasFormatFive(this.#job)) return [];
     // The handler may have given up on its children with an error of its own.
     const children = this.#failedChildren;
     const isGivenUp = children.length > 0 && !this.#hasStepFailed && !this.journal.hasWaitedAfter(children);
-    return [...new Set([...stepsBehind(error), ...(isGivenUp ? children : [])])].slice(0, MAX_AT_ONCE);
+    const names = new Set([...stepsBehind(error), ...(isGivenUp ? children : [])]);
+    const [child] = children;
+    if (isTrashed && child !== undefined && !names.has(child) && this.journal.hasWaitedAfter(children)) {
+      const problem = `has gone on after its child in the step ${shown(child)} failed, so a plain restore won't call that again`;
+      this.warnings.push({ subject: "kept_failure", message: `${problem}; ${remedy(child, this.#job)}` });
+    }
+    return [...names].slice(0, MAX_AT_ONCE);
   }
 }
