@@ -106,6 +106,13 @@ export interface TaskOptions extends JobOptions {
   backoff?: Duration | { first: Duration; longest: Duration } | undefined;
   /** Whether an error of the handler is worth a retry. If not, the job is trashed. Default: all are. */
   retryIf?: ((error: unknown) => boolean) | undefined;
+  /**
+   * What a later run gets from the schema. `fresh`: its own output. `stored`: the first run's whole output, even if the details
+   * no longer fit. Default: its own output, but with the first run's random values and default times.
+   */
+  schemaOutput?: "fresh" | "stored" | undefined;
+  /** Details that don't fit wait an hour for other code, even if they were posted without a task. Needs `maxFailures`. */
+  waitForNewerWorker?: boolean | undefined;
 }
 
 /** The options of `App.work`. */

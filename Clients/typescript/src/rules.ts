@@ -6,7 +6,7 @@ import { invalid } from "./values/error.js";
 import { checkKeys, shown } from "./values/text.js";
 
 /** What a worker needs to know of a task. */
-export interface Rules {
+export interface Rules extends Pick<TaskOptions, "schemaOutput" | "waitForNewerWorker"> {
   readonly handler: Handler<unknown, unknown> | undefined;
   readonly schema: StandardSchema | undefined;
   readonly board: string | undefined;
@@ -29,14 +29,27 @@ function delays(backoff: TaskOptions["backoff"]): Rules["delay"] {
 }
 
 export function rulesOf(options: TaskOptions & { schema?: StandardSchema }, handler: Rules["handler"]): Rules {
-  const { schema, retryIf } = options;
+  const { schema, retryIf, schemaOutput, waitForNewerWorker } = options;
   const timeout = options.timeout === undefined ? undefined : toMilliseconds(options.timeout, "timeout");
   if (timeout === 0) throw invalid("timeout must be above 0; omit it for no limit");
   if (schema !== undefined && typeof schema?.["~standard"]?.validate !== "function") {
     throw invalid(`schema must be a Standard Schema; got ${shown(schema)}`);
   }
+  if (schemaOutput !== undefined && schemaOutput !== "fresh" && schemaOutput !== "stored")
+    throw invalid(`schemaOutput must be "fresh" or "stored"; got ${shown(schemaOutput)}`);
+  if (waitForNewerWorker !== undefined && typeof waitForNewerWorker !== "boolean")
+    throw invalid(`waitForNewerWorker must be true or false; got ${shown(waitForNewerWorker)}`);
   for (const [what, given] of Object.entries({ "the handler": handler, retryIf })) {
     if (given !== undefined && typeof given !== "function") throw invalid(`${what} must be a function; got ${shown(given)}`);
   }
-  return { handler, schema, board: options.board, timeout, retryIf, delay: delays(options.backoff) };
+  return {
+    handler,
+    schema,
+    board: options.board,
+    timeout,
+    retryIf,
+    schemaOutput,
+    waitForNewerWorker,
+    delay: delays(options.backoff),
+  };
 }

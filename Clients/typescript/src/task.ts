@@ -13,6 +13,9 @@ import { checkedName } from "./values/text.js";
 /** The cluster refuses a `maxRun` of over 100 years. */
 const LONGEST_RUN = 3e12;
 
+/** The options of a task that aren't sent with its jobs. */
+const WORKER_OPTIONS = ["schema", "timeout", "backoff", "retryIf", "schemaOutput", "waitForNewerWorker"];
+
 /** What a task needs of its app. */
 interface Home {
   readonly link: Link;
@@ -40,7 +43,7 @@ export class Task<Details = unknown, Result = unknown> {
     const maxRun = timeout && Math.min(Math.round(1.05 * timeout) + 15_000, LONGEST_RUN);
     const defaults = { max_failures: 20, [MARK_KEY]: true, max_run_ms: maxRun };
     this.name = checkedName(name, "a task's name");
-    this.#settings = new Settings(name, options, ["schema", "timeout", "backoff", "retryIf"], defaults);
+    this.#settings = new Settings(name, options, WORKER_OPTIONS, defaults);
     this.#rules = rules;
     this.#app = app;
   }

@@ -50,3 +50,10 @@ test("a race of promises and a schema's default do reach guesses", async () => {
   });
   assert.ok(guesses.includes("isRace") && guesses.includes("hasTimestamp"), String(guesses));
 });
+
+for (const schemaOutput of ["fresh", "stored"]) {
+  test(`a schema's default reaches no guess if its output is ${schemaOutput}`, async () => {
+    const schema = schemaOf(({ id, at = Date.now() }: { id: number; at?: number }) => ({ id, at }));
+    assert.deepEqual(await guessesOf({ schema, schemaOutput, maxFailures: 5 }, explicit), []);
+  });
+}

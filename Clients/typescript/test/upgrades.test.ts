@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { Reject } from "jobboard";
-import { setUp } from "./on-node.js";
+import { schemaOf, setUp } from "./on-node.js";
 import { latch } from "./support.js";
 
 // These run side by side, since they mostly wait for a time limit.
@@ -101,4 +101,55 @@ test("a job that rejects itself after an alert about its child names the restore
   await job.restore({ fromStep: "ship" });
   await board.runUntilIdle();
   assert.equal(await job.result({ timeout: 0 }), "shipped");
+});
+
+test("with a fresh output, a retry gets a new deadline from its schema", async () => {
+  const { app, board } = setUp();
+  let now = Date.now();
+  const schema = schemaOf(({ deadline = now }: { deadline?: number }) => ({ deadline }));
+  const task = app.task("fetch", { schema, schemaOutput: "fresh", backoff: 0 }, ({ deadline }, run) => {
+    if (run.job.failures > 0) return deadline;
+    now += 1000;
+    throw new Error("again");
+  });
+  const job = await task.post({});
+  await board.runUntilIdle();
+  assert.equal(await job.result({ timeout: 0 }), now);
+});
+
+for (const schemaOutput of ["stored", undefined] as const) {
+  test(`a job that sleeps past its schema's demand ${schemaOutput ? "goes on" : "is told of the option"}`, async () => {
+    const { app, board, warnings } = setUp();
+    let now = 0;
+    const schema = schemaOf(({ at, text = "hello" }: { at: number; text?: string }) => {
+      assert.ok(at > now);
+      return { at: new Date(at), text };
+    });
+    const task = app.task("remind", { schema, schemaOutput }, async ({ at, text }, run) => {
+      now = 2000;
+      await run.sleep("until", at);
+      return [at.getTime(), text];
+    });
+    const job = await task.post({ at: 1000 });
+    await board.runUntilIdle();
+    if (schemaOutput) assert.deepEqual([await job.result({ timeout: 0 }), warnings], [[1000, "hello"], []]);
+    else assert.match(warnings.join(), /don't fit.*schemaOutput: "stored"/s);
+  });
+}
+
+for (const waitForNewerWorker of [true, false]) {
+  test(`a plain post with a new argument ${waitForNewerWorker ? "waits" : "fails, and is told of the option"}`, async () => {
+    const { app, board, warnings } = setUp();
+    const schema = schemaOf((details: object) => assert.deepEqual(details, {}));
+    app.task("mail", { schema, waitForNewerWorker }, () => {});
+    const job = await app.post("mail", { locale: "de" }, { uuid: "abcdef00-0000-4000-8000-000000abcdef", maxFailures: 1 });
+    await board.runUntilIdle();
+    assert.equal((await job.get()).state, waitForNewerWorker ? "UNCLAIMED" : "TRASHED");
+    assert.match(warnings.join(), waitForNewerWorker ? /is delayed/ : /waitForNewerWorker/);
+  });
+}
+
+test("a task refuses unknown values of its options for schemas", () => {
+  for (const options of [{ schemaOutput: "first" }, { waitForNewerWorker: "yes" }])
+    assert.throws(() => setUp().app.task("mail", options as object, () => {}), /must be/);
 });

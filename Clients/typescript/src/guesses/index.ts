@@ -4,9 +4,9 @@
 //   the guess            reads                            a program avoids it with
 //   StepRaces            a stack trace                    a time limit inside the step, instead of `Promise.race`
 //   WaitRaces            a stack trace                    `run.first`
-//   hasTimestamp/Today   the look of a schema's output    ids and times that are made in a step
-//   canCopy              the source of a class            instances that are made in the handler
-//   isPlainPost          the digits of a job's id         no `maxFailures`
+//   hasTimestamp/Today   the look of a schema's output    `schemaOutput`, and ids and times that are made in a step
+//   canCopy              the source of a class            `schemaOutput: "fresh"`
+//   isPlainPost          the digits of a job's id         `waitForNewerWorker`
 //   MARK                 a tab in JSON                    its own `maxFailures`
 
 export { MARK, MARK_KEY, refusesMark, unmarked } from "./default-mark.js";

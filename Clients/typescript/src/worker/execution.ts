@@ -237,7 +237,7 @@ export class Execution implements Host {
     const { handler, schema } = this.#rules;
     try {
       const result = schema
-        ? checkedDetails(this, schema).then((details) => handler?.(details, this.#run))
+        ? checkedDetails(this, schema, this.#rules).then((details) => handler?.(details, this.#run))
         : handler?.(this.claimed.details, this.#run);
       if (typeof (result as PromiseLike<unknown> | undefined)?.then !== "function") this.#leaveHandler(true, result);
       else {
