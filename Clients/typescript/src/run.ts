@@ -23,6 +23,8 @@ export interface StepOptions {
    * a plain `Error` with that name and message, and the original's numbers, booleans and `code`.
    */
   keepIf?: ((error: unknown) => boolean) | undefined;
+  /** Whether a kept error has a `cause` in later runs too. Default: true. */
+  replayCause?: boolean | undefined;
 }
 
 /** The options of `Run.waitFor`. */

@@ -153,3 +153,17 @@ test("a task refuses unknown values of its options for schemas", () => {
   for (const options of [{ schemaOutput: "first" }, { waitForNewerWorker: "yes" }])
     assert.throws(() => setUp().app.task("mail", options as object, () => {}), /must be/);
 });
+
+test("without replayCause, code that parses a kept error's cause finds none in later runs", async () => {
+  const { app, board } = setUp();
+  const bodies: unknown[] = [];
+  const task = app.task("pay", async (_, run) => {
+    const declined = () => Promise.reject(Object.assign(new Error("declined"), { body: "[402]" }));
+    const step = run.step("card", declined, { keepIf: () => true, replayCause: false });
+    await step.catch(({ cause }) => bodies.push(cause && JSON.parse(cause.body)));
+    await run.sleep("nap", 0);
+  });
+  const job = await task.post();
+  await board.runUntilIdle();
+  assert.deepEqual([await job.result({ timeout: 0 }), bodies], [null, [[402], undefined]]);
+});

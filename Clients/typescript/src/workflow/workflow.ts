@@ -75,14 +75,14 @@ export class Workflow {
     const { name } = step;
     if (this.#host.isPastHandler && this.enclosingStep === undefined) return this.#host.tooLate();
     const answer = this.#begin(() => {
-      checkKeys(options, ["keepIf"]);
+      checkKeys(options, ["keepIf", "replayCause"]);
       if (typeof work !== "function")
         throw invalid('a step takes a name and a function, as in step("charge", () => charge(order))');
       return this.replay.step(name, !step.outer && this.postponed.isLate);
     });
     if (answer.kind === "replay") {
       if (answer.turn) await this.#turns.take(answer.turn);
-      return this.replay.replayed(answer.step);
+      return this.replay.replayed(answer.step, options.replayCause);
     }
     this.consider();
     if (answer.kind === "postpone") await this.postponed.add();

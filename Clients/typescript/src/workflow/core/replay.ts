@@ -59,9 +59,9 @@ export class Replay {
   }
 
   /** The result of a recorded step whose turn has come. It throws a kept error. */
-  replayed(step: RecordedStep): unknown {
+  replayed(step: RecordedStep, hasCause = true): unknown {
     this.#hasStepFailed = step.state !== "done";
-    return resultOf(step, this.#job);
+    return resultOf(step, this.#job, hasCause);
   }
 
   /** The record of a step's result or kept error. `recorded` gives the value as later runs will get it, once it is accepted. */

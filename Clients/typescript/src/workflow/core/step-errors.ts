@@ -104,9 +104,9 @@ export function unstored(step: string, refusal: JobboardError, job: ReplayedJob)
   return final(new JobboardError(refusal.code, `${problem}. ${advice}. Then, ${remedy(step, job)}`));
 }
 
-export function resultOf(step: RecordedStep, job: ReplayedJob): unknown {
+export function resultOf(step: RecordedStep, job: ReplayedJob, hasCause = true): unknown {
   if (step.state === "done") return step.value;
-  if (step.state === "failed") throw stepFailed(step.name, step.value, standIn(step));
+  if (step.state === "failed") throw stepFailed(step.name, step.value, hasCause ? standIn(step) : {});
   const problem = `an earlier run has done it, but couldn't store its result; ${remedy(step.name, job)}`;
   throw final(new JobboardError("too_large", `the step ${shown(step.name)} was not started: ${problem}`));
 }
