@@ -8,6 +8,8 @@ import { invalid } from "../values/error.js";
 import { checkedName, checkKeys, shown } from "../values/text.js";
 import { MAX_CLAIMS } from "./core/core.js";
 
+const GRACE = 30_000;
+
 /** What a worker needs of its app. */
 export interface ServedApp {
   readonly link: Link;
@@ -22,6 +24,8 @@ export interface WorkerSettings {
   readonly who: string | undefined;
   readonly ttl: number;
   readonly grace: number;
+  /** The environment has made it shorter than the default. */
+  readonly isGraceCut: boolean;
   readonly untilIdle: number | undefined;
   readonly signal: AbortSignal | undefined;
 }
@@ -33,9 +37,9 @@ function wholeNumber(value: number, what: string, max: number): number {
 
 function defaultGrace(): number {
   try {
-    return toMilliseconds(variable("JOBBOARD_WORK_DRAIN") ?? 30_000);
+    return toMilliseconds(variable("JOBBOARD_WORK_DRAIN") ?? GRACE);
   } catch {
-    return 30_000;
+    return GRACE;
   }
 }
 
@@ -51,12 +55,14 @@ export function settingsOf(app: ServedApp, options: WorkOptions): WorkerSettings
   if (weights.size === 0) throw invalid("a worker needs at least one board");
   const ttl = toMilliseconds(options.ttl ?? 30_000, "ttl");
   if (ttl < 1000 || ttl > 86_400_000) throw invalid(`ttl must be between 1 s and 24 h; got ${ttl} ms`);
+  const grace = toMilliseconds(options.grace ?? defaultGrace(), "grace");
   return {
     concurrency: wholeNumber(concurrency, "concurrency", MAX_CLAIMS),
     boards: [...weights].map(([board, weight]) => ({ board, weight })),
     who: who === undefined ? undefined : checkedName(who, "who"),
     ttl,
-    grace: toMilliseconds(options.grace ?? defaultGrace(), "grace"),
+    grace,
+    isGraceCut: options.grace === undefined && grace < GRACE,
     untilIdle: untilIdle === undefined ? undefined : toMilliseconds(untilIdle, "untilIdle"),
     signal,
   };

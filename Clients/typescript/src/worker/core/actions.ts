@@ -9,6 +9,8 @@ const WARNING_INTERVAL = 10_000;
 export interface CoreSettings {
   readonly concurrency: number;
   readonly grace: number;
+  /** `JOBBOARD_WORK_DRAIN` has shortened it, and may have been meant only for `jobboard work`. */
+  readonly isGraceCut?: boolean;
   readonly untilIdle?: number | undefined;
   /** The names of the tasks. More may be added while the worker runs. */
   readonly tasks: Pick<ReadonlySet<string>, "has" | "keys" | "size">;

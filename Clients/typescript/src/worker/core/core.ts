@@ -256,6 +256,11 @@ export class WorkerCore<W extends Work = Work> {
     const active = [...this.#running.values()].filter((work) => !work.isStuck);
     if (this.#phase === "grace" && (active.length === 0 || now >= this.#graceEnd)) {
       if (active.length > 0) this.#actions.log("warn", `stopping; returning running jobs to the board: ${active.length}`);
+      if (active.length > 0 && this.#settings.isGraceCut)
+        this.#actions.log(
+          "warn",
+          `JOBBOARD_WORK_DRAIN gave them only ${this.#settings.grace / 1000} s; the option grace overrides it`,
+        );
       // Closing the session returns them. If they went earlier, a waiting claim might take them again.
       for (const work of active) this.#end(work, undefined, new JobboardError("worker_stopped", "the worker is stopping"), now);
       this.#phase = "cleanup";
