@@ -37,6 +37,8 @@ export interface Attempt {
   /** Never rejects. */
   reply: Promise<Reply | NoReply>;
   cancel(): void;
+  /** It is silent, so new connections should prefer its host's other IP addresses. */
+  suspect(): void;
 }
 
 export interface Reply {
@@ -86,8 +88,9 @@ export class Connections {
 
   send({ url, method, target, headers, body, ca, progress, isCopy, omitsExpect, signal }: Outgoing): Attempt {
     let cancel = ignore;
+    let request: http.ClientRequest | undefined;
+    const suspect = () => this.names.avoid(request?.socket?.remoteAddress);
     const reply = new Promise<Reply | NoReply>((resolve) => {
-      let request: http.ClientRequest | undefined;
       let isOver = false;
       let isConnecting = false;
       const isSecure = url.startsWith("https:");
@@ -104,9 +107,12 @@ export class Connections {
       const fail = (error: Error) => end(noReply(error));
       const expire = () => {
         const rest = progress.deadline - now();
-        if (rest <= 0) giveUp("timed out");
         // An upload's deadline comes closer again once its answer begins.
-        else cancelTimer = after(Math.min(rest, progress.limit), expire);
+        if (rest > 0) cancelTimer = after(Math.min(rest, progress.limit), expire);
+        else {
+          suspect();
+          giveUp("timed out");
+        }
       };
       let cancelTimer = after(progress.wait + progress.limit, expire);
       cancel = () => giveUp("aborted");
@@ -168,7 +174,7 @@ export class Connections {
         end({ ...noReply(error as Error), wasSent: false });
       }
     });
-    return { url, isCopy, progress, reply, cancel };
+    return { url, isCopy, progress, reply, cancel, suspect };
   }
 
   #beginUpload(progress: Progress, headers: Record<string, string>, isCopy: boolean): void {

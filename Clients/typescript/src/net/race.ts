@@ -88,6 +88,7 @@ export class Races {
       if (rest > 0 || now() >= first.progress.deadline) return;
       // Behind one address, the idle connections may lead to the same node.
       this.#connections.close();
+      for (const each of open) each.suspect();
       this.#nodes.silent(first.url);
       if (claim) {
         isOverdue = claim.onOverdue !== undefined;

@@ -57,14 +57,19 @@ async function main(): Promise<void> {
 
   const found = new Map<string, LookupAddress[]>();
   const pending = new Set<string>();
+  /** How many connections each host has had. Each begins with the next address, since the last one's node may be frozen. */
+  const connections = new Map<string, number>();
   function lookup(host: string, options: LookupOptions, callback: Callback): void {
     const known = orders?.addresses.get(host) ?? found.get(host);
+    const count = connections.get(host) ?? 0;
+    connections.set(host, count + 1);
     let isAnswered = false;
     const answer = (error: Error | null, addresses: LookupAddress[] | undefined) => {
       if (isAnswered) return;
       isAnswered = true;
       clearTimeout(timer);
-      callback(addresses ? null : error, options.all ? addresses : addresses?.[0]?.address, addresses?.[0]?.family);
+      const rotated = addresses?.map((_, index) => addresses[(index + count) % addresses.length] as LookupAddress);
+      callback(addresses ? null : error, options.all ? rotated : addresses?.[0]?.address, addresses?.[0]?.family);
     };
     const timer: Timer = known && setTimeout(answer, orders?.lookupTime, null, known);
     if (pending.has(host)) {

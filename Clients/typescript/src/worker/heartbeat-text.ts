@@ -7,10 +7,12 @@ const report = (message) => parentPort?.postMessage(message);
 const agents = { http: new http.Agent({ keepAlive: true }), https: new https.Agent({ keepAlive: true }) }; let orders = null;
 let ticker; let url; let confirmed = 0; let isOwed = false; function latest(path, pattern, known) { try {
 return (path && fs.readFileSync(path, "utf8").trim().match(pattern)?.join("\\n")) || known; } catch { return known; } }
-const found = new Map(); const pending = new Set(); function lookup(host, options, callback) {
-const known = orders?.addresses.get(host) ?? found.get(host); let isAnswered = false; const answer = (error, addresses) => {
-if (isAnswered) return; isAnswered = true; clearTimeout(timer);
-callback(addresses ? null : error, options.all ? addresses : addresses?.[0]?.address, addresses?.[0]?.family); };
+const found = new Map(); const pending = new Set(); const connections = new Map(); function lookup(host, options, callback) {
+const known = orders?.addresses.get(host) ?? found.get(host); const count = connections.get(host) ?? 0;
+connections.set(host, count + 1); let isAnswered = false; const answer = (error, addresses) => { if (isAnswered) return;
+isAnswered = true; clearTimeout(timer);
+const rotated = addresses?.map((_, index) => addresses[(index + count) % addresses.length]);
+callback(addresses ? null : error, options.all ? rotated : addresses?.[0]?.address, addresses?.[0]?.family); };
 const timer = known && setTimeout(answer, orders?.lookupTime, null, known); if (pending.has(host)) { if (!known)
 answer(new Error("the look-up is late"), undefined); return; } pending.add(host);
 dns.lookup(host, { ...options, all: true }, (error, addresses) => { pending.delete(host); if (!error) found.set(host, addresses);
