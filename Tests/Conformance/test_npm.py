@@ -61,20 +61,26 @@ def shell(registry, tmp_path_factory):
 
 
 @pytest.fixture(scope="module")
-def projects(shell, tmp_path_factory):
-    """For each source, a project that has the package from there as `jobboard`, and from the other source as `other`."""
-    folder = tmp_path_factory.mktemp("npm")
-    tarball = folder / shell(folder, "npm", "pack", "--silent", LIBRARY).strip()
-    # What a commit would have now, without the folders that npm has no use for.
+def repository(shell, tmp_path_factory):
+    """What a commit would have now, without the folders that npm has no use for."""
+    folder = tmp_path_factory.mktemp("git")
     shell(folder, "git", "init", "repository")
     git = ["git", f"--git-dir={folder}/repository/.git", "--work-tree=.", "-c", "user.name=a", "-c", "user.email=a@example.com"]
     shell(ROOT, *git, "add", "--", ":(glob)[!.]*.*", ".gitignore", "LICENSE", "Clients")
     shell(ROOT, *git, "commit", "--message=All")
+    return folder / "repository"
+
+
+@pytest.fixture(scope="module")
+def projects(shell, repository, tmp_path_factory):
+    """For each source, a project that has the package from there as `jobboard`, and from the other source as `other`."""
+    folder = tmp_path_factory.mktemp("npm")
+    tarball = folder / shell(folder, "npm", "pack", "--silent", LIBRARY).strip()
     found = {"tarball": folder / "tarball", "git": folder / "git"}
-    for project, source in zip(found.values(), (tarball, f"git+file://{folder}/repository"), strict=True):
+    for project, source in zip(found.values(), (tarball, f"git+file://{repository}"), strict=True):
         shutil.copytree(PROGRAMS, project)
         (project / "package.json").write_text("{}")
-        shell(project, "npm", "install", source)
+        shell(project, "npm", "install", "--allow-git=all", source)
     for project, second in zip(found.values(), reversed(found.values()), strict=True):
         shutil.copytree(second / "node_modules/jobboard", copy := project / "node_modules/other")
         # The compiler takes two packages of the same name and version for one.
@@ -87,6 +93,15 @@ def test_the_package_at_the_root_points_to_the_library():
     keys = ("name", "version", "license", "engines", "main", "module", "types", "typesVersions", "exports")
     # The order of conditions matters.
     assert json.dumps([root[key] for key in keys]) == json.dumps([manifest(LIBRARY)[key] for key in keys])
+
+
+@pytest.mark.long
+def test_the_manuals_first_way_to_install_works_where_npm_may_not_use_git(shell, repository, tmp_path):
+    commands = (ROOT / "Docs/TypeScript.md").read_text().split("## Installing\n\n```sh\n")[1].split("```")[0]
+    (tmp_path / "package.json").write_text("{}")
+    # Older versions of npm ignore the first option, so they get a git that always fails.
+    shell(tmp_path, "bash", "-ec", commands, REPOSITORY=str(repository), npm_config_allow_git="none", npm_config_git="false")
+    assert shell(tmp_path, "node", "--print", "typeof require('jobboard').App") == "function\n"
 
 
 @pytest.mark.long
