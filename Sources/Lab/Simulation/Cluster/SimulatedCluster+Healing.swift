@@ -58,6 +58,8 @@ extension SimulatedCluster {
             try settle()
         } while openJobs > 0
         try checkArchives()
+        // That may have waited, and a schedule may have posted meanwhile.
+        if inService.contains(where: { nodes[$0].engine?.state.index != checker.reference.state.index }) { try settle() }
         try checkSchedules()
         try checkSharedCorruption()
         try checker.checkEnd(inService.map { nodes[$0].engine! }, posted: checker.record.postedJobs)
