@@ -1,12 +1,9 @@
 package jobboard
 
 import (
-	"bytes"
 	"context"
 	"fmt"
-	"runtime"
 	"slices"
-	"sync"
 	"time"
 )
 
@@ -84,44 +81,13 @@ func (b *branch) next(name string) string {
 	return fmt.Sprintf("%s\n%s\n%d", b.anchor, name, b.repeats[name])
 }
 
-// directly marks the stack of a handler or of a branch of Parallel.
-//
-//go:noinline
-func directly(call func()) { call() }
-
-var directMark = sync.OnceValue(func() uintptr {
-	var callers [1]uintptr
-	directly(func() { runtime.Callers(2, callers[:]) })
-	return callers[0]
-})
-
-// userGoroutine returns the id of the calling goroutine, or "" if this package has started it. Goroutines of an errgroup
-// share their context, so nothing else tells them apart. Reading the id is slow, and a sequential handler is spared that.
-func userGoroutine() string {
-	var callers [64]uintptr
-	for skip, count := 2, len(callers); count == len(callers); skip += count {
-		count = runtime.Callers(skip, callers[:])
-		if slices.Contains(callers[:count], directMark()) {
-			return ""
-		}
-	}
-	return goroutineID()
-}
-
-func goroutineID() string {
-	// The stack begins with "goroutine 18 [running]:".
-	header := make([]byte, 40)
-	id, _, _ := bytes.Cut(header[:runtime.Stack(header, false)], []byte("["))
-	return string(id)
-}
-
 // branch returns the caller's. The caller holds the run's lock, as for the functions that follow.
 func (s *scope) branch() *branch {
 	if s.step != "" {
 		// Its goroutines are part of the step.
 		return &s.own
 	}
-	id := userGoroutine()
+	id := s.run.guesses().UserGoroutine()
 	if id == "" {
 		return &s.own
 	}

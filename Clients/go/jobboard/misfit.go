@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"time"
 
+	"jobboard.example/jobboard.git/Clients/go/internal/guess"
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 )
 
@@ -27,19 +28,16 @@ func leaveToAnother(problem error) error {
 }
 
 // misfitDetails returns the handler's error for details that don't fit.
-func misfitDetails(job *JobInfo, problem error) error {
+func misfitDetails(job *JobInfo, problem error, guesses guess.Guesser) error {
 	switch {
 	case job.MaxFailures == 0:
 		// A task's post sets it, and its details fit some version of the code.
 		return Reject(problem)
-	case isPlainPost(job.UUID):
+	case guesses.IsPlainPost(job.UUID):
 		return RetryAfter(min(time.Second<<min(job.countedFailures(), 4), unknownDelay), problem)
 	}
 	return leaveToAnother(problem)
 }
-
-// isPlainPost reports whether the poster has marked the job as not made by a task.
-func isPlainPost(uuid string) bool { return len(uuid) == 36 && uuid[:6] == uuid[30:] }
 
 // takeMisfit returns the checkpoint without its record, which is zero if there is no valid one.
 func takeMisfit(checkpoint []byte) ([]byte, misfit) {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/guess"
 )
 
 // Parallel runs branches of a workflow in goroutines, and returns when all have. A wait in one branch doesn't hold up the
@@ -26,7 +28,7 @@ func Parallel(ctx context.Context, branches ...func(ctx context.Context) error) 
 	ended := make(chan int)
 	for i, branch := range branches {
 		call := func() (err error) {
-			directly(func() { err = branch(context.WithValue(ctx, scopeKey{}, &scopes[i])) })
+			guess.Directly(func() { err = branch(context.WithValue(ctx, scopeKey{}, &scopes[i])) })
 			return err
 		}
 		go protect(call, func(err error) { errs[i] = err; ended <- i })

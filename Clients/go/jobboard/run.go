@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"jobboard.example/jobboard.git/Clients/go/internal/guess"
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 )
 
@@ -85,6 +86,8 @@ func newRun(loop *workerLoop, claims *ledger, job *JobInfo) *run {
 
 func (r *run) logger() *slog.Logger { return r.loop.log.With("task", r.job.Name, "job", r.job.UUID) }
 
+func (r *run) guesses() guess.Guesser { return r.loop.worker.guesses }
+
 func (r *run) execute() {
 	r.checkpoint, r.misfit = takeMisfit(r.job.Checkpoint)
 	r.job.Checkpoint = r.checkpoint
@@ -126,7 +129,7 @@ func (r *run) call(ctx context.Context, middleware []Middleware) error {
 	}
 	var result any
 	var err error
-	directly(func() { result, err = r.handler.call(ctx, r.job) })
+	guess.Directly(func() { result, err = r.handler.call(ctx, r.job) })
 	if err != nil {
 		r.mu.Lock()
 		defer r.mu.Unlock()

@@ -142,11 +142,11 @@ func (s *scope) beginStep(ctx context.Context, name string) (step StepInfo, inne
 		b.failedStep = ""
 	}
 	// The goroutines of a step share its branch, and one must not advance the others.
-	if isRecorded && (s.step == "" || userGoroutine() == "") {
+	if isRecorded && (s.step == "" || r.guesses().UserGoroutine() == "") {
 		r.journal.advance(b, name)
 	}
 	if !isRecorded {
-		open.goroutine = goroutineID()
+		open.goroutine = r.guesses().Goroutine()
 		r.openSteps[name] = open
 		inner = &scope{run: r, step: name, own: branch{passed: b.passed}}
 	}

@@ -69,7 +69,7 @@ func (t Task[D, R]) Handle(worker *Worker, handler func(ctx context.Context, job
 	worker.register(t.name, t.board(worker.client), options, func(ctx context.Context, info *JobInfo) (any, error) {
 		details, err := decodeValue[D](info.RawDetails, "the details")
 		if err != nil {
-			return nil, misfitDetails(info, err)
+			return nil, misfitDetails(info, err, worker.guesses)
 		}
 		return handler(ctx, &Job[D]{info, details})
 	})

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/guess"
 )
 
 // WorkerConfig says what a worker claims, and how. Its zero value is usable.
@@ -96,6 +98,7 @@ type Worker struct {
 	config WorkerConfig
 	// stepGrace is shorter in tests.
 	stepGrace time.Duration
+	guesses   guess.Guesser
 
 	mu       sync.RWMutex
 	handlers map[string]*handler
@@ -110,7 +113,7 @@ func NewWorker(client *Client, config WorkerConfig) *Worker {
 	config.Grace = cmp.Or(config.Grace, client.grace)
 	config.Middleware = slices.Clone(config.Middleware)
 	config.Boards = maps.Clone(config.Boards)
-	return &Worker{client: client, config: config, stepGrace: stepGrace, handlers: map[string]*handler{}}
+	return &Worker{client: client, config: config, stepGrace: stepGrace, guesses: guess.New(), handlers: map[string]*handler{}}
 }
 
 func (w *Worker) register(name, board string, options []HandlerOption, call func(context.Context, *JobInfo) (any, error)) {
