@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"testing"
 
+	"jobboard.example/jobboard.git/Clients/go/internal/expect"
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 )
 
@@ -18,25 +19,25 @@ const sampleAnswer = `{"outcomes":[{"lost_signals":2},{"error":{"code":"paused",
 
 func TestAnswersAreReadAsEncodingJSONWould(t *testing.T) {
 	var want, got exchangeAnswer
-	expect(t, json.Unmarshal([]byte(sampleAnswer), &want), nil)
+	expect.Equal(t, json.Unmarshal([]byte(sampleAnswer), &want), nil)
 	r := jsontext.NewReader([]byte(sampleAnswer + "\n"))
 	got.read(r)
-	expect(t, r.IsDone(), true)
-	expect(t, got, want)
+	expect.Equal(t, r.IsDone(), true)
+	expect.Equal(t, got, want)
 
 	got = exchangeAnswer{}
-	expect(t, decodeAnswer([]byte(" "+sampleAnswer), &got), nil)
-	expect(t, got, want)
+	expect.Equal(t, decodeAnswer([]byte(" "+sampleAnswer), &got), nil)
+	expect.Equal(t, got, want)
 }
 
 func TestAnAnswerSharesNoMemoryWithItsBody(t *testing.T) {
 	for _, space := range []string{"", " "} {
 		var want, got exchangeAnswer
-		expect(t, json.Unmarshal([]byte(sampleAnswer), &want), nil)
+		expect.Equal(t, json.Unmarshal([]byte(sampleAnswer), &want), nil)
 		body := []byte(space + sampleAnswer)
-		expect(t, decodeAnswer(body, &got), nil)
+		expect.Equal(t, decodeAnswer(body, &got), nil)
 		clear(body)
-		expect(t, got, want)
+		expect.Equal(t, got, want)
 	}
 }
 

@@ -12,6 +12,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
 )
 
 const (
@@ -152,7 +154,7 @@ func (a *attempt) outgoing(ctx context.Context, token string, wait time.Duration
 		if strings.Contains(r.path, "?") {
 			separator = "&"
 		}
-		target += separator + "wait_ms=" + strconv.FormatInt(milliseconds(wait), 10)
+		target += separator + "wait_ms=" + strconv.FormatInt(wire.Milliseconds(wait), 10)
 	}
 	outgoing, err := http.NewRequestWithContext(ctx, r.method, target, bytes.NewReader(a.body))
 	if err != nil {

@@ -5,8 +5,10 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"sync"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
+	"jobboard.example/jobboard.git/Clients/go/internal/replay"
 )
 
 // A checkpoint with the first key is an envelope, which all libraries share. Any other is the handler's value alone.
@@ -19,8 +21,13 @@ const (
 	misfitKey   = "$misfit"
 )
 
-// outcomeStep takes a refused outcome that the checkpoint can't hold.
-const outcomeStep = "$refused outcome"
+// savedCheckpoint is a run's copy of its job's checkpoint.
+type savedCheckpoint struct {
+	// mu also orders the writes, each of which replaces all of the checkpoint.
+	mu     sync.Mutex
+	data   json.RawMessage
+	misfit misfit
+}
 
 // members are those of a JSON object.
 type members map[string]json.RawMessage
@@ -80,11 +87,22 @@ func withValue(checkpoint, value []byte, recorded []StepInfo) []byte {
 	return m.checkpoint()
 }
 
+// keptSteps returns the steps that other libraries have stored in the checkpoint.
+func keptSteps(checkpoint []byte) (steps []replay.Step) {
+	m := envelope(checkpoint)
+	for _, section := range [...][2]string{{unstoredKey, "unstored"}, {errorsKey, "failed"}, {stepsKey, "done"}} {
+		for name, value := range membersOf(m[section[0]]) {
+			steps = append(steps, replay.Step{Name: name, Kind: "value", State: section[1], Value: value})
+		}
+	}
+	return steps
+}
+
 // keptOutcome returns the ending that an earlier attempt has stored because it was refused for now, or nil.
 func keptOutcome(job *JobInfo) *ending {
 	data := envelope(job.Checkpoint)[outcomeKey]
 	for _, step := range job.Steps {
-		if jsontext.IsNull(data) && step.Name == outcomeStep && step.State == "done" {
+		if jsontext.IsNull(data) && step.Name == replay.OutcomeStep && step.State == "done" {
 			data = step.Value
 		}
 	}
@@ -115,11 +133,11 @@ func SaveCheckpoint(ctx context.Context, value any) error {
 		return invalid("a checkpoint can't be null; to start over, save an empty value")
 	}
 	r := s.run
-	r.saving.Lock()
-	defer r.saving.Unlock()
-	checkpoint := withValue(r.checkpoint, data, r.job.Steps)
+	r.checkpoint.mu.Lock()
+	defer r.checkpoint.mu.Unlock()
+	checkpoint := withValue(r.checkpoint.data, data, r.job.Steps)
 	if err = r.perform(ctx, about(r.job, "extend").Raw("checkpoint", checkpoint)); err == nil {
-		r.checkpoint = checkpoint
+		r.checkpoint.data = checkpoint
 	}
 	return err
 }
@@ -130,9 +148,9 @@ func LoadCheckpoint[T any](ctx context.Context) (value T, found bool, err error)
 	if err != nil {
 		return value, false, err
 	}
-	s.run.saving.Lock()
-	data := s.run.checkpoint
-	s.run.saving.Unlock()
+	s.run.checkpoint.mu.Lock()
+	data := s.run.checkpoint.data
+	s.run.checkpoint.mu.Unlock()
 	if m := envelope(data); m != nil {
 		data = m[valueKey]
 	}

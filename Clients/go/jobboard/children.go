@@ -3,14 +3,12 @@ package jobboard
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"slices"
 	"strconv"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
+	"jobboard.example/jobboard.git/Clients/go/internal/replay"
 )
 
 // Call posts a child of the handler's job, and returns its result, or [ErrSuspended] until it has ended.
@@ -34,12 +32,27 @@ func CallAll[R any](ctx context.Context, name string, jobs []NewJob) ([]R, error
 }
 
 func callChildren[R any](ctx context.Context, name string, jobs []NewJob, isList bool) ([]R, error) {
-	steps, err := awaitChildren(ctx, name, jobs, isList)
+	trace := traceOfChildren(ctx)
+	reply, err := await(ctx, "child", func(s *scope, core *replay.Core, b *replay.Branch) (*replay.Wait, error) {
+		children := make([]replay.NewStep, len(jobs))
+		for i := range jobs {
+			children[i] = childStep(&jobs[i], s.run.job, trace)
+		}
+		w, err := core.Call(b, name, children, isList)
+		return w, refused(err)
+	})
 	if err != nil {
 		return nil, err
 	}
-	results := make([]R, len(steps))
-	for i, step := range steps {
+	f := &scopeOf(ctx).run.flow
+	if reply.Cause.Failure() == replay.ChildFailed {
+		return nil, f.errors.ofChildren(reply)
+	}
+	if err := f.resolve(ctx, reply.Steps); err != nil {
+		return nil, err
+	}
+	results := make([]R, len(reply.Steps))
+	for i, step := range reply.Steps {
 		if err := readValue(step, &results[i]); err != nil {
 			return nil, err
 		}
@@ -54,153 +67,50 @@ func traceOfChildren(ctx context.Context) string {
 	return ""
 }
 
-func awaitChildren(ctx context.Context, name string, jobs []NewJob, isList bool) ([]StepInfo, error) {
-	trace := traceOfChildren(ctx)
-	w, err := beginWait(ctx, "child", func(w *wait) error { return w.addChildren(name, jobs, isList, trace) })
-	if err != nil {
-		return nil, err
-	}
-	steps, err := w.steps()
-	if err != nil {
-		return nil, err
-	}
-	if err := w.scope.run.childrenFailed(steps); err != nil {
-		return nil, err
-	}
-	return steps, w.scope.run.resolve(ctx, steps)
-}
-
-func (w *wait) addChildren(name string, jobs []NewJob, isList bool, trace string) error {
-	r := w.scope.run
-	w.branch.pass(name)
-	digests := make([]string, len(jobs))
-	for i := 0; i < len(jobs) && r.job.hasFormat5(); i++ {
-		digests[i] = jobs[i].digest()
-	}
-	var recorded []StepInfo
-	if isList {
-		recorded = r.journal.members(name)
-	} else if step, ok := r.journal.lookUp(name); ok {
-		recorded = append(recorded, step)
-	}
-	for i, index := range matchChildren(digests, recorded) {
-		step := newStep{name: name, kind: "child", board: cmp.Or(jobs[i].board, r.job.Board)}
-		if isList {
-			step.name = memberName(name, index)
-		}
-		if index < len(recorded) && recorded[index].Race != 0 {
-			return Reject(invalid("the step %q was recorded as a race, but is now a call; rename it", name))
-		}
-		if err := w.add(step, digests[i], &jobs[i], trace); err != nil {
-			return err
-		}
-		if index < len(recorded) && recorded[index].Digest != "" && recorded[index].Digest != digests[i] {
-			r.warnOfOtherChild(step.name)
-		}
-	}
-	return nil
-}
-
-// matchChildren returns the index of each child's step: one with its digest, or else the one in its place, or else any.
-func matchChildren(digests []string, recorded []StepInfo) []int {
-	indexes := slices.Repeat([]int{-1}, len(digests))
-	isTaken := make([]bool, max(len(digests), len(recorded)))
-	assign := func(find func(child int) int) {
-		for child := range indexes {
-			if indexes[child] < 0 {
-				if indexes[child] = find(child); indexes[child] >= 0 {
-					isTaken[indexes[child]] = true
-				}
-			}
-		}
-	}
-	moved := map[string][]int{}
-	for i, step := range recorded {
-		if i < len(digests) && step.Digest == digests[i] {
-			indexes[i] = i
-			isTaken[i] = true
-		} else if step.Digest != "" {
-			moved[step.Digest] = append(moved[step.Digest], i)
-		}
-	}
-	assign(func(child int) int {
-		found := moved[digests[child]]
-		if len(found) == 0 {
-			return -1
-		}
-		moved[digests[child]] = found[1:]
-		return found[0]
-	})
-	assign(func(child int) int {
-		if isTaken[child] {
-			return -1
-		}
-		return child
-	})
-	assign(func(int) int { return slices.Index(isTaken, false) })
-	return indexes
-}
-
 // digest identifies a child in all languages.
 func (j NewJob) digest() string {
-	return digestOf(jsontext.AppendCanonical([]byte(j.fields.Name+"\n"), j.details))
+	return replay.Digest(jsontext.AppendCanonical([]byte(j.fields.Name+"\n"), j.details))
 }
 
-func digestOf(data []byte) string {
-	sum := sha256.Sum256(data)
-	return hex.EncodeToString(sum[:8])
-}
-
-func withChild(body jsontext.Object, job NewJob, board, trace string, isMarked bool) (jsontext.Object, error) {
-	job.fields.UUID = cmp.Or(job.fields.UUID, newUUID())
-	encoded, err := job.encode(board, trace, isMarked)
-	return body.Flag("detach", job.isDetached).Raw("job", encoded), cmp.Or(err, checkBoard(board))
-}
-
-// childrenFailed returns nil if none has. Otherwise all runs get the same error, in whichever order they list the children.
-func (r *run) childrenFailed(steps []StepInfo) error {
-	var failed []StepInfo
-	var names []string
-	for _, step := range steps {
-		if step.State == "failed" {
-			failed = append(failed, step)
-			names = append(names, step.Name)
-		}
+// childStep takes the child, and the job that calls it.
+func childStep(child *NewJob, caller *JobInfo, trace string) replay.NewStep {
+	board := cmp.Or(child.board, caller.Board)
+	step := replay.NewStep{Kind: "child", Board: board}
+	if caller.hasFormat5() {
+		step.Digest = child.digest()
 	}
-	if len(failed) == 0 {
-		return nil
+	step.AddJob = func(body jsontext.Object) (jsontext.Object, error) {
+		job := *child
+		job.fields.UUID = cmp.Or(job.fields.UUID, newUUID())
+		encoded, err := job.encode(board, trace, caller.hasFormat5())
+		return body.Flag("detach", job.isDetached).Raw("job", encoded), cmp.Or(err, checkBoard(board))
 	}
-	first := slices.MinFunc(failed, func(a, b StepInfo) int {
-		return cmp.Or(len(a.Name)-len(b.Name), cmp.Compare(a.Name, b.Name))
-	})
-	failure := &JobError{UUID: cmp.Or(first.Child, &JobLink{}).UUID, Step: first.Name}
-	// The value is null if the child had no failure.
-	_ = json.Unmarshal(first.Value, &failure.Failure)
-	r.noteFailedChildren(names)
-	return r.stepsFailed(failure, names...)
+	return step
 }
 
 // resolve reads the results of children that the steps only refer to.
-func (r *run) resolve(ctx context.Context, steps []StepInfo) error {
-	read := map[string]StepInfo{}
+func (f *workflow) resolve(ctx context.Context, steps []replay.Step) error {
+	c := f.claim
+	read := map[string]replay.Step{}
 	for i, step := range steps {
-		if _, isRead := read[step.Name]; step.Referenced && !isRead {
-			offset := slices.IndexFunc(r.job.Steps, func(each StepInfo) bool { return each.Name == step.Name })
-			parameters := query{"cursor": strconv.Itoa(offset)}
-			parameters["limit"] = strconv.Itoa(len(steps) - i)
-			var found page[StepInfo]
+		if _, isRead := read[step.Name]; step.IsReferenced && !isRead {
+			offset := slices.IndexFunc(c.job.Steps, func(each StepInfo) bool { return each.Name == step.Name })
+			parameters := query{"cursor": strconv.Itoa(offset), "limit": strconv.Itoa(len(steps) - i)}
+			var found []replay.Step
 			get := func() (problem *Error) {
-				errors.As(r.loop.cluster.get(ctx, r.job.path()+"/steps", parameters, 0, &found), &problem)
+				var err error
+				found, _, err = c.readSteps(ctx, parameters)
+				errors.As(err, &problem)
 				return problem
 			}
-			if err := r.keepBusy(func() error { return r.keepTrying(ctx, get) }); err != nil {
+			if err := f.keepBusy(func() error { return c.keepTrying(ctx, get) }); err != nil {
 				return err
 			}
-			for _, each := range found.Steps {
+			for _, each := range found {
 				read[each.Name] = each
 			}
 		}
-		if step.Referenced {
+		if step.IsReferenced {
 			if jsontext.IsNull(read[step.Name].Value) {
 				return Reject(newError(ErrNotFound, "the result of the step %q is no longer kept", step.Name))
 			}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
+	"jobboard.example/jobboard.git/Clients/go/internal/replay"
 )
 
 // Version is the library's version.
@@ -201,6 +202,13 @@ func (c *Client) signal(ctx context.Context, by, job, name string, value any) er
 	}
 	body := jsontext.Object{}.String("action", "signal").String("board", c.board).String(by, job).String("name", name)
 	return c.cluster.share(ctx, operation{body: body.Raw("value", data).End(), needsKey: true}).Err.orNil()
+}
+
+func checkName(name string) error {
+	if err := replay.CheckName(name); err != nil {
+		return invalid("%v", err)
+	}
+	return nil
 }
 
 func (c *Client) path() (string, error) { return "/v1/boards/" + c.board, checkBoard(c.board) }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
+	"jobboard.example/jobboard.git/Clients/go/internal/replay"
 )
 
 // errContinued matches ErrSuspended, which middleware knows not to be a failure.
@@ -25,27 +26,26 @@ func ContinueWith(ctx context.Context, details any) error {
 		return Reject(invalid("a job can't continue inside the step %q; do so afterwards", s.step))
 	}
 	data, problem := encodeValue(details, "the details")
-	r := s.run
-	r.mu.Lock()
-	defer r.mu.Unlock()
+	f := &s.run.flow
+	f.mu.Lock()
+	defer f.unlock()
 	if err := s.admit(ctx); err != nil {
 		return err
 	}
-	if !r.job.hasFormat5() {
-		return needsFormat5("ContinueWith")
+	if err := f.core.NeedFormat5("ContinueWith"); err != nil {
+		return refused(err)
 	}
 	if problem != nil {
 		return Reject(problem)
 	}
-	// A signal that another branch has used in an earlier run must not count as unread.
-	if err := s.letOthersReplay(ctx, s.branch(), r.journal.isReplayed); err != nil {
+	if err := s.letOthersReplay(ctx, s.branch(), f.core.IsReplayed); err != nil {
 		return err
 	}
-	if len(r.followUps) > 0 {
+	if len(f.followUps) > 0 {
 		return Reject(invalid("a job can't continue after FollowUp, since those jobs would be lost; post them in a step"))
 	}
-	r.continuation = &data
-	for _, w := range r.blocking.waits {
+	f.continuation = &data
+	for _, w := range f.blocked {
 		w.end(errContinued)
 	}
 	return errContinued
@@ -60,9 +60,9 @@ func (t Task[D, R]) ContinueWith(ctx context.Context, details D) error {
 }
 
 // continuing takes the waits whose signals go back to the inbox.
-func continuing(job *JobInfo, details json.RawMessage, unread []StepInfo) *ending {
+func continuing(job *JobInfo, details json.RawMessage, unread []replay.Step) *ending {
 	var names [][]byte
-	for _, step := range unread[:min(len(unread), maxStepsAtOnce)] {
+	for _, step := range unread[:min(len(unread), replay.MaxStepsAtOnce)] {
 		names = append(names, jsontext.Must(step.Name))
 	}
 	body := about(job, "continue").Raw("details", details).Array("unread", names)

@@ -9,6 +9,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/expect"
+	"jobboard.example/jobboard.git/Clients/go/internal/replay"
 )
 
 // rig drives a core in virtual time, for what the shared transcripts don't show.
@@ -24,7 +27,7 @@ type rig struct {
 
 // newRig returns a core whose first claim is in flight.
 func newRig(t *testing.T, settings workerSettings) *rig {
-	r := &rig{workerCore: newWorkerCore(settings, quiet), t: t, now: time.Unix(0, 0)}
+	r := &rig{workerCore: newWorkerCore(settings, expect.Quiet), t: t, now: time.Unix(0, 0)}
 	r.want(r.tick(r.now), fmt.Sprint("claim ", settings.concurrency))
 	return r
 }
@@ -93,7 +96,7 @@ func (r *rig) describe(a action) (text string) {
 
 func TestTheCoreHasNoClockGoroutineLockOrRandomness(t *testing.T) {
 	impure := regexp.MustCompile(`time\.(Now|Since|Until|After|Sleep|New\w+|Tick)\b|\bchan\b|\tgo |\.run\.`)
-	allowed := regexp.MustCompile(`^"(time|slices|strings|log/slog|encoding/json|.*/jsontext)"$`)
+	allowed := regexp.MustCompile(`^"(cmp|time|slices|strings|log/slog|encoding/json|.*/(jsontext|replay|wire))"$`)
 	for _, name := range strings.Fields("actions core core_claims core_names core_outcomes core_reports ending pace") {
 		text, _ := os.ReadFile(name + ".go")
 		file, err := parser.ParseFile(token.NewFileSet(), name, text, parser.ImportsOnly)
@@ -132,7 +135,7 @@ func TestAnOverdueClaimGivesItsSlotsToTheNextWhichRecoversStraysFirst(t *testing
 	r := newRig(t, workerSettings{concurrency: 1})
 	silent := r.lastClaim
 	r.want(r.claimOverdue(silent, r.after(time.Second)), "claim 1")
-	expect(t, []any{r.lastClaim.recoversStrays, r.lastClaim.wait}, []any{true, time.Duration(0)})
+	expect.Equal(t, []any{r.lastClaim.recoversStrays, r.lastClaim.wait}, []any{true, time.Duration(0)})
 	r.want(r.bring(r.work("a")), "start a")
 	late := claimAnswer{sent: time.Unix(0, 0), works: []*work{r.work("b")}}
 	r.want(r.claimed(silent, late, r.now), "report abandon b unstarted, claim 0")
@@ -148,19 +151,19 @@ func TestOnlySomeClaimsMayBeOverdueAndFewerGetOvertime(t *testing.T) {
 		}
 		r.want(r.claimOverdue(r.lastClaim, r.now), "claim 1")
 	}
-	expect(t, []int{overdue, withOvertime}, []int{maxOverdue, maxWithOvertime})
+	expect.Equal(t, []int{overdue, withOvertime}, []int{maxOverdue, maxWithOvertime})
 	r.want(r.claimFailed(first, &Error{Code: ErrUnauthorized}, false, true, r.now))
 	r.want(r.bring(), "claim 1")
-	expect(t, []any{r.lastClaim.mayBeOverdue, r.lastClaim.overtime}, []any{true, claimOvertime})
+	expect.Equal(t, []any{r.lastClaim.mayBeOverdue, r.lastClaim.overtime}, []any{true, claimOvertime})
 }
 
 func TestABadAnswerEndsOnlyAWorkerThatHasNeverReachedItsCluster(t *testing.T) {
 	r := newRig(t, workerSettings{concurrency: 1})
 	err := &Error{Code: ErrBadAnswer}
 	r.want(r.claimFailed(r.lastClaim, err, true, true, r.now), "claim 1")
-	expect(t, []any{r.lastClaim.failures, r.lastClaim.recoversStrays}, []any{1, true})
+	expect.Equal(t, []any{r.lastClaim.failures, r.lastClaim.recoversStrays}, []any{1, true})
 	r.want(r.claimFailed(r.lastClaim, err, false, false, r.now), "stop_claims")
-	expect(t, []any{r.isOver, r.err}, []any{true, err})
+	expect.Equal(t, []any{r.isOver, r.err}, []any{true, err})
 }
 
 func TestWithoutASessionAClaimGoesBesideTheReport(t *testing.T) {
@@ -179,7 +182,7 @@ func TestAClosedClientEndsTheGracePeriodAndAwaitsNoReport(t *testing.T) {
 	r.want(r.closed(ErrClosed, r.now))
 	r.want(r.tick(r.now), "end a")
 	r.complete(a)
-	expect(t, []any{r.isOver, r.err}, []any{true, nil})
+	expect.Equal(t, []any{r.isOver, r.err}, []any{true, nil})
 }
 
 // holdOutcome runs a job whose outcome meets a quota, and doesn't fit into its checkpoint.
@@ -198,7 +201,7 @@ func TestAHeldOutcomeIsDroppedWithItsJob(t *testing.T) {
 	r.want(r.tick(r.after(time.Second)), "report consume a, claim 0")
 	r.want(r.answer(&Error{Code: ErrNotFound}), "report extend a, claim 0")
 	r.want(r.answer(&Error{Code: ErrNotFound}), "settle a")
-	expect(t, len(r.held), 0)
+	expect.Equal(t, len(r.held), 0)
 }
 
 func TestATimeoutWaitsForAStepThatCompensationMustSee(t *testing.T) {
@@ -208,26 +211,26 @@ func TestATimeoutWaitsForAStepThatCompensationMustSee(t *testing.T) {
 	w.holdsUpCompensation = true
 	r.timedOut(w, fail(w.job, "late", 0), r.now)
 	r.tick(r.after(windUpTime - time.Second))
-	expect(t, w.isStuck, false)
+	expect.Equal(t, w.isStuck, false)
 	r.tick(r.after(time.Second))
-	expect(t, w.isStuck, true)
+	expect.Equal(t, w.isStuck, true)
 }
 
 func TestOnlyAnOpenStepOfAJobWithOnTrashHoldsUpItsCompensation(t *testing.T) {
-	var got []bool
-	for _, r := range []*run{
-		{job: &JobInfo{OnTrash: &NewJob{}, MaxFailures: 2}, openSteps: map[string]openStep{"charge": {}}},
-		{job: &JobInfo{MaxFailures: 1}, openSteps: map[string]openStep{"charge": {}}},
-		{job: &JobInfo{OnTrash: &NewJob{}, MaxFailures: 1}},
-	} {
-		got = append(got, r.holdsUpCompensation())
+	holdsUp := func(hook *NewJob, hasOpenStep bool) bool {
+		f := &workflow{claim: &claim{job: &JobInfo{OnTrash: hook}}, core: replay.New(replay.Claim{}, 0)}
+		if hasOpenStep {
+			f.core.RunStep(&f.root.own, "charge", "", time.Time{})
+		}
+		return f.holdsUpCompensation()
 	}
-	expect(t, got, []bool{true, false, false})
+	got := []bool{holdsUp(&NewJob{}, true), holdsUp(nil, true), holdsUp(&NewJob{}, false)}
+	expect.Equal(t, got, []bool{true, false, false})
 }
 
 func TestALostChildReportsItsEndForItsCallersCompensation(t *testing.T) {
 	for _, caller := range []*JobLink{nil, {}} {
-		r := &run{job: &JobInfo{StepsVersion: 2, CalledBy: caller}, isUnreported: true}
-		expect(t, r.owesEnd(), caller != nil)
+		f := &workflow{claim: &claim{job: &JobInfo{StepsVersion: 2, CalledBy: caller}}, isUnreported: true}
+		expect.Equal(t, f.owesEnd(), caller != nil)
 	}
 }

@@ -1,33 +1,24 @@
 package jobboard
 
 import (
-	"io"
-	"log/slog"
-	"reflect"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/expect"
+	"jobboard.example/jobboard.git/Clients/go/internal/replay"
 )
-
-var quiet = slog.New(slog.NewTextHandler(io.Discard, nil))
-
-func expect(t *testing.T, got, want any) {
-	t.Helper()
-	if !reflect.DeepEqual(got, want) {
-		t.Errorf("got %#v, want %#v", got, want)
-	}
-}
 
 func TestURLsAreCompletedAndNamedOnce(t *testing.T) {
 	urls, _ := Config{URLs: []string{"a, b:1,", "[::1]", "https://c/jobs/", "http://a:7301"}}.nodeURLs()
-	expect(t, urls, []string{"http://a:7301", "http://b:1", "http://[::1]:7301", "https://c/jobs"})
+	expect.Equal(t, urls, []string{"http://a:7301", "http://b:1", "http://[::1]:7301", "https://c/jobs"})
 	urls, _ = Config{URLs: []string{"a"}, CAFile: "ca.pem"}.nodeURLs()
-	expect(t, urls, []string{"https://a:7301"})
+	expect.Equal(t, urls, []string{"https://a:7301"})
 }
 
 func TestCallsBeginAtTheLeaderUnlessItIsSilentOrHasFailed(t *testing.T) {
-	n := newNodes([]string{"a", "b", "c"}, quiet)
+	n := newNodes([]string{"a", "b", "c"}, expect.Quiet)
 	now := time.Now()
 	for i, each := range n.all {
 		answer := &reply{status: 200, history: "1.2.3.0.5.3", node: strconv.Itoa(i), leader: "2"}
@@ -38,14 +29,14 @@ func TestCallsBeginAtTheLeaderUnlessItIsSilentOrHasFailed(t *testing.T) {
 		chosen, _ := n.first(prefersLeader, now.Add(later))
 		return chosen.url
 	}
-	expect(t, []string{first(true, 0), first(false, 0)}, []string{"c", "a"})
+	expect.Equal(t, []string{first(true, 0), first(false, 0)}, []string{"c", "a"})
 	n.begin(n.all[2], 0, now)
-	expect(t, []string{first(true, time.Millisecond), first(true, time.Second)}, []string{"c", "a"})
+	expect.Equal(t, []string{first(true, time.Millisecond), first(true, time.Second)}, []string{"c", "a"})
 	n.unanswered(n.all[0], now, now.Add(time.Second))
-	expect(t, first(true, time.Second), "b")
+	expect.Equal(t, first(true, time.Second), "b")
 	n.identify(n.all[2], &reply{node: "2"})
 	n.failed(n.all[2], now)
-	expect(t, []string{first(true, time.Second), first(true, time.Minute)}, []string{"b", "c"})
+	expect.Equal(t, []string{first(true, time.Second), first(true, time.Minute)}, []string{"b", "c"})
 }
 
 func TestOnlyABusyClientOpensASequenceAndARefusalStopsIt(t *testing.T) {
@@ -57,29 +48,29 @@ func TestOnlyABusyClientOpensASequenceAndARefusalStopsIt(t *testing.T) {
 			opened = i
 		}
 	}
-	expect(t, opened, busyExchanges+1)
+	expect.Equal(t, opened, busyExchanges+1)
 	n.release(&sequence{usableUntil: now.Add(time.Second)})
 	n.refused(now)
 	s, shouldOpen := n.take(true, now.Add(2*time.Second))
-	expect(t, []any{s == nil, shouldOpen, n.open}, []any{true, false, 0})
+	expect.Equal(t, []any{s == nil, shouldOpen, n.open}, []any{true, false, 0})
 }
 
 func TestAClaimIsAStrayOnlyAfterAWhileAndThenNeverStarts(t *testing.T) {
 	now := time.Now()
 	l := newLedger("token", now.Add(time.Hour))
 	beat := &heartbeat{}
-	expect(t, (&reply{status: 200, body: []byte(`{"claims": [{"fence": 1}, {"fence": 2}]}`)}).read("", beat), (*Error)(nil))
-	expect(t, len(l.takeStrays(beat, now, time.Second))+len(l.takeStrays(beat, now.Add(time.Millisecond), time.Second)), 0)
-	expect(t, l.add(&run{job: &JobInfo{Fence: 1}}, now), true)
+	expect.Equal(t, (&reply{status: 200, body: []byte(`{"claims": [{"fence": 1}, {"fence": 2}]}`)}).read("", beat), (*Error)(nil))
+	expect.Equal(t, len(l.takeStrays(beat, now, time.Second))+len(l.takeStrays(beat, now.Add(time.Millisecond), time.Second)), 0)
+	expect.Equal(t, l.add(&run{claim: claim{job: &JobInfo{Fence: 1}}}, now), true)
 	strays := l.takeStrays(beat, now.Add(time.Second), time.Second)
-	expect(t, string(strays[0].body), `{"action":"abandon","fence":2,"unstarted":true}`)
-	expect(t, []any{len(strays), l.add(&run{job: &JobInfo{Fence: 2}}, now)}, []any{1, false})
+	expect.Equal(t, string(strays[0].body), `{"action":"abandon","fence":2,"unstarted":true}`)
+	expect.Equal(t, []any{len(strays), l.add(&run{claim: claim{job: &JobInfo{Fence: 2}}}, now)}, []any{1, false})
 }
 
 func TestWhatFollowsARefusedEnding(t *testing.T) {
 	job := &JobInfo{Board: "b"}
 	keyed := consume(job, []byte("7"), []NewJob{NewTask[int, int]("t").Job(1, Key("k"))})
-	child := suspend(job, []newStep{{name: "c", body: []byte("{}"), board: "b"}}, []string{"c"}, true)
+	child := suspend(job, []replay.NewStep{{Name: "c", Body: []byte("{}"), Board: "b"}}, []string{"c"}, true)
 	for _, each := range []struct {
 		ending *ending
 		code   Code
@@ -96,25 +87,13 @@ func TestWhatFollowsARefusedEnding(t *testing.T) {
 		{fail(job, "x", boardsDelay), ErrInvalidArgument, ""},
 	} {
 		var got string
-		if next := each.ending.next(&Error{Code: each.code}, quiet); next != nil {
+		if next := each.ending.next(&Error{Code: each.code}, expect.Quiet); next != nil {
 			got = string(next.body)
 		}
 		if !strings.Contains(got, each.want) || (got == "") != (each.want == "") {
 			t.Errorf("after %s: got %q, want %q", each.code, got, each.want)
 		}
 	}
-}
-
-func TestStepsAreSplitByBoardAndCountWithChildrenFirst(t *testing.T) {
-	steps := []newStep{{name: "sleep"}, {board: "a"}}
-	for range maxStepsAtOnce + 1 {
-		steps = append(steps, newStep{board: "b"})
-	}
-	var sizes []int
-	for _, batch := range stepBatches(steps) {
-		sizes = append(sizes, len(batch))
-	}
-	expect(t, sizes, []int{maxStepsAtOnce, 1, 2})
 }
 
 func TestACheckpointKeepsOnlyTheStepsThatAreNotRecorded(t *testing.T) {
@@ -124,9 +103,9 @@ func TestACheckpointKeepsOnlyTheStepsThatAreNotRecorded(t *testing.T) {
 		`{"$steps":{"a":1},"$checkpoint":3}`: `7`,
 		`{"$steps":{"a":1,"b":"<"}}`:         `{"$checkpoint":7,"$steps":{"b":"<"}}`,
 	} {
-		expect(t, string(withValue([]byte(before), []byte("7"), recorded)), want)
+		expect.Equal(t, string(withValue([]byte(before), []byte("7"), recorded)), want)
 	}
-	expect(t, string(withValue(nil, []byte(`{"$steps":{}}`), nil)), `{"$checkpoint":{"$steps":{}},"$steps":{}}`)
+	expect.Equal(t, string(withValue(nil, []byte(`{"$steps":{}}`), nil)), `{"$checkpoint":{"$steps":{}},"$steps":{}}`)
 }
 
 func TestTheBackoffDoublesUpToItsLimit(t *testing.T) {

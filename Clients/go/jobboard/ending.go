@@ -1,6 +1,7 @@
 package jobboard
 
 import (
+	"cmp"
 	"encoding/json"
 	"log/slog"
 	"slices"
@@ -8,6 +9,8 @@ import (
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
+	"jobboard.example/jobboard.git/Clients/go/internal/replay"
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
 )
 
 const (
@@ -45,7 +48,7 @@ type ending struct {
 	// Of an abandon.
 	hasDelay bool
 	// Of a record.
-	steps    []newStep
+	steps    []replay.NewStep
 	awaited  []string
 	needsAll bool
 }
@@ -74,7 +77,7 @@ func withOutcome(body jsontext.Object, result json.RawMessage, followUps []NewJo
 // withDelay completes an abandon.
 func withDelay(job *JobInfo, body jsontext.Object, delay time.Duration) *ending {
 	if delay >= 0 {
-		body = body.Int("delay_ms", milliseconds(delay))
+		body = body.Int("delay_ms", wire.Milliseconds(delay))
 	}
 	return &ending{job: job, action: "abandon", body: body.End(), hasDelay: delay >= 0}
 }
@@ -111,8 +114,8 @@ func failureText(text string) string {
 }
 
 // suspend records the steps, and ends the claim until all or any of the awaited ones are settled.
-func suspend(job *JobInfo, steps []newStep, awaited []string, needsAll bool) *ending {
-	batches := stepBatches(steps)
+func suspend(job *JobInfo, steps []replay.NewStep, awaited []string, needsAll bool) *ending {
+	batches := replay.Batches(steps)
 	e := recording(job, batches[len(batches)-1], awaited, needsAll)
 	for _, batch := range slices.Backward(batches[:len(batches)-1]) {
 		earlier := recording(job, batch, nil, true)
@@ -122,7 +125,7 @@ func suspend(job *JobInfo, steps []newStep, awaited []string, needsAll bool) *en
 	return e
 }
 
-func recording(job *JobInfo, steps []newStep, awaited []string, needsAll bool) *ending {
+func recording(job *JobInfo, steps []replay.NewStep, awaited []string, needsAll bool) *ending {
 	body := withSteps(about(job, "record"), job, steps)
 	if len(awaited) > 0 {
 		key := "any"
@@ -137,7 +140,7 @@ func recording(job *JobInfo, steps []newStep, awaited []string, needsAll bool) *
 // children returns how many of its steps are children. Except in a race, they come first.
 func (e *ending) children() (count int) {
 	for _, step := range e.steps {
-		if step.board != "" {
+		if step.Board != "" {
 			count++
 		}
 	}
@@ -152,11 +155,11 @@ func (e *ending) halved() *ending {
 	all := e.children()
 	dropped := map[string]bool{}
 	for _, step := range e.steps[all/2 : all] {
-		dropped[step.name] = true
+		dropped[step.Name] = true
 	}
-	awaited := []string{e.steps[all/2-1].name}
+	awaited := []string{e.steps[all/2-1].Name}
 	for _, name := range e.awaited {
-		if !e.needsAll && !dropped[name] && name != awaited[0] && len(awaited) < maxStepsAtOnce {
+		if !e.needsAll && !dropped[name] && name != awaited[0] && len(awaited) < replay.MaxStepsAtOnce {
 			awaited = append(awaited, name)
 		}
 	}
@@ -213,7 +216,7 @@ func (e *ending) next(err *Error, log *slog.Logger) *ending {
 
 // unsuspended relies on the next run, which skips the recorded steps and comes to the same wait.
 func (e *ending) unsuspended(err *Error, log *slog.Logger) *ending {
-	if err.has(ErrQuotaExceeded) && e.children() > 1 && e.steps[0].race == "" {
+	if err.has(ErrQuotaExceeded) && e.children() > 1 && e.steps[0].Race == "" {
 		// The quota may never have room for all at once.
 		return e.halved()
 	}
@@ -286,8 +289,8 @@ func (e *ending) unconsumed(err *Error) *ending {
 
 // intoStep stores an outcome that can't be held any longer. If no step takes it either, the task runs again.
 func (e *ending) intoStep() *ending {
-	body := stepBody(outcomeStep, "value").Raw("value", withOutcome(nil, e.result, e.followUps, false))
-	record := recording(e.job, []newStep{{name: outcomeStep, body: body.End()}}, nil, true)
+	step := replay.Result(replay.OutcomeStep, "value", withOutcome(nil, e.result, e.followUps, false))
+	record := recording(e.job, []replay.NewStep{step}, nil, true)
 	record.then = e.postponed(e.refusal)
 	record.otherwise = fail(e.job, "the cluster refused the outcome: "+e.refusal.Message, boardsDelay)
 	return record
@@ -296,4 +299,19 @@ func (e *ending) intoStep() *ending {
 // postponed ends the claim of an outcome that is stored.
 func (e *ending) postponed(err *Error) *ending {
 	return fail(e.job, "the cluster refused the outcome, which is kept for the next attempt: "+err.Message, boardsDelay)
+}
+
+// withSteps adds a batch to a record.
+func withSteps(body jsontext.Object, job *JobInfo, steps []replay.NewStep) jsontext.Object {
+	items := make([][]byte, len(steps))
+	var board, race string
+	for i, step := range steps {
+		items[i] = step.Body
+		board = cmp.Or(board, step.Board)
+		race = step.Race
+	}
+	if board != job.Board {
+		body = body.String("child_board", board)
+	}
+	return body.Flag("first", race != "").Array("steps", items)
 }

@@ -7,6 +7,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/expect"
 )
 
 // behindSmallProxy performs the operations at an address that answers 413, if isLost only after a 502.
@@ -31,13 +33,13 @@ func behindSmallProxy(t *testing.T, isLost bool, ops ...*operation) {
 func TestAProxysRefusalLeavesTheOutcomeOfAnEarlierAttemptUnknown(t *testing.T) {
 	op := &operation{body: []byte("{}")}
 	behindSmallProxy(t, true, op)
-	expect(t, []any{op.Err.Code, op.Err.Outcome}, []any{ErrTooLarge, OutcomeUnknown})
+	expect.Equal(t, []any{op.Err.Code, op.Err.Outcome}, []any{ErrTooLarge, OutcomeUnknown})
 }
 
 func TestAnExchangeThatAProxyRefusesIsSplitWithoutRepeatingWhatDoesHarmTwice(t *testing.T) {
 	post := &operation{body: []byte("{}")}
 	signal := &operation{body: []byte("{}"), needsKey: true}
 	behindSmallProxy(t, true, post, signal)
-	expect(t, []any{post.Err.Code, post.Err.Outcome}, []any{ErrTooLarge, OutcomeUnknown})
-	expect(t, []any{signal.Err.Code, signal.Err.Outcome}, []any{ErrUnavailable, OutcomeUnknown})
+	expect.Equal(t, []any{post.Err.Code, post.Err.Outcome}, []any{ErrTooLarge, OutcomeUnknown})
+	expect.Equal(t, []any{signal.Err.Code, signal.Err.Outcome}, []any{ErrUnavailable, OutcomeUnknown})
 }

@@ -3,6 +3,8 @@ package jobboard
 import (
 	"testing"
 	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/expect"
 )
 
 func TestTheEnvironmentGivesTheGracePeriodThatAProgramLeavesOut(t *testing.T) {
@@ -15,10 +17,10 @@ func TestTheEnvironmentGivesTheGracePeriodThatAProgramLeavesOut(t *testing.T) {
 		defer client.Close()
 		return NewWorker(client.WithBoard("other"), WorkerConfig{Grace: given}).config.Grace
 	}
-	expect(t, grace("600s", Config{}, 0), 10*time.Minute)
-	expect(t, grace("0s", Config{}, 0) < 0, true)
-	expect(t, grace("600s", Config{}, 30*time.Second), 30*time.Second)
-	expect(t, grace("600s", Config{IgnoreEnvironment: true}, 0), 30*time.Second)
-	expect(t, grace("", Config{}, 0), 30*time.Second)
-	expect(t, grace("soon", Config{}, 0), 30*time.Second)
+	expect.Equal(t, grace("600s", Config{}, 0), 10*time.Minute)
+	expect.Equal(t, grace("0s", Config{}, 0) < 0, true)
+	expect.Equal(t, grace("600s", Config{}, 30*time.Second), 30*time.Second)
+	expect.Equal(t, grace("600s", Config{IgnoreEnvironment: true}, 0), 30*time.Second)
+	expect.Equal(t, grace("", Config{}, 0), 30*time.Second)
+	expect.Equal(t, grace("soon", Config{}, 0), 30*time.Second)
 }

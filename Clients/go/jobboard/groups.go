@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
 )
 
 // GroupOrder says which of a group's jobs can be claimed.
@@ -80,7 +81,7 @@ func (c *Client) SetGroup(ctx context.Context, p GroupPolicy) error {
 	}
 	path, err := c.path()
 	for _, rate := range p.Rates {
-		fields.Rates = append(fields.Rates, rateFields{rate.Count, Milliseconds(milliseconds(rate.Per)), rate.Burst})
+		fields.Rates = append(fields.Rates, rateFields{rate.Count, Milliseconds(wire.Milliseconds(rate.Per)), rate.Burst})
 		err = cmp.Or(err, checkUnit("Per", rate.Per))
 	}
 	return c.change(ctx, path+"/groups/set", cmp.Or(err, checkText("a pattern", p.Pattern)), jsontext.Must(fields))

@@ -17,13 +17,6 @@ func CurrentJob(ctx context.Context) *JobInfo {
 	return nil
 }
 
-func handlerScope(ctx context.Context, function string) (*scope, error) {
-	if s := scopeOf(ctx); s != nil {
-		return s, nil
-	}
-	return nil, invalid("%s needs the context of a handler", function)
-}
-
 // ReportProgress records up to 1 KiB of JSON with the handler's job. If this run ends early, the next one finds it in
 // [JobInfo.LastProgress].
 func ReportProgress(ctx context.Context, value any) error {
@@ -60,17 +53,18 @@ func FollowUp(ctx context.Context, jobs ...NewJob) error {
 			traced[i] = job.With(Traceparent(trace))
 		}
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.hasReturned {
+	f := &r.flow
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.hasReturned {
 		return invalid("a follow-up can't be added after the handler has returned")
 	}
-	if r.continuation != nil {
+	if f.continuation != nil {
 		return errContinued
 	}
-	before := len(r.followUps)
-	r.followUps = append(r.followUps, traced...)
-	if before <= maxFollowUps && len(r.followUps) > maxFollowUps {
+	before := len(f.followUps)
+	f.followUps = append(f.followUps, traced...)
+	if before <= maxFollowUps && len(f.followUps) > maxFollowUps {
 		// It isn't an error yet, since the run may still end otherwise and drop them.
 		r.logger().Warn("a job has too many follow-ups, and will be trashed when its handler returns", "limit", maxFollowUps)
 	}

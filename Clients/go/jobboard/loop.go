@@ -116,7 +116,7 @@ func (l *workerLoop) serve(ctx context.Context) {
 func (l *workerLoop) noticeEndedContexts() {
 	for _, w := range l.core.running {
 		if w.cause != nil {
-			w.holdsUpCompensation = w.cause == ErrTimeLimit && (w.holdsUpCompensation || w.run.holdsUpCompensation())
+			w.holdsUpCompensation = w.cause == ErrTimeLimit && (w.holdsUpCompensation || w.run.flow.holdsUpCompensation())
 			w.mayHaveHookAbove = w.cause == ErrTimeLimit && !w.run.hasNoHookAbove.Load()
 			continue
 		}
@@ -147,7 +147,7 @@ func (l *workerLoop) perform(a action) {
 	case doGather:
 		l.gathered.Reset(a.delay)
 	case doStart:
-		a.work.run.isRunning = true
+		a.work.run.flow.isRunning = true
 		l.starts <- a.work.run
 	case doEnd:
 		a.work.run.cancel(a.cause)
@@ -205,4 +205,18 @@ func (l *workerLoop) addRunner() {
 			l.freeRunners.Add(1)
 		}
 	}()
+}
+
+// windUpLater is for a run whose ending the cluster has not taken.
+func (l *workerLoop) windUpLater(r *run) {
+	r.flow.mu.Lock()
+	defer r.flow.mu.Unlock()
+	r.flow.isUnreported = true
+	if r.flow.owesEnd() {
+		l.windUps.Add(1)
+		go func() {
+			defer l.windUps.Done()
+			r.reportEnd(l.io)
+		}()
+	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
 )
 
 // change makes a write that its key keeps from having a second effect. If the path is invalid, it returns problem.
@@ -118,10 +119,10 @@ type PauseOptions struct {
 func (c *Client) Pause(ctx context.Context, o PauseOptions) error {
 	body := pauseBody(o.Name, o.Posts, o.Claims || !o.Posts).String("reason", o.Reason)
 	if !o.Until.IsZero() {
-		body = body.String("until", timestamp(o.Until))
+		body = body.String("until", wire.Timestamp(o.Until))
 	}
 	if o.For != 0 {
-		body = body.Int("for_ms", milliseconds(o.For))
+		body = body.Int("for_ms", wire.Milliseconds(o.For))
 	}
 	path, err := c.path()
 	return c.change(ctx, path+"/pause", cmp.Or(err, checkText("a job's name", o.Name), checkUnit("For", o.For)), body.End())

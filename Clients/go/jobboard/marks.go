@@ -47,18 +47,3 @@ func (j *JobInfo) countedFailures() int {
 	}
 	return j.Failures
 }
-
-// noteProgress takes a step that this run has recorded.
-func (r *run) noteProgress(name string) {
-	if !isInternal(name) {
-		r.hasProgressed.Store(true)
-	}
-}
-
-// failures is the job's countedFailures by now.
-func (r *run) failures() int {
-	if r.job.MaxFailuresIsDefault && r.hasProgressed.Load() {
-		return 0
-	}
-	return r.job.countedFailures()
-}

@@ -3,6 +3,8 @@ package jobboard
 import (
 	"strings"
 	"testing"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/expect"
 )
 
 func TestOnlyMisfitsInARowCountTowardsTheHour(t *testing.T) {
@@ -28,7 +30,7 @@ func TestOnlyMisfitsInARowCountTowardsTheHour(t *testing.T) {
 func TestAllClaimsCountIfTheMisfitCannotBeStored(t *testing.T) {
 	for claims, want := range map[int]string{maxMisfits - 1: "abandon", maxMisfits: "trash"} {
 		e := delayMisfit(&JobInfo{Claims: claims}, nil, misfit{}, "no")
-		expect(t, []string{e.next(nil, quiet).action, e.next(&Error{Code: ErrTooLarge}, quiet).action}, []string{"abandon", want})
+		expect.Equal(t, []string{e.next(nil, expect.Quiet).action, e.next(&Error{Code: ErrTooLarge}, expect.Quiet).action}, []string{"abandon", want})
 	}
 }
 
@@ -39,10 +41,10 @@ func TestTheRecordOfAMisfitLeavesTheRestOfTheCheckpointAsItIs(t *testing.T) {
 	} {
 		e := delayMisfit(&JobInfo{Claims: 3}, []byte(checkpoint), misfit{}, "no")
 		rest, record := takeMisfit(membersOf(e.body)["checkpoint"])
-		expect(t, []any{string(rest), record}, []any{checkpoint, misfit{1, 3}})
+		expect.Equal(t, []any{string(rest), record}, []any{checkpoint, misfit{1, 3}})
 	}
 }
 
 func TestAJobWithoutAMisfitPaysNoAllocationForIt(t *testing.T) {
-	expect(t, testing.AllocsPerRun(100, func() { takeMisfit(nil) }), 0.0)
+	expect.Equal(t, testing.AllocsPerRun(100, func() { takeMisfit(nil) }), 0.0)
 }

@@ -11,17 +11,6 @@ type Milliseconds int64
 // Duration returns the same length of time as a [time.Duration].
 func (m Milliseconds) Duration() time.Duration { return time.Duration(m) * time.Millisecond }
 
-// milliseconds rounds away from zero, so that a short delay is not dropped and a negative one is refused.
-func milliseconds(d time.Duration) int64 {
-	switch rest := d % time.Millisecond; {
-	case rest > 0:
-		return d.Milliseconds() + 1
-	case rest < 0:
-		return d.Milliseconds() - 1
-	}
-	return d.Milliseconds()
-}
-
 // State is where a job is in its life.
 type State string
 

@@ -9,9 +9,8 @@ import (
 	"unicode/utf8"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
 )
-
-const maxValueBytes = 1 << 20
 
 // NewJob is a job that has not been posted. [Task.Job] makes one. If its details or options are invalid, using it fails.
 //
@@ -178,8 +177,8 @@ func encodeValue(value any, what string) (json.RawMessage, error) {
 	switch {
 	case err != nil:
 		return nil, invalid("%s can't be written as JSON: %w", what, err)
-	case len(data) > maxValueBytes:
-		return nil, newError(ErrTooLarge, "%s would take %d bytes; the limit is %d", what, len(data), maxValueBytes)
+	case len(data) > wire.MaxValueBytes:
+		return nil, newError(ErrTooLarge, "%s would take %d bytes; the limit is %d", what, len(data), wire.MaxValueBytes)
 	case !jsontext.KeepsText(value, data):
 		return nil, invalid("the text in %s must be UTF-8; use []byte for other data", what)
 	case jsontext.IsNull(data):

@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"testing"
 
+	"jobboard.example/jobboard.git/Clients/go/internal/expect"
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 )
 
@@ -48,14 +49,14 @@ func TestJobsAreWrittenAsEncodingJSONWould(t *testing.T) {
 		job.hasTrace = true
 		want := jsontext.Must(&job.fields)
 		body, err := postBody([]NewJob{job}, []Posted{{}}, "b", "", false)
-		expect(t, err == nil, jsontext.KeepsText(&job.fields, want))
+		expect.Equal(t, err == nil, jsontext.KeepsText(&job.fields, want))
 		if err != nil {
 			refused++
 			continue
 		}
-		expect(t, string(body), `{"action":"post","board":"b","job":`+string(want)+"}")
+		expect.Equal(t, string(body), `{"action":"post","board":"b","job":`+string(want)+"}")
 		alone, _ := job.MarshalJSON()
-		expect(t, string(alone), string(want))
+		expect.Equal(t, string(alone), string(want))
 	}
-	expect(t, refused > count/10 && refused < count*9/10, true)
+	expect.Equal(t, refused > count/10 && refused < count*9/10, true)
 }

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
 )
 
 // Option sets a property of a job when it is posted. Of two options for the same property, the later one counts.
@@ -36,7 +38,7 @@ func set(apply func(*jobFields)) Option { return Option{func(j *NewJob) { apply(
 // setLimit is set for a duration that is useless if it is very short.
 func setLimit(name string, d time.Duration, apply func(f *jobFields, ms *int64)) Option {
 	return Option{func(j *NewJob) {
-		apply(&j.fields, pointer(milliseconds(d)))
+		apply(&j.fields, pointer(wire.Milliseconds(d)))
 		j.err = cmp.Or(j.err, checkUnit(name, d))
 	}}
 }
@@ -49,8 +51,6 @@ func checkUnit(name string, d time.Duration) error {
 }
 
 func pointer[T any](value T) *T { return &value }
-
-func timestamp(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") }
 
 // Board names the job's board. Default: the client's, and for a child or follow-up its parent's.
 func Board(name string) Option { return Option{func(j *NewJob) { j.board = name }} }
@@ -80,7 +80,7 @@ func Traceparent(value string) Option {
 
 // Delay sets how long after the post the job can first be claimed. A negative delay is none.
 func Delay(d time.Duration) Option {
-	return set(func(f *jobFields) { f.Delay, f.NotBefore = pointer(milliseconds(max(d, 0))), "" })
+	return set(func(f *jobFields) { f.Delay, f.NotBefore = pointer(wire.Milliseconds(max(d, 0))), "" })
 }
 
 // NotBefore sets when the job can first be claimed. The zero time means no delay.
@@ -89,7 +89,7 @@ func NotBefore(t time.Time) Option {
 		f.Delay = nil
 		f.NotBefore = ""
 		if !t.IsZero() {
-			f.NotBefore = timestamp(t)
+			f.NotBefore = wire.Timestamp(t)
 		}
 	})
 }
@@ -130,7 +130,7 @@ func KeyUntilClaimed() Option { return keyUntil("claimed") }
 func KeyUntilEnded() Option { return keyUntil("ended") }
 
 // KeyUntil frees the key at a time, even if the job ends earlier.
-func KeyUntil(t time.Time) Option { return keyUntil(timestamp(t)) }
+func KeyUntil(t time.Time) Option { return keyUntil(wire.Timestamp(t)) }
 
 // KeyFor frees the key this long after the post, even if the job ends earlier.
 func KeyFor(d time.Duration) Option {

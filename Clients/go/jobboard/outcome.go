@@ -1,106 +1,102 @@
 package jobboard
 
 import (
+	"encoding/json"
 	"errors"
 	"slices"
-	"time"
+	"sync"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
-)
-
-// The sleeps "$retry", "$retry#2" and so on double from a second.
-const (
-	retryStep      = "$retry"
-	maxRetryTimers = 20
+	"jobboard.example/jobboard.git/Clients/go/internal/replay"
 )
 
 // suspension takes the handler's error. It returns nil if the job neither waits nor starts again.
-func (r *run) suspension(err error) *ending {
-	r.mu.Lock()
-	waits := r.root.awaited
-	hasFailedSince := r.activity.hasFailedSince
-	r.mu.Unlock()
-	isHandlers := func(w *wait) bool { return !w.branch.isGoroutine }
-	needsRetry := len(waits) > 0 && !slices.ContainsFunc(waits, isHandlers) && r.isStepsError(err) && !r.isFinal(err)
-	if hasFailedSince {
-		// The handler may have returned only the error of the wait, which came first.
-		needsRetry = !r.isStepsError(err) || !r.isFinal(err)
+func (f *workflow) suspension(err error, h *handler) *ending {
+	job := f.claim.job
+	f.mu.Lock()
+	waits := f.root.awaited
+	var rule replay.RetryRule
+	if f.core != nil {
+		rule = f.core.RetryRule(waits)
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
+	f.unlock()
+	needsRetry := rule.NeedsRetry(func() bool { return f.errors.isUnrecorded(err) }, func() bool { return h.isFinal(err) })
+	f.mu.Lock()
+	defer f.unlock()
 	switch {
-	case r.continuation != nil:
-		return continuing(r.job, *r.continuation, r.journal.unread(r.blocking.unrecorded))
+	case f.continuation != nil:
+		return continuing(job, *f.continuation, f.core.Unread())
 	case len(waits) == 0:
 		return nil
-	case r.activity.hasUnwound && !hasFailedSince && !needsRetry:
-		// Other goroutines may have been refused their next step, and must go on at once.
-		return abandon(r.job, boardsDelay, true)
 	case needsRetry:
-		r.logger().Warn("a step has failed while another goroutine waits, and will be tried again", "error", err)
-		waits = slices.Concat(r.journal.retryTimer(), waits)
+		f.claim.logger().Warn("a step has failed while another goroutine waits, and will be tried again", "error", err)
 	}
-	return r.journal.suspension(r.job, waits)
-}
-
-// isStepsError reports whether the handler's error comes from the function of a step.
-func (r *run) isStepsError(err error) bool {
-	r.mu.Lock()
-	stepErrors := slices.Clone(r.stepErrors)
-	r.mu.Unlock()
-	return slices.ContainsFunc(stepErrors, func(each error) bool { return errors.Is(err, each) })
-}
-
-func (r *run) isFinal(err error) bool {
-	return errors.As(err, &rejection{}) || (r.handler.retryIf != nil && !r.handler.retryIf(err))
-}
-
-// retryTimer returns a sleep that wakes the job for a step that has failed, since the other waits may need that step's work.
-// A failure would do that too, but could trash the job. It returns none after the last retry, or if the job is full.
-func (j *journal) retryTimer() []*wait {
-	for number := 1; number <= maxRetryTimers; number++ {
-		name := numbered(retryStep, number)
-		if j.steps[name].isSettled() {
-			continue
-		}
-		if _, err := j.take(name, "sleep", ""); err != nil {
-			break
-		}
-		body := deadlineAfter(time.Second<<(number-1)).addTo(stepBody(name, "sleep"), "delay_ms").End()
-		return []*wait{{kind: "sleep", names: []string{name}, unrecorded: []newStep{{name: name, kind: "sleep", body: body}}}}
+	s := f.core.Suspend(waits, rule, needsRetry)
+	if s.RunsAgain {
+		return abandon(job, boardsDelay, true)
 	}
-	return nil
+	return suspend(job, s.Steps, s.Awaited, s.NeedsAll)
 }
 
-// completed returns the consume, with what it will lose.
-func (r *run) completed() *ending {
-	e := consume(r.job, r.result, r.followUps)
-	if slices.ContainsFunc(r.unread(), func(step StepInfo) bool { return step.State == "pending" }) {
-		r.readSteps()
+func (f *workflow) noteSuccess() {
+	f.mu.Lock()
+	defer f.unlock()
+	if f.core != nil {
+		f.core.NoteSuccess()
 	}
-	for _, step := range r.unread() {
+}
+
+// completed returns the consume, with the signals that it will lose.
+func (f *workflow) completed(result json.RawMessage) *ending {
+	job := f.claim.job
+	e := consume(job, result, f.followUps)
+	f.mu.Lock()
+	defer f.unlock()
+	if f.core == nil && len(job.Steps) == 0 {
+		return e
+	}
+	f.makeCore()
+	if slices.ContainsFunc(f.core.Unread(), func(step replay.Step) bool { return step.State == "pending" }) {
+		f.unlock()
+		f.readSteps()
+		f.mu.Lock()
+	}
+	for _, step := range f.core.Unread() {
 		if step.State == "done" {
 			e.abandoned = append(e.abandoned, step.Name)
 		}
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.journal != nil {
-		e.unread = len(r.journal.inbox)
+	e.unread = f.core.InboxSize()
+	return e
+}
+
+// withUnhandled first tells the cluster which steps the handler's error comes from, so that a restore reopens them.
+func (f *workflow) withUnhandled(err error, e *ending) *ending {
+	job := f.claim.job
+	if !job.hasFormat5() {
+		return e
+	}
+	names := f.errors.stepsOf(err)
+	f.locked(func() {
+		if f.core != nil {
+			names = append(names, f.core.ChildrenGivenUpOn()...)
+		}
+	})
+	slices.Sort(names)
+	for part := range slices.Chunk(slices.Compact(names), replay.MaxStepsAtOnce) {
+		body := about(job, "record").Raw("unhandled", jsontext.Must(part)).End()
+		e = &ending{job: job, action: "record", body: body, then: e, otherwise: e}
 	}
 	return e
 }
 
-func (r *run) unread() []StepInfo {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.journal == nil && len(r.job.Steps) == 0 {
-		return nil
-	}
-	if r.journal == nil {
-		r.journal = newJournal(r.job)
-	}
-	return r.journal.unread(r.blocking.unrecorded)
+// stepErrors has the errors that steps have given to a handler, to recognise the one that it returns.
+// Comparing errors calls users' code, so that happens outside the lock. The lists only grow.
+type stepErrors struct {
+	mu       sync.Mutex
+	recorded []failedSteps
+	// unrecorded has the errors of steps' functions that were not kept.
+	unrecorded []error
 }
 
 // failedSteps is an error that the handler has got, with the steps that it stands for.
@@ -109,64 +105,44 @@ type failedSteps struct {
 	names []string
 }
 
-// stepsFailed returns the handler's error for steps that have failed or timed out.
-func (r *run) stepsFailed(err error, names ...string) error {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.failedSteps = append(r.failedSteps, failedSteps{err, names})
+// ofSteps returns the handler's error for steps that have failed or timed out.
+func (s *stepErrors) ofSteps(err error, names ...string) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.recorded = append(s.recorded, failedSteps{err, names})
 	return Reject(err)
 }
 
-func (r *run) noteFailedChildren(names []string) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.failedChildren = names
-	r.hasStepFailed = false
+func (s *stepErrors) ofChildren(reply replay.Reply) error {
+	failure := &JobError{UUID: reply.Cause.ChildUUID, Step: reply.Cause.Name}
+	// The value is null if the child had no failure.
+	_ = json.Unmarshal(reply.Cause.Value, &failure.Failure)
+	return s.ofSteps(failure, reply.Failed...)
 }
 
-func (r *run) noteStepEnd(hasFailed bool) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.hasStepFailed = hasFailed
-}
-
-// childrenGivenUpOn returns the failed children if they may be why the handler has returned an error of its own: the job
-// has since taken only plain steps, and the last of those has succeeded. The caller holds the run's lock.
-func (r *run) childrenGivenUpOn() []string {
-	if len(r.failedChildren) == 0 || r.hasStepFailed || !r.job.hasFormat5() {
-		return nil
-	}
-	j := r.journal
-	last := j.steps[r.failedChildren[0]]
-	for _, name := range r.failedChildren {
-		if j.steps[name].Order > last.Order {
-			last = j.steps[name]
-		}
-	}
-	for _, step := range j.steps {
-		isLater := step.StartedOn.IsZero() || (step.StartedOn.After(last.StartedOn) && !step.StartedOn.Before(last.EndedOn))
-		if step.Kind != "value" && !isInternal(step.Name) && isLater {
-			return nil
-		}
-	}
-	return r.failedChildren
-}
-
-// withUnhandled first tells the cluster which steps the handler's error comes from, so that a restore reopens them.
-func (r *run) withUnhandled(err error, e *ending) *ending {
-	r.mu.Lock()
-	all := slices.Clone(r.failedSteps)
-	names := slices.Clone(r.childrenGivenUpOn())
-	r.mu.Unlock()
-	for _, each := range all {
-		if r.job.hasFormat5() && errors.Is(err, each.err) {
+// stepsOf names the recorded steps that the handler's error comes from.
+func (s *stepErrors) stepsOf(err error) (names []string) {
+	s.mu.Lock()
+	recorded := s.recorded
+	s.mu.Unlock()
+	for _, each := range recorded {
+		if errors.Is(err, each.err) {
 			names = append(names, each.names...)
 		}
 	}
-	slices.Sort(names)
-	for part := range slices.Chunk(slices.Compact(names), maxStepsAtOnce) {
-		body := about(r.job, "record").Raw("unhandled", jsontext.Must(part)).End()
-		e = &ending{job: r.job, action: "record", body: body, then: e, otherwise: e}
-	}
-	return e
+	return names
+}
+
+func (s *stepErrors) noteUnrecorded(err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.unrecorded = append(s.unrecorded, err)
+}
+
+// isUnrecorded reports whether the handler's error comes from the function of a step.
+func (s *stepErrors) isUnrecorded(err error) bool {
+	s.mu.Lock()
+	unrecorded := s.unrecorded
+	s.mu.Unlock()
+	return slices.ContainsFunc(unrecorded, func(each error) bool { return errors.Is(err, each) })
 }

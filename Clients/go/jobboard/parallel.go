@@ -3,9 +3,9 @@ package jobboard
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/guess"
+	"jobboard.example/jobboard.git/Clients/go/internal/replay"
 )
 
 // Parallel runs branches of a workflow in goroutines, and returns when all have. A wait in one branch doesn't hold up the
@@ -33,53 +33,38 @@ func Parallel(ctx context.Context, branches ...func(ctx context.Context) error) 
 		}
 		go protect(call, func(err error) { errs[i] = err; ended <- i })
 	}
-	r := s.run
+	f := &s.run.flow
 	for left := len(branches) - 1; left >= 0; left-- {
 		i := <-ended
-		r.mu.Lock()
-		r.activity.block(&scopes[i].own, 1)
-		parent.passed = parent.passed.later(scopes[i].own.passed)
-		if left == 0 {
-			r.activity.block(parent, -1)
-		}
-		r.afterWork()
-		r.mu.Unlock()
+		f.locked(func() {
+			f.core.Join(parent, &scopes[i].own, left == 0)
+			f.afterWork()
+		})
 	}
 	return s.join(scopes, errs)
 }
 
 // fork blocks the caller's branch, and makes the scopes of the new ones.
-func (s *scope) fork(ctx context.Context, count int) (parent *branch, scopes []scope, err error) {
-	r := s.run
-	r.mu.Lock()
-	defer r.mu.Unlock()
+func (s *scope) fork(ctx context.Context, count int) (parent *replay.Branch, scopes []scope, err error) {
+	f := &s.run.flow
+	f.mu.Lock()
+	defer f.unlock()
 	if err := s.admit(ctx); err != nil || count == 0 {
 		return nil, nil, err
 	}
 	parent = s.branch()
-	fork := s.own.fork
-	if fork == 0 && s.step == "" {
-		r.activity.forks++
-		fork = r.activity.forks
+	for _, own := range f.core.Fork(&s.own, parent, count) {
+		scopes = append(scopes, scope{run: s.run, step: s.step, own: own})
 	}
-	anchor := parent.next("")
-	scopes = make([]scope, count)
-	for i := range scopes {
-		own := branch{fork: fork, anchor: fmt.Sprintf("%s[%d]", anchor, i), isPositional: true, blocked: 1}
-		own.passed = parent.passed
-		scopes[i] = scope{run: r, step: s.step, own: own}
-		r.activity.block(&scopes[i].own, -1)
-	}
-	r.activity.block(parent, 1)
 	return parent, scopes, nil
 }
 
 // join takes the errors of branches that have ended.
 func (s *scope) join(scopes []scope, errs []error) error {
-	r := s.run
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	var awaited []*wait
+	f := &s.run.flow
+	f.mu.Lock()
+	defer f.unlock()
+	var awaited []*replay.Wait
 	var continues bool
 	for i := range scopes {
 		awaited = append(awaited, scopes[i].awaited...)
@@ -90,10 +75,10 @@ func (s *scope) join(scopes []scope, errs []error) error {
 	}
 	switch err := errors.Join(errs...); {
 	case err != nil:
-		r.activity.hasLeftBranches = r.activity.hasLeftBranches || len(awaited) > 0
+		f.core.HasLeftBranches = f.core.HasLeftBranches || len(awaited) > 0
 		if continues {
 			// Starting again would drop the work that has failed.
-			r.continuation = nil
+			f.continuation = nil
 		}
 		return err
 	case continues:

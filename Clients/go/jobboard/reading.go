@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
 )
 
 // query has a URL's parameters. Empty ones are left out.
@@ -142,7 +144,7 @@ func (j *JobInfo) status() string {
 	case len(j.After) > 0 || j.AfterGroup != "":
 		return "is still waiting for other jobs"
 	case j.NotBefore.After(time.Now()):
-		return "is delayed until " + timestamp(j.NotBefore)
+		return "is delayed until " + wire.Timestamp(j.NotBefore)
 	}
 	return fmt.Sprintf("is still unclaimed; is a worker running on the board %s?", j.Board)
 }

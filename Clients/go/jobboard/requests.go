@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
 )
 
 // wanted adds the members that every claim has.
@@ -44,7 +45,7 @@ func (l *workerLoop) claim(asked *claimRequest) {
 func (l *workerLoop) sendClaim(asked *claimRequest, claims *ledger) event {
 	var answer outcome
 	body := l.wanted(nil, claims, asked.count, asked.names)
-	body = body.String("who", l.session.who).Int("wait_ms", milliseconds(asked.wait))
+	body = body.String("who", l.session.who).Int("wait_ms", wire.Milliseconds(asked.wait))
 	r := &request{
 		method: http.MethodPost, path: "/v1/claim", body: body.End(), answer: &answer, isClaim: true,
 		wait: asked.wait, threshold: asked.threshold, overtime: asked.overtime,

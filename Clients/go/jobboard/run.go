@@ -5,92 +5,36 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"log/slog"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/guess"
-	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 )
 
-// run is one claim of a job, and the call of its handler.
+// run is the call of a handler for one claim. It turns what the handler returns into an ending.
 type run struct {
-	loop    *workerLoop
+	claim
 	ledger  *ledger
-	job     *JobInfo
 	handler *handler
-	ctx     context.Context
-	cancel  context.CancelCauseFunc
-	root    scope
-	result  json.RawMessage
-	misfit  misfit
-	// work belongs to the core.
-	work work
-	// hasProgressed is set once it has recorded a step.
-	hasProgressed atomic.Bool
-	// hasNoHookAbove is set after its time limit, once its callers are known to have no OnTrash job.
-	hasNoHookAbove atomic.Bool
-	versioning     sync.Mutex
-
-	// mu guards the rest, the journal and the scopes, since a handler may have several goroutines.
-	mu          sync.Mutex
-	followUps   []NewJob
-	journal     *journal
-	hasReturned bool
-	activity    activity
-	blocking    blocking
-	// continuation has the details with which the job starts again.
-	continuation *json.RawMessage
-	failedSteps  []failedSteps
-	// failedChildren has the steps of the last call that has failed. hasStepFailed is set if the latest step since has too.
-	failedChildren []string
-	hasStepFailed  bool
-	// stepErrors has the errors of steps' functions, which are not recorded.
-	stepErrors []error
-	// isRunning is set until the handler's ending is known, and isUnreported if the cluster has not taken that.
-	isRunning, isUnreported bool
-	// openSteps has the steps whose functions are running. stepsEnded, if set, is closed when there are none left.
-	openSteps  map[string]openStep
-	stepsEnded chan struct{}
-	// saving orders the writes of the checkpoint, each of which replaces all of it.
-	saving     sync.Mutex
-	checkpoint json.RawMessage
-}
-
-// scope is the part of a run that a context belongs to: the handler, a branch of Parallel, or a step's function.
-type scope struct {
-	run  *run
-	step string
-	// awaited has the waits that keep it from going on.
-	awaited []*wait
-	// own is the branch that it was made for, and goroutines has those that were started there, by id.
-	own        branch
-	goroutines map[string]*branch
-}
-
-type scopeKey struct{}
-
-func scopeOf(ctx context.Context) *scope {
-	s, _ := ctx.Value(scopeKey{}).(*scope)
-	return s
+	// work belongs to the worker's core.
+	work       work
+	flow       workflow
+	checkpoint savedCheckpoint
+	result     json.RawMessage
 }
 
 func newRun(loop *workerLoop, claims *ledger, job *JobInfo) *run {
-	r := &run{loop: loop, ledger: claims, job: job, handler: loop.worker.handler(job.Name)}
+	r := &run{claim: claim{loop: loop, job: job}, ledger: claims, handler: loop.worker.handler(job.Name)}
 	r.work = work{job: job, run: r, hasTask: r.handler != nil}
-	r.root.run = r
-	r.ctx, r.cancel = context.WithCancelCause(context.WithValue(loop.base, scopeKey{}, &r.root))
+	r.flow.claim = &r.claim
+	r.flow.root.run = r
+	r.flow.stepGrace = loop.worker.stepGrace
+	r.ctx, r.cancel = context.WithCancelCause(context.WithValue(loop.base, scopeKey{}, &r.flow.root))
 	return r
 }
 
-func (r *run) logger() *slog.Logger { return r.loop.log.With("task", r.job.Name, "job", r.job.UUID) }
-
-func (r *run) guesses() guess.Guesser { return r.loop.worker.guesses }
-
 func (r *run) execute() {
-	r.checkpoint, r.misfit = takeMisfit(r.job.Checkpoint)
-	r.job.Checkpoint = r.checkpoint
+	r.checkpoint.data, r.checkpoint.misfit = takeMisfit(r.job.Checkpoint)
+	r.job.Checkpoint = r.checkpoint.data
 	ctx := r.ctx
 	release := func() {}
 	if limit := r.handler.timeLimit; limit > 0 {
@@ -102,8 +46,8 @@ func (r *run) execute() {
 	}
 	protect(func() error { return r.call(ctx, r.loop.config.Middleware) }, func(err error) {
 		cause := context.Cause(ctx)
-		r.leaveWaits(err)
-		r.awaitSteps()
+		r.flow.leaveWaits(err)
+		r.flow.awaitSteps()
 		release()
 		// The error's methods and the predicate are users' code too.
 		var e *ending
@@ -119,7 +63,7 @@ func (r *run) execute() {
 // finish takes nil if the claim is lost.
 func (r *run) finish(e *ending) {
 	r.cancel(nil)
-	r.leave(func() { r.isRunning = false })
+	r.flow.leave(func() { r.flow.isRunning = false })
 	r.loop.finished <- finishedRun{&r.work, e}
 }
 
@@ -131,10 +75,8 @@ func (r *run) call(ctx context.Context, middleware []Middleware) error {
 	var err error
 	guess.Directly(func() { result, err = r.handler.call(ctx, r.job) })
 	if err != nil {
-		r.mu.Lock()
-		defer r.mu.Unlock()
 		// A middleware may hide the error, or call again.
-		r.followUps = nil
+		r.flow.locked(func() { r.flow.followUps = nil })
 		return err
 	}
 	if r.result, err = encodeValue(result, "the result"); err != nil {
@@ -150,16 +92,16 @@ func (r *run) decide(err, cause error) *ending {
 		return r.verdict(cause)
 	}
 	// What a handler or a middleware makes of a wait that has not ended isn't a result.
-	if e := r.suspension(err); e != nil {
+	if e := r.flow.suspension(err, r.handler); e != nil {
 		if !errors.Is(err, ErrSuspended) {
 			r.logger().Warn("the job is suspended, although its handler has not returned ErrSuspended", "error", err)
 		}
-		r.warnOfLeftBranches()
+		r.flow.noteSuccess()
 		return e
 	}
 	if err == nil {
-		r.warnOfLeftBranches()
-		return r.completed()
+		r.flow.noteSuccess()
+		return r.flow.completed(r.result)
 	}
 	text := fmt.Sprint(err)
 	if retry := (*retryError)(nil); errors.As(err, &retry) {
@@ -169,19 +111,19 @@ func (r *run) decide(err, cause error) *ending {
 		if retry.cause == nil {
 			return abandon(r.job, retry.delay, false)
 		}
-		return r.withUnhandled(err, r.failed(text, retry.delay))
+		return r.flow.withUnhandled(err, r.failed(text, retry.delay))
 	}
-	if r.isFinal(err) {
+	if r.handler.isFinal(err) {
 		r.logger().Error("a job has failed, and goes to the trash without a retry", "error", text)
-		return r.withUnhandled(err, trash(r.job, text))
+		return r.flow.withUnhandled(err, trash(r.job, text))
 	}
-	return r.withUnhandled(err, r.failed(text, r.handler.delay(r.failures())))
+	return r.flow.withUnhandled(err, r.failed(text, r.handler.delay(r.failures())))
 }
 
 func (r *run) misfitted(text string) *ending {
-	r.saving.Lock()
-	defer r.saving.Unlock()
-	e := delayMisfit(r.job, r.checkpoint, r.misfit, text)
+	r.checkpoint.mu.Lock()
+	defer r.checkpoint.mu.Unlock()
+	e := delayMisfit(r.job, r.checkpoint.data, r.checkpoint.misfit, text)
 	if e.action == "trash" {
 		r.logger().Error("no worker has had code for a job for an hour, so it goes to the trash", "error", text)
 	} else {
@@ -224,31 +166,4 @@ func (r *run) logFailure(text string) {
 		message = "a job has failed, and goes to the trash"
 	}
 	r.logger().Error(message, "failures", r.job.Failures+1, "error", text)
-}
-
-// keepTrying makes a call about the claim, and outlasts an outage for as long as the claim does.
-func (r *run) keepTrying(ctx context.Context, call func() *Error) error {
-	for {
-		err := call()
-		if err.isClaimLost() {
-			r.cancel(ErrClaimLost)
-			return fmt.Errorf("%w: %w", ErrClaimLost, err)
-		}
-		if !err.isTransient() && !err.has(ErrReadOnly, ErrBadAnswer) {
-			return err.orNil()
-		}
-		if r.ctx.Err() != nil || !sleep(ctx, backoff(5)) {
-			return err
-		}
-	}
-}
-
-// perform applies an operation that has begun with `about`. It must be safe to repeat.
-func (r *run) perform(ctx context.Context, body jsontext.Object) error {
-	op := operation{body: body.String("who", r.loop.session.who).End()}
-	return r.keepTrying(ctx, func() *Error {
-		err := r.loop.cluster.share(ctx, op).Err
-		r.loop.warnIfFull(r.job, err)
-		return err
-	})
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
 )
 
 // Overlap is what a schedule does if its previous job has not ended.
@@ -112,10 +113,10 @@ func (s Schedule) body(job []byte) []byte {
 	body := jsontext.Object{}.Raw("job", job).String("cron", s.Cron).String("tz", s.TimeZone)
 	body = body.String("overlap", string(s.Overlap)).String("catch_up", string(s.CatchUp))
 	if s.Every != 0 {
-		body = body.Int("every_ms", milliseconds(s.Every))
+		body = body.Int("every_ms", wire.Milliseconds(s.Every))
 	}
 	if s.Jitter != 0 {
-		body = body.Int("jitter_ms", milliseconds(s.Jitter))
+		body = body.Int("jitter_ms", wire.Milliseconds(s.Jitter))
 	}
 	return body.End()
 }

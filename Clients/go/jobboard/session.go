@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
 )
 
 const (
@@ -50,7 +51,7 @@ func (s *session) open(ctx context.Context) (*ledger, *Error) {
 	if l == nil {
 		var answer struct{ Token string }
 		sent := time.Now()
-		body := jsontext.Object{}.String("who", s.who).Int("ttl_ms", milliseconds(s.config.TTL)).End()
+		body := jsontext.Object{}.String("who", s.who).Int("ttl_ms", wire.Milliseconds(s.config.TTL)).End()
 		r := &request{method: http.MethodPost, path: "/v1/sessions", body: body, answer: &answer}
 		if err := s.cluster.send(ctx, r); err != nil {
 			return nil, err

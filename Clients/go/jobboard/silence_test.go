@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/expect"
 )
 
 func TestCopiesWaitForLongerWhileTheClusterIsSlowButNotAfterOneElection(t *testing.T) {
@@ -15,12 +17,12 @@ func TestCopiesWaitForLongerWhileTheClusterIsSlowButNotAfterOneElection(t *testi
 	for range 8 {
 		p.sample(at(0), at(1))
 	}
-	expect(t, p.threshold(at(1)), shortestSilence)
+	expect.Equal(t, p.threshold(at(1)), shortestSilence)
 	p.sample(at(1), at(2))
 	p.sample(at(2), at(3))
-	expect(t, []time.Duration{p.threshold(at(3)), p.threshold(at(100))}, []time.Duration{2 * time.Second, shortestSilence})
+	expect.Equal(t, []time.Duration{p.threshold(at(3)), p.threshold(at(100))}, []time.Duration{2 * time.Second, shortestSilence})
 	pauses := []time.Duration{pauseAfter(2, 4), pauseAfter(4, 4), pauseAfter(5, 4), pauseAfter(6, 4)}
-	expect(t, pauses, []time.Duration{3, 3, 6, 12})
+	expect.Equal(t, pauses, []time.Duration{3, 3, 6, 12})
 }
 
 func TestAnAttemptLastsWhileItsBytesFlowButNotIfTheyTrickle(t *testing.T) {
@@ -29,23 +31,23 @@ func TestAnAttemptLastsWhileItsBytesFlowButNotIfTheyTrickle(t *testing.T) {
 	flowing := progress{began: began, wait: time.Second, limit: 3 * time.Second}
 	trickling := flowing
 	upload := progress{began: began, limit: 3 * time.Second, size: 4 << 20, backlog: 4 << 20}
-	expect(t, seconds(upload.suspectFrom(time.Second, 0)), 21)
+	expect.Equal(t, seconds(upload.suspectFrom(time.Second, 0)), 21)
 	upload.owesInterim = true
-	expect(t, []int{seconds(flowing.suspectFrom(time.Second, 0)), seconds(flowing.deadline())}, []int{2, 4})
+	expect.Equal(t, []int{seconds(flowing.suspectFrom(time.Second, 0)), seconds(flowing.deadline())}, []int{2, 4})
 	for i := range time.Duration(31) {
 		flowing.receive(250_000, began.Add(i*time.Second))
 		trickling.receive(8, began.Add(i*time.Second))
 	}
-	expect(t, []int{seconds(flowing.suspectFrom(0, 0)), seconds(flowing.deadline())}, []int{33, 33})
-	expect(t, seconds(trickling.deadline()), 3)
-	expect(t, []int{seconds(upload.suspectFrom(time.Second, 0)), seconds(upload.deadline())}, []int{1, 3})
+	expect.Equal(t, []int{seconds(flowing.suspectFrom(0, 0)), seconds(flowing.deadline())}, []int{33, 33})
+	expect.Equal(t, seconds(trickling.deadline()), 3)
+	expect.Equal(t, []int{seconds(upload.suspectFrom(time.Second, 0)), seconds(upload.deadline())}, []int{1, 3})
 	upload.acceptedAt = began
-	expect(t, []int{seconds(upload.suspectFrom(0, 0)), seconds(upload.suspectFrom(0, 8<<20))}, []int{20, 2})
-	expect(t, seconds(upload.deadline()), 67)
+	expect.Equal(t, []int{seconds(upload.suspectFrom(0, 0)), seconds(upload.suspectFrom(0, 8<<20))}, []int{20, 2})
+	expect.Equal(t, seconds(upload.deadline()), 67)
 }
 
 func TestASickNodeIsAvoidedForAWhileUnlessTheOthersFail(t *testing.T) {
-	n := newNodes([]string{"a", "b", "c"}, quiet)
+	n := newNodes([]string{"a", "b", "c"}, expect.Quiet)
 	now := time.Now()
 	a := n.all[0]
 	b := n.all[1]
@@ -57,23 +59,23 @@ func TestASickNodeIsAvoidedForAWhileUnlessTheOthersFail(t *testing.T) {
 		return chosen.url
 	}
 	n.sick(a, now)
-	expect(t, []string{first(time.Second), first(time.Minute)}, []string{"b", "a"})
+	expect.Equal(t, []string{first(time.Second), first(time.Minute)}, []string{"b", "a"})
 	copies := []*node{n.forCopy([]*node{c}, now), n.forCopy([]*node{c, b}, now), n.forCopy([]*node{c, b, a}, now)}
-	expect(t, copies, []*node{b, a, b})
-	expect(t, []string{n.failed(b, now).url, n.failed(c, now).url, first(time.Second)}, []string{"c", "a", "a"})
+	expect.Equal(t, copies, []*node{b, a, b})
+	expect.Equal(t, []string{n.failed(b, now).url, n.failed(c, now).url, first(time.Second)}, []string{"c", "a", "a"})
 }
 
 func TestAClaimIsNoStrayWhileARequestThatMayBringItIsInFlight(t *testing.T) {
 	now := time.Now()
 	beat := &heartbeat{}
-	expect(t, json.Unmarshal([]byte(`{"claims": [{"board": "b", "uuid": "u", "fence": 1}]}`), beat), nil)
+	expect.Equal(t, json.Unmarshal([]byte(`{"claims": [{"board": "b", "uuid": "u", "fence": 1}]}`), beat), nil)
 	l := newLedger("token", now.Add(time.Hour))
 	later := now.Add(time.Minute)
 	arrived := l.await(now)
-	expect(t, len(l.takeStrays(beat, now, 0))+len(l.takeStrays(beat, later, strayTime)), 0)
+	expect.Equal(t, len(l.takeStrays(beat, now, 0))+len(l.takeStrays(beat, later, strayTime)), 0)
 	arrived()
 	l.await(later)
-	expect(t, len(l.takeStrays(beat, later, strayTime)), 1)
+	expect.Equal(t, len(l.takeStrays(beat, later, strayTime)), 1)
 }
 
 func TestAHostIsReachedAtItsLastAddressWhileItsLookUpHangsOrFails(t *testing.T) {
@@ -101,5 +103,5 @@ func TestAHostIsReachedAtItsLastAddressWhileItsLookUpHangsOrFails(t *testing.T) 
 
 func TestARedirectIsNamedWithoutASessionsToken(t *testing.T) {
 	err := (&reply{status: 308, location: "https://x/v1/sessions/secret?next=secret"}).read("a", nil)
-	expect(t, strings.Contains(err.Message, `"https://x/v1/sessions/<token>"`), true)
+	expect.Equal(t, strings.Contains(err.Message, `"https://x/v1/sessions/<token>"`), true)
 }

@@ -5,12 +5,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
+	"jobboard.example/jobboard.git/Clients/go/internal/replay"
 )
 
 // stepGrace is how long the steps that a handler has left running may go on. They may be waiting for the handler.
@@ -56,19 +55,24 @@ func Step[T any](ctx context.Context, name string, function func(ctx context.Con
 	if err != nil {
 		return result, err
 	}
-	var step StepInfo
-	defer func() { s.run.noteStepEnd(step.State != "done") }()
+	var step replay.Step
+	f := &s.run.flow
+	defer f.locked(func() {
+		if f.core != nil {
+			f.core.NoteStepEnd(step.State != "done")
+		}
+	})
 	step, err = s.runStep(ctx, name, func(ctx context.Context) (any, error) { return function(ctx) })
 	switch {
 	case err != nil:
 		return result, err
-	case step.State == "failed":
+	case step.Failure() == replay.KeptError:
 		failure := &StepError{Step: name}
 		if json.Unmarshal(step.Value, failure) != nil {
 			failure.Message = string(step.Value)
 		}
-		return result, s.run.stepsFailed(failure, name)
-	case step.State == "unstored":
+		return result, f.errors.ofSteps(failure, name)
+	case step.Failure() == replay.Unstored:
 		const text = "the step %q has run before, but that run couldn't store its result; to repeat it, run: %s"
 		return result, Reject(newError(ErrTooLarge, text, name, restoreCommand(s.run.job, name)))
 	}
@@ -76,7 +80,7 @@ func Step[T any](ctx context.Context, name string, function func(ctx context.Con
 	return result, err
 }
 
-func readValue(step StepInfo, into any) error {
+func readValue(step replay.Step, into any) error {
 	problem := jsontext.Decode(step.Value, into)
 	if problem == nil {
 		return nil
@@ -93,101 +97,51 @@ func readValue(step StepInfo, into any) error {
 	return leaveToAnother(err)
 }
 
-// admit says whether the scope may go on to a step, and makes sure that there is a journal. The caller holds the run's lock.
-func (s *scope) admit(ctx context.Context) error {
-	r := s.run
-	r.activity.last = time.Now()
-	switch {
-	case r.continuation != nil && s.step == "":
-		return errContinued
-	case len(s.awaited) > 0:
-		return ErrSuspended
-	case ctx.Err() != nil:
-		return interrupted(ctx)
-	case r.ctx.Err() != nil:
-		return interrupted(r.ctx)
-	case r.hasReturned && (s.step == "" || len(r.openSteps) == 0):
-		return invalid("a step can't begin after the handler has returned")
-	case r.journal == nil:
-		r.journal = newJournal(r.job)
-		r.openSteps = map[string]openStep{}
-	}
-	return nil
-}
-
-// openStep is a step whose function is running. It has no branch if it is inside another step.
-type openStep struct {
-	branch    *branch
-	began     time.Time
-	goroutine string
-}
-
 // beginStep returns the step if it is recorded. Otherwise it counts it as open, and returns the scope for its function.
-func (s *scope) beginStep(ctx context.Context, name string) (step StepInfo, inner *scope, err error) {
-	r := s.run
-	r.mu.Lock()
-	defer r.mu.Unlock()
+func (s *scope) beginStep(ctx context.Context, name string) (step replay.Step, inner *scope, err error) {
+	f := &s.run.flow
+	guesses := s.run.loop.worker.guesses
+	f.mu.Lock()
+	defer f.unlock()
 	if err := s.admit(ctx); err != nil {
 		return step, nil, err
 	}
-	isRecorded, err := r.journal.take(name, "value", "")
-	if err != nil {
-		return step, nil, Reject(err)
+	isRecorded, err := f.core.AskStep(name)
+	switch {
+	case err != nil:
+		return step, nil, refused(err)
+	case isRecorded:
+		step = f.core.ReplayStep(s.branch(), name, s.step != "" && guesses.UserGoroutine() != "")
+	default:
+		inner = &scope{run: s.run, step: name, own: f.core.RunStep(s.branch(), name, guesses.Goroutine(), time.Now())}
 	}
-	open := openStep{began: r.activity.last}
-	b := s.branch()
-	if s.step == "" {
-		open.branch = b
-		b.pass(name)
-		b.failedStep = ""
-	}
-	// The goroutines of a step share its branch, and one must not advance the others.
-	if isRecorded && (s.step == "" || r.guesses().UserGoroutine() == "") {
-		r.journal.advance(b, name)
-	}
-	if !isRecorded {
-		open.goroutine = r.guesses().Goroutine()
-		r.openSteps[name] = open
-		inner = &scope{run: r, step: name, own: branch{passed: b.passed}}
-	}
-	if !isRecorded && !isInternal(name) {
-		r.warnOfNewerCode()
-	}
-	r.review()
-	return r.journal.steps[name], inner, nil
+	f.review()
+	return step, inner, nil
 }
 
-func (s *scope) runStep(ctx context.Context, name string, function func(context.Context) (any, error)) (StepInfo, error) {
+func (s *scope) runStep(ctx context.Context, name string, function func(context.Context) (any, error)) (replay.Step, error) {
 	step, inner, err := s.beginStep(ctx, name)
 	if inner == nil {
 		return step, err
 	}
 	r := s.run
-	defer r.leave(func() {
-		r.journal.release(name)
-		if b := r.openSteps[name].branch; b != nil && !r.journal.used[name] {
-			b.failedStep = name
-			r.activity.hasFailedSince = r.activity.hasUnwound
+	f := &r.flow
+	defer f.leave(func() {
+		f.core.EndStep(name)
+		if !f.core.HasOpenSteps() && f.stepsEnded != nil {
+			close(f.stepsEnded)
 		}
-		delete(r.openSteps, name)
-		if len(r.openSteps) == 0 && r.stepsEnded != nil {
-			close(r.stepsEnded)
-		}
-		r.afterWork()
+		f.afterWork()
 	})
 	result, err := function(context.WithValue(ctx, scopeKey{}, inner))
 	kind := "value"
-	state := "done"
 	// An error that comes from the end of the run says nothing about the step.
 	if kept := (keptError{}); errors.As(err, &kept) && ctx.Err() == nil {
 		kind = "error"
-		state = "failed"
 		result = StepError{Type: fmt.Sprintf("%T", kept.error), Message: failureText(err.Error())}
 	} else if err != nil {
 		if ctx.Err() == nil && !errors.Is(err, ErrSuspended) {
-			r.mu.Lock()
-			defer r.mu.Unlock()
-			r.stepErrors = append(r.stepErrors, err)
+			f.errors.noteUnrecorded(err)
 		}
 		return step, err
 	}
@@ -199,15 +153,23 @@ func (s *scope) runStep(ctx context.Context, name string, function func(context.
 	recording := context.WithoutCancel(ctx)
 	value, err := encodeValue(result, "it")
 	if err == nil {
-		step, err = r.record(recording, name, stepBody(name, kind).Raw("value", value), state, value)
+		step, err = f.record(recording, name, kind, value)
 	}
 	if errors.Is(err, ErrInvalidArgument) || errors.Is(err, ErrTooLarge) {
-		if _, problem := r.record(recording, name, stepBody(name, "unstored"), "unstored", nil); problem != nil {
+		if _, problem := f.record(recording, name, "unstored", nil); problem != nil {
 			r.logger().Warn("can't record that a step has run", "step", name, "error", problem)
 		}
 		const text = "the step %q has run, but its result can't be stored: %w; " +
 			"return only plain data that later steps need, and to repeat the step, run: %s"
 		err = Reject(fmt.Errorf(text, name, err, restoreCommand(r.job, name)))
+	}
+	return step, err
+}
+
+func (f *workflow) record(ctx context.Context, name, kind string, value []byte) (step replay.Step, err error) {
+	result := replay.Result(name, kind, value)
+	if err = f.claim.recordResult(ctx, result); err == nil {
+		f.locked(func() { step = f.core.Recorded(result, value) })
 	}
 	return step, err
 }
@@ -219,59 +181,38 @@ func restoreCommand(job *JobInfo, step string) string {
 }
 
 // awaitSteps lets no further step start, and waits for the open ones, which the next run would do a second time.
-// It leaves those behind that outlast their time, since the handler may have given up a step that hangs.
-func (r *run) awaitSteps() {
-	r.mu.Lock()
-	r.hasReturned = true
-	if len(r.openSteps) > 0 {
-		r.stepsEnded = make(chan struct{})
-	}
-	r.mu.Unlock()
-	grace := r.loop.worker.stepGrace
-	moment := min(cleanUp, grace)
-	if r.stepsEnded == nil || r.stepsEndWithin(moment) {
-		return
-	}
-	r.warnOfOpenSteps("a handler has returned, and its job waits for steps that are still running", "limit", grace)
-	if r.stepsEndWithin(grace - moment) {
-		return
-	}
-	r.cancel(errLeftRunning)
-	if !r.stepsEndWithin(moment) {
-		r.warnOfOpenSteps("a job goes on without steps that ignore the end of their context; another run repeats them")
-	}
-}
-
-func (r *run) stepsEndWithin(d time.Duration) bool {
-	select {
-	case <-r.stepsEnded:
-		return true
-	case <-time.After(d):
-		return false
-	}
-}
-
-func (r *run) warnOfOpenSteps(message string, attributes ...any) {
-	r.mu.Lock()
-	names := slices.Sorted(maps.Keys(r.openSteps))
-	r.mu.Unlock()
-	r.logger().With("steps", names).Warn(message, attributes...)
-}
-
-func (r *run) record(ctx context.Context, name string, body jsontext.Object, state string, value []byte) (StepInfo, error) {
-	steps := [][]byte{body.End()}
-	err := r.perform(ctx, about(r.job, "record").Array("steps", steps))
-	if err != nil && r.job.hasFormat5() && (errors.Is(err, ErrClaimLost) || context.Cause(r.ctx) == ErrClaimLost) {
-		// The work is done, so the job's compensation and its next run must know of it.
-		if refusal := r.windUp(ctx, jsontext.Object{}.Array("steps", steps)); refusal.has(ErrTooLarge) {
-			err = errors.Join(err, refusal)
+// It leaves the steps behind that outlast their time, since the handler may have given up a step that hangs.
+func (f *workflow) awaitSteps() {
+	f.locked(func() {
+		f.hasReturned = true
+		if f.hasOpenSteps() {
+			f.stepsEnded = make(chan struct{})
+		}
+	})
+	endWithin := func(d time.Duration) bool {
+		select {
+		case <-f.stepsEnded:
+			return true
+		case <-time.After(d):
+			return false
 		}
 	}
-	if err != nil {
-		return StepInfo{}, err
+	warn := func(message string, attributes ...any) {
+		var names []string
+		f.locked(func() { names = f.core.OpenSteps() })
+		f.claim.logger().With("steps", names).Warn(message, attributes...)
 	}
-	r.noteProgress(name)
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.journal.note(StepInfo{Name: name, Kind: "value", State: state, Value: value}), nil
+	grace := f.stepGrace
+	moment := min(cleanUp, grace)
+	if f.stepsEnded == nil || endWithin(moment) {
+		return
+	}
+	warn("a handler has returned, and its job waits for steps that are still running", "limit", grace)
+	if endWithin(grace - moment) {
+		return
+	}
+	f.claim.cancel(errLeftRunning)
+	if !endWithin(moment) {
+		warn("a job goes on without steps that ignore the end of their context; another run repeats them")
+	}
 }

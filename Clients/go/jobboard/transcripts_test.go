@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/expect"
 )
 
 // Tests/Conformance/README.md describes the transcripts.
@@ -133,7 +135,7 @@ func newVirtualWorker(e transcriptEvent) *virtualWorker {
 	w.core = newWorkerCore(workerSettings{
 		concurrency: e.number("slots", 1), grace: seconds(cmp.Or(e.options["grace"], "30")),
 		untilIdle: e.options["until"] != "", taskNames: func() []string { return w.tasks },
-	}, quiet)
+	}, expect.Quiet)
 	w.after(0, w.tick)
 	return w
 }
@@ -230,7 +232,9 @@ func (w *virtualWorker) works(e transcriptEvent) (works []*work) {
 		} else if place != "" {
 			job.Steps = []StepInfo{{Name: "$refused outcome", State: place, Value: []byte(`{"result": 7}`)}}
 		}
-		r := &run{job: job, handler: &handler{timeLimit: seconds(e.options["timeout"])}, loop: &workerLoop{log: quiet}}
+		r := &run{claim: claim{job: job, loop: &workerLoop{log: expect.Quiet}}}
+		r.handler = &handler{timeLimit: seconds(e.options["timeout"])}
+		r.flow.claim = &r.claim
 		r.work = work{job: job, run: r, hasTask: slices.Contains(w.tasks, job.Name)}
 		w.origins[&r.work] = e
 		works = append(works, &r.work)

@@ -8,28 +8,6 @@ import (
 // fullInterval is the shortest time between two warnings that the cluster is full.
 const fullInterval = 10 * time.Second
 
-// warnOnce logs each message once in a run. The caller holds the run's lock.
-func (r *run) warnOnce(message string, attributes ...any) {
-	if !r.journal.warned[message] {
-		r.journal.warned[message] = true
-		r.logger().Warn(message, attributes...)
-	}
-}
-
-func (r *run) warnOfOtherChild(step string) {
-	r.warnOnce("a call matches no recorded child, and gets the outcome of one with other details", "step", step)
-}
-
-// warnOfLeftBranches is for a handler that has not failed.
-func (r *run) warnOfLeftBranches() {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.activity.hasLeftBranches {
-		r.warnOnce("a handler has gone on after Parallel failed, although other branches were still waiting; " +
-			"they continue if the job runs again, so handle the failure inside its branch")
-	}
-}
-
 // warnIfFull takes the error of a request that records steps.
 func (l *workerLoop) warnIfFull(job *JobInfo, err *Error) {
 	if !err.has(ErrReadOnly, ErrQuotaExceeded) {

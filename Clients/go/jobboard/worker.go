@@ -79,6 +79,10 @@ type handler struct {
 	retryIf                   func(error) bool
 }
 
+func (h *handler) isFinal(err error) bool {
+	return errors.As(err, &rejection{}) || (h.retryIf != nil && !h.retryIf(err))
+}
+
 // delay is for a failure that had this many before it.
 func (h *handler) delay(failures int) time.Duration {
 	if !h.hasBackoff {

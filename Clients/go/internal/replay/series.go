@@ -1,4 +1,4 @@
-package jobboard
+package replay
 
 import (
 	"cmp"
@@ -11,9 +11,9 @@ import (
 // series has the sleeps, waits and races that share a name, as "poll", "poll#2" and so on. Branches may ask for them in
 // another order in each run, so a wait gets the recorded one that is most like it.
 type series struct {
-	// unused has those that came with the claim and that this run has not asked for, by number.
+	// unused has the waits that came with the claim and that this run has not asked for, by number.
 	unused []*numberedStep
-	// kinds has the numbers of all that came with the claim, and taken those that this run has used.
+	// kinds has the kind of each number that came with the claim, and taken the numbers that this run has used.
 	kinds map[int]string
 	taken map[int]bool
 	// No number up to lastFull is free.
@@ -23,18 +23,8 @@ type series struct {
 
 // numberedStep stands for a race too, with the kind "first" and the name that its members begin with.
 type numberedStep struct {
-	StepInfo
+	Step
 	number int
-}
-
-// waitRequest is a sleep, wait or race that a branch asks for.
-type waitRequest struct {
-	name, kind, signal string
-	// terms has its duration or its members as text, and fits reports whether a recorded one has the same.
-	terms string
-	fits  func(StepInfo) bool
-	// digest tells its branch from others.
-	digest string
 }
 
 // likeness is why a recorded wait is taken for a request. A higher one is a better reason.
@@ -50,7 +40,7 @@ const (
 )
 
 type seriesUse struct {
-	branch              *branch
+	branch              *Branch
 	kind, signal, terms string
 	likeness            likeness
 }
@@ -79,13 +69,13 @@ func (j *journal) seriesOf(name string) *series {
 }
 
 // addToSeries takes the steps of the claim.
-func (j *journal) addToSeries(steps []StepInfo) {
+func (j *journal) addToSeries(steps []Step) {
 	races := map[string]*numberedStep{}
 	for _, step := range steps {
 		if i := strings.LastIndexByte(step.Name, '['); step.Race != 0 && i >= 0 {
 			name := step.Name[:i]
 			if races[name] == nil {
-				races[name] = j.addNumbered(StepInfo{Name: name, Kind: raceKind, StartedOn: step.StartedOn})
+				races[name] = j.addNumbered(Step{Name: name, Kind: RaceKind, StartedOn: step.StartedOn})
 			}
 			if step.isSettled() {
 				races[name].EndedOn = step.EndedOn
@@ -102,7 +92,7 @@ func (j *journal) addToSeries(steps []StepInfo) {
 	}
 }
 
-func (j *journal) addNumbered(step StepInfo) *numberedStep {
+func (j *journal) addNumbered(step Step) *numberedStep {
 	base, number := splitNumber(step.Name)
 	s := j.seriesOf(base)
 	added := &numberedStep{step, number}
@@ -126,30 +116,30 @@ func (s *series) drop(number int) {
 	}
 }
 
-// mayPrecede reports whether this may be the request's own step, and the other one a later round of the same loop.
-func (n *numberedStep) mayPrecede(other *numberedStep, w *waitRequest) bool {
+// mayPrecede reports whether n may be the request's own step, and the other step a later round of the same loop.
+func (n *numberedStep) mayPrecede(other *numberedStep, w *Request) bool {
 	mayBeOwn := n.Digest == w.digest || (n.Digest == "" && w.kind == "signal")
 	return mayBeOwn && w.kind != "sleep" && !n.EndedOn.IsZero() && !n.EndedOn.After(other.StartedOn)
 }
 
 // best returns the index of the unused wait that is most like the request. isSure says that no other branch has a better right.
-func (s *series) best(w *waitRequest, b *branch, isSequential bool) (index int, best likeness, isSure bool) {
+func (s *series) best(w *Request) (index int, best likeness, isSure bool) {
 	for i, step := range s.unused {
 		if step.Kind != w.kind || step.Signal != w.signal {
 			continue
 		}
 		isOwn := step.Digest == w.digest
-		if isOwn && !b.isPositional {
+		if isOwn && !w.branch.isPositional {
 			return i, byAnchor, true
 		}
 		// A computed timeout may happen to equal a later one, which must not reorder the signals of a loop.
-		fits := (isSequential && w.kind != "sleep") || w.fits(step.StepInfo)
+		fits := (w.isSequential && w.kind != "sleep") || w.fits(step.Step)
 		if best != unlike && !isOwn && s.unused[index].mayPrecede(step, w) {
 			fits = false
 		}
 		found := byPosition
 		switch {
-		case fits && isSequential && step.Digest == "" && best < byTerms:
+		case fits && w.isSequential && step.Digest == "" && best < byTerms:
 			return i, byTerms, true
 		case fits && isOwn:
 			found = byTermsAndBranchPosition
@@ -168,7 +158,7 @@ func (s *series) best(w *waitRequest, b *branch, isSequential bool) (index int, 
 }
 
 // passedWait returns the next recorded wait if it is settled, and the code has changed its signal since.
-func (s *series) passedWait(w *waitRequest) *numberedStep {
+func (s *series) passedWait(w *Request) *numberedStep {
 	if w.kind != "signal" || len(s.unused) == 0 {
 		return nil
 	}
@@ -186,8 +176,8 @@ func (s *series) passedWait(w *waitRequest) *numberedStep {
 }
 
 // take returns the step's name for a request, and whether it may have been another branch's in an earlier run.
-func (s *series) take(w *waitRequest, b *branch, isSequential bool) (name string, isAmbiguous bool) {
-	index, found, _ := s.best(w, b, isSequential)
+func (s *series) take(w *Request) (name string, isAmbiguous bool) {
+	index, found, _ := s.best(w)
 	for s.taken[s.lastFull+1] {
 		s.lastFull++
 	}
@@ -196,13 +186,13 @@ func (s *series) take(w *waitRequest, b *branch, isSequential bool) (name string
 		number = s.unused[index].number
 	}
 	// Without branches, a wait of another kind in this place is a mistake, which the journal reports.
-	for found == unlike && (s.taken[number] || s.kinds[number] == w.kind || (s.kinds[number] != "" && !isSequential)) {
+	for found == unlike && (s.taken[number] || s.kinds[number] == w.kind || (s.kinds[number] != "" && !w.isSequential)) {
 		number++
 	}
 	s.taken[number] = true
 	s.drop(number)
-	use := seriesUse{b, w.kind, w.signal, w.terms, found}
-	isAmbiguous = !isSequential && slices.ContainsFunc(s.uses, use.mayBeSwappedWith)
+	use := seriesUse{w.branch, w.kind, w.signal, w.terms, found}
+	isAmbiguous = !w.isSequential && slices.ContainsFunc(s.uses, use.mayBeSwappedWith)
 	s.uses = append(s.uses, use)
 	return numbered(w.name, number), isAmbiguous
 }

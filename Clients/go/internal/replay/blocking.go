@@ -1,0 +1,142 @@
+package replay
+
+import (
+	"slices"
+	"time"
+)
+
+// While waits are blocked, the run reads its steps at an interval that doubles between these.
+const (
+	FirstPoll   = 10 * time.Millisecond
+	LongestPoll = time.Second
+)
+
+// Block reports whether a wait can't be taken at once. If so, it is blocked until Review names it and Unblock is called.
+func (c *Core) Block(w *Wait, now time.Time) bool {
+	w.update(c.journal)
+	if w.isSettled && w.order == 0 {
+		return false
+	}
+	w.blockedSince = now
+	c.blocked = append(c.blocked, w)
+	if len(w.Unrecorded) > 0 {
+		c.unrecorded = append(c.unrecorded, w)
+	}
+	c.block(w.branch, 1)
+	return true
+}
+
+// Unblock takes a wait whose goroutine goes on, for whatever reason.
+func (c *Core) Unblock(w *Wait) {
+	c.blocked = slices.DeleteFunc(c.blocked, func(each *Wait) bool { return each == w })
+	c.block(w.branch, -1)
+}
+
+// Review returns a blocked wait that can be taken, or else reports whether all should be suspended. Settled waits go one at
+// a time, after the steps that were settled before them, so that goroutines see them in the same order in each run.
+func (c *Core) Review(now time.Time) (next *Wait, suspendsAll bool) {
+	for _, w := range c.blocked {
+		if w.isSettled && (next == nil || w.order < next.order) {
+			next = w
+		}
+	}
+	if next == nil {
+		return nil, len(c.blocked) > 0 && c.busyFor(now) <= 0
+	}
+	if !c.journal.reaches(next.order, now.Sub(next.blockedSince) >= goroutineQuiet) {
+		return nil, false
+	}
+	return next, false
+}
+
+// NoteSuspended says that a wait has returned ErrSuspended. Code outside steps then no longer counts as work.
+func (c *Core) NoteSuspended() { c.isSuspending = true }
+
+// NeedsEarlyRecord reports whether other branches of Parallel go on beside a wait that isn't settled.
+func (c *Core) NeedsEarlyRecord(w *Wait) bool { return !w.isSettled && c.running > 0 }
+
+// EarlyRecords returns the requests that let the clocks and children of waits run while other branches work.
+func (c *Core) EarlyRecords() [][]NewStep {
+	c.unrecorded = slices.DeleteFunc(c.unrecorded, func(w *Wait) bool {
+		return w.IsOver || len(c.journal.missing([]*Wait{w})) == 0
+	})
+	steps := c.journal.missing(c.unrecorded)
+	// A refused child must not hold up the others' clocks.
+	isCall := func(step NewStep) bool { return step.Board != "" && step.Race == "" }
+	calls := slices.DeleteFunc(slices.Clone(steps), func(step NewStep) bool { return !isCall(step) })
+	batches := slices.Concat(Batches(slices.DeleteFunc(steps, isCall)), Batches(calls))
+	return slices.DeleteFunc(batches, func(batch []NewStep) bool { return len(batch) == 0 })
+}
+
+// RecordedEarly takes one of those requests that the cluster has accepted.
+func (c *Core) RecordedEarly(steps []NewStep, now time.Time) {
+	for _, step := range steps {
+		if _, isKnown := c.journal.steps[step.Name]; !isKnown {
+			c.journal.note(step.recorded("pending", nil, now))
+		}
+	}
+}
+
+// AwaitsCluster reports whether any blocked wait has yet to be settled.
+func (c *Core) AwaitsCluster() bool {
+	return slices.ContainsFunc(c.blocked, func(w *Wait) bool { return !w.isSettled })
+}
+
+// NextPoll takes the last pause between two reads of the steps, and returns the next.
+func (c *Core) NextPoll(last time.Duration, now time.Time) time.Duration {
+	pause := min(2*last, LongestPoll, c.busyFor(now))
+	for _, w := range c.blocked {
+		for _, name := range w.Names {
+			if step := c.journal.steps[name]; step.State == "pending" && !step.Until.IsZero() {
+				// The cluster's clock may be behind.
+				pause = min(pause, step.Until.Sub(now).Abs())
+			}
+		}
+	}
+	return max(pause, FirstPoll)
+}
+
+// Known says where to read on: after this order, or before format 5 from this offset.
+func (c *Core) Known() (offset, order int) { return c.journal.firstOpen, c.journal.lastOrder }
+
+// HasNewFailure reports whether a page of the job's steps shows a failed child for the first time.
+func (c *Core) HasNewFailure(steps []Step) bool {
+	return slices.ContainsFunc(steps, func(step Step) bool {
+		return step.Failure() == ChildFailed && !c.journal.steps[step.Name].isSettled()
+	})
+}
+
+// Learn takes a page of the job's steps, which begins at an offset.
+func (c *Core) Learn(steps []Step, offset int) {
+	j := c.journal
+	for i, step := range steps {
+		j.see(step, offset+i)
+		if step.Kind != "value" && step.isSettled() && !j.steps[step.Name].isSettled() {
+			j.note(step)
+		}
+	}
+	for _, w := range c.blocked {
+		w.update(j)
+	}
+}
+
+// IsStalled reports whether steps are open and waits are blocked, and no branch has been seen for this long.
+func (c *Core) IsStalled(quiet time.Duration, now time.Time) bool {
+	return len(c.open) > 0 && len(c.blocked) > 0 && now.Sub(c.LastSeen) >= quiet
+}
+
+// Unwind reports whether the blocked waits should be suspended to break a deadlock. If all open steps wait for mutexes, the
+// waiting branches may hold those. It takes the goroutines that wait for a mutex, and LastSeen from before they were found.
+func (c *Core) Unwind(locked map[string]bool, seen time.Time) bool {
+	for _, step := range c.open {
+		if !locked[step.goroutine] {
+			return false
+		}
+	}
+	if !c.LastSeen.Equal(seen) {
+		return false
+	}
+	c.warn("deadlock")
+	c.hasUnwound = c.hasUnwound || len(c.blocked) > 0
+	return true
+}

@@ -1,0 +1,222 @@
+package replay
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+)
+
+// Code outside steps may itself be waiting for a branch that waits, so it counts as work only for this long.
+const (
+	// branchQuiet is for a branch of Parallel, which is known to be there.
+	branchQuiet = time.Second
+	// goroutineQuiet is for the handler's own goroutines, which may all have ended.
+	goroutineQuiet = 100 * time.Millisecond
+)
+
+// Branch is a goroutine that takes steps: the handler's, one of Parallel, or one that either has started.
+// The zero value is the handler's.
+type Branch struct {
+	// isInStep is set within the function of a step.
+	isGoroutine, isInStep bool
+	// fork numbers the outermost call of Parallel that the branch belongs to, if any.
+	fork int
+	// anchor lets a later run recognise the branch: the name of its last step, or if isPositional is set, how it was started.
+	anchor       string
+	isPositional bool
+	// repeats counts the waits and the calls of Parallel since the anchor.
+	repeats map[string]int
+	// blocked counts the waits and the calls of Parallel that the branch is in.
+	blocked    int
+	hasYielded bool
+	// failedStep names the last step if that has failed without a record, until the next wait.
+	failedStep string
+	// passed is how far the branch has got among the steps of earlier runs, or its parent had when it began.
+	passed position
+}
+
+// position is a point in a job's steps. Its zero value precedes them all.
+type position struct {
+	// place counts the claim's steps up to this point. A wait has its place from when it begins.
+	place int
+	// order and endedOn are those of the last step that was settled.
+	order   int
+	endedOn time.Time
+}
+
+func (p position) later(other position) position {
+	if other.endedOn.After(p.endedOn) {
+		p.endedOn = other.endedOn
+	}
+	return position{max(p.place, other.place), max(p.order, other.order), p.endedOn}
+}
+
+// follows reports whether the step had begun before this point, so that the code after it can't have made the step.
+func (p position) follows(step Step, place int) bool {
+	beganEarlier := !step.StartedOn.IsZero() && step.StartedOn.Before(p.endedOn)
+	return place <= p.place || (step.Order > 0 && step.Order < p.order) || beganEarlier
+}
+
+func (b *Branch) isHandler() bool { return !b.isGoroutine && b.fork == 0 }
+
+func (b *Branch) mayRunBeside(other *Branch) bool {
+	return b != other && (b.isGoroutine || other.isGoroutine || (b.fork != 0 && b.fork == other.fork))
+}
+
+// pass notes a step whose name no other branch can use.
+func (b *Branch) pass(name string) {
+	if !b.isHandler() && !IsInternal(name) {
+		b.anchor = name
+		b.isPositional = false
+		b.repeats = nil
+	}
+}
+
+// next returns a text for its next use of a name, which is the same in every run.
+func (b *Branch) next(name string) string {
+	if b.repeats == nil {
+		b.repeats = map[string]int{}
+	}
+	b.repeats[name]++
+	return fmt.Sprintf("%s\n%s\n%d", b.anchor, name, b.repeats[name])
+}
+
+func (b *Branch) passStep(name string) {
+	if !b.isInStep {
+		b.pass(name)
+		b.failedStep = ""
+	}
+}
+
+// openStep is a step whose function is running.
+type openStep struct {
+	branch    *Branch
+	began     time.Time
+	goroutine string
+}
+
+// Branches knows which branches of a run are working. A job can only be suspended as a whole, so while one branch charges
+// a card, another's sleep is blocked. It suspends the job only once no branch works.
+type Branches struct {
+	stepGrace time.Duration
+	open      map[string]openStep
+	blocked   []*Wait
+	// unrecorded has the waits that the cluster may not know yet, including suspended ones.
+	unrecorded []*Wait
+	// running counts the branches of Parallel that are not blocked, and forks the calls of Parallel.
+	running, forks int
+	// delayed counts the branches that the library holds up, and that are about to go on.
+	delayed       int
+	hasGoroutines bool
+	// LastSeen is when a branch last asked for something or ended some work. The caller keeps it up to date.
+	LastSeen time.Time
+	// isSuspending is set once a wait has returned ErrSuspended.
+	isSuspending bool
+	// hasUnwound is set once waits were ended to free their locks, and hasFailedSince if a step has then failed.
+	hasUnwound, hasFailedSince bool
+	// HasLeftBranches is set by the caller once Parallel has returned a failure while another of its branches had to wait.
+	HasLeftBranches bool
+}
+
+// OpenSteps names the steps whose functions are running.
+func (bs *Branches) OpenSteps() []string { return slices.Sorted(maps.Keys(bs.open)) }
+
+// HasOpenSteps reports whether there are any.
+func (bs *Branches) HasOpenSteps() bool { return len(bs.open) > 0 }
+
+// NewGoroutine returns the branch for a goroutine that the user's code has started.
+func (bs *Branches) NewGoroutine(parent *Branch) *Branch {
+	bs.hasGoroutines = true
+	// The parent may have gone through a wait since it started this goroutine, so the end of that wait says nothing.
+	passed := position{place: parent.passed.place}
+	return &Branch{isGoroutine: true, anchor: parent.anchor + "\ngo", isPositional: true, passed: passed}
+}
+
+// Fork blocks a branch that calls Parallel, and returns the new ones. origin is the branch that the caller's context was
+// made for, which differs from parent in a user's goroutine.
+func (bs *Branches) Fork(origin, parent *Branch, count int) []Branch {
+	fork := origin.fork
+	if fork == 0 && !origin.isInStep {
+		bs.forks++
+		fork = bs.forks
+	}
+	anchor := parent.next("")
+	branches := make([]Branch, count)
+	for i := range branches {
+		branches[i] = Branch{
+			isInStep: origin.isInStep, fork: fork, anchor: memberName(anchor, i), isPositional: true, blocked: 1,
+			passed: parent.passed,
+		}
+		bs.block(&branches[i], -1)
+	}
+	bs.block(parent, 1)
+	return branches
+}
+
+// Join takes a branch of Parallel that has returned. The parent goes on after the last one.
+func (bs *Branches) Join(parent, b *Branch, isLast bool) {
+	bs.block(b, 1)
+	parent.passed = parent.passed.later(b.passed)
+	if isLast {
+		bs.block(parent, -1)
+	}
+}
+
+// Delay takes 1 when the library holds a branch up, as for a call to the cluster, and -1 afterwards. That counts as work.
+func (bs *Branches) Delay(change int) { bs.delayed += change }
+
+// Yield takes 1 when a branch begins to let the others replay, and -1 when it goes on.
+func (bs *Branches) Yield(b *Branch, change int) {
+	bs.block(b, change)
+	bs.delayed += change
+}
+
+// YieldTime returns how long a branch should let the others replay.
+func (bs *Branches) YieldTime() time.Duration {
+	// The branch of a settled wait is about to go on.
+	if slices.ContainsFunc(bs.blocked, (*Wait).IsSettled) {
+		return branchQuiet
+	}
+	return bs.quiet()
+}
+
+// block takes 1 when a branch stops, and -1 when it goes on.
+func (bs *Branches) block(b *Branch, change int) {
+	if b.fork != 0 && (b.blocked == 0 || b.blocked+change == 0) {
+		bs.running -= change
+	}
+	b.blocked += change
+}
+
+// quiet returns how long branches may be silent and still count as working.
+func (bs *Branches) quiet() time.Duration {
+	switch {
+	case bs.running > 0:
+		return branchQuiet
+	case bs.hasGoroutines:
+		return goroutineQuiet
+	}
+	return 0
+}
+
+// busyFor returns how much longer the other branches count as working, unless they are seen again.
+func (bs *Branches) busyFor(now time.Time) time.Duration {
+	if bs.delayed > 0 {
+		return goroutineQuiet
+	}
+	for _, step := range bs.open {
+		if step.branch.isInStep || step.branch.blocked > 0 {
+			continue
+		}
+		// The handler may have given up on a goroutine whose step hangs, unless it also waits in a goroutine.
+		if !step.branch.isGoroutine || now.Sub(step.began) < bs.stepGrace ||
+			slices.ContainsFunc(bs.blocked, func(w *Wait) bool { return w.branch.isGoroutine }) {
+			return LongestPoll
+		}
+	}
+	if bs.isSuspending {
+		return 0
+	}
+	return bs.quiet() - now.Sub(bs.LastSeen)
+}

@@ -1,0 +1,155 @@
+package replay_test
+
+import (
+	"cmp"
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/replay"
+)
+
+// The README in this folder describes the transcripts.
+const transcripts = "../../../../Tests/Conformance/transcripts/replay"
+
+// event is a line of a transcript, with the answers below it in sorted order.
+type event struct {
+	text, verb string
+	words      []string
+	options    map[string]string
+	want       []string
+}
+
+func readEvent(line string) event {
+	words := strings.Fields(line)
+	e := event{text: line, verb: words[0], options: map[string]string{}}
+	for _, word := range words[1:] {
+		if key, value, isOption := strings.Cut(word, "="); isOption {
+			e.options[key] = value
+		} else {
+			e.words = append(e.words, word)
+		}
+	}
+	return e
+}
+
+func (e event) value() []byte {
+	if e.options["value"] == "" {
+		return nil
+	}
+	return []byte(e.options["value"])
+}
+
+// readCases returns the events of each case in a folder, by its title.
+func readCases(t *testing.T, folder string) map[string][]event {
+	files, _ := filepath.Glob(filepath.Join(folder, "*.txt"))
+	if len(files) == 0 {
+		t.Fatal("there are no transcripts in ", folder)
+	}
+	cases := map[string][]event{}
+	for _, file := range files {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var title string
+		for _, line := range strings.Split(string(text), "\n") {
+			switch word, rest, _ := strings.Cut(line, " "); {
+			case line == "" || word == "#":
+			case word == "case":
+				title = rest
+				if cases[title] != nil {
+					t.Fatalf("two cases have the title %q", title)
+				}
+			case word == "":
+				last := &cases[title][len(cases[title])-1]
+				last.want = append(last.want, strings.TrimSpace(line))
+				slices.Sort(last.want)
+			default:
+				cases[title] = append(cases[title], readEvent(line))
+			}
+		}
+	}
+	return cases
+}
+
+func casesForGo(t *testing.T) map[string][]event {
+	cases := readCases(t, transcripts)
+	for title, own := range readCases(t, transcripts+"/go") {
+		if reflect.DeepEqual(own, cases[title]) {
+			t.Errorf("Go's case %q is the same as the shared one; delete it", title)
+		}
+		cases[title] = own
+	}
+	return cases
+}
+
+func duration(number, unit string) time.Duration {
+	d, _ := time.ParseDuration(number + unit)
+	return d
+}
+
+func childDigest(job string) string { return replay.Digest([]byte("child\n" + strconv.Quote(job))) }
+
+// stepOf reads the line "has" of the job's nth step.
+func stepOf(e event, n int) replay.Step {
+	step := replay.Step{Name: e.words[0], Kind: e.words[1], State: e.words[2], Value: e.value()}
+	base, _, _ := strings.Cut(step.Name, "#")
+	step.StartedOn = time.Unix(0, 0).Add(duration(cmp.Or(e.options["began"], strconv.Itoa(n)), "s"))
+	step.Race, _ = strconv.Atoi(e.options["race"])
+	if e.options["ended"] != "" {
+		step.EndedOn = time.Unix(0, 0).Add(duration(e.options["ended"], "s"))
+	} else if step.State != "pending" && step.State != "reopened" {
+		step.EndedOn = step.StartedOn.Add(time.Second / 2)
+	}
+	if step.Kind == "signal" {
+		step.Signal = cmp.Or(e.options["signal"], base)
+	}
+	if e.options["ms"] != "" {
+		step.Until = step.StartedOn.Add(duration(e.options["ms"], "ms"))
+	}
+	switch {
+	case e.options["job"] != "":
+		step.Digest = childDigest(e.options["job"])
+	case e.options["after"] != "":
+		step.Digest = replay.Digest([]byte(e.options["after"]))
+	case e.options["anchor"] != "":
+		step.Digest = replay.Digest([]byte(e.options["anchor"] + "\n" + base + "\n1"))
+	}
+	return step
+}
+
+// claimOf reads the first lines of a case, and returns the others.
+func claimOf(events []event) (claim replay.Claim, rest []event) {
+	claim.HasFormat5 = true
+	for _, e := range events {
+		switch e.verb {
+		case "format":
+			claim.HasFormat5 = e.words[0] != "4"
+		case "has":
+			claim.Steps = append(claim.Steps, stepOf(e, len(claim.Steps)+1))
+		case "inbox":
+			claim.Signals = append(claim.Signals, replay.Signal{Name: e.words[0], Value: e.value()})
+		default:
+			rest = append(rest, e)
+		}
+	}
+	var settled []*replay.Step
+	for i, step := range claim.Steps {
+		if !claim.HasFormat5 {
+			claim.Steps[i].Digest = ""
+		} else if !step.EndedOn.IsZero() && step.State != "withdrawn" {
+			settled = append(settled, &claim.Steps[i])
+		}
+	}
+	slices.SortStableFunc(settled, func(a, b *replay.Step) int { return a.EndedOn.Compare(b.EndedOn) })
+	for i, step := range settled {
+		step.Order = i + 1
+	}
+	return claim, rest
+}

@@ -1,0 +1,107 @@
+// Package replay decides which recorded step each request of a handler gets, what a run records, and when its job is suspended.
+//
+// A handler runs again from the top after each wait, so it asks for steps that earlier runs have recorded. Most are found by
+// their names. But a loop repeats a name, branches ask in another order each time, and the code may have changed.
+//
+// The package has no goroutine, lock, clock, I/O or log: times are arguments, and warnings are collected for the caller.
+package replay
+
+import (
+	"fmt"
+	"time"
+)
+
+// Claim is what a job brings to a run.
+type Claim struct {
+	Steps   []Step
+	Signals []Signal
+	// Kept has the steps that other libraries keep in the checkpoint: before format 4, and when a kept error has used the name.
+	Kept       []Step
+	HasFormat5 bool
+}
+
+// Core decides for one run of a job. It is not safe for concurrent use.
+type Core struct {
+	Branches
+	claim   Claim
+	journal *journal
+
+	hasNewWork bool
+	warnings   []Warning
+	warned     map[string]bool
+	// failedChildren has the steps of the last call that has failed. hasStepFailed is set if the latest step since has too.
+	failedChildren []string
+	hasStepFailed  bool
+}
+
+// New takes the time for which the step of a user's goroutine keeps the handler's waits blocked.
+func New(claim Claim, stepGrace time.Duration) *Core {
+	branches := Branches{stepGrace: stepGrace, open: map[string]openStep{}}
+	return &Core{Branches: branches, claim: claim, journal: newJournal(claim), warned: map[string]bool{}}
+}
+
+// Reason is the kind of a [Refusal].
+type Reason string
+
+// The reasons for which a request is refused.
+const (
+	BadName     Reason = "bad_name"
+	UsedTwice   Reason = "used_twice"
+	Changed     Reason = "changed"
+	Full        Reason = "full"
+	Unsupported Reason = "unsupported"
+)
+
+// Refusal is the error for a request that the job's steps don't allow.
+type Refusal struct {
+	Reason  Reason
+	Message string
+}
+
+func (r *Refusal) Error() string { return r.Message }
+
+func refuse(reason Reason, format string, arguments ...any) error {
+	return &Refusal{reason, fmt.Sprintf(format, arguments...)}
+}
+
+// NeedFormat5 refuses a function of the library if the cluster is older.
+func (c *Core) NeedFormat5(function string) error {
+	if c.claim.HasFormat5 {
+		return nil
+	}
+	return refuse(Unsupported, "%s needs format 5; upgrade all nodes and run 'jobboard upgrade finalize'", function)
+}
+
+// Warning is for the worker's log.
+type Warning struct {
+	Subject    string
+	Attributes []any
+}
+
+var messages = map[string]string{
+	"renamed":     "a job has passed this wait with another signal, and keeps that outcome",
+	"ambiguous":   "concurrent waits are ambiguous, and may be swapped between runs; give each its own name",
+	"other_child": "a call matches no recorded child, and gets the outcome of one with other details",
+	"older_code":  "a job has a version that its handler has not asked for; is this worker's code older?",
+	"deadlock":    "a step waits for a mutex while another branch waits, which is ended early; don't hold a lock across a wait",
+	"left_branches": "a handler has gone on after Parallel failed, although other branches were still waiting; " +
+		"they continue if the job runs again, so handle the failure inside its branch",
+}
+
+// Message returns the text for people.
+func (w Warning) Message() string { return messages[w.Subject] }
+
+// warn gives each subject once in a run.
+func (c *Core) warn(subject string, attributes ...any) {
+	if !c.warned[subject] {
+		c.warned[subject] = true
+		c.warnings = append(c.warnings, Warning{subject, attributes})
+	}
+}
+
+// TakeWarnings returns the warnings since the last call.
+func (c *Core) TakeWarnings() []Warning {
+	warnings := c.warnings
+	c.warnings = nil
+	return warnings
+}

@@ -1,0 +1,71 @@
+package replay
+
+import (
+	"cmp"
+	"slices"
+)
+
+// RaceKind is the kind of a wait whose steps race.
+const RaceKind = "first"
+
+// AskRace takes the members of a race, and what the caller has found wrong with them, if anything.
+func (c *Core) AskRace(b *Branch, name string, members []NewStep, problem error) (*Request, error) {
+	if err := cmp.Or(c.NeedFormat5("First"), problem); err != nil {
+		return nil, err
+	}
+	r := &Request{name: name, kind: RaceKind, steps: members}
+	r.fits = func(race Step) bool { return slices.EqualFunc(members, c.journal.members(race.Name), NewStep.fits) }
+	for _, each := range members {
+		r.terms += each.Signal + each.Deadline.terms() + each.Digest + "\n"
+	}
+	return c.ask(b, r), nil
+}
+
+func (c *Core) addRace(w *Wait, name string, r *Request) error {
+	w.members = r.steps
+	// A recorded race can't get other members, even if the code has.
+	recorded := c.journal.members(name)
+	if len(recorded) > 0 && recorded[0].Race == 0 {
+		return refuse(Changed, "the step %q was recorded as a call, but is now a race; rename it", name)
+	}
+	if len(recorded) > 0 && recorded[0].State != "reopened" {
+		for _, step := range recorded {
+			if err := c.add(w, NewStep{Name: step.Name, Kind: step.Kind}); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	for i, step := range r.steps {
+		step.Name = memberName(name, i)
+		step.Race = name
+		step.Digest = cmp.Or(step.Digest, r.digest)
+		if err := c.add(w, step); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s NewStep) isKindOf(step Step) bool { return s.Kind == step.Kind && s.Signal == step.Signal }
+
+func (s NewStep) fits(step Step) bool {
+	return s.isKindOf(step) && s.Deadline.fits(step) && (s.Digest == "" || s.Digest == step.Digest)
+}
+
+// indexOfWinner finds the member that a step was recorded for, even if the members have changed places since.
+func (c *Core) indexOfWinner(winner Step, place int, members []NewStep) (int, error) {
+	isInPlace := place < len(members) && members[place].isKindOf(winner)
+	// A duration may be computed, and so be another member's by chance.
+	if isInPlace && (winner.Kind != "child" || members[place].fits(winner)) {
+		return place, nil
+	}
+	if index := slices.IndexFunc(members, func(member NewStep) bool { return member.fits(winner) }); index >= 0 {
+		return index, nil
+	}
+	if isInPlace {
+		c.warn("other_child", "step", winner.Name)
+		return place, nil
+	}
+	return -1, refuse(Changed, "the step %q has won its race, but First has no such wait any more; rename the race", winner.Name)
+}

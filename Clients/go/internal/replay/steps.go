@@ -1,0 +1,130 @@
+package replay
+
+import (
+	"encoding/json"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+)
+
+// Step is a recorded step. Kinds and states are spelled as in HTTP.
+type Step struct {
+	Name, Kind, State, Signal string
+	Value                     json.RawMessage
+	StartedOn, EndedOn, Until time.Time
+	ChildUUID, ChildBoard     string
+	// IsReferenced says that the value is a large result, which has to be read from the cluster.
+	IsReferenced bool
+	// Order numbers the job's steps from 1 as they are settled, and Race is the same for all members of a race.
+	Order, Race int
+	Digest      string
+}
+
+// Signal is in a job's inbox.
+type Signal struct {
+	Name  string
+	Value json.RawMessage
+}
+
+// The names of the steps that the libraries make for themselves.
+const (
+	VersionPrefix = "$version:"
+	// OutcomeStep takes a refused outcome that the checkpoint can't hold.
+	OutcomeStep = "$refused outcome"
+	retryStep   = "$retry"
+)
+
+// IsInternal reports whether a step is a library's own, and not the job's work.
+func IsInternal(name string) bool {
+	if !strings.HasPrefix(name, "$") {
+		return false
+	}
+	base, _ := splitNumber(name)
+	hasPrefix := strings.HasPrefix(name, VersionPrefix) || strings.HasPrefix(name, "$schema:")
+	return hasPrefix || base == retryStep || name == OutcomeStep
+}
+
+// isSettled is false for the zero value, and for the losers of a race.
+func (s Step) isSettled() bool {
+	return s.State != "" && s.State != "pending" && s.State != "withdrawn" && s.State != "reopened"
+}
+
+// CheckName takes the name of a step or signal.
+func CheckName(name string) error {
+	if name == "" || len(name) > 255 || !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl) {
+		return refuse(BadName, "a name must have 1 to 255 bytes of UTF-8 without control characters; got %.80q", name)
+	}
+	return nil
+}
+
+// Failure is why a settled step has no value for the handler.
+type Failure string
+
+// The failures of a step.
+const (
+	KeptError   Failure = "kept"
+	Unstored    Failure = "unstored"
+	TimedOut    Failure = "timed_out"
+	ChildFailed Failure = "child_failed"
+)
+
+// Failure returns "" if there is none.
+func (s Step) Failure() Failure {
+	switch {
+	case s.State == "failed" && s.Kind == "child":
+		return ChildFailed
+	case s.State == "failed":
+		return KeptError
+	case s.State == "unstored" || s.State == "timed_out":
+		return Failure(s.State)
+	}
+	return ""
+}
+
+// AskStep uses up the name of a step with a function. ReplayStep must follow if the step is recorded, and otherwise RunStep.
+func (c *Core) AskStep(name string) (isRecorded bool, err error) {
+	return c.journal.take(name, "value", "")
+}
+
+// ReplayStep returns a recorded step. The goroutines that a step's function starts share that step's branch, and one must
+// not advance the others, so isShared says that the caller is such a goroutine.
+func (c *Core) ReplayStep(b *Branch, name string, isShared bool) Step {
+	b.passStep(name)
+	if !isShared {
+		c.journal.advance(b, name)
+	}
+	return c.journal.steps[name]
+}
+
+// RunStep counts a step as open until EndStep, and returns the branch for its function.
+func (c *Core) RunStep(b *Branch, name, goroutine string, now time.Time) Branch {
+	b.passStep(name)
+	c.open[name] = openStep{b, now, goroutine}
+	if !IsInternal(name) {
+		c.warnOfNewerCode()
+	}
+	return Branch{isInStep: true, passed: b.passed}
+}
+
+// Recorded takes a [Result] that the cluster has accepted, and returns the step that later runs will get.
+func (c *Core) Recorded(result NewStep, value []byte) Step {
+	state := "done"
+	switch result.Kind {
+	case "error":
+		state = "failed"
+	case "unstored":
+		state = "unstored"
+	}
+	return c.journal.note(Step{Name: result.Name, Kind: "value", State: state, Value: value})
+}
+
+// EndStep closes a step. Unless the step was recorded, its name is free for another try.
+func (c *Core) EndStep(name string) {
+	c.journal.release(name)
+	if b := c.open[name].branch; !b.isInStep && !c.journal.used[name] {
+		b.failedStep = name
+		c.hasFailedSince = c.hasUnwound
+	}
+	delete(c.open, name)
+}

@@ -1,0 +1,63 @@
+package replay
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strings"
+)
+
+// IsSureOfVersion is false while the steps that seem to lie ahead of the branch may be other branches'. The caller should
+// give those time to ask for their steps.
+func (c *Core) IsSureOfVersion(b *Branch, name string) bool {
+	return c.journal.steps[name].isSettled() || !c.journal.hasStepsAhead(b)
+}
+
+// Version returns a version's step if this run has had it before. Otherwise the caller takes that step like any other, with
+// a function that returns isNew.
+func (c *Core) Version(b *Branch, name string) (step Step, isKnown, isNew bool) {
+	step, isKnown = c.journal.steps[name]
+	return step, isKnown && c.journal.used[name], !c.journal.hasStepsAhead(b)
+}
+
+// hasStepsAhead reports whether the job has work that this run has not asked for, and that may lie ahead of the branch.
+// Two kinds of step are never asked for again: a result from inside another step, and the pause of a retry that has succeeded.
+func (j *journal) hasStepsAhead(b *Branch) bool {
+	if j.isReplayed() {
+		return false
+	}
+	lastResult := 0
+	// The place of each result that this run has asked for, by its name's digest.
+	results := map[string]int{}
+	for name := range j.used {
+		if step, isRecorded := j.steps[name]; !IsInternal(name) && (!isRecorded || step.Kind == "value") {
+			lastResult = max(lastResult, j.places[name])
+			results[Digest([]byte(name))] = cmp.Or(j.places[name], math.MaxInt)
+		}
+	}
+	return slices.ContainsFunc(j.earlier, func(name string) bool {
+		step, _ := j.lookUp(name)
+		place := j.places[name]
+		wasInside := step.Kind == "value" && 0 < place && place < lastResult && b.passed.follows(step, place)
+		wasPause := step.Kind == "sleep" && place < results[step.Digest]
+		return !j.used[name] && !IsInternal(name) && !wasInside && !wasPause
+	})
+}
+
+// warnOfNewerCode is called before new work. Only the first call looks.
+func (c *Core) warnOfNewerCode() {
+	j := c.journal
+	steps := c.claim.Steps
+	if c.hasNewWork {
+		return
+	}
+	c.hasNewWork = true
+	isPassed := false
+	for i, step := range slices.Backward(steps) {
+		name, isVersion := strings.CutPrefix(step.Name, VersionPrefix)
+		if isVersion && string(step.Value) == "true" && !j.used[step.Name] && (isPassed || i == len(steps)-1) {
+			c.warn("older_code", "version", name)
+		}
+		isPassed = isPassed || j.used[step.Name]
+	}
+}

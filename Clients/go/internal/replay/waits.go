@@ -1,0 +1,204 @@
+package replay
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// Wait is one sleep, wait for a signal, call of children, or race.
+type Wait struct {
+	// Names has all of its steps, and Unrecorded the steps that the job lacked when the wait began.
+	Names      []string
+	Unrecorded []NewStep
+	// IsOver is set by the caller once the wait has ended without suspending the job, so that it needs no record.
+	IsOver bool
+
+	branch *Branch
+	kind   string
+	// members is what a race has asked for, which may differ from its recorded steps.
+	members   []NewStep
+	isSettled bool
+	// order is the wait's rank among the settled steps, or 0 if it needn't keep one.
+	order        int
+	blockedSince time.Time
+}
+
+// Request is a sleep, a wait for a signal or a race that has not got its steps yet.
+type Request struct {
+	// ShouldYield says that the best recorded wait may be another branch's. The caller should give the other branches
+	// time to ask for theirs, until IsSure, before it calls Begin.
+	ShouldYield bool
+
+	name, kind, signal string
+	// steps has the one step of a sleep or wait, or the members of a race.
+	steps []NewStep
+	// terms has the duration or the members as text, and fits reports whether a recorded wait has the same.
+	terms string
+	fits  func(Step) bool
+	// digest tells the branch from others.
+	digest       string
+	branch       *Branch
+	isSequential bool
+}
+
+// AskWait takes a sleep or a wait for a signal.
+func (c *Core) AskWait(b *Branch, step NewStep) *Request {
+	r := &Request{name: step.Name, kind: step.Kind, signal: step.Signal, steps: []NewStep{step}}
+	r.terms = step.Deadline.terms()
+	r.fits = step.Deadline.fits
+	return c.ask(b, r)
+}
+
+func (c *Core) ask(b *Branch, r *Request) *Request {
+	r.digest = Digest([]byte(b.next(r.name)))
+	if b.failedStep != "" && (r.kind == "sleep" || (r.kind == "signal" && b.isHandler())) {
+		// A run in which that step succeeds may skip this wait, which hasStepsAhead and passedWait must recognise.
+		r.digest = Digest([]byte(b.failedStep))
+	}
+	b.failedStep = ""
+	r.branch = b
+	r.isSequential = b.isHandler() && !c.hasGoroutines
+	r.ShouldYield = !r.isSequential && !b.hasYielded && !c.IsSure(r)
+	return r
+}
+
+// IsSure reports whether no other branch has a better right to the recorded wait that the request would get.
+func (c *Core) IsSure(r *Request) bool {
+	_, _, isSure := c.journal.seriesOf(r.name).best(r)
+	return isSure
+}
+
+// Begin gives a request the recorded steps that it means, or new ones.
+func (c *Core) Begin(r *Request) (*Wait, error) {
+	if r.ShouldYield {
+		r.branch.hasYielded = !c.IsSure(r)
+	}
+	s := c.journal.seriesOf(r.name)
+	if passed := s.passedWait(r); r.isSequential && passed != nil {
+		c.warn("renamed", "step", passed.Name)
+		r.signal = passed.Signal
+	}
+	name, isAmbiguous := s.take(r)
+	c.journal.dropFromSeries(r.name)
+	if isAmbiguous {
+		c.warn("ambiguous", "step", name)
+	}
+	w := &Wait{branch: r.branch, kind: r.kind}
+	if r.kind == RaceKind {
+		return c.begun(w, c.addRace(w, name, r))
+	}
+	step := r.steps[0]
+	step.Name = name
+	step.Digest = r.digest
+	return c.begun(w, c.add(w, step))
+}
+
+func (c *Core) begun(w *Wait, err error) (*Wait, error) {
+	if err == nil && len(w.Unrecorded) > 0 {
+		c.warnOfNewerCode()
+	}
+	return w, err
+}
+
+// add takes the step's name, and keeps the step for recording unless the job has it.
+func (c *Core) add(w *Wait, step NewStep) error {
+	isRecorded, err := c.journal.take(step.Name, step.Kind, step.Signal+step.Board)
+	w.Names = append(w.Names, step.Name)
+	if isRecorded || err != nil {
+		return err
+	}
+	body := stepBody(step.Name, step.Kind)
+	switch step.Kind {
+	case "sleep":
+		body = step.Deadline.addTo(body, "delay_ms")
+	case "signal":
+		body = step.Deadline.addTo(body.String("signal", step.Signal), "timeout_ms")
+		err = CheckName(step.Signal)
+	case "child":
+		body, err = step.AddJob(body)
+	}
+	if c.claim.HasFormat5 {
+		body = body.String("digest", step.Digest)
+	}
+	step.Body = body.End()
+	w.Unrecorded = append(w.Unrecorded, step)
+	return err
+}
+
+// IsSettled reports whether the handler could have the wait's outcome, once it is the wait's turn.
+func (w *Wait) IsSettled() bool { return w.isSettled }
+
+// update looks at the wait's steps. A race is settled with any of them, and other waits with all.
+func (w *Wait) update(j *journal) {
+	count := 0
+	for _, name := range w.Names {
+		if step := j.steps[name]; step.isSettled() {
+			count++
+			if !w.branch.isHandler() {
+				w.order = max(w.order, step.Order)
+			}
+		}
+	}
+	w.isSettled = count == len(w.Names) || (w.kind == RaceKind && count > 0)
+}
+
+// HasSignalFor reports whether a new wait can take a signal that came with the claim. Only this run can take that signal, so
+// the wait's value is known, as long as the caller records such waits one at a time, and then calls Receive.
+func (c *Core) HasSignalFor(w *Wait) bool {
+	signal, _ := c.journal.oldestSignal(w.Unrecorded)
+	return signal >= 0
+}
+
+// Receive settles a wait with the oldest signal, which also wins a race.
+func (c *Core) Receive(w *Wait, now time.Time) {
+	signal, winner := c.journal.oldestSignal(w.Unrecorded)
+	for _, step := range w.Unrecorded {
+		c.journal.note(step.recorded("withdrawn", nil, now))
+	}
+	c.journal.note(w.Unrecorded[winner].recorded("done", c.journal.takeSignal(signal), now))
+}
+
+// Reply is what the handler gets from a settled wait.
+type Reply struct {
+	// Steps has the steps in the order of the request. Of a race it has only the winner, which is the member at Index.
+	Steps []Step
+	Index int
+	// Failed names the steps that have failed or timed out, and Cause is the one whose error the handler gets.
+	Failed []string
+	Cause  Step
+}
+
+// Take gives a settled wait to its branch.
+func (c *Core) Take(w *Wait) (reply Reply, err error) {
+	for _, name := range w.Names {
+		step := c.journal.steps[name]
+		reply.Steps = append(reply.Steps, step)
+		c.journal.advance(w.branch, name)
+		if step.Kind == "signal" {
+			c.journal.received[name] = true
+		}
+	}
+	if w.kind == RaceKind {
+		place := slices.IndexFunc(reply.Steps, Step.isSettled)
+		reply.Steps = reply.Steps[place : place+1]
+		if reply.Index, err = c.indexOfWinner(reply.Steps[0], place, w.members); err != nil {
+			return reply, err
+		}
+	}
+	for _, step := range reply.Steps {
+		if step.Failure() == "" {
+			continue
+		}
+		// All runs get the same error, in whichever order they list the children.
+		if reply.Failed == nil || cmp.Or(len(step.Name)-len(reply.Cause.Name), cmp.Compare(step.Name, reply.Cause.Name)) < 0 {
+			reply.Cause = step
+		}
+		reply.Failed = append(reply.Failed, step.Name)
+	}
+	if reply.Cause.Failure() == ChildFailed {
+		c.failedChildren = reply.Failed
+		c.hasStepFailed = false
+	}
+	return reply, nil
+}

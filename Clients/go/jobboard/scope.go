@@ -1,0 +1,90 @@
+package jobboard
+
+import (
+	"context"
+	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/replay"
+)
+
+// scope is the part of a run that a context belongs to: the handler, a branch of Parallel, or a step's function.
+// Its methods are called with the workflow's lock, unless they take that.
+type scope struct {
+	run  *run
+	step string
+	// awaited has the waits that keep the scope from going on.
+	awaited []*replay.Wait
+	// own is the branch that the scope was made for, and goroutines has the branches that were started there, by id.
+	own        replay.Branch
+	goroutines map[string]*replay.Branch
+}
+
+type scopeKey struct{}
+
+func scopeOf(ctx context.Context) *scope {
+	s, _ := ctx.Value(scopeKey{}).(*scope)
+	return s
+}
+
+func handlerScope(ctx context.Context, function string) (*scope, error) {
+	if s := scopeOf(ctx); s != nil {
+		return s, nil
+	}
+	return nil, invalid("%s needs the context of a handler", function)
+}
+
+// admit says whether the scope may go on to a step, and makes sure that there is a core.
+func (s *scope) admit(ctx context.Context) (err error) {
+	f := &s.run.flow
+	switch {
+	case f.continuation != nil && s.step == "":
+		err = errContinued
+	case len(s.awaited) > 0:
+		err = ErrSuspended
+	case ctx.Err() != nil:
+		err = interrupted(ctx)
+	case s.run.ctx.Err() != nil:
+		err = interrupted(s.run.ctx)
+	case f.hasReturned && (s.step == "" || !f.hasOpenSteps()):
+		err = invalid("a step can't begin after the handler has returned")
+	default:
+		f.makeCore()
+	}
+	if f.core != nil {
+		f.core.LastSeen = time.Now()
+	}
+	return err
+}
+
+// branch returns the caller's.
+func (s *scope) branch() *replay.Branch {
+	if s.step != "" {
+		// A step's goroutines are part of the step.
+		return &s.own
+	}
+	id := s.run.loop.worker.guesses.UserGoroutine()
+	if id == "" {
+		return &s.own
+	}
+	if s.goroutines == nil {
+		s.goroutines = map[string]*replay.Branch{}
+	}
+	if s.goroutines[id] == nil {
+		s.goroutines[id] = s.run.flow.core.NewGoroutine(&s.own)
+	}
+	return s.goroutines[id]
+}
+
+// letOthersReplay gives the other branches time to ask for their recorded steps, until isDone says that it needn't.
+// It releases the lock meanwhile, so it checks again that the scope may go on.
+func (s *scope) letOthersReplay(ctx context.Context, b *replay.Branch, isDone func() bool) error {
+	f := &s.run.flow
+	f.core.Yield(b, 1)
+	for began := time.Now(); !isDone() && time.Since(began) < f.core.YieldTime() && ctx.Err() == nil; {
+		f.unlock()
+		sleep(ctx, 2*time.Millisecond)
+		f.mu.Lock()
+	}
+	f.core.Yield(b, -1)
+	return s.admit(ctx)
+}

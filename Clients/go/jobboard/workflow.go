@@ -1,0 +1,126 @@
+package jobboard
+
+import (
+	"cmp"
+	"encoding/json"
+	"sync"
+	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/replay"
+)
+
+// workflow lets the goroutines of one handler share a replay core. The core decides, and the workflow locks, blocks and sends.
+type workflow struct {
+	claim  *claim
+	root   scope
+	errors stepErrors
+	// stepGrace is how long the steps that the handler has left running may go on.
+	stepGrace time.Duration
+	// Goroutines take turns at asking for a version, and at recording a wait whose signal came with the claim.
+	versioning, receiving sync.Mutex
+
+	// mu guards the rest, and the scopes.
+	mu sync.Mutex
+	// core is nil until the handler asks for a step, which most never do.
+	core *replay.Core
+	// blocked has the waits that keep their goroutines. wakeUp is set while a watcher looks after them.
+	blocked   []*wait
+	wakeUp    chan struct{}
+	followUps []NewJob
+	// continuation has the details with which the job starts again.
+	continuation *json.RawMessage
+	hasReturned  bool
+	// stepsEnded, if set, is closed when no step is open any more.
+	stepsEnded chan struct{}
+	// isRunning is set until the handler's ending is known, and isUnreported if the cluster has not taken that ending.
+	isRunning, isUnreported bool
+}
+
+// unlock first logs the core's warnings.
+func (f *workflow) unlock() {
+	defer f.mu.Unlock()
+	if f.core != nil {
+		for _, warning := range f.core.TakeWarnings() {
+			f.claim.logger().Warn(warning.Message(), warning.Attributes...)
+		}
+	}
+}
+
+func (f *workflow) locked(do func()) {
+	f.mu.Lock()
+	defer f.unlock()
+	do()
+}
+
+// makeCore is called with the lock, as hasOpenSteps is.
+func (f *workflow) makeCore() {
+	if f.core != nil {
+		return
+	}
+	job := f.claim.job
+	claimed := replay.Claim{Steps: stepsToReplay(job.Steps), Kept: keptSteps(job.Checkpoint), HasFormat5: job.hasFormat5()}
+	for _, signal := range job.Signals {
+		claimed.Signals = append(claimed.Signals, replay.Signal{Name: signal.Name, Value: signal.Value})
+	}
+	f.core = replay.New(claimed, f.stepGrace)
+}
+
+func (f *workflow) hasOpenSteps() bool { return f.core != nil && f.core.HasOpenSteps() }
+
+func stepsToReplay(all []StepInfo) []replay.Step {
+	steps := make([]replay.Step, len(all))
+	for i, s := range all {
+		child := cmp.Or(s.Child, &JobLink{})
+		steps[i] = replay.Step{
+			Name: s.Name, Kind: s.Kind, State: s.State, Signal: s.Signal, Value: s.Value,
+			StartedOn: s.StartedOn, EndedOn: s.EndedOn, Until: s.Until, ChildUUID: child.UUID, ChildBoard: child.Board,
+			IsReferenced: s.Referenced, Order: s.Order, Race: s.Race, Digest: s.Digest,
+		}
+	}
+	return steps
+}
+
+// refused returns the handler's error for one of the core's, or nil. Only an upgrade of the cluster would help another run.
+func refused(err error) error {
+	refusal, isRefusal := err.(*replay.Refusal)
+	switch {
+	case !isRefusal:
+		return Reject(err)
+	case refusal.Reason == replay.Unsupported:
+		return newError(ErrUnsupported, "%s", refusal.Message)
+	case refusal.Reason == replay.Full:
+		return Reject(newError(ErrTooLarge, "%s", refusal.Message))
+	}
+	return Reject(invalid("%s", refusal.Message))
+}
+
+// holdsUpCompensation reports whether a failure could start the job's own OnTrash job beside a step, also through a retry or
+// a cancel.
+func (f *workflow) holdsUpCompensation() bool {
+	f.mu.Lock()
+	defer f.unlock()
+	return f.claim.job.OnTrash != nil && f.hasOpenSteps()
+}
+
+// owesEnd reports whether the cluster may be waiting for this run, which has really ended. It says so only once.
+// The caller holds the lock.
+func (f *workflow) owesEnd() bool {
+	job := f.claim.job
+	isAwaited := job.hasFormat5() && (job.OnTrash != nil || job.CalledBy != nil || len(job.Steps) > 0 || f.core != nil)
+	if !isAwaited || !f.isUnreported || f.isRunning || f.hasOpenSteps() {
+		return false
+	}
+	f.isUnreported = false
+	return true
+}
+
+// leave makes a change by which the handler or a step ends. If that has outlasted the claim's ending, it reports the end.
+func (f *workflow) leave(change func()) {
+	f.mu.Lock()
+	change()
+	owesEnd := f.owesEnd()
+	f.unlock()
+	if owesEnd {
+		f.claim.reportEnd(f.claim.loop.cluster.life)
+	}
+}
