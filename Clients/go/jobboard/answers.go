@@ -5,23 +5,35 @@ import (
 	"encoding/json"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
+	"jobboard.example/jobboard.git/Clients/go/internal/transport"
 )
 
 // outcome is the answer to an operation, or to a claim that has waited.
 type outcome struct {
-	Err    *Error      `json:"error"`
-	Posted []postedJob `json:"posted"`
-	Jobs   []*JobInfo  `json:"jobs"`
-	// LostSignals is set for a consume.
-	LostSignals int `json:"lost_signals"`
+	transport.Outcome
+	Jobs []*JobInfo `json:"jobs"`
 }
 
-type postedJob struct {
-	UUID              string `json:"uuid"`
-	State             State  `json:"state"`
-	Duplicate         bool   `json:"duplicate"`
-	ParentGroup       string `json:"parent_group"`
-	AfterUnknownGroup bool   `json:"after_unknown_group"`
+// untyped returns the outcome as the transport carries it, which doesn't know the type of jobs.
+func (o *outcome) untyped() transport.Outcome {
+	untyped := o.Outcome
+	if o.Jobs != nil {
+		untyped.Jobs = make([]any, len(o.Jobs))
+	}
+	for i, job := range o.Jobs {
+		untyped.Jobs[i] = job
+	}
+	return untyped
+}
+
+func decodeOutcomes(data []byte, count int) ([]transport.Outcome, error) {
+	answer := exchangeAnswer{make([]outcome, 0, count)}
+	err := decodeAnswer(data, &answer)
+	outcomes := make([]transport.Outcome, len(answer.Outcomes))
+	for i := range outcomes {
+		outcomes[i] = answer.Outcomes[i].untyped()
+	}
+	return outcomes, err
 }
 
 type exchangeAnswer struct {
@@ -69,8 +81,8 @@ func (o *outcome) read(r *jsontext.Reader) {
 			r.Member(key, o)
 		case "posted":
 			r.Items(func() {
-				o.Posted = append(o.Posted, postedJob{})
-				o.Posted[len(o.Posted)-1].read(r)
+				o.Posted = append(o.Posted, transport.PostedJob{})
+				readPosted(r, &o.Posted[len(o.Posted)-1])
 			})
 		case "jobs":
 			o.Jobs = []*JobInfo{}
@@ -85,13 +97,13 @@ func (o *outcome) read(r *jsontext.Reader) {
 	})
 }
 
-func (p *postedJob) read(r *jsontext.Reader) {
+func readPosted(r *jsontext.Reader, p *transport.PostedJob) {
 	r.Members(func(key []byte) {
 		switch string(key) {
 		case "uuid":
 			p.UUID = r.String()
 		case "state":
-			p.State = State(r.String())
+			p.State = r.String()
 		case "duplicate", "parent_group", "after_unknown_group":
 			r.Member(key, p)
 		default:

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/replay"
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
+	"jobboard.example/jobboard.git/Clients/go/internal/worker"
 )
 
 // wait is a goroutine's stay in a sleep, a wait for a signal, a call or a race. The workflow's lock guards it.
@@ -77,7 +79,8 @@ func (w *wait) receive() error {
 		if !hasSignal {
 			return nil
 		}
-		if err := c.perform(context.WithoutCancel(w.ctx), withSteps(about(c.job, "record"), c.job, w.Unrecorded)); err != nil {
+		body := worker.WithSteps(c.about("record"), &c.held, w.Unrecorded)
+		if err := c.perform(context.WithoutCancel(w.ctx), body); err != nil {
 			return err
 		}
 		c.noteProgress(w.Names[0])
@@ -108,9 +111,9 @@ func (w *wait) block() error {
 	}
 	f.mu.Lock()
 	if w.ctx.Err() != nil {
-		w.end(interrupted(w.ctx))
+		w.end(wire.Interruption(w.ctx).Public())
 	} else if f.claim.ctx.Err() != nil {
-		w.end(interrupted(f.claim.ctx))
+		w.end(wire.Interruption(f.claim.ctx).Public())
 	}
 	f.blocked = slices.DeleteFunc(f.blocked, func(each *wait) bool { return each == w })
 	f.core.Unblock(w.Wait)

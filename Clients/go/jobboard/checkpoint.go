@@ -9,16 +9,8 @@ import (
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 	"jobboard.example/jobboard.git/Clients/go/internal/replay"
-)
-
-// A checkpoint with the first key is an envelope, which all libraries share. Any other is the handler's value alone.
-const (
-	stepsKey    = "$steps"
-	errorsKey   = "$errors"
-	unstoredKey = "$unstored"
-	valueKey    = "$checkpoint"
-	outcomeKey  = "$outcome"
-	misfitKey   = "$misfit"
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
+	"jobboard.example/jobboard.git/Clients/go/internal/worker"
 )
 
 // savedCheckpoint is a run's copy of its job's checkpoint.
@@ -41,10 +33,10 @@ func membersOf(data []byte) (m members) {
 
 // envelope returns nil if the checkpoint is none.
 func envelope(checkpoint []byte) members {
-	if !bytes.Contains(checkpoint, []byte(stepsKey)) {
+	if !bytes.Contains(checkpoint, []byte(wire.StepsKey)) {
 		return nil
 	}
-	if m := membersOf(checkpoint); membersOf(m[stepsKey]) != nil {
+	if m := membersOf(checkpoint); membersOf(m[wire.StepsKey]) != nil {
 		return m
 	}
 	return nil
@@ -55,26 +47,26 @@ func envelope(checkpoint []byte) members {
 func envelopeToSave(checkpoint []byte, recorded []StepInfo) members {
 	m := envelope(checkpoint)
 	if m == nil {
-		m = members{stepsKey: []byte("{}")}
+		m = members{wire.StepsKey: []byte("{}")}
 		if !jsontext.IsNull(checkpoint) {
-			m[valueKey] = checkpoint
+			m[wire.ValueKey] = checkpoint
 		}
 	}
-	steps := membersOf(m[stepsKey])
+	steps := membersOf(m[wire.StepsKey])
 	for _, step := range recorded {
 		if step.State == "done" {
 			delete(steps, step.Name)
 		}
 	}
-	m[stepsKey] = jsontext.Must(steps)
+	m[wire.StepsKey] = jsontext.Must(steps)
 	return m
 }
 
 // checkpoint returns the JSON of an envelope, or the handler's value alone if that is all it has.
 func (m members) checkpoint() []byte {
-	value, hasValue := m[valueKey]
+	value, hasValue := m[wire.ValueKey]
 	hasOthers := len(m) > 2 || (len(m) == 2 && !hasValue)
-	if hasOthers || len(membersOf(m[stepsKey])) > 0 || membersOf(value)[stepsKey] != nil {
+	if hasOthers || len(membersOf(m[wire.StepsKey])) > 0 || membersOf(value)[wire.StepsKey] != nil {
 		return jsontext.Must(m)
 	}
 	return value
@@ -83,14 +75,14 @@ func (m members) checkpoint() []byte {
 // withValue returns the checkpoint with another value of the handler's.
 func withValue(checkpoint, value []byte, recorded []StepInfo) []byte {
 	m := envelopeToSave(checkpoint, recorded)
-	m[valueKey] = value
+	m[wire.ValueKey] = value
 	return m.checkpoint()
 }
 
 // keptSteps returns the steps that other libraries have stored in the checkpoint.
 func keptSteps(checkpoint []byte) (steps []replay.Step) {
 	m := envelope(checkpoint)
-	for _, section := range [...][2]string{{unstoredKey, "unstored"}, {errorsKey, "failed"}, {stepsKey, "done"}} {
+	for _, section := range [...][2]string{{wire.UnstoredKey, "unstored"}, {wire.ErrorsKey, "failed"}, {wire.StepsKey, "done"}} {
 		for name, value := range membersOf(m[section[0]]) {
 			steps = append(steps, replay.Step{Name: name, Kind: "value", State: section[1], Value: value})
 		}
@@ -99,8 +91,8 @@ func keptSteps(checkpoint []byte) (steps []replay.Step) {
 }
 
 // keptOutcome returns the ending that an earlier attempt has stored because it was refused for now, or nil.
-func keptOutcome(job *JobInfo) *ending {
-	data := envelope(job.Checkpoint)[outcomeKey]
+func keptOutcome(job *JobInfo) *worker.Ending {
+	data := envelope(job.Checkpoint)[wire.OutcomeKey]
 	for _, step := range job.Steps {
 		if jsontext.IsNull(data) && step.Name == replay.OutcomeStep && step.State == "done" {
 			data = step.Value
@@ -114,10 +106,10 @@ func keptOutcome(job *JobInfo) *ending {
 		Post   []NewJob
 	}
 	if err := json.Unmarshal(data, &kept); err != nil {
-		return trash(job, "the outcome in the job's checkpoint is invalid: "+err.Error())
+		return worker.Trash(pointer(job.forCore()), "the outcome in the job's checkpoint is invalid: "+err.Error())
 	}
-	e := consume(job, kept.Result, kept.Post)
-	e.isStored = true
+	e := worker.Consume(pointer(job.forCore()), kept.Result, followUpsOf(kept.Post))
+	e.IsStored = true
 	return e
 }
 
@@ -136,7 +128,7 @@ func SaveCheckpoint(ctx context.Context, value any) error {
 	r.checkpoint.mu.Lock()
 	defer r.checkpoint.mu.Unlock()
 	checkpoint := withValue(r.checkpoint.data, data, r.job.Steps)
-	if err = r.perform(ctx, about(r.job, "extend").Raw("checkpoint", checkpoint)); err == nil {
+	if err = r.perform(ctx, r.about("extend").Raw("checkpoint", checkpoint)); err == nil {
 		r.checkpoint.data = checkpoint
 	}
 	return err
@@ -152,7 +144,7 @@ func LoadCheckpoint[T any](ctx context.Context) (value T, found bool, err error)
 	data := s.run.checkpoint.data
 	s.run.checkpoint.mu.Unlock()
 	if m := envelope(data); m != nil {
-		data = m[valueKey]
+		data = m[wire.ValueKey]
 	}
 	if jsontext.IsNull(data) {
 		return value, false, nil

@@ -3,12 +3,12 @@ package jobboard
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"strconv"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 	"jobboard.example/jobboard.git/Clients/go/internal/replay"
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
 )
 
 // Call posts a child of the handler's job, and returns its result, or [ErrSuspended] until it has ended.
@@ -81,7 +81,7 @@ func childStep(child *NewJob, caller *JobInfo, trace string) replay.NewStep {
 	}
 	step.AddJob = func(body jsontext.Object) (jsontext.Object, error) {
 		job := *child
-		job.fields.UUID = cmp.Or(job.fields.UUID, newUUID())
+		job.fields.UUID = cmp.Or(job.fields.UUID, wire.NewUUID())
 		encoded, err := job.encode(board, trace, caller.hasFormat5())
 		return body.Flag("detach", job.isDetached).Raw("job", encoded), cmp.Or(err, checkBoard(board))
 	}
@@ -97,11 +97,9 @@ func (f *workflow) resolve(ctx context.Context, steps []replay.Step) error {
 			offset := slices.IndexFunc(c.job.Steps, func(each StepInfo) bool { return each.Name == step.Name })
 			parameters := query{"cursor": strconv.Itoa(offset), "limit": strconv.Itoa(len(steps) - i)}
 			var found []replay.Step
-			get := func() (problem *Error) {
-				var err error
+			get := func() (err error) {
 				found, _, err = c.readSteps(ctx, parameters)
-				errors.As(err, &problem)
-				return problem
+				return err
 			}
 			if err := f.keepBusy(func() error { return c.keepTrying(ctx, get) }); err != nil {
 				return err

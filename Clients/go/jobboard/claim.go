@@ -7,19 +7,20 @@ import (
 	"log/slog"
 	"net/http"
 	"sync/atomic"
-	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 	"jobboard.example/jobboard.git/Clients/go/internal/replay"
+	"jobboard.example/jobboard.git/Clients/go/internal/transport"
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
+	"jobboard.example/jobboard.git/Clients/go/internal/worker"
 )
-
-// windUpTime is how long the cluster waits for a cancelled run, before it lets the job's OnTrash job or next run start.
-const windUpTime = time.Minute
 
 // claim is a worker's hold on one job, and makes the requests about that job.
 type claim struct {
 	loop *workerLoop
 	job  *JobInfo
+	// held is the job as the worker's core knows it.
+	held worker.Job
 	// ctx ends when the handler should stop.
 	ctx    context.Context
 	cancel context.CancelCauseFunc
@@ -29,20 +30,31 @@ type claim struct {
 	hasNoHookAbove atomic.Bool
 }
 
+func (j *JobInfo) forCore() worker.Job {
+	return worker.Job{
+		Board: j.Board, UUID: j.UUID, Name: j.Name, Fence: j.Fence, MaxRun: j.MaxRun.Duration(), MaxFailures: j.MaxFailures,
+		CountedFailures: j.countedFailures(), Signals: len(j.Signals), HasFormat5: j.hasFormat5(),
+	}
+}
+
+// about begins an operation on the claim.
+func (c *claim) about(action string) jsontext.Object { return worker.About(&c.held, action) }
+
 func (c *claim) logger() *slog.Logger { return c.loop.log.With("task", c.job.Name, "job", c.job.UUID) }
 
 // keepTrying makes a call about the claim, and outlasts an outage for as long as the claim does.
-func (c *claim) keepTrying(ctx context.Context, call func() *Error) error {
+func (c *claim) keepTrying(ctx context.Context, call func() error) error {
 	for {
 		err := call()
-		if err.isClaimLost() {
+		kind := kindOf(err)
+		if kind.IsClaimLost() {
 			c.cancel(ErrClaimLost)
 			return fmt.Errorf("%w: %w", ErrClaimLost, err)
 		}
-		if !err.isTransient() && !err.has(ErrReadOnly, ErrBadAnswer) {
-			return err.orNil()
+		if !kind.IsTransient() && !kind.Has(wire.ReadOnly, wire.BadAnswer) {
+			return err
 		}
-		if c.ctx.Err() != nil || !sleep(ctx, backoff(5)) {
+		if c.ctx.Err() != nil || !transport.Sleep(ctx, transport.Backoff(5)) {
 			return err
 		}
 	}
@@ -50,11 +62,11 @@ func (c *claim) keepTrying(ctx context.Context, call func() *Error) error {
 
 // perform applies an operation that has begun with `about`. It must be safe to repeat.
 func (c *claim) perform(ctx context.Context, body jsontext.Object) error {
-	op := operation{body: body.String("who", c.loop.session.who).End()}
-	return c.keepTrying(ctx, func() *Error {
-		err := c.loop.cluster.share(ctx, op).Err
-		c.loop.warnIfFull(c.job, err)
-		return err
+	op := transport.Operation{Body: body.String("who", c.loop.session.who).End()}
+	return c.keepTrying(ctx, func() error {
+		err := c.loop.cluster.Share(ctx, op).Err
+		c.loop.warnIfFull(&c.held, err)
+		return err.Public()
 	})
 }
 
@@ -76,11 +88,11 @@ func (c *claim) failures() int {
 // recordResult also stores the result of a step that has ended after its job was trashed.
 func (c *claim) recordResult(ctx context.Context, result replay.NewStep) error {
 	steps := [][]byte{result.Body}
-	err := c.perform(ctx, about(c.job, "record").Array("steps", steps))
+	err := c.perform(ctx, c.about("record").Array("steps", steps))
 	if err != nil && c.job.hasFormat5() && (errors.Is(err, ErrClaimLost) || context.Cause(c.ctx) == ErrClaimLost) {
 		// The work is done, so the job's compensation and its next run must know of it.
-		if refusal := c.windUp(ctx, jsontext.Object{}.Array("steps", steps)); refusal.has(ErrTooLarge) {
-			err = errors.Join(err, refusal)
+		if refusal := c.windUp(ctx, jsontext.Object{}.Array("steps", steps)); refusal.Has(wire.TooLarge) {
+			err = errors.Join(err, refusal.Public())
 		}
 	}
 	if err == nil {
@@ -91,9 +103,9 @@ func (c *claim) recordResult(ctx context.Context, result replay.NewStep) error {
 
 // recordWaits reports whether the cluster has taken the steps. The run's ending has to deal with a refusal that lasts.
 func (c *claim) recordWaits(steps []replay.NewStep) bool {
-	body := withSteps(about(c.job, "record"), c.job, steps).String("who", c.loop.session.who).End()
-	if err := c.loop.cluster.share(c.ctx, operation{body: body, handlesOverload: true}).Err; err != nil {
-		c.loop.warnIfFull(c.job, err)
+	body := worker.WithSteps(c.about("record"), &c.held, steps).String("who", c.loop.session.who).End()
+	if err := c.loop.cluster.Share(c.ctx, transport.Operation{Body: body, HandlesOverload: true}).Err; err != nil {
+		c.loop.warnIfFull(&c.held, err)
 		return false
 	}
 	c.noteProgress(steps[0].Name)
@@ -108,13 +120,13 @@ func (c *claim) readSteps(ctx context.Context, parameters query) (steps []replay
 }
 
 // windUp tells the cluster of a run whose claim is lost. It is refused unless the job was trashed during the run.
-func (c *claim) windUp(ctx context.Context, body jsontext.Object) *Error {
-	ctx, cancel := context.WithTimeout(ctx, windUpTime)
+func (c *claim) windUp(ctx context.Context, body jsontext.Object) *wire.Error {
+	ctx, cancel := context.WithTimeout(ctx, worker.WindUpTime)
 	defer cancel()
 	body = body.String("who", c.loop.session.who).Int("fence", c.job.Fence).End()
 	for {
-		err := c.loop.cluster.send(ctx, &request{method: http.MethodPost, path: c.job.path() + "/wind-up", body: body})
-		if !(err.isTransient() || err.has(ErrReadOnly, ErrBadAnswer)) || !sleep(ctx, backoff(5)) {
+		err := c.loop.cluster.Send(ctx, &transport.Request{Method: http.MethodPost, Path: c.job.path() + "/wind-up", Body: body})
+		if !(err.IsTransient() || err.Has(wire.ReadOnly, wire.BadAnswer)) || !transport.Sleep(ctx, transport.Backoff(5)) {
 			return err
 		}
 	}

@@ -5,10 +5,13 @@ import (
 	"context"
 	"log/slog"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 	"jobboard.example/jobboard.git/Clients/go/internal/replay"
+	"jobboard.example/jobboard.git/Clients/go/internal/transport"
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
 )
 
 // Version is the library's version.
@@ -23,6 +26,15 @@ type Client struct {
 	grace   time.Duration
 }
 
+// cluster is what the clients of all boards share.
+type cluster struct {
+	*transport.Cluster
+	traceparent func(context.Context) string
+	results     results
+	// markRefused is when a node last refused the mark of a default limit.
+	markRefused atomic.Pointer[time.Time]
+}
+
 // NewClient checks the configuration and reads its files. It connects at the first call.
 func NewClient(config Config) (*Client, error) {
 	config = config.withDefaults()
@@ -32,7 +44,7 @@ func NewClient(config Config) (*Client, error) {
 	if err := cmp.Or(checkUnit("Timeout", config.Timeout), checkBoard(config.Board)); err != nil {
 		return nil, err
 	}
-	credentials, err := newCredentials(config)
+	credentials, err := transport.NewCredentials(config.Token, config.TokenFile, config.CAFile, config.Logger)
 	if err != nil {
 		return nil, err
 	}
@@ -40,14 +52,20 @@ func NewClient(config Config) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Client{newCluster(config, urls, credentials), config.Board, config.defaultGrace()}, nil
+	settings := transport.Settings{
+		URLs: urls, Timeout: config.Timeout, Log: config.Logger, UserAgent: "jobboard-go/" + Version,
+		DecodeOutcomes: decodeOutcomes,
+	}
+	shared := &cluster{Cluster: transport.New(settings, credentials), traceparent: config.Traceparent}
+	shared.results.watches = map[string]*watch{}
+	return &Client{shared, config.Board, config.defaultGrace()}, nil
 }
 
 // Close ends the client's calls with [ErrClosed], waits for its goroutines and closes its connections.
 // Stop its workers first: one that still runs is stopped without a grace period, and its claims are left to expire.
 // The error is always nil.
 func (c *Client) Close() error {
-	c.cluster.close()
+	c.cluster.Close()
 	return nil
 }
 
@@ -55,7 +73,7 @@ func (c *Client) Close() error {
 func (c *Client) Board() string { return c.board }
 
 // Logger returns the client's logger.
-func (c *Client) Logger() *slog.Logger { return c.cluster.log }
+func (c *Client) Logger() *slog.Logger { return c.cluster.Log }
 
 // WithBoard returns a client for another board. The two share their connections, so closing either closes both.
 func (c *Client) WithBoard(name string) *Client { return &Client{c.cluster, name, c.grace} }
@@ -92,37 +110,38 @@ func (c *Client) post(ctx context.Context, key string, jobs []NewJob) ([]Posted,
 	if key == "" {
 		trace = c.cluster.trace(ctx)
 	}
-	var op operation
+	var op transport.Operation
 	posted := make([]Posted, len(jobs))
 	for i, job := range jobs {
 		if other := cmp.Or(job.board, c.board); other != board {
 			return nil, invalid("the jobs of one post must be on one board, not on %s and %s", board, other)
 		}
 		if job.fields.UUID == "" && key == "" {
-			posted[i].UUID = newUUID()
+			posted[i].UUID = wire.NewUUID()
 		}
 		// A post that meets its key's holder leaves no trace of its UUID, so that can't identify a retry.
 		if rule := cmp.Or(job.fields.OnConflict, ConflictSame); job.fields.Key != nil && rule != ConflictRefuse {
-			op.prefersKey = true
-			op.needsKey = op.needsKey || rule != ConflictSame
+			op.PrefersKey = true
+			op.NeedsKey = op.NeedsKey || rule != ConflictSame
 		}
 	}
-	if err := c.cluster.withMarks(key != "" || !op.needsKey, func(isMarked bool) (err error) {
-		if op.body, err = postBody(jobs, posted, board, trace, isMarked); err != nil {
+	if err := c.cluster.withMarks(key != "" || !op.NeedsKey, func(isMarked bool) (err error) {
+		if op.Body, err = postBody(jobs, posted, board, trace, isMarked); err != nil {
 			return err
 		}
-		op.outcome = c.cluster.sendPost(ctx, operation{body: op.body, prefersKey: op.prefersKey, needsKey: op.needsKey}, key)
-		return op.Err.orNil()
+		fresh := transport.Operation{Body: op.Body, PrefersKey: op.PrefersKey, NeedsKey: op.NeedsKey}
+		op.Outcome = c.cluster.Post(ctx, fresh, key)
+		return op.Err.Public()
 	}); err != nil {
 		return nil, err
 	}
 	if len(op.Posted) != len(jobs) {
-		return nil, newError(ErrBadAnswer, "a post was answered without its jobs").after(true)
+		return nil, wire.NewError(wire.BadAnswer, "a post was answered without its jobs").After(true).Public()
 	}
 	for i, each := range op.Posted {
 		// What our own earlier attempt has posted isn't a duplicate to the caller.
 		posted[i] = Posted{each.UUID, board, each.Duplicate && each.UUID != posted[i].UUID}
-		if posted[i].Duplicate && each.State == Trashed {
+		if posted[i].Duplicate && State(each.State) == Trashed {
 			c.Logger().Warn("nothing was posted: a cancelled or failed job has this uuid or key", "job", each.UUID)
 		}
 		if each.AfterUnknownGroup && !each.Duplicate {
@@ -152,19 +171,6 @@ func postBody(jobs []NewJob, posted []Posted, board, trace string, isMarked bool
 		}
 	}
 	return object.Array("jobs", items).End(), checkBoard(board)
-}
-
-// sendPost takes the caller's idempotency key, if any.
-func (c *cluster) sendPost(ctx context.Context, op operation, key string) outcome {
-	if key == "" {
-		return c.share(ctx, op)
-	}
-	alone := &operation{body: op.body, needsKey: true}
-	alone.Err = c.inTurn(ctx, func() *Error {
-		exchange{cluster: c, key: key, end: time.Now().Add(c.timeout)}.perform(ctx, []*operation{alone})
-		return alone.Err
-	})
-	return alone.outcome
 }
 
 func (c *cluster) trace(ctx context.Context) string {
@@ -201,7 +207,7 @@ func (c *Client) signal(ctx context.Context, by, job, name string, value any) er
 		return err
 	}
 	body := jsontext.Object{}.String("action", "signal").String("board", c.board).String(by, job).String("name", name)
-	return c.cluster.share(ctx, operation{body: body.Raw("value", data).End(), needsKey: true}).Err.orNil()
+	return c.cluster.Share(ctx, transport.Operation{Body: body.Raw("value", data).End(), NeedsKey: true}).Err.Public()
 }
 
 func checkName(name string) error {

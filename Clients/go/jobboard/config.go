@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/transport"
 )
 
 // Config says how to reach a cluster. Its zero value uses the environment, or else a node on this machine.
@@ -96,7 +98,7 @@ func (c Config) nodeURLs() ([]string, error) {
 }
 
 func nodeURL(text, scheme string) (string, error) {
-	if strings.Contains(text, "@") || issuedToken.MatchString(text) {
+	if strings.Contains(text, "@") || transport.IssuedToken.MatchString(text) {
 		return "", invalid("a node's URL must not contain a user name, a password or a token")
 	}
 	full := text

@@ -2,11 +2,7 @@ package jobboard
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
-
-	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
-	"jobboard.example/jobboard.git/Clients/go/internal/replay"
 )
 
 // errContinued matches ErrSuspended, which middleware knows not to be a failure.
@@ -57,14 +53,4 @@ func (t Task[D, R]) ContinueWith(ctx context.Context, details D) error {
 		return Reject(invalid("a job of the task %q can't continue as one of %q", job.Name, t.name))
 	}
 	return ContinueWith(ctx, details)
-}
-
-// continuing takes the waits whose signals go back to the inbox.
-func continuing(job *JobInfo, details json.RawMessage, unread []replay.Step) *ending {
-	var names [][]byte
-	for _, step := range unread[:min(len(unread), replay.MaxStepsAtOnce)] {
-		names = append(names, jsontext.Must(step.Name))
-	}
-	body := about(job, "continue").Raw("details", details).Array("unread", names)
-	return &ending{job: job, action: "continue", body: body.End()}
 }

@@ -1,13 +1,17 @@
 package jobboard
 
 import (
-	"strconv"
+	"encoding/json"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/expect"
+	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 	"jobboard.example/jobboard.git/Clients/go/internal/replay"
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
+	"jobboard.example/jobboard.git/Clients/go/internal/worker"
 )
 
 func TestURLsAreCompletedAndNamedOnce(t *testing.T) {
@@ -17,62 +21,24 @@ func TestURLsAreCompletedAndNamedOnce(t *testing.T) {
 	expect.Equal(t, urls, []string{"https://a:7301"})
 }
 
-func TestCallsBeginAtTheLeaderUnlessItIsSilentOrHasFailed(t *testing.T) {
-	n := newNodes([]string{"a", "b", "c"}, expect.Quiet)
-	now := time.Now()
-	for i, each := range n.all {
-		answer := &reply{status: 200, history: "1.2.3.0.5.3", node: strconv.Itoa(i), leader: "2"}
-		n.identify(each, answer)
-		n.meet(each, answer)
-	}
-	first := func(prefersLeader bool, later time.Duration) string {
-		chosen, _ := n.first(prefersLeader, now.Add(later))
-		return chosen.url
-	}
-	expect.Equal(t, []string{first(true, 0), first(false, 0)}, []string{"c", "a"})
-	n.begin(n.all[2], 0, now)
-	expect.Equal(t, []string{first(true, time.Millisecond), first(true, time.Second)}, []string{"c", "a"})
-	n.unanswered(n.all[0], now, now.Add(time.Second))
-	expect.Equal(t, first(true, time.Second), "b")
-	n.identify(n.all[2], &reply{node: "2"})
-	n.failed(n.all[2], now)
-	expect.Equal(t, []string{first(true, time.Second), first(true, time.Minute)}, []string{"b", "c"})
-}
-
-func TestOnlyABusyClientOpensASequenceAndARefusalStopsIt(t *testing.T) {
-	var n numbering
-	now := time.Now()
-	opened := 0
-	for i := 1; i <= busyExchanges+1; i++ {
-		if _, shouldOpen := n.take(false, now); shouldOpen {
-			opened = i
-		}
-	}
-	expect.Equal(t, opened, busyExchanges+1)
-	n.release(&sequence{usableUntil: now.Add(time.Second)})
-	n.refused(now)
-	s, shouldOpen := n.take(true, now.Add(2*time.Second))
-	expect.Equal(t, []any{s == nil, shouldOpen, n.open}, []any{true, false, 0})
-}
-
 func TestAClaimIsAStrayOnlyAfterAWhileAndThenNeverStarts(t *testing.T) {
 	now := time.Now()
 	l := newLedger("token", now.Add(time.Hour))
 	beat := &heartbeat{}
-	expect.Equal(t, (&reply{status: 200, body: []byte(`{"claims": [{"fence": 1}, {"fence": 2}]}`)}).read("", beat), (*Error)(nil))
+	expect.Equal(t, json.Unmarshal([]byte(`{"claims": [{"fence": 1}, {"fence": 2}]}`), beat), nil)
 	expect.Equal(t, len(l.takeStrays(beat, now, time.Second))+len(l.takeStrays(beat, now.Add(time.Millisecond), time.Second)), 0)
 	expect.Equal(t, l.add(&run{claim: claim{job: &JobInfo{Fence: 1}}}, now), true)
 	strays := l.takeStrays(beat, now.Add(time.Second), time.Second)
-	expect.Equal(t, string(strays[0].body), `{"action":"abandon","fence":2,"unstarted":true}`)
+	expect.Equal(t, string(strays[0].Body), `{"action":"abandon","fence":2,"unstarted":true}`)
 	expect.Equal(t, []any{len(strays), l.add(&run{claim: claim{job: &JobInfo{Fence: 2}}}, now)}, []any{1, false})
 }
 
 func TestWhatFollowsARefusedEnding(t *testing.T) {
-	job := &JobInfo{Board: "b"}
-	keyed := consume(job, []byte("7"), []NewJob{NewTask[int, int]("t").Job(1, Key("k"))})
-	child := suspend(job, []replay.NewStep{{Name: "c", Body: []byte("{}"), Board: "b"}}, []string{"c"}, true)
+	job := &worker.Job{Board: "b"}
+	keyed := worker.Consume(job, []byte("7"), followUpsOf([]NewJob{NewTask[int, int]("t").Job(1, Key("k"))}))
+	child := worker.Suspend(job, []replay.NewStep{{Name: "c", Body: []byte("{}"), Board: "b"}}, []string{"c"}, true)
 	for _, each := range []struct {
-		ending *ending
+		ending *worker.Ending
 		code   Code
 		want   string
 	}{
@@ -83,12 +49,12 @@ func TestWhatFollowsARefusedEnding(t *testing.T) {
 		{child, ErrOverloaded, `"unstarted":true`},
 		{child, ErrForbidden, `"failure"`},
 		{child, ErrInvalidArgument, `"trash"`},
-		{fail(job, "x", time.Hour), ErrInvalidArgument, "refused the outcome"},
-		{fail(job, "x", boardsDelay), ErrInvalidArgument, ""},
+		{worker.Fail(job, "x", time.Hour), ErrInvalidArgument, "refused the outcome"},
+		{worker.Fail(job, "x", worker.BoardsDelay), ErrInvalidArgument, ""},
 	} {
 		var got string
-		if next := each.ending.next(&Error{Code: each.code}, expect.Quiet); next != nil {
-			got = string(next.body)
+		if next := each.ending.Next(&wire.Error{Code: wire.Code(each.code)}, expect.Quiet); next != nil {
+			got = string(next.Body)
 		}
 		if !strings.Contains(got, each.want) || (got == "") != (each.want == "") {
 			t.Errorf("after %s: got %q, want %q", each.code, got, each.want)
@@ -116,4 +82,52 @@ func TestTheBackoffDoublesUpToItsLimit(t *testing.T) {
 			t.Errorf("after %d failures: %v", failures, delay)
 		}
 	}
+}
+
+func TestAClaimIsNoStrayWhileARequestThatMayBringItIsInFlight(t *testing.T) {
+	now := time.Now()
+	beat := &heartbeat{}
+	expect.Equal(t, json.Unmarshal([]byte(`{"claims": [{"board": "b", "uuid": "u", "fence": 1}]}`), beat), nil)
+	l := newLedger("token", now.Add(time.Hour))
+	later := now.Add(time.Minute)
+	arrived := l.await(now)
+	expect.Equal(t, len(l.takeStrays(beat, now, 0))+len(l.takeStrays(beat, later, strayTime)), 0)
+	arrived()
+	l.await(later)
+	expect.Equal(t, len(l.takeStrays(beat, later, strayTime)), 1)
+}
+
+func TestOnlyAnOpenStepOfAJobWithOnTrashHoldsUpItsCompensation(t *testing.T) {
+	holdsUp := func(hook *NewJob, hasOpenStep bool) bool {
+		f := &workflow{claim: &claim{job: &JobInfo{OnTrash: hook}}, core: replay.New(replay.Claim{}, 0)}
+		if hasOpenStep {
+			f.core.RunStep(&f.root.own, "charge", "", time.Time{})
+		}
+		return f.holdsUpCompensation()
+	}
+	got := []bool{holdsUp(&NewJob{}, true), holdsUp(nil, true), holdsUp(&NewJob{}, false)}
+	expect.Equal(t, got, []bool{true, false, false})
+}
+
+func TestALostChildReportsItsEndForItsCallersCompensation(t *testing.T) {
+	for _, caller := range []*JobLink{nil, {}} {
+		f := &workflow{claim: &claim{job: &JobInfo{StepsVersion: 2, CalledBy: caller}}, isUnreported: true}
+		expect.Equal(t, f.owesEnd(), caller != nil)
+	}
+}
+
+func TestEveryFieldOfAnErrorReachesTheCaller(t *testing.T) {
+	var want Error
+	fields := reflect.ValueOf(&want).Elem()
+	for i := range fields.NumField() {
+		if field := fields.Field(i); field.CanInt() {
+			field.SetInt(int64(i))
+		} else if field.Kind() == reflect.String {
+			field.SetString(fields.Type().Field(i).Name)
+		}
+	}
+	want.LeaseUntil = time.Unix(1, 0).UTC()
+	var received wire.Error
+	expect.Equal(t, json.Unmarshal(jsontext.Must(&want), &received), nil)
+	expect.Equal(t, received.Public(), &want)
 }

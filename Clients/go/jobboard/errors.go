@@ -1,12 +1,12 @@
 package jobboard
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
 )
 
 // Code is the kind of an [Error], spelled as in HTTP. Test for one with [errors.Is]:
@@ -86,66 +86,34 @@ func (e *Error) Is(target error) bool { return target == e.Code }
 // Unwrap returns the error of the context or the encoder, if one has caused this error.
 func (e *Error) Unwrap() error { return e.cause }
 
+func init() {
+	wire.Publish = func(e *wire.Error) error { return publish(e) }
+	wire.ErrClosed = ErrClosed
+}
+
+func publish(e *wire.Error) *Error {
+	return &Error{
+		Code: Code(e.Code), Outcome: Outcome(e.Outcome), Message: e.Message, Key: e.Key, Reason: e.Reason, Owner: e.Owner,
+		Fence: e.Fence, LeaseUntil: e.LeaseUntil, Oldest: e.Oldest, Limit: e.Limit, RetryAfter: Milliseconds(e.RetryAfter),
+		cause: e.Cause,
+	}
+}
+
+// kindOf returns as much of a call's error as says what to do next, or nil.
+func kindOf(err error) *wire.Error {
+	var e *Error
+	if !errors.As(err, &e) {
+		return nil
+	}
+	return &wire.Error{Code: wire.Code(e.Code), Outcome: string(e.Outcome), Key: e.Key, Reason: e.Reason}
+}
+
 func newError(code Code, format string, arguments ...any) *Error {
-	err := fmt.Errorf(format, arguments...)
-	return &Error{Code: code, Outcome: NotApplied, Message: err.Error(), cause: errors.Unwrap(err)}
+	return publish(wire.NewError(wire.Code(code), format, arguments...))
 }
 
 func invalid(format string, arguments ...any) *Error {
 	return newError(ErrInvalidArgument, format, arguments...)
-}
-
-func interrupted(ctx context.Context) *Error {
-	cause := context.Cause(ctx)
-	if cause == ErrClosed {
-		return newError(ErrClosed, "the client is closed")
-	}
-	err := newError(ErrInterrupted, "the call was interrupted: %v", cause)
-	err.cause = errors.Join(ctx.Err(), cause)
-	return err
-}
-
-// after returns a copy, whose outcome is unknown if an earlier attempt may have had an effect.
-func (e *Error) after(mayHaveActed bool) *Error {
-	other := *e
-	if mayHaveActed && e.Outcome != Applied {
-		other.Outcome = OutcomeUnknown
-	}
-	return &other
-}
-
-func (e *Error) has(codes ...Code) bool { return e != nil && slices.Contains(codes, e.Code) }
-
-func (e *Error) isTransient() bool {
-	return e.has(ErrUnavailable, ErrOverloaded, ErrMoved, ErrInternal)
-}
-
-func (e *Error) isDenied() bool { return e.has(ErrUnauthorized, ErrForbidden) }
-
-// refusedByProxy is the Reason of a request that has reached no node.
-const refusedByProxy = "proxy"
-
-// isOfProxy reports a refusal that says nothing about the request's other attempts.
-func (e *Error) isOfProxy() bool { return e != nil && e.Reason == refusedByProxy }
-
-func (e *Error) isClaimLost() bool { return e.has(ErrNotOwner, ErrNotClaimed, ErrStaleFence) }
-
-// isLasting reports whether a late copy of the request would get this refusal too.
-func (e *Error) isLasting() bool {
-	if e.isOfProxy() {
-		return false
-	}
-	return e.isClaimLost() || e.has(ErrInvalidArgument, ErrTooLarge, ErrUnsupported, ErrIdempotencyKeyReused, ErrSessionExpired)
-}
-
-func (e *Error) mayHaveActed() bool { return e.Outcome != NotApplied || e.Code == ErrInternal }
-
-// orNil keeps a nil pointer from becoming an error that isn't nil.
-func (e *Error) orNil() error {
-	if e == nil {
-		return nil
-	}
-	return e
 }
 
 // ErrJobCancelled matches the [JobError] of a job that was cancelled.

@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"iter"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/worker"
 )
 
 const maxFollowUps = 4096
@@ -25,7 +27,7 @@ func ReportProgress(ctx context.Context, value any) error {
 	if err = cmp.Or(problem, err); err != nil {
 		return err
 	}
-	return s.run.perform(ctx, about(s.run.job, "extend").Raw("progress", data))
+	return s.run.perform(ctx, s.run.about("extend").Raw("progress", data))
 }
 
 // FollowUp adds jobs that are posted to the board of the handler's job if this run succeeds, atomically with its result.
@@ -82,11 +84,11 @@ func Parents(ctx context.Context) iter.Seq2[*JobInfo, error] {
 		job := s.run.job
 		seen := 0
 		// Failing would use up the job's attempts while the node with its parents is away.
-		err = s.run.keepTrying(ctx, func() (problem *Error) {
+		err = s.run.keepTrying(ctx, func() error {
 			index := 0
 			for parent, err := range s.run.loop.worker.client.WithBoard(job.Board).Parents(ctx, job.UUID) {
-				if errors.As(err, &problem) {
-					break
+				if err != nil {
+					return err
 				}
 				index++
 				if index > seen {
@@ -96,7 +98,7 @@ func Parents(ctx context.Context) iter.Seq2[*JobInfo, error] {
 					}
 				}
 			}
-			return problem
+			return nil
 		})
 		if errors.Is(err, ErrNotFound) {
 			// The board has forgotten one of them.
@@ -106,4 +108,16 @@ func Parents(ctx context.Context) iter.Seq2[*JobInfo, error] {
 			yield(nil, err)
 		}
 	}
+}
+
+// followUpsOf takes jobs that are known to be valid.
+func followUpsOf(jobs []NewJob) (all []worker.FollowUp) {
+	for i, job := range jobs {
+		encode := func(isMarked bool) []byte {
+			data, _ := jobs[i].encode("", "", isMarked)
+			return data
+		}
+		all = append(all, worker.FollowUp{Encode: encode, HasKey: job.fields.Key != nil, HasParents: len(job.fields.After) > 0})
+	}
+	return all
 }

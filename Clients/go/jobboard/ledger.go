@@ -4,6 +4,8 @@ import (
 	"maps"
 	"sync"
 	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/worker"
 )
 
 const maxDisowned = 10_000
@@ -122,7 +124,7 @@ func (l *ledger) mayBring(existed time.Time) bool {
 
 // takeStrays returns the endings for claims whose answer was lost: those that have been unknown for `timeout`,
 // and that no request in flight can bring.
-func (l *ledger) takeStrays(beat *heartbeat, now time.Time, timeout time.Duration) (strays []*ending) {
+func (l *ledger) takeStrays(beat *heartbeat, now time.Time, timeout time.Duration) (strays []*worker.Ending) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.disowned) > maxDisowned {
@@ -142,8 +144,8 @@ func (l *ledger) takeStrays(beat *heartbeat, now time.Time, timeout time.Duratio
 		unknown[claim.Fence] = s
 		if !now.Before(s.due) && !l.mayBring(s.since) {
 			l.disowned[claim.Fence] = true
-			job := &JobInfo{Board: claim.Board, UUID: claim.UUID, Fence: claim.Fence}
-			strays = append(strays, abandon(job, boardsDelay, claim.Fence > l.lastDoubted))
+			job := &worker.Job{Board: claim.Board, UUID: claim.UUID, Fence: claim.Fence}
+			strays = append(strays, worker.Abandon(job, worker.BoardsDelay, claim.Fence > l.lastDoubted))
 		}
 	}
 	l.unknown = unknown

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/testmode"
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
+	"jobboard.example/jobboard.git/Clients/go/internal/worker"
 )
 
 // workerLoop is one call of Worker.Run. Its goroutine gives events to the core and performs the actions. Each request has a
@@ -23,7 +25,7 @@ type workerLoop struct {
 	base, io, claims context.Context
 	endClaims        context.CancelFunc
 	// finished has room for every slot, and answers for every request, so that neither blocks after the loop.
-	finished chan finishedRun
+	finished chan worker.FinishedRun
 	answers  chan event
 	requests sync.WaitGroup
 	// starts has room for every slot too. freeRunners counts the goroutines that will take a run from it at once.
@@ -34,136 +36,141 @@ type workerLoop struct {
 	warnedOfFull atomic.Pointer[time.Time]
 
 	// These belong to the loop's goroutine.
-	core *workerCore
+	core *worker.Core
 	// ledger belongs to the session that the core knows of, or is nil.
 	ledger   *ledger
 	gathered *time.Timer
 }
 
 // event calls the core, in the loop's goroutine.
-type event func(now time.Time) []action
+type event func(now time.Time) []worker.Action
 
 func newWorkerLoop(ctx context.Context, w *Worker, config *WorkerConfig) *workerLoop {
 	c := w.client.cluster
-	settings := workerSettings{
-		concurrency: config.Concurrency, grace: config.Grace, untilIdle: testmode.IsOn(ctx), taskNames: w.taskNames,
+	settings := worker.Settings{
+		Concurrency: config.Concurrency, Grace: config.Grace, UntilIdle: testmode.IsOn(ctx), TaskNames: w.taskNames,
 	}
 	return &workerLoop{
-		worker: w, config: config, cluster: c, log: c.log, session: &session{cluster: c, config: config},
-		isTest: settings.untilIdle, base: context.WithoutCancel(ctx), core: newWorkerCore(settings, c.log),
-		finished: make(chan finishedRun, config.Concurrency), answers: make(chan event, maxReports+2*(maxOverdue+1)),
-		starts: make(chan *run, config.Concurrency),
+		worker: w, config: config, cluster: c, log: c.Log, session: &session{cluster: c, config: config},
+		isTest: settings.UntilIdle, base: context.WithoutCancel(ctx), core: worker.NewCore(settings, c.Log),
+		finished: make(chan worker.FinishedRun, config.Concurrency), starts: make(chan *run, config.Concurrency),
+		answers: make(chan event, worker.MaxReports+2*(worker.MaxOverdue+1)),
 	}
 }
 
 func (l *workerLoop) work(ctx context.Context) error {
 	var endIO context.CancelFunc
-	l.io, endIO = context.WithCancel(l.cluster.life)
+	l.io, endIO = context.WithCancel(l.cluster.Life)
 	l.claims, l.endClaims = context.WithCancel(l.io)
 	l.startRequest(func() event { l.session.keep(l.io); return nil })
 	l.addRunner()
 	l.serve(ctx)
-	late := time.AfterFunc(lastReports, endIO)
+	late := time.AfterFunc(worker.LastReports, endIO)
 	l.windUps.Wait()
 	late.Stop()
 	endIO()
 	close(l.starts)
 	l.requests.Wait()
-	l.session.close(l.cluster.life)
-	return l.core.err
+	l.session.close(l.cluster.Life)
+	return l.core.Err
 }
 
 // serve feeds the core until that is done.
 func (l *workerLoop) serve(ctx context.Context) {
-	ticker := time.NewTicker(tickInterval)
+	ticker := time.NewTicker(worker.TickInterval)
 	defer ticker.Stop()
-	l.gathered = time.NewTimer(tickInterval)
+	l.gathered = time.NewTimer(worker.TickInterval)
 	defer l.gathered.Stop()
 	if ctx.Err() != nil {
-		l.feed(func(now time.Time) []action { return l.core.stop(now, now) })
+		l.feed(func(now time.Time) []worker.Action { return l.core.Stop(now, now) })
 	}
-	l.feed(l.core.tick)
+	l.feed(l.core.Tick)
 	stop := ctx.Done()
-	closed := l.cluster.life.Done()
-	var runs []finishedRun
-	for !l.core.isOver {
+	closed := l.cluster.Life.Done()
+	var runs []worker.FinishedRun
+	for !l.core.IsOver {
 		select {
 		case first := <-l.finished:
 			runs = append(runs[:0], first)
 			for len(l.finished) > 0 {
 				runs = append(runs, <-l.finished)
 			}
-			l.feed(func(now time.Time) []action { return l.core.finished(runs, now) })
+			l.feed(func(now time.Time) []worker.Action { return l.core.Finished(runs, now) })
 			clear(runs)
 		case answer := <-l.answers:
 			l.feed(answer)
 		case <-l.gathered.C:
-			l.feed(l.core.gathered)
+			l.feed(l.core.Gathered)
 		case <-ticker.C:
 			l.noticeEndedContexts()
-			l.feed(l.core.tick)
+			l.feed(l.core.Tick)
 		case <-stop:
 			stop = nil
-			l.feed(func(now time.Time) []action { return l.core.stop(now.Add(l.config.Grace), now) })
+			l.feed(func(now time.Time) []worker.Action { return l.core.Stop(now.Add(l.config.Grace), now) })
 		case <-closed:
 			closed = nil
-			l.feed(func(now time.Time) []action { return l.core.closed(interrupted(l.cluster.life), now) })
+			l.feed(func(now time.Time) []worker.Action {
+				return l.core.Closed(wire.Interruption(l.cluster.Life).Public(), now)
+			})
 		}
 	}
 }
 
 // noticeEndedContexts is needed since heartbeats and time limits end a handler's context directly, without a detour.
 func (l *workerLoop) noticeEndedContexts() {
-	for _, w := range l.core.running {
-		if w.cause != nil {
-			w.holdsUpCompensation = w.cause == ErrTimeLimit && (w.holdsUpCompensation || w.run.flow.holdsUpCompensation())
-			w.mayHaveHookAbove = w.cause == ErrTimeLimit && !w.run.hasNoHookAbove.Load()
+	for _, w := range l.core.Running {
+		r := w.Run.(*run)
+		if w.Cause != nil {
+			w.HoldsUpCompensation = w.Cause == ErrTimeLimit && (w.HoldsUpCompensation || r.flow.holdsUpCompensation())
+			w.MayHaveHookAbove = w.Cause == ErrTimeLimit && !r.hasNoHookAbove.Load()
 			continue
 		}
-		switch cause := context.Cause(w.run.ctx); cause {
+		switch cause := context.Cause(r.ctx); cause {
 		case ErrClaimLost:
-			l.feed(func(now time.Time) []action { return l.core.lost(w, now) })
+			l.feed(func(now time.Time) []worker.Action { return l.core.Lost(w, now) })
 		case ErrTimeLimit:
-			l.startRequest(func() event { w.run.readCallers(l.io); return nil })
-			l.feed(func(now time.Time) []action { return l.core.timedOut(w, w.run.verdict(cause), now) })
+			l.startRequest(func() event { r.readCallers(l.io); return nil })
+			l.feed(func(now time.Time) []worker.Action { return l.core.TimedOut(w, r.verdict(cause), now) })
 		}
 	}
 }
 
 func (l *workerLoop) feed(e event) {
 	l.ledger = l.session.live()
-	l.core.sessionIs(l.ledger != nil)
+	l.core.SessionIs(l.ledger != nil)
 	for _, a := range e(time.Now()) {
 		l.perform(a)
 	}
 }
 
-func (l *workerLoop) perform(a action) {
-	switch a.kind {
-	case doClaim:
-		l.claim(a.claim)
-	case doReport:
-		l.report(a.report)
-	case doGather:
-		l.gathered.Reset(a.delay)
-	case doStart:
-		a.work.run.flow.isRunning = true
-		l.starts <- a.work.run
-	case doEnd:
-		a.work.run.cancel(a.cause)
-	case doForget:
-		r := a.work.run
-		r.logger().Warn("a handler has not returned since its context ended, and keeps its slot", "cause", a.cause)
-		r.logVerdict(a.cause)
-	case doSettle:
-		r := a.work.run
+func (l *workerLoop) perform(a worker.Action) {
+	var r *run
+	if a.Work != nil {
+		r = a.Work.Run.(*run)
+	}
+	switch a.Kind {
+	case worker.DoClaim:
+		l.claim(a.Claim)
+	case worker.DoReport:
+		l.report(a.Report)
+	case worker.DoGather:
+		l.gathered.Reset(a.Delay)
+	case worker.DoStart:
+		r.flow.isRunning = true
+		l.starts <- r
+	case worker.DoEnd:
+		r.cancel(a.Cause)
+	case worker.DoForget:
+		r.logger().Warn("a handler has not returned since its context ended, and keeps its slot", "cause", a.Cause)
+		r.logVerdict(a.Cause)
+	case worker.DoSettle:
 		// It may never have started.
 		r.cancel(nil)
-		r.ledger.remove(r.job.Fence, a.wasRefused)
-		if a.wasRefused {
+		r.ledger.remove(r.job.Fence, a.WasRefused)
+		if a.WasRefused {
 			l.windUpLater(r)
 		}
-	case doStopClaims:
+	case worker.DoStopClaims:
 		l.endClaims()
 	}
 }
@@ -180,10 +187,10 @@ func (l *workerLoop) startRequest(do func() event) {
 }
 
 // admit enters the jobs of an answer in the ledger, and returns those that may be worked on.
-func (l *workerLoop) admit(claims *ledger, jobs []*JobInfo, now time.Time) []*work {
-	works := make([]*work, 0, len(jobs))
+func (l *workerLoop) admit(claims *ledger, jobs []any, now time.Time) []*worker.Work {
+	works := make([]*worker.Work, 0, len(jobs))
 	for _, job := range jobs {
-		if r := newRun(l, claims, job); claims.add(r, now) {
+		if r := newRun(l, claims, job.(*JobInfo)); claims.add(r, now) {
 			works = append(works, &r.work)
 		} else {
 			r.cancel(nil)
@@ -218,5 +225,21 @@ func (l *workerLoop) windUpLater(r *run) {
 			defer l.windUps.Done()
 			r.reportEnd(l.io)
 		}()
+	}
+}
+
+// fullInterval is the shortest time between two warnings that the cluster is full.
+const fullInterval = 10 * time.Second
+
+// warnIfFull takes the error of a request that records steps.
+func (l *workerLoop) warnIfFull(job *worker.Job, err *wire.Error) {
+	if !err.Has(wire.ReadOnly, wire.QuotaExceeded) {
+		return
+	}
+	now := time.Now()
+	last := l.warnedOfFull.Load()
+	if (last == nil || now.Sub(*last) >= fullInterval) && l.warnedOfFull.CompareAndSwap(last, &now) {
+		const text = "the cluster has refused a step or a child for lack of memory or quota; such jobs are postponed"
+		l.log.Warn(text, "task", job.Name, "job", job.UUID, "error", err.Public())
 	}
 }

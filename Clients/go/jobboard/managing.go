@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
+	"jobboard.example/jobboard.git/Clients/go/internal/transport"
 	"jobboard.example/jobboard.git/Clients/go/internal/wire"
 )
 
@@ -20,9 +21,9 @@ func (c *Client) changeInto(ctx context.Context, path string, problem error, bod
 	if problem != nil {
 		return problem
 	}
-	r := &request{method: http.MethodPost, path: path, body: body, key: newKey(), answer: answer}
-	r.needsFormat4 = strings.HasSuffix(path, "/restore-steps")
-	return c.cluster.call(ctx, r)
+	r := &transport.Request{Method: http.MethodPost, Path: path, Body: body, Key: transport.NewKey(), Answer: answer}
+	r.NeedsFormat4 = strings.HasSuffix(path, "/restore-steps")
+	return c.cluster.Call(ctx, r)
 }
 
 // changeAndWarn logs what the cluster says that a restore or purge means for the job's workflow.

@@ -1,11 +1,11 @@
 package jobboard
 
 import (
-	"errors"
 	"strings"
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/marked"
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
 )
 
 const (
@@ -29,13 +29,13 @@ func (c *cluster) withMarks(isRepeatable bool, send func(isMarked bool) error) e
 	if err == nil {
 		return nil
 	}
-	var refusal *Error
-	if !errors.As(err, &refusal) || !refusal.has(ErrInvalidArgument) || !strings.HasSuffix(refusal.Key, markKey) {
+	refusal := kindOf(err)
+	if !refusal.Has(wire.InvalidArgument) || !strings.HasSuffix(refusal.Key, markKey) {
 		return err
 	}
 	c.markRefused.Store(pointer(time.Now()))
-	if refusal.mayHaveActed() && !isRepeatable {
-		return newError(ErrUnavailable, "the answer was lost, and an older node can't repeat it").after(true)
+	if refusal.MayHaveActed() && !isRepeatable {
+		return wire.NewError(wire.Unavailable, "the answer was lost, and an older node can't repeat it").After(true).Public()
 	}
 	return send(false)
 }

@@ -6,6 +6,8 @@ import (
 	"jobboard.example/jobboard.git/Clients/go/internal/expect"
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 	"jobboard.example/jobboard.git/Clients/go/internal/replay"
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
+	"jobboard.example/jobboard.git/Clients/go/internal/worker"
 )
 
 func TestAChildsDigestIsTheSameInAllLanguages(t *testing.T) {
@@ -17,11 +19,13 @@ func TestAChildsDigestIsTheSameInAllLanguages(t *testing.T) {
 }
 
 func TestARaceHasARequestOfItsOwnAndIsNeverHalved(t *testing.T) {
-	race := []replay.NewStep{{Name: "r[0]", Race: "r"}, {Name: "r[1]", Race: "r", Board: "b"}, {Name: "r[2]", Race: "r", Board: "b"}}
+	race := []replay.NewStep{
+		{Name: "r[0]", Race: "r"}, {Name: "r[1]", Race: "r", Board: "b"}, {Name: "r[2]", Race: "r", Board: "b"},
+	}
 	others := []replay.NewStep{{Name: "c", Board: "b"}, {Name: "s"}}
 	expect.Equal(t, replay.Batches(append(others[:2:2], race...)), [][]replay.NewStep{race, others})
-	e := suspend(&JobInfo{}, race, []string{"r[0]", "r[1]", "r[2]"}, false)
-	expect.Equal(t, e.next(&Error{Code: ErrQuotaExceeded}, expect.Quiet).action, "abandon")
+	e := worker.Suspend(&worker.Job{}, race, []string{"r[0]", "r[1]", "r[2]"}, false)
+	expect.Equal(t, e.Next(&wire.Error{Code: wire.QuotaExceeded}, expect.Quiet).Action, "abandon")
 }
 
 func TestOnlyADefaultLimitForgetsTheFailuresThatWereOvercome(t *testing.T) {

@@ -6,14 +6,12 @@ import (
 
 	"jobboard.example/jobboard.git/Clients/go/internal/guess"
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
+	"jobboard.example/jobboard.git/Clients/go/internal/worker"
 )
 
-const (
-	// unknownDelay is the time until a job that this worker's code doesn't know is offered again.
-	unknownDelay = 10 * time.Second
-	// maxMisfits is how many claims in a row may find that a job's values don't fit: about an hour.
-	maxMisfits = 360
-)
+// maxMisfits is how many claims in a row may find that a job's values don't fit: about an hour.
+const maxMisfits = 360
 
 // misfit is the checkpoint's record of the claims in a row whose worker had no code for the job's values.
 type misfit struct {
@@ -24,7 +22,7 @@ type misfit struct {
 
 // leaveToAnother is for values that don't fit. During a deployment, another worker may have the code that they are meant for.
 func leaveToAnother(problem error) error {
-	return &retryError{delay: unknownDelay, cause: problem, isMisfit: true}
+	return &retryError{delay: worker.UnknownDelay, cause: problem, isMisfit: true}
 }
 
 // misfitDetails returns the handler's error for details that don't fit.
@@ -34,7 +32,7 @@ func misfitDetails(job *JobInfo, problem error, guesses guess.Guesser) error {
 		// A task's post sets it, and its details fit some version of the code.
 		return Reject(problem)
 	case guesses.IsPlainPost(job.UUID):
-		return RetryAfter(min(time.Second<<min(job.countedFailures(), 4), unknownDelay), problem)
+		return RetryAfter(min(time.Second<<min(job.countedFailures(), 4), worker.UnknownDelay), problem)
 	}
 	return leaveToAnother(problem)
 }
@@ -42,34 +40,35 @@ func misfitDetails(job *JobInfo, problem error, guesses guess.Guesser) error {
 // takeMisfit returns the checkpoint without its record, which is zero if there is no valid one.
 func takeMisfit(checkpoint []byte) ([]byte, misfit) {
 	m := envelope(checkpoint)
-	if m[misfitKey] == nil {
+	if m[wire.MisfitKey] == nil {
 		return checkpoint, misfit{}
 	}
 	var record misfit
-	if json.Unmarshal(m[misfitKey], &record) != nil || record.Count < 0 {
+	if json.Unmarshal(m[wire.MisfitKey], &record) != nil || record.Count < 0 {
 		record = misfit{}
 	}
-	delete(m, misfitKey)
+	delete(m, wire.MisfitKey)
 	return m.checkpoint(), record
 }
 
 // delayMisfit counts this claim in the checkpoint and delays the job, or trashes it if it has had its hour.
-func delayMisfit(job *JobInfo, checkpoint []byte, last misfit, problem string) *ending {
+func delayMisfit(job *JobInfo, checkpoint []byte, last misfit, problem string) *worker.Ending {
+	held := pointer(job.forCore())
 	next := misfit{Count: 1, Claims: job.Claims}
 	if job.Claims == last.Claims+1 {
 		next.Count = min(last.Count, maxMisfits) + 1
 	}
 	if next.Count >= maxMisfits {
-		return trash(job, problem)
+		return worker.Trash(held, problem)
 	}
 	m := envelopeToSave(checkpoint, job.Steps)
-	m[misfitKey] = jsontext.Must(next)
-	e := saving(job, jsontext.Must(m))
-	e.then = abandon(job, unknownDelay, false)
+	m[wire.MisfitKey] = jsontext.Must(next)
+	e := worker.Saving(held, jsontext.Must(m))
+	e.Then = worker.Abandon(held, worker.UnknownDelay, false)
 	// Without the record, all claims count.
-	e.otherwise = e.then
+	e.Otherwise = e.Then
 	if job.Claims >= maxMisfits {
-		e.otherwise = trash(job, problem)
+		e.Otherwise = worker.Trash(held, problem)
 	}
 	return e
 }

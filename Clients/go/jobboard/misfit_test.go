@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/expect"
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
 )
 
 func TestOnlyMisfitsInARowCountTowardsTheHour(t *testing.T) {
@@ -21,7 +22,7 @@ func TestOnlyMisfitsInARowCountTowardsTheHour(t *testing.T) {
 		{400, `{"count":359,"claims":399}`, `"action":"trash"`},
 	} {
 		rest, last := takeMisfit([]byte(`{"$steps":{},"$misfit":` + each.stored + `}`))
-		if got := string(delayMisfit(&JobInfo{Claims: each.claims}, rest, last, "no").body); !strings.Contains(got, each.want) {
+		if got := string(delayMisfit(&JobInfo{Claims: each.claims}, rest, last, "no").Body); !strings.Contains(got, each.want) {
 			t.Errorf("after %s: got %s, want %s", each.stored, got, each.want)
 		}
 	}
@@ -30,7 +31,8 @@ func TestOnlyMisfitsInARowCountTowardsTheHour(t *testing.T) {
 func TestAllClaimsCountIfTheMisfitCannotBeStored(t *testing.T) {
 	for claims, want := range map[int]string{maxMisfits - 1: "abandon", maxMisfits: "trash"} {
 		e := delayMisfit(&JobInfo{Claims: claims}, nil, misfit{}, "no")
-		expect.Equal(t, []string{e.next(nil, expect.Quiet).action, e.next(&Error{Code: ErrTooLarge}, expect.Quiet).action}, []string{"abandon", want})
+		expect.Equal(t, e.Next(nil, expect.Quiet).Action, "abandon")
+		expect.Equal(t, e.Next(&wire.Error{Code: wire.TooLarge}, expect.Quiet).Action, want)
 	}
 }
 
@@ -40,7 +42,7 @@ func TestTheRecordOfAMisfitLeavesTheRestOfTheCheckpointAsItIs(t *testing.T) {
 		`{"$checkpoint":{"$steps":{}},"$steps":{}}`, `{"$errors":{"a":1},"$steps":{}}`,
 	} {
 		e := delayMisfit(&JobInfo{Claims: 3}, []byte(checkpoint), misfit{}, "no")
-		rest, record := takeMisfit(membersOf(e.body)["checkpoint"])
+		rest, record := takeMisfit(membersOf(e.Body)["checkpoint"])
 		expect.Equal(t, []any{string(rest), record}, []any{checkpoint, misfit{1, 3}})
 	}
 }

@@ -1,8 +1,6 @@
 package jobboard
 
 import (
-	"crypto/rand"
-	"encoding/hex"
 	"encoding/json"
 	"slices"
 	"strings"
@@ -193,20 +191,6 @@ func decodeValue[T any](data []byte, what string) (value T, err error) {
 	}
 	return value, nil
 }
-
-func newUUID() string {
-	var id [16]byte
-	if _, err := rand.Read(id[:]); err != nil {
-		panic(err)
-	}
-	id[6] = id[6]&0x0f | 0x40
-	id[8] = id[8]&0x3f | 0x80
-	text := hex.EncodeToString(id[:])
-	return text[:8] + "-" + text[8:12] + "-" + text[12:16] + "-" + text[16:20] + "-" + text[20:]
-}
-
-// newKey returns an idempotency key. Its prefix makes the cluster keep it apart from users' keys, whose time it would shorten.
-func newKey() string { return "auto-" + newUUID() }
 
 // checkText refuses what JSON would change.
 func checkText(what, text string) error {

@@ -8,11 +8,12 @@ import (
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 	"jobboard.example/jobboard.git/Clients/go/internal/replay"
+	"jobboard.example/jobboard.git/Clients/go/internal/worker"
 )
 
 // suspension takes the handler's error. It returns nil if the job neither waits nor starts again.
-func (f *workflow) suspension(err error, h *handler) *ending {
-	job := f.claim.job
+func (f *workflow) suspension(err error, h *handler) *worker.Ending {
+	job := &f.claim.held
 	f.mu.Lock()
 	waits := f.root.awaited
 	var rule replay.RetryRule
@@ -25,7 +26,7 @@ func (f *workflow) suspension(err error, h *handler) *ending {
 	defer f.unlock()
 	switch {
 	case f.continuation != nil:
-		return continuing(job, *f.continuation, f.core.Unread())
+		return worker.Continuing(job, *f.continuation, f.core.Unread())
 	case len(waits) == 0:
 		return nil
 	case needsRetry:
@@ -33,9 +34,9 @@ func (f *workflow) suspension(err error, h *handler) *ending {
 	}
 	s := f.core.Suspend(waits, rule, needsRetry)
 	if s.RunsAgain {
-		return abandon(job, boardsDelay, true)
+		return worker.Abandon(job, worker.BoardsDelay, true)
 	}
-	return suspend(job, s.Steps, s.Awaited, s.NeedsAll)
+	return worker.Suspend(job, s.Steps, s.Awaited, s.NeedsAll)
 }
 
 func (f *workflow) noteSuccess() {
@@ -47,12 +48,11 @@ func (f *workflow) noteSuccess() {
 }
 
 // completed returns the consume, with the signals that it will lose.
-func (f *workflow) completed(result json.RawMessage) *ending {
-	job := f.claim.job
-	e := consume(job, result, f.followUps)
+func (f *workflow) completed(result json.RawMessage) *worker.Ending {
+	e := worker.Consume(&f.claim.held, result, followUpsOf(f.followUps))
 	f.mu.Lock()
 	defer f.unlock()
-	if f.core == nil && len(job.Steps) == 0 {
+	if f.core == nil && len(f.claim.job.Steps) == 0 {
 		return e
 	}
 	f.makeCore()
@@ -63,17 +63,17 @@ func (f *workflow) completed(result json.RawMessage) *ending {
 	}
 	for _, step := range f.core.Unread() {
 		if step.State == "done" {
-			e.abandoned = append(e.abandoned, step.Name)
+			e.Abandoned = append(e.Abandoned, step.Name)
 		}
 	}
-	e.unread = f.core.InboxSize()
+	e.Unread = f.core.InboxSize()
 	return e
 }
 
 // withUnhandled first tells the cluster which steps the handler's error comes from, so that a restore reopens them.
-func (f *workflow) withUnhandled(err error, e *ending) *ending {
-	job := f.claim.job
-	if !job.hasFormat5() {
+func (f *workflow) withUnhandled(err error, e *worker.Ending) *worker.Ending {
+	job := &f.claim.held
+	if !job.HasFormat5 {
 		return e
 	}
 	names := f.errors.stepsOf(err)
@@ -84,8 +84,8 @@ func (f *workflow) withUnhandled(err error, e *ending) *ending {
 	})
 	slices.Sort(names)
 	for part := range slices.Chunk(slices.Compact(names), replay.MaxStepsAtOnce) {
-		body := about(job, "record").Raw("unhandled", jsontext.Must(part)).End()
-		e = &ending{job: job, action: "record", body: body, then: e, otherwise: e}
+		body := worker.About(job, "record").Raw("unhandled", jsontext.Must(part)).End()
+		e = &worker.Ending{Job: job, Action: "record", Body: body, Then: e, Otherwise: e}
 	}
 	return e
 }

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"jobboard.example/jobboard.git/Clients/go/internal/transport"
 	"jobboard.example/jobboard.git/Clients/go/internal/wire"
 )
 
@@ -26,14 +27,15 @@ func (c *cluster) get(ctx context.Context, path string, parameters query, wait t
 			values.Set(name, value)
 		}
 	}
-	r := &request{method: http.MethodGet, path: path, wait: wait, answer: answer, needsFormat4: strings.HasSuffix(path, "/steps")}
+	r := &transport.Request{Method: http.MethodGet, Path: path, Wait: wait, Answer: answer}
+	r.NeedsFormat4 = strings.HasSuffix(path, "/steps")
 	if len(values) > 0 {
-		r.path += "?" + values.Encode()
+		r.Path += "?" + values.Encode()
 	}
 	if wait == 0 {
-		return c.call(ctx, r)
+		return c.Call(ctx, r)
 	}
-	return c.send(ctx, r).orNil()
+	return c.Send(ctx, r).Public()
 }
 
 // page has items under one of its keys.
@@ -56,7 +58,7 @@ func pagesWithLosses[T any](
 ) iter.Seq2[T, error] {
 	if onLost == nil {
 		onLost = func(lost []LostRange) {
-			c.log.Warn("some finished jobs are lost, and can't be searched", "positions", lost)
+			c.Log.Warn("some finished jobs are lost, and can't be searched", "positions", lost)
 		}
 	}
 	return func(yield func(T, error) bool) {
@@ -121,7 +123,7 @@ func (c *Client) Result(ctx context.Context, uuid string) (json.RawMessage, erro
 	})
 	var problem *Error
 	switch {
-	case errors.As(err, &problem) && problem.has(ErrInterrupted) && job != nil:
+	case errors.As(err, &problem) && problem.Code == ErrInterrupted && job != nil:
 		problem.Message += fmt.Sprintf("; the job %s %s", uuid, job.status())
 		return nil, problem
 	case err != nil:
@@ -202,7 +204,7 @@ func (c *Client) Watch(ctx context.Context, q EventQuery) iter.Seq2[Event, error
 		path, err := c.path()
 		parameters := query{"from": q.From, "kinds": joined(q.Kinds), "filter": q.Filter, "job": q.UUID, "limit": "1000"}
 		// The first answer comes at once, so that a retry has a cursor and misses nothing.
-		for wait := time.Duration(0); err == nil; wait = waitWithin(ctx) {
+		for wait := time.Duration(0); err == nil; wait = transport.WaitWithin(ctx) {
 			var found page[Event]
 			if err = c.cluster.get(ctx, path+"/events", parameters, wait, &found); err != nil {
 				break

@@ -6,7 +6,9 @@ import (
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
+	"jobboard.example/jobboard.git/Clients/go/internal/transport"
 	"jobboard.example/jobboard.git/Clients/go/internal/wire"
+	"jobboard.example/jobboard.git/Clients/go/internal/worker"
 )
 
 // wanted adds the members that every claim has.
@@ -21,97 +23,98 @@ func (l *workerLoop) wanted(body jsontext.Object, claims *ledger, count int, nam
 	return body.String("session", claims.token).Int("count", int64(count)).Array("boards", boards)
 }
 
-// pause comes before a claim that follows a failure.
-func (r *claimRequest) pause() time.Duration { return backoff(r.failures + 2) }
+// claimPause comes before a claim that follows a failure.
+func claimPause(r *worker.ClaimRequest) time.Duration { return transport.Backoff(r.Failures + 2) }
 
 // claim opens a session if there is none, and waits at a node for jobs.
-func (l *workerLoop) claim(asked *claimRequest) {
+func (l *workerLoop) claim(asked *worker.ClaimRequest) {
 	l.startRequest(func() event {
-		if asked.failures > 0 {
-			sleep(l.claims, asked.pause())
+		if asked.Failures > 0 {
+			transport.Sleep(l.claims, claimPause(asked))
 		}
 		claims, err := l.session.open(l.claims)
-		if err == nil && asked.recoversStrays {
+		if err == nil && asked.RecoversStrays {
 			err = l.session.recover(l.claims, claims)
 		}
 		if err != nil {
 			hasStarted := l.session.hasStarted
-			return func(now time.Time) []action { return l.core.claimFailed(asked, err, false, hasStarted, now) }
+			return func(now time.Time) []worker.Action { return l.core.ClaimFailed(asked, err, false, hasStarted, now) }
 		}
 		return l.sendClaim(asked, claims)
 	})
 }
 
-func (l *workerLoop) sendClaim(asked *claimRequest, claims *ledger) event {
+func (l *workerLoop) sendClaim(asked *worker.ClaimRequest, claims *ledger) event {
 	var answer outcome
-	body := l.wanted(nil, claims, asked.count, asked.names)
-	body = body.String("who", l.session.who).Int("wait_ms", wire.Milliseconds(asked.wait))
-	r := &request{
-		method: http.MethodPost, path: "/v1/claim", body: body.End(), answer: &answer, isClaim: true,
-		wait: asked.wait, threshold: asked.threshold, overtime: asked.overtime,
+	decode := func(data []byte) error { return decodeAnswer(data, &answer) }
+	body := l.wanted(nil, claims, asked.Count, asked.Names)
+	body = body.String("who", l.session.who).Int("wait_ms", wire.Milliseconds(asked.Wait))
+	r := &transport.Request{
+		Method: http.MethodPost, Path: "/v1/claim", Body: body.End(), Answer: decode, IsClaim: true,
+		Wait: asked.Wait, Threshold: asked.Threshold, Overtime: asked.Overtime,
 	}
 	sent := time.Now()
 	arrived := claims.await(sent)
-	if asked.mayBeOverdue {
-		r.onOverdue = func() {
-			l.answers <- func(now time.Time) []action {
+	if asked.MayBeOverdue {
+		r.OnOverdue = func() {
+			l.answers <- func(now time.Time) []worker.Action {
 				arrived()
-				return l.core.claimOverdue(asked, now)
+				return l.core.ClaimOverdue(asked, now)
 			}
 		}
 	}
 	// The jobs of an overdue claim count as strays only until its answer begins.
 	downloaded := func() {}
-	r.onAnswer = sync.OnceFunc(func() { downloaded = claims.await(sent) })
-	err := l.cluster.send(l.claims, r)
+	r.OnAnswer = sync.OnceFunc(func() { downloaded = claims.await(sent) })
+	err := l.cluster.Send(l.claims, r)
 	l.session.notice(claims, err)
-	return func(now time.Time) []action {
+	return func(now time.Time) []worker.Action {
 		defer arrived()
 		defer downloaded()
 		if err != nil {
-			return l.core.claimFailed(asked, err, r.wasRepeated, true, now)
+			return l.core.ClaimFailed(asked, err, r.WasRepeated, true, now)
 		}
-		works := l.admit(claims, answer.Jobs, now)
-		mayHaveStrays := r.wasRepeated || len(works) < len(answer.Jobs)
-		return l.core.claimed(asked, claimAnswer{sent: sent, works: works, mayHaveStrays: mayHaveStrays}, now)
+		works := l.admit(claims, answer.untyped().Jobs, now)
+		mayHaveStrays := r.WasRepeated || len(works) < len(answer.Jobs)
+		return l.core.Claimed(asked, worker.ClaimAnswer{Sent: sent, Works: works, MayHaveStrays: mayHaveStrays}, now)
 	}
 }
 
-func (l *workerLoop) report(asked *reportRequest) {
+func (l *workerLoop) report(asked *worker.ReportRequest) {
 	claims := l.ledger
 	arrived := func() {}
-	if asked.count > 0 {
+	if asked.Count > 0 {
 		arrived = claims.await(time.Now())
 	}
 	l.startRequest(func() event {
-		all := make([]operation, len(asked.endings)+1)
-		ops := make([]*operation, 0, len(all))
-		for i, e := range asked.endings {
-			all[i] = operation{body: e.body, handlesOverload: e.children() > 0}
+		all := make([]transport.Operation, len(asked.Endings)+1)
+		ops := make([]*transport.Operation, 0, len(all))
+		for i, e := range asked.Endings {
+			all[i] = transport.Operation{Body: e.Body, HandlesOverload: e.Children() > 0}
 			ops = append(ops, &all[i])
 		}
-		claim := &all[len(asked.endings)]
-		if asked.count > 0 {
-			claim.body = l.wanted(jsontext.Object{}.String("action", "claim_next"), claims, asked.count, asked.names).End()
-			claim.handlesOverload = true
-			claim.mayBeUnsupported = asked.names != nil
+		claim := &all[len(asked.Endings)]
+		if asked.Count > 0 {
+			claim.Body = l.wanted(jsontext.Object{}.String("action", "claim_next"), claims, asked.Count, asked.Names).End()
+			claim.HandlesOverload = true
+			claim.MayBeUnsupported = asked.Names != nil
 			ops = append(ops, claim)
 		}
-		exchange{cluster: l.cluster, who: l.session.who, end: time.Now().Add(l.cluster.timeout)}.perform(l.io, ops)
+		l.cluster.Perform(l.io, l.session.who, time.Now().Add(l.cluster.Timeout), ops)
 		l.session.notice(claims, claim.Err)
-		errs := make([]*Error, len(asked.endings))
-		for i, e := range asked.endings {
+		errs := make([]*wire.Error, len(asked.Endings))
+		for i, e := range asked.Endings {
 			errs[i] = all[i].Err
-			if e.isAboutSteps() {
-				l.warnIfFull(e.job, errs[i])
-			} else if e.action == "consume" && errs[i] == nil {
-				e.warnOfSignals(all[i].LostSignals, l.log)
+			if e.IsAboutSteps() {
+				l.warnIfFull(e.Job, errs[i])
+			} else if e.Action == "consume" && errs[i] == nil {
+				e.WarnOfSignals(all[i].LostSignals, l.log)
 			}
 		}
-		return func(now time.Time) []action {
+		return func(now time.Time) []worker.Action {
 			defer arrived()
 			works := l.admit(claims, claim.Jobs, now)
-			return l.core.reported(asked, reportAnswer{errs: errs, claimErr: claim.Err, works: works}, now)
+			return l.core.Reported(asked, worker.ReportAnswer{Errs: errs, ClaimErr: claim.Err, Works: works}, now)
 		}
 	})
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/transport"
 )
 
 const (
@@ -41,7 +43,7 @@ func (c *Client) awaitJob(ctx context.Context, uuid string, show func(*JobInfo) 
 		var isOver bool
 		var err error
 		if all.beginDirect() {
-			isOver, err = read(waitWithin(ctx))
+			isOver, err = read(transport.WaitWithin(ctx))
 			all.endDirect()
 		} else {
 			isOver, err = c.awaitEvent(ctx, uuid, read)
@@ -70,8 +72,8 @@ func (c *Client) awaitEvent(ctx context.Context, uuid string, read func(time.Dur
 		case <-time.After(recheckTime):
 		case <-ctx.Done():
 		case <-w.over:
-			if c.cluster.life.Err() == nil {
-				sleep(ctx, pollTime)
+			if c.cluster.Life.Err() == nil {
+				transport.Sleep(ctx, pollTime)
 			}
 			return false, nil
 		}
@@ -104,7 +106,7 @@ func (c *Client) subscribe(uuid string, woken chan struct{}) *watch {
 		w = &watch{begun: make(chan struct{}), over: make(chan struct{}), waiters: map[string]map[chan struct{}]bool{}}
 		var ctx context.Context
 		ctx, w.cancel = context.WithCancel(context.Background())
-		if len(all.watches) < maxWatches && c.cluster.enter() {
+		if len(all.watches) < maxWatches && c.cluster.Enter() {
 			all.watches[c.board] = w
 			go c.follow(ctx, w)
 		} else {
@@ -136,12 +138,12 @@ func (r *results) unsubscribe(board string, w *watch, uuid string, woken chan st
 
 // follow ends at any error, such as a token that may not read events. The waits then poll, and meet their own errors.
 func (c *Client) follow(ctx context.Context, w *watch) {
-	defer c.cluster.work.Done()
+	defer c.cluster.Leave()
 	defer close(w.over)
 	all := &c.cluster.results
 	path := "/v1/boards/" + c.board + "/events"
 	parameters := query{"kinds": "CONSUMED,TRASHED,PURGED,REPLACED", "limit": "1000"}
-	for wait := time.Duration(0); ; wait = waitSlice {
+	for wait := time.Duration(0); ; wait = transport.WaitSlice {
 		var found page[struct{ UUID string }]
 		err := c.cluster.get(ctx, path, parameters, wait, &found)
 		if wait == 0 {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/guess"
+	"jobboard.example/jobboard.git/Clients/go/internal/worker"
 )
 
 // run is the call of a handler for one claim. It turns what the handler returns into an ending.
@@ -16,15 +17,15 @@ type run struct {
 	ledger  *ledger
 	handler *handler
 	// work belongs to the worker's core.
-	work       work
+	work       worker.Work
 	flow       workflow
 	checkpoint savedCheckpoint
 	result     json.RawMessage
 }
 
 func newRun(loop *workerLoop, claims *ledger, job *JobInfo) *run {
-	r := &run{claim: claim{loop: loop, job: job}, ledger: claims, handler: loop.worker.handler(job.Name)}
-	r.work = work{job: job, run: r, hasTask: r.handler != nil}
+	r := &run{claim: claim{loop: loop, job: job, held: job.forCore()}, ledger: claims, handler: loop.worker.handler(job.Name)}
+	r.work = worker.Work{Job: &r.held, Run: r, Kept: keptOutcome(job), HasTask: r.handler != nil}
 	r.flow.claim = &r.claim
 	r.flow.root.run = r
 	r.flow.stepGrace = loop.worker.stepGrace
@@ -50,10 +51,10 @@ func (r *run) execute() {
 		r.flow.awaitSteps()
 		release()
 		// The error's methods and the predicate are users' code too.
-		var e *ending
+		var e *worker.Ending
 		protect(func() error { e = r.decide(err, cause); return nil }, func(another error) {
 			if another != nil {
-				e = r.failed(fmt.Sprintf("an error of the type %T could not be handled: %v", err, another), boardsDelay)
+				e = r.failed(fmt.Sprintf("an error of the type %T could not be handled: %v", err, another), worker.BoardsDelay)
 			}
 			r.finish(e)
 		})
@@ -61,10 +62,10 @@ func (r *run) execute() {
 }
 
 // finish takes nil if the claim is lost.
-func (r *run) finish(e *ending) {
+func (r *run) finish(e *worker.Ending) {
 	r.cancel(nil)
 	r.flow.leave(func() { r.flow.isRunning = false })
-	r.loop.finished <- finishedRun{&r.work, e}
+	r.loop.finished <- worker.FinishedRun{Work: &r.work, Ending: e}
 }
 
 func (r *run) call(ctx context.Context, middleware []Middleware) error {
@@ -86,7 +87,7 @@ func (r *run) call(ctx context.Context, middleware []Middleware) error {
 }
 
 // decide takes the handler's error, and the cause with which its context had ended, if any.
-func (r *run) decide(err, cause error) *ending {
+func (r *run) decide(err, cause error) *worker.Ending {
 	if cause != nil {
 		r.logVerdict(cause)
 		return r.verdict(cause)
@@ -109,38 +110,38 @@ func (r *run) decide(err, cause error) *ending {
 			return r.misfitted(text)
 		}
 		if retry.cause == nil {
-			return abandon(r.job, retry.delay, false)
+			return worker.Abandon(&r.held, retry.delay, false)
 		}
 		return r.flow.withUnhandled(err, r.failed(text, retry.delay))
 	}
 	if r.handler.isFinal(err) {
 		r.logger().Error("a job has failed, and goes to the trash without a retry", "error", text)
-		return r.flow.withUnhandled(err, trash(r.job, text))
+		return r.flow.withUnhandled(err, worker.Trash(&r.held, text))
 	}
 	return r.flow.withUnhandled(err, r.failed(text, r.handler.delay(r.failures())))
 }
 
-func (r *run) misfitted(text string) *ending {
+func (r *run) misfitted(text string) *worker.Ending {
 	r.checkpoint.mu.Lock()
 	defer r.checkpoint.mu.Unlock()
 	e := delayMisfit(r.job, r.checkpoint.data, r.checkpoint.misfit, text)
-	if e.action == "trash" {
+	if e.Action == "trash" {
 		r.logger().Error("no worker has had code for a job for an hour, so it goes to the trash", "error", text)
 	} else {
-		r.logger().Warn("the job is delayed, for a worker with other code", "delay", unknownDelay, "error", text)
+		r.logger().Warn("the job is delayed, for a worker with other code", "delay", worker.UnknownDelay, "error", text)
 	}
 	return e
 }
 
 // verdict is what to report once the handler's context has ended, whatever the handler does.
-func (r *run) verdict(cause error) *ending {
+func (r *run) verdict(cause error) *worker.Ending {
 	switch cause {
 	case ErrClaimLost:
 		return nil
 	case ErrWorkerStopped:
-		return abandon(r.job, boardsDelay, false)
+		return worker.Abandon(&r.held, worker.BoardsDelay, false)
 	}
-	return fail(r.job, r.timeoutText(), r.handler.delay(r.failures()))
+	return worker.Fail(&r.held, r.timeoutText(), r.handler.delay(r.failures()))
 }
 
 func (r *run) logVerdict(cause error) {
@@ -155,9 +156,9 @@ func (r *run) timeoutText() string {
 	return fmt.Sprintf("timeout: the handler has exceeded its time limit of %v", r.handler.timeLimit)
 }
 
-func (r *run) failed(text string, delay time.Duration) *ending {
+func (r *run) failed(text string, delay time.Duration) *worker.Ending {
 	r.logFailure(text)
-	return fail(r.job, text, delay)
+	return worker.Fail(&r.held, text, delay)
 }
 
 func (r *run) logFailure(text string) {

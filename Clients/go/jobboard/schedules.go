@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
+	"jobboard.example/jobboard.git/Clients/go/internal/transport"
 	"jobboard.example/jobboard.git/Clients/go/internal/wire"
 )
 
@@ -104,8 +105,9 @@ func (c *Client) SetSchedule(ctx context.Context, name string, s Schedule) (*Sch
 		if err != nil {
 			return err
 		}
-		r := &request{method: http.MethodPost, path: path + "/set", body: s.body(job), key: newKey(), answer: answer}
-		return c.cluster.call(ctx, r)
+		r := &transport.Request{Method: http.MethodPost, Path: path + "/set", Body: s.body(job), Answer: answer}
+		r.Key = transport.NewKey()
+		return c.cluster.Call(ctx, r)
 	}))
 }
 

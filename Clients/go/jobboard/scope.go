@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/replay"
+	"jobboard.example/jobboard.git/Clients/go/internal/transport"
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
 )
 
 // scope is the part of a run that a context belongs to: the handler, a branch of Parallel, or a step's function.
@@ -42,9 +44,9 @@ func (s *scope) admit(ctx context.Context) (err error) {
 	case len(s.awaited) > 0:
 		err = ErrSuspended
 	case ctx.Err() != nil:
-		err = interrupted(ctx)
+		err = wire.Interruption(ctx).Public()
 	case s.run.ctx.Err() != nil:
-		err = interrupted(s.run.ctx)
+		err = wire.Interruption(s.run.ctx).Public()
 	case f.hasReturned && (s.step == "" || !f.hasOpenSteps()):
 		err = invalid("a step can't begin after the handler has returned")
 	default:
@@ -82,7 +84,7 @@ func (s *scope) letOthersReplay(ctx context.Context, b *replay.Branch, isDone fu
 	f.core.Yield(b, 1)
 	for began := time.Now(); !isDone() && time.Since(began) < f.core.YieldTime() && ctx.Err() == nil; {
 		f.unlock()
-		sleep(ctx, 2*time.Millisecond)
+		transport.Sleep(ctx, 2*time.Millisecond)
 		f.mu.Lock()
 	}
 	f.core.Yield(b, -1)

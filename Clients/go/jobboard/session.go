@@ -14,7 +14,9 @@ import (
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
+	"jobboard.example/jobboard.git/Clients/go/internal/transport"
 	"jobboard.example/jobboard.git/Clients/go/internal/wire"
+	"jobboard.example/jobboard.git/Clients/go/internal/worker"
 )
 
 const (
@@ -40,7 +42,7 @@ type session struct {
 }
 
 // open returns a live session.
-func (s *session) open(ctx context.Context) (*ledger, *Error) {
+func (s *session) open(ctx context.Context) (*ledger, *wire.Error) {
 	if !s.hasStarted {
 		if err := s.start(ctx); err != nil {
 			return nil, err
@@ -52,8 +54,8 @@ func (s *session) open(ctx context.Context) (*ledger, *Error) {
 		var answer struct{ Token string }
 		sent := time.Now()
 		body := jsontext.Object{}.String("who", s.who).Int("ttl_ms", wire.Milliseconds(s.config.TTL)).End()
-		r := &request{method: http.MethodPost, path: "/v1/sessions", body: body, answer: &answer}
-		if err := s.cluster.send(ctx, r); err != nil {
+		r := &transport.Request{Method: http.MethodPost, Path: "/v1/sessions", Body: body, Answer: &answer}
+		if err := s.cluster.Send(ctx, r); err != nil {
 			return nil, err
 		}
 		l = newLedger(answer.Token, sent.Add(s.config.TTL))
@@ -71,29 +73,31 @@ func (s *session) open(ctx context.Context) (*ledger, *Error) {
 }
 
 // start finds the worker's name, and makes sure that the cluster could take the ending of a job.
-func (s *session) start(ctx context.Context) *Error {
+func (s *session) start(ctx context.Context) *wire.Error {
 	var caller struct {
 		Prefix string `json:"who_prefix"`
 	}
 	s.who = s.config.Who
 	if s.who == "" {
-		if s.cluster.credentials.token.get() != "" {
-			if err := s.cluster.send(ctx, &request{method: http.MethodGet, path: "/v1/whoami", answer: &caller}); err != nil {
+		if s.cluster.HasToken() {
+			r := &transport.Request{Method: http.MethodGet, Path: "/v1/whoami", Answer: &caller}
+			if err := s.cluster.Send(ctx, r); err != nil {
 				return err
 			}
 		}
 		host, _ := os.Hostname()
 		s.who = caller.Prefix + strings.TrimPrefix(fmt.Sprintf("%s:%d", host, os.Getpid()), caller.Prefix)
 	}
-	nothing := &JobInfo{Board: s.boards()[0], UUID: newUUID(), Fence: 1}
-	probe := jsontext.Object{}.String("who", s.who).Array("operations", [][]byte{about(nothing, "extend").End()}).End()
-	return s.cluster.send(ctx, &request{method: http.MethodPost, path: exchangePath, body: probe, needsFormat4: true})
+	nothing := &worker.Job{Board: s.boards()[0], UUID: wire.NewUUID(), Fence: 1}
+	probe := jsontext.Object{}.String("who", s.who).Array("operations", [][]byte{worker.About(nothing, "extend").End()}).End()
+	r := &transport.Request{Method: http.MethodPost, Path: transport.ExchangePath, Body: probe, NeedsFormat4: true}
+	return s.cluster.Send(ctx, r)
 }
 
 func (s *session) boards() []string { return slices.Sorted(maps.Keys(s.config.Boards)) }
 
 // register lists the worker for operators.
-func (s *session) register(ctx context.Context, l *ledger) *Error {
+func (s *session) register(ctx context.Context, l *ledger) *wire.Error {
 	host, _ := os.Hostname()
 	details := map[string]any{"host": host, "pid": os.Getpid(), "boards": s.boards(), "concurrency": s.config.Concurrency}
 	body := jsontext.Object{}.String("session", l.token).Raw("details", jsontext.Must(details))
@@ -101,7 +105,7 @@ func (s *session) register(ctx context.Context, l *ledger) *Error {
 		body = body.String("board", s.boards()[0])
 	}
 	path := "/v1/entities/worker/" + url.PathEscape(s.who)
-	return s.cluster.send(ctx, &request{method: http.MethodPut, path: path, body: body.End()})
+	return s.cluster.Send(ctx, &transport.Request{Method: http.MethodPut, Path: path, Body: body.End()})
 }
 
 // live returns the current session, or nil.
@@ -115,8 +119,8 @@ func (s *session) live() *ledger {
 }
 
 // notice takes the error of a request that has named the session.
-func (s *session) notice(l *ledger, err *Error) {
-	if err.has(ErrSessionExpired) {
+func (s *session) notice(l *ledger, err *wire.Error) {
+	if err.Has(wire.SessionExpired) {
 		s.end(l, err.Message)
 	}
 }
@@ -132,7 +136,7 @@ func (s *session) end(l *ledger, reason string) {
 	s.unclosed = append(s.unclosed[max(len(s.unclosed)-7, 0):], l.token)
 	s.mu.Unlock()
 	if reason != "" {
-		s.cluster.log.Warn("the worker's session has ended", "who", s.who, "reason", reason, "claims", len(lost))
+		s.cluster.Log.Warn("the worker's session has ended", "who", s.who, "reason", reason, "claims", len(lost))
 	}
 	for _, r := range lost {
 		r.cancel(ErrClaimLost)
@@ -145,7 +149,7 @@ func (s *session) keep(ctx context.Context) {
 	interval := min(quarter, checkInterval)
 	var woke time.Time
 	sent := time.Now()
-	for sleep(ctx, max(interval-time.Since(woke), interval/10)) {
+	for transport.Sleep(ctx, max(interval-time.Since(woke), interval/10)) {
 		woke = time.Now()
 		if l := s.live(); l != nil && (l.needsCheck() || woke.Sub(sent)+interval > quarter) {
 			sent = woke
@@ -158,7 +162,7 @@ func (s *session) keep(ctx context.Context) {
 }
 
 // recover abandons at once what a claim without an answer may have got, so that the next claim can have it.
-func (s *session) recover(ctx context.Context, l *ledger) *Error {
+func (s *session) recover(ctx context.Context, l *ledger) *wire.Error {
 	beat, err := s.beat(ctx, l)
 	if beat != nil {
 		s.abandon(ctx, l.takeStrays(beat, time.Now(), 0))
@@ -167,29 +171,30 @@ func (s *session) recover(ctx context.Context, l *ledger) *Error {
 }
 
 // abandon leaves what it has no time for to a later heartbeat.
-func (s *session) abandon(ctx context.Context, strays []*ending) {
-	var ops []*operation
-	for _, stray := range strays[:min(len(strays), maxOperations)] {
-		ops = append(ops, &operation{body: stray.body})
+func (s *session) abandon(ctx context.Context, strays []*worker.Ending) {
+	var ops []*transport.Operation
+	for _, stray := range strays[:min(len(strays), wire.MaxOperations)] {
+		ops = append(ops, &transport.Operation{Body: stray.Body})
 	}
 	end := time.Now().Add(s.config.TTL / 4)
 	ctx, cancel := context.WithDeadline(ctx, end)
 	defer cancel()
-	exchange{cluster: s.cluster, who: s.who, end: end}.perform(ctx, ops)
+	s.cluster.Perform(ctx, s.who, end, ops)
 }
 
 // beat sends a heartbeat, and stops the handlers whose claims it lacks. It returns the answer, if there is one.
-func (s *session) beat(ctx context.Context, l *ledger) (*heartbeat, *Error) {
+func (s *session) beat(ctx context.Context, l *ledger) (*heartbeat, *wire.Error) {
 	// The heartbeat may be older than any claim that is not known yet.
 	known := l.known()
 	sent := time.Now()
 	ttl := s.config.TTL
 	answer := &heartbeat{}
-	r := &request{method: http.MethodPut, path: "/v1/sessions/" + l.token, answer: answer, limit: min(ttl/4, 3*time.Second)}
+	r := &transport.Request{Method: http.MethodPut, Path: "/v1/sessions/" + l.token, Answer: answer}
+	r.Limit = min(ttl/4, 3*time.Second)
 	// Short, so that `sent` stays close to the attempt that is answered.
-	r.timeout = max(min(l.timeLeft(sent), ttl/2), time.Millisecond)
-	err := s.cluster.send(ctx, r)
-	if err.has(ErrSessionExpired) || err.isDenied() {
+	r.Timeout = max(min(l.timeLeft(sent), ttl/2), time.Millisecond)
+	err := s.cluster.Send(ctx, r)
+	if err.Has(wire.SessionExpired) || err.IsDenied() {
 		s.end(l, err.Message)
 	}
 	if s.live() != l || err != nil {
@@ -210,7 +215,7 @@ func (s *session) close(ctx context.Context) {
 	if l := s.current.Load(); l != nil {
 		s.end(l, "")
 	}
-	s.closeUnclosed(ctx, min(s.cluster.timeout, lastReports))
+	s.closeUnclosed(ctx, min(s.cluster.Timeout, worker.LastReports))
 }
 
 func (s *session) closeUnclosed(ctx context.Context, timeout time.Duration) {
@@ -218,8 +223,8 @@ func (s *session) closeUnclosed(ctx context.Context, timeout time.Duration) {
 	tokens := slices.Clone(s.unclosed)
 	s.mu.Unlock()
 	for _, token := range slices.Backward(tokens) {
-		err := s.cluster.send(ctx, &request{method: http.MethodDelete, path: "/v1/sessions/" + token, timeout: timeout})
-		if err.isTransient() || err.has(ErrInterrupted) {
+		err := s.cluster.Send(ctx, &transport.Request{Method: http.MethodDelete, Path: "/v1/sessions/" + token, Timeout: timeout})
+		if err.IsTransient() || err.Has(wire.Interrupted) {
 			return
 		}
 		s.mu.Lock()

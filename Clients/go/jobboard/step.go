@@ -10,6 +10,7 @@ import (
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 	"jobboard.example/jobboard.git/Clients/go/internal/replay"
+	"jobboard.example/jobboard.git/Clients/go/internal/worker"
 )
 
 // stepGrace is how long the steps that a handler has left running may go on. They may be waiting for the handler.
@@ -138,7 +139,7 @@ func (s *scope) runStep(ctx context.Context, name string, function func(context.
 	// An error that comes from the end of the run says nothing about the step.
 	if kept := (keptError{}); errors.As(err, &kept) && ctx.Err() == nil {
 		kind = "error"
-		result = StepError{Type: fmt.Sprintf("%T", kept.error), Message: failureText(err.Error())}
+		result = StepError{Type: fmt.Sprintf("%T", kept.error), Message: worker.FailureText(err.Error())}
 	} else if err != nil {
 		if ctx.Err() == nil && !errors.Is(err, ErrSuspended) {
 			f.errors.noteUnrecorded(err)
@@ -203,7 +204,7 @@ func (f *workflow) awaitSteps() {
 		f.claim.logger().With("steps", names).Warn(message, attributes...)
 	}
 	grace := f.stepGrace
-	moment := min(cleanUp, grace)
+	moment := min(worker.CleanUp, grace)
 	if f.stepsEnded == nil || endWithin(moment) {
 		return
 	}

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/expect"
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
+	"jobboard.example/jobboard.git/Clients/go/internal/worker"
 )
 
 // Tests/Conformance/README.md describes the transcripts.
@@ -100,23 +102,24 @@ func seconds(text string) time.Duration {
 	return d
 }
 
-func (e transcriptEvent) failure(key string) *Error {
+func (e transcriptEvent) failure(key string) *wire.Error {
 	if e.options[key] == "" {
 		return nil
 	}
-	return &Error{Code: Code(e.options[key]), Key: e.options["key"], Reason: e.options["reason"]}
+	return &wire.Error{Code: wire.Code(e.options[key]), Key: e.options["key"], Reason: e.options["reason"]}
 }
 
 // virtualWorker stands in for the loop around a core, and notes what that asks for.
 type virtualWorker struct {
-	core       *workerCore
+	core       *worker.Core
 	now        time.Time
+	grace      time.Duration
 	timers     []virtualTimer
 	tasks      []string
-	claims     []*claimRequest
-	reports    []*reportRequest
-	handlers   []*work
-	origins    map[*work]transcriptEvent
+	claims     []*worker.ClaimRequest
+	reports    []*worker.ReportRequest
+	handlers   []*worker.Work
+	origins    map[*worker.Work]transcriptEvent
 	hasStarted bool
 	hasExited  bool
 	noted      []string
@@ -128,21 +131,22 @@ type virtualTimer struct {
 }
 
 func newVirtualWorker(e transcriptEvent) *virtualWorker {
-	w := &virtualWorker{now: time.Unix(0, 0), origins: map[*work]transcriptEvent{}}
+	w := &virtualWorker{now: time.Unix(0, 0), origins: map[*worker.Work]transcriptEvent{}}
 	for i := range e.number("tasks", 1) {
 		w.tasks = append(w.tasks, fmt.Sprintf("%0*d", e.number("name_bytes", 4), i))
 	}
-	w.core = newWorkerCore(workerSettings{
-		concurrency: e.number("slots", 1), grace: seconds(cmp.Or(e.options["grace"], "30")),
-		untilIdle: e.options["until"] != "", taskNames: func() []string { return w.tasks },
+	w.grace = seconds(cmp.Or(e.options["grace"], "30"))
+	w.core = worker.NewCore(worker.Settings{
+		Concurrency: e.number("slots", 1), Grace: w.grace,
+		UntilIdle: e.options["until"] != "", TaskNames: func() []string { return w.tasks },
 	}, expect.Quiet)
 	w.after(0, w.tick)
 	return w
 }
 
-func (w *virtualWorker) tick(now time.Time) []action {
-	w.after(tickInterval, w.tick)
-	return w.core.tick(now)
+func (w *virtualWorker) tick(now time.Time) []worker.Action {
+	w.after(worker.TickInterval, w.tick)
+	return w.core.Tick(now)
 }
 
 func (w *virtualWorker) after(d time.Duration, e event) {
@@ -160,7 +164,7 @@ func (w *virtualWorker) play(e transcriptEvent) []string {
 		end = w.now.Add(seconds(e.jobs[0]))
 	}
 	w.noted = nil
-	w.after(0, func(now time.Time) []action { return w.tell(e, now) })
+	w.after(0, func(now time.Time) []worker.Action { return w.tell(e, now) })
 	for !w.timers[0].due.After(end) {
 		next := w.timers[0]
 		w.timers, w.now = w.timers[1:], next.due
@@ -168,9 +172,9 @@ func (w *virtualWorker) play(e transcriptEvent) []string {
 			w.perform(a)
 		}
 	}
-	if w.now = end; w.core.isOver && !w.hasExited {
+	if w.now = end; w.core.IsOver && !w.hasExited {
 		w.hasExited = true
-		if err := (*Error)(nil); errors.As(w.core.err, &err) {
+		if err := (*Error)(nil); errors.As(w.core.Err, &err) {
 			w.note("exit error=%s", err.Code)
 		} else {
 			w.note("exit")
@@ -179,49 +183,50 @@ func (w *virtualWorker) play(e transcriptEvent) []string {
 	return slices.Sorted(slices.Values(w.noted))
 }
 
-func (w *virtualWorker) tell(e transcriptEvent, now time.Time) []action {
+func (w *virtualWorker) tell(e transcriptEvent, now time.Time) []worker.Action {
 	switch e.verb {
 	case "worker", "wait":
 	case "add_task":
 		w.tasks = append(w.tasks, e.jobs[0])
 	case "stop":
-		return w.core.stop(now.Add(w.core.settings.grace), now)
+		return w.core.Stop(now.Add(w.grace), now)
 	case "claimed":
 		r := w.claims[0]
 		w.claims = w.claims[1:]
 		if err := e.failure("error"); err != nil {
-			return w.core.claimFailed(r, err, false, w.hasStarted, now)
+			return w.core.ClaimFailed(r, err, false, w.hasStarted, now)
 		}
 		w.hasStarted = true
-		return w.core.claimed(r, claimAnswer{sent: now, works: w.works(e)}, now)
+		return w.core.Claimed(r, worker.ClaimAnswer{Sent: now, Works: w.works(e)}, now)
 	case "reported":
 		r := w.reports[0]
 		w.reports = w.reports[1:]
-		errs := slices.Repeat([]*Error{e.failure("error")}, len(r.endings))
-		return w.core.reported(r, reportAnswer{errs: errs, claimErr: e.failure("claim_error"), works: w.works(e)}, now)
+		errs := slices.Repeat([]*wire.Error{e.failure("error")}, len(r.Endings))
+		return w.core.Reported(r, worker.ReportAnswer{Errs: errs, ClaimErr: e.failure("claim_error"), Works: w.works(e)}, now)
 	case "lost":
-		return w.core.lost(w.handler(e.jobs[0]), now)
+		return w.core.Lost(w.handler(e.jobs[0]), now)
 	case "finished":
 		boom := errors.New("boom")
 		err := map[string]error{"error": boom, "reject": Reject(boom), "retry": Retry(3 * time.Second)}
-		var runs []finishedRun
+		var runs []worker.FinishedRun
 		for _, uuid := range e.jobs {
 			each := w.handler(uuid)
-			w.handlers = slices.DeleteFunc(w.handlers, func(other *work) bool { return other == each })
-			runs = append(runs, finishedRun{each, each.run.decide(err[e.options["with"]], each.cause)})
+			w.handlers = slices.DeleteFunc(w.handlers, func(other *worker.Work) bool { return other == each })
+			ending := each.Run.(*run).decide(err[e.options["with"]], each.Cause)
+			runs = append(runs, worker.FinishedRun{Work: each, Ending: ending})
 		}
-		return w.core.finished(runs, now)
+		return w.core.Finished(runs, now)
 	default:
 		panic("no such event: " + e.verb)
 	}
 	return nil
 }
 
-func (w *virtualWorker) handler(uuid string) *work {
-	return w.handlers[slices.IndexFunc(w.handlers, func(each *work) bool { return each.job.UUID == uuid })]
+func (w *virtualWorker) handler(uuid string) *worker.Work {
+	return w.handlers[slices.IndexFunc(w.handlers, func(each *worker.Work) bool { return each.Job.UUID == uuid })]
 }
 
-func (w *virtualWorker) works(e transcriptEvent) (works []*work) {
+func (w *virtualWorker) works(e transcriptEvent) (works []*worker.Work) {
 	for _, uuid := range e.jobs {
 		job := &JobInfo{UUID: uuid, Name: cmp.Or(e.options["name"], w.tasks[0])}
 		job.Failures, job.MaxFailures = e.number("failures", 0), e.number("max_failures", 0)
@@ -232,43 +237,45 @@ func (w *virtualWorker) works(e transcriptEvent) (works []*work) {
 		} else if place != "" {
 			job.Steps = []StepInfo{{Name: "$refused outcome", State: place, Value: []byte(`{"result": 7}`)}}
 		}
-		r := &run{claim: claim{job: job, loop: &workerLoop{log: expect.Quiet}}}
+		r := &run{claim: claim{job: job, held: job.forCore(), loop: &workerLoop{log: expect.Quiet}}}
 		r.handler = &handler{timeLimit: seconds(e.options["timeout"])}
 		r.flow.claim = &r.claim
-		r.work = work{job: job, run: r, hasTask: slices.Contains(w.tasks, job.Name)}
+		r.work = worker.Work{Job: &r.held, Run: r, Kept: keptOutcome(job), HasTask: slices.Contains(w.tasks, job.Name)}
 		w.origins[&r.work] = e
 		works = append(works, &r.work)
 	}
 	return works
 }
 
-func (w *virtualWorker) perform(a action) {
-	switch a.kind {
-	case doClaim:
+func (w *virtualWorker) perform(a worker.Action) {
+	switch a.Kind {
+	case worker.DoClaim:
 		var pause time.Duration
-		if a.claim.failures > 0 {
-			pause = a.claim.pause()
+		if a.Claim.Failures > 0 {
+			pause = claimPause(a.Claim)
 		}
-		w.after(pause, func(time.Time) []action {
-			w.claims = append(w.claims, a.claim)
-			w.noteClaim(a.claim.count, a.claim.names)
+		w.after(pause, func(time.Time) []worker.Action {
+			w.claims = append(w.claims, a.Claim)
+			w.noteClaim(a.Claim.Count, a.Claim.Names)
 			return nil
 		})
-	case doReport:
-		w.report(a.report)
-	case doGather:
-		w.after(a.delay, w.core.gathered)
-	case doStart:
-		w.note("start %s", a.work.job.UUID)
-		w.handlers = append(w.handlers, a.work)
-		if limit := a.work.run.handler.timeLimit; limit > 0 {
-			w.after(limit, func(now time.Time) []action { return w.core.timedOut(a.work, a.work.run.verdict(ErrTimeLimit), now) })
+	case worker.DoReport:
+		w.report(a.Report)
+	case worker.DoGather:
+		w.after(a.Delay, w.core.Gathered)
+	case worker.DoStart:
+		w.note("start %s", a.Work.Job.UUID)
+		w.handlers = append(w.handlers, a.Work)
+		if limit := a.Work.Run.(*run).handler.timeLimit; limit > 0 {
+			w.after(limit, func(now time.Time) []worker.Action {
+				return w.core.TimedOut(a.Work, a.Work.Run.(*run).verdict(ErrTimeLimit), now)
+			})
 		}
-	case doEnd:
-		w.note("interrupt %s", a.work.job.UUID)
-	case doStopClaims:
+	case worker.DoEnd:
+		w.note("interrupt %s", a.Work.Job.UUID)
+	case worker.DoStopClaims:
 		for range w.claims {
-			w.after(0, func(now time.Time) []action { return w.tell(readEvent("claimed error=interrupted"), now) })
+			w.after(0, func(now time.Time) []worker.Action { return w.tell(readEvent("claimed error=interrupted"), now) })
 		}
 	}
 }
@@ -282,16 +289,16 @@ func (w *virtualWorker) noteClaim(count int, names []string) {
 }
 
 // report answers at once if the request only stores outcomes.
-func (w *virtualWorker) report(r *reportRequest) {
-	w.noteClaim(r.count, r.names)
-	var errs []*Error
-	for _, e := range r.endings {
+func (w *virtualWorker) report(r *worker.ReportRequest) {
+	w.noteClaim(r.Count, r.Names)
+	var errs []*wire.Error
+	for _, e := range r.Endings {
 		var sent struct {
 			Action, UUID, Failure string
 			Unstarted             bool
 			Delay                 int `json:"delay_ms"`
 		}
-		json.Unmarshal(e.body, &sent)
+		json.Unmarshal(e.Body, &sent)
 		line := sent.Action + " " + sent.UUID
 		if sent.Failure != "" {
 			line = "fail " + sent.UUID
@@ -304,12 +311,12 @@ func (w *virtualWorker) report(r *reportRequest) {
 		}
 		w.note("%s", line)
 		if sent.Action == "extend" || sent.Action == "record" {
-			errs = append(errs, w.origins[e.work].failure(sent.Action))
+			errs = append(errs, w.origins[e.Work].failure(sent.Action))
 		}
 	}
 	if len(errs) == 0 {
 		w.reports = append(w.reports, r)
 	} else {
-		w.after(0, func(now time.Time) []action { return w.core.reported(r, reportAnswer{errs: errs}, now) })
+		w.after(0, func(now time.Time) []worker.Action { return w.core.Reported(r, worker.ReportAnswer{Errs: errs}, now) })
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/replay"
+	"jobboard.example/jobboard.git/Clients/go/internal/transport"
 )
 
 // lockTime is how long nothing may happen in a run before it is checked for a deadlock.
@@ -39,7 +40,7 @@ func (w *watcher) watch() {
 		case <-w.wakeUp:
 			// Other branches may be about to wait too, and then one request suspends the job.
 			w.pause = replay.FirstPoll
-			sleep(w.claim.ctx, w.pause)
+			transport.Sleep(w.claim.ctx, w.pause)
 		case <-w.claim.ctx.Done():
 		}
 		if w.claim.ctx.Err() != nil {
@@ -111,7 +112,7 @@ func (f *workflow) readSteps() {
 		var hasNewFailure bool
 		f.locked(func() { hasNewFailure = f.core.HasNewFailure(steps) })
 		// A cancel of this job also fails its children, and the handler must not act on that.
-		if err != nil || (hasNewFailure && c.perform(c.ctx, about(c.job, "extend")) != nil) {
+		if err != nil || (hasNewFailure && c.perform(c.ctx, c.about("extend")) != nil) {
 			return
 		}
 		f.locked(func() {

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/guess"
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
+	"jobboard.example/jobboard.git/Clients/go/internal/worker"
 )
 
 // WorkerConfig says what a worker claims, and how. Its zero value is usable.
@@ -41,11 +43,11 @@ type Middleware func(ctx context.Context, job *JobInfo, next func(context.Contex
 // The causes with which a handler's context ends; see [context.Cause].
 var (
 	// ErrClaimLost says that the job was cancelled or taken away, or that the worker's session has expired.
-	ErrClaimLost = errors.New("jobboard: the job's claim has ended")
+	ErrClaimLost = worker.ErrClaimLost
 	// ErrTimeLimit says that the handler has exceeded its [TimeLimit]. It matches [context.DeadlineExceeded].
-	ErrTimeLimit = fmt.Errorf("jobboard: the handler has exceeded its time limit: %w", context.DeadlineExceeded)
+	ErrTimeLimit = worker.ErrTimeLimit
 	// ErrWorkerStopped says that the worker's grace period is over. The job returns to the board without a failure.
-	ErrWorkerStopped = errors.New("jobboard: the worker has stopped")
+	ErrWorkerStopped = worker.ErrWorkerStopped
 )
 
 // HandlerOption is a rule that a worker applies to every job of a task.
@@ -86,7 +88,7 @@ func (h *handler) isFinal(err error) bool {
 // delay is for a failure that had this many before it.
 func (h *handler) delay(failures int) time.Duration {
 	if !h.hasBackoff {
-		return boardsDelay
+		return worker.BoardsDelay
 	}
 	if h.first == h.longest {
 		return h.first
@@ -162,10 +164,10 @@ func (w *Worker) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if !w.client.cluster.enter() {
-		return interrupted(w.client.cluster.life)
+	if !w.client.cluster.Enter() {
+		return wire.Interruption(w.client.cluster.Life).Public()
 	}
-	defer w.client.cluster.work.Done()
+	defer w.client.cluster.Leave()
 	return newWorkerLoop(ctx, w, &config).work(ctx)
 }
 

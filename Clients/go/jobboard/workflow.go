@@ -121,6 +121,6 @@ func (f *workflow) leave(change func()) {
 	owesEnd := f.owesEnd()
 	f.unlock()
 	if owesEnd {
-		f.claim.reportEnd(f.claim.loop.cluster.life)
+		f.claim.reportEnd(f.claim.loop.cluster.Life)
 	}
 }

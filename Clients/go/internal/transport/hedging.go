@@ -1,4 +1,4 @@
-package jobboard
+package transport
 
 import (
 	"context"
@@ -7,6 +7,9 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/pace"
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
 )
 
 // promptAttempts follow each other at a steady pace. After that, each pause is twice the one before.
@@ -17,19 +20,19 @@ var errOvertaken = errors.New("another attempt has ended the race")
 // sharedPace is a pace for concurrent requests.
 type sharedPace struct {
 	mu   sync.Mutex
-	pace pace
+	pace pace.Pace
 }
 
 func (s *sharedPace) sample(owedSince, now time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.pace.sample(owedSince, now)
+	s.pace.Sample(owedSince, now)
 }
 
 func (s *sharedPace) threshold(now time.Time) time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.pace.threshold(now)
+	return s.pace.Threshold(now)
 }
 
 // race is an attempt, and the copies that are sent while it is silent. It stays open, since the cluster may only be slow.
@@ -50,16 +53,16 @@ type race struct {
 }
 
 // race returns the attempt with the first usable answer, or else the first one. Until there is a copy, it needs no goroutine.
-func (c *cluster) race(ctx context.Context, to *node, r *request, token string, limit time.Duration) *attempt {
+func (c *Cluster) race(ctx context.Context, to *node, r *Request, token string, limit time.Duration) *attempt {
 	pace := &c.readPace
 	first := c.newAttempt(ctx, to, r, limit, false)
-	if r.method == http.MethodPost {
+	if r.Method == http.MethodPost {
 		// Only these wait for a disk.
 		pace = &c.writePace
 	}
-	x := &race{ctx: ctx, first: first, token: token, threshold: max(pace.threshold(time.Now()), r.threshold)}
+	x := &race{ctx: ctx, first: first, token: token, threshold: max(pace.threshold(time.Now()), r.Threshold)}
 	x.mu.Lock()
-	x.timer = time.AfterFunc(r.wait+x.threshold, x.check)
+	x.timer = time.AfterFunc(r.Wait+x.threshold, x.check)
 	x.mu.Unlock()
 	first.perform(token)
 	x.finish(first)
@@ -70,7 +73,7 @@ func (c *cluster) race(ctx context.Context, to *node, r *request, token string, 
 		chosen = x.winner
 		if p := chosen.observe(); p.size > largeBody {
 			c.uploadRate.Store(int64(float64(p.size) / max(time.Since(p.began).Seconds(), 0.001)))
-		} else if r.wait == 0 && !r.isClaim {
+		} else if r.Wait == 0 && !r.IsClaim {
 			pace.sample(p.began, p.firstByte)
 		}
 	}
@@ -81,15 +84,15 @@ func (c *cluster) race(ctx context.Context, to *node, r *request, token string, 
 	if chosen != first {
 		c.nodes.overtaken(to, chosen.to, time.Now())
 	}
-	isUnmarked := chosen == first && !r.wasRepeated
+	isUnmarked := chosen == first && !r.WasRepeated
 	r.hasLooseCopy = false
 	for _, each := range append(x.copies, first) {
-		r.wasRepeated = r.wasRepeated || each.wasResent
+		r.WasRepeated = r.WasRepeated || each.wasResent
 		if each == chosen {
 			continue
 		}
-		if refusal := each.refusal(); refusal == nil || refusal.mayHaveActed() {
-			r.wasRepeated = true
+		if refusal := each.refusal(); refusal == nil || refusal.MayHaveActed() {
+			r.WasRepeated = true
 			r.hasLooseCopy = isUnmarked
 		}
 	}
@@ -125,11 +128,11 @@ func (x *race) check() {
 	if len(x.copies) == 0 {
 		c.nodes.unanswered(x.first.to, p.began, now)
 	}
-	if r.isClaim {
-		if r.onOverdue != nil {
+	if r.IsClaim {
+		if r.OnOverdue != nil {
 			r.isOverdue = true
 			c.nodes.failed(x.first.to, now)
-			r.onOverdue()
+			r.OnOverdue()
 		}
 		return
 	}
@@ -178,7 +181,7 @@ func (x *race) finish(a *attempt) {
 
 // isUsable reports whether the answer is the cluster's, so that no other node would give a better one.
 func (a *attempt) isUsable() bool {
-	if err := a.refusal(); err.isTransient() || err.isDenied() || err.has(ErrBadAnswer, ErrTooLarge) || a.reply == nil {
+	if err := a.refusal(); err.IsTransient() || err.IsDenied() || err.Has(wire.BadAnswer, wire.TooLarge) || a.reply == nil {
 		return false
 	}
 	if !a.isCopy && a.reply.status/100 == 2 {

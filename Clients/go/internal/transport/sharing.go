@@ -1,19 +1,21 @@
-package jobboard
+package transport
 
 import (
 	"context"
 	"slices"
 	"sync"
 	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/pace"
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
 )
 
 const (
 	// promptExchanges may be in flight before calls start to gather.
 	promptExchanges = 1
-	// Calls gather for at most this long, which doubles with each further exchange in flight.
-	shortestGathering = 10 * time.Millisecond
-	longestGathering  = 250 * time.Millisecond
-	maxExchanges      = 64
+	// The time for which calls gather doubles with each further exchange in flight, up to longestGathering.
+	longestGathering = 250 * time.Millisecond
+	maxExchanges     = 64
 )
 
 // queue has the calls that wait to share an exchange. A call without company is sent at once.
@@ -28,15 +30,15 @@ type queue struct {
 }
 
 // deadline is when a call stops trying.
-func (c *cluster) deadline(of *call) time.Time {
+func (c *Cluster) deadline(of *call) time.Time {
 	if c.queue.answered.After(of.began) {
-		return c.queue.answered.Add(c.timeout)
+		return c.queue.answered.Add(c.Timeout)
 	}
-	return of.began.Add(c.timeout)
+	return of.began.Add(c.Timeout)
 }
 
 type call struct {
-	operation
+	Operation
 	began time.Time
 	// batch is set when it is taken from the queue.
 	batch *batch
@@ -53,25 +55,25 @@ type batch struct {
 	interested int
 }
 
-// share performs an operation in an exchange with those of other goroutines. The end of ctx affects only this one.
-func (c *cluster) share(ctx context.Context, op operation) outcome {
+// Share performs an operation in an exchange with those of other goroutines. The end of ctx affects only this one.
+func (c *Cluster) Share(ctx context.Context, op Operation) Outcome {
 	if ctx.Err() != nil {
-		return outcome{Err: interrupted(ctx)}
+		return Outcome{Err: wire.Interruption(ctx)}
 	}
-	if !c.enter() {
-		return outcome{Err: interrupted(c.life)}
+	if !c.Enter() {
+		return Outcome{Err: wire.Interruption(c.Life)}
 	}
 	defer c.work.Done()
 	q := &c.queue
 	op.settled = make(chan struct{})
-	own := &call{operation: op, began: time.Now()}
+	own := &call{Operation: op, began: time.Now()}
 	q.mu.Lock()
 	q.waiting = append(q.waiting, own)
 	c.dispatch(false)
 	q.mu.Unlock()
 	select {
 	case <-own.settled:
-		return own.outcome
+		return own.Outcome
 	case <-ctx.Done():
 	}
 	q.mu.Lock()
@@ -85,28 +87,28 @@ func (c *cluster) share(ctx context.Context, op operation) outcome {
 	}
 	q.mu.Unlock()
 	if !isLast {
-		return outcome{Err: interrupted(ctx).after(b != nil)}
+		return Outcome{Err: wire.Interruption(ctx).After(b != nil)}
 	}
 	// No caller wants more retries, and the caller's next try should know if the node was silent.
 	b.cancel()
 	<-own.settled
-	if own.Err.has(ErrInterrupted) {
-		return outcome{Err: interrupted(ctx).after(own.Err.mayHaveActed())}
+	if own.Err.Has(wire.Interrupted) {
+		return Outcome{Err: wire.Interruption(ctx).After(own.Err.MayHaveActed())}
 	}
-	return own.outcome
+	return own.Outcome
 }
 
 // dispatch starts the exchanges that are due. The caller holds the queue's lock.
-func (c *cluster) dispatch(isOverdue bool) {
+func (c *Cluster) dispatch(isOverdue bool) {
 	q := &c.queue
 	for len(q.waiting) > 0 && (q.inFlight < promptExchanges || (isOverdue && q.inFlight < maxExchanges)) {
 		isOverdue = false
 		if !c.prune() {
 			break
 		}
-		count := fitting(q.waiting, func(each *call) int { return len(each.body) })
+		count := wire.Fitting(q.waiting, func(each *call) int { return len(each.Body) })
 		b := &batch{calls: slices.Clone(q.waiting[:count]), end: c.deadline(q.waiting[0]), interested: count}
-		b.ctx, b.cancel = context.WithCancel(c.life)
+		b.ctx, b.cancel = context.WithCancel(c.Life)
 		for _, each := range b.calls {
 			each.batch = b
 		}
@@ -122,7 +124,7 @@ func (c *cluster) dispatch(isOverdue bool) {
 	}
 	if len(q.waiting) > 0 && q.timer == nil {
 		var timer *time.Timer
-		timer = time.AfterFunc(min(shortestGathering<<min(q.inFlight-promptExchanges, 8), longestGathering), func() {
+		timer = time.AfterFunc(min(pace.ShortestGathering<<min(q.inFlight-promptExchanges, 8), longestGathering), func() {
 			q.mu.Lock()
 			defer q.mu.Unlock()
 			if q.timer == timer {
@@ -137,7 +139,7 @@ func (c *cluster) dispatch(isOverdue bool) {
 
 // prune drops the waiting calls that are withdrawn or out of time, and reports whether any are left.
 // The first one still gets its turn, and so an error that names the cause.
-func (c *cluster) prune() bool {
+func (c *Cluster) prune() bool {
 	q := &c.queue
 	now := time.Now()
 	isFirst := true
@@ -149,23 +151,23 @@ func (c *cluster) prune() bool {
 			isFirst = false
 			return false
 		}
-		each.settle(outcome{Err: c.unsent()})
+		each.settle(Outcome{Err: c.unsent()})
 		return true
 	})
 	return len(q.waiting) > 0
 }
 
-func (c *cluster) sendBatch(b *batch) {
+func (c *Cluster) sendBatch(b *batch) {
 	defer c.work.Done()
 	defer b.cancel()
-	ops := make([]*operation, len(b.calls))
+	ops := make([]*Operation, len(b.calls))
 	for i, each := range b.calls {
-		ops[i] = &each.operation
+		ops[i] = &each.Operation
 	}
 	exchange{cluster: c, end: b.end}.perform(b.ctx, ops)
 	c.queue.mu.Lock()
 	defer c.queue.mu.Unlock()
-	if slices.ContainsFunc(ops, func(op *operation) bool { return !op.Err.isTransient() && !op.Err.has(ErrInterrupted) }) {
+	if slices.ContainsFunc(ops, func(op *Operation) bool { return !op.Err.IsTransient() && !op.Err.Has(wire.Interrupted) }) {
 		c.queue.answered = time.Now()
 	}
 	c.queue.inFlight--

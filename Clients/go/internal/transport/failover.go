@@ -1,4 +1,4 @@
-package jobboard
+package transport
 
 import (
 	"cmp"
@@ -7,36 +7,34 @@ import (
 	"net/http"
 	"strings"
 	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
 )
 
-// The longest waits at a node, for a worker's claim and for anything else. A silent node is noticed only after that,
-// and a proxy may not wait long.
-const (
-	claimSlice = 600 * time.Millisecond
-	waitSlice  = 2 * time.Second
-)
+// WaitSlice is the longest wait at a node. A silent node is noticed only after that, and a proxy may not wait long.
+const WaitSlice = 2 * time.Second
 
-// request is repeated until there is an answer, so it must be safe to repeat or have a key.
-type request struct {
-	method, path string
-	body         []byte
-	// makeBody gives each attempt's body, instead of body.
+// Request is repeated until there is an answer, so it must be safe to repeat or have a key.
+type Request struct {
+	Method, Path string
+	Body         []byte
+	// makeBody gives each attempt's body, instead of Body.
 	makeBody func(isRepeat bool) []byte
-	key      string
-	// answer is what a successful answer is decoded into.
-	answer any
-	// wait is how long the request asks the node to wait.
-	wait time.Duration
-	// timeout and limit replace the client's time for the call and for one attempt.
-	timeout, limit time.Duration
+	Key      string
+	// Answer is what a successful answer is decoded into, or a func([]byte) error that decodes it.
+	Answer any
+	// Wait is how long the request asks the node to wait.
+	Wait time.Duration
+	// Timeout and Limit replace the client's time for the call and for one attempt.
+	Timeout, Limit time.Duration
 	// isOptional requests get one attempt.
 	isOptional, isSurvey bool
-	// needsFormat4 is set if older nodes lack the route.
-	needsFormat4 bool
+	// NeedsFormat4 is set if older nodes lack the route.
+	NeedsFormat4 bool
 	// stopsIfOverloaded is set if the caller knows better than to repeat it.
 	stopsIfOverloaded bool
-	// wasRepeated is set once an attempt may have had an effect without an answer.
-	wasRepeated bool
+	// WasRepeated is set once an attempt may have had an effect without an answer.
+	WasRepeated bool
 	// hasLooseCopy is set if the answer is to an attempt that wasn't a repeat, and a copy was sent after it. The cluster
 	// doesn't keep such an answer if it had no effect, so the request must then be sent once more.
 	hasLooseCopy bool
@@ -44,56 +42,56 @@ type request struct {
 	keepsRefusals bool
 	// isReplayed is set if the cluster has kept the answer under the key.
 	isReplayed bool
-	// isClaim requests get no copies, which would claim other jobs. Instead, onOverdue is called if it is set, after a silence
-	// of at least threshold. isOverdue is then set, and the attempt is the last.
-	isClaim, isOverdue bool
-	onOverdue          func()
-	threshold          time.Duration
+	// IsClaim requests get no copies, which would claim other jobs. Instead, OnOverdue is called if it is set, after a silence
+	// of at least Threshold. isOverdue is then set, and the attempt is the last.
+	IsClaim, isOverdue bool
+	OnOverdue          func()
+	Threshold          time.Duration
 	// omitsExpect is set for every other attempt, in case a proxy refuses that header by closing the connection.
 	omitsExpect bool
-	// overtime is added to the time that an attempt has until its answer begins.
-	overtime time.Duration
-	// onAnswer, if set, is called when a claim's answer begins.
-	onAnswer func()
+	// Overtime is added to the time that an attempt has until its answer begins.
+	Overtime time.Duration
+	// OnAnswer, if set, is called when a claim's answer begins.
+	OnAnswer func()
 }
 
-// send tries the nodes in turn until one answers or the timeout has passed, which doesn't count waiting at a node.
-func (c *cluster) send(ctx context.Context, r *request) *Error {
+// Send tries the nodes in turn until one answers or the timeout has passed, which doesn't count waiting at a node.
+func (c *Cluster) Send(ctx context.Context, r *Request) *wire.Error {
 	ctx, leave, err := c.join(ctx)
 	if err != nil {
 		return err
 	}
 	defer leave()
 	// A key makes the cluster repeat its first answer, but a denial or a proxy's refusal comes before it is looked up.
-	isFinal := func(err *Error) bool {
-		return r.key != "" && !err.isTransient() && !err.isDenied() && !err.isOfProxy() && !err.has(ErrInterrupted, ErrClosed)
+	isFinal := func(err *wire.Error) bool {
+		return r.Key != "" && !err.IsTransient() && !err.IsDenied() && !err.IsOfProxy() && !err.Has(wire.Interrupted, wire.Closed)
 	}
-	if err = c.tryNodes(ctx, r); err != nil && r.hasLooseCopy && r.wasRepeated && isFinal(err) {
+	if err = c.tryNodes(ctx, r); err != nil && r.hasLooseCopy && r.WasRepeated && isFinal(err) {
 		err = c.tryNodes(ctx, r)
 	}
 	if err == nil {
 		return nil
 	}
-	if r.method == http.MethodGet {
-		err.Outcome = NotApplied
+	if r.Method == http.MethodGet {
+		err.Outcome = wire.NotApplied
 		return err
 	}
 	// A key shows that no copy has had an effect so far, but a refusal doesn't use it up.
-	return err.after(r.wasRepeated && !(r.key != "" && err.isLasting()))
+	return err.After(r.WasRepeated && !(r.Key != "" && err.IsLasting()))
 }
 
-func (c *cluster) tryNodes(ctx context.Context, r *request) *Error {
-	timeout := cmp.Or(r.timeout, c.timeout)
+func (c *Cluster) tryNodes(ctx context.Context, r *Request) *wire.Error {
+	timeout := cmp.Or(r.Timeout, c.Timeout)
 	count := len(c.nodes.all)
 	// A silent node must not use up the call.
-	limit := cmp.Or(r.limit, min(timeout/3, 3*time.Second))
+	limit := cmp.Or(r.Limit, min(timeout/3, 3*time.Second))
 	if deadline, ok := ctx.Deadline(); ok && count > 1 {
 		limit = min(limit, max(time.Until(deadline)/3, silentInFlight))
 	}
 	end := time.Now().Add(timeout)
-	errs := map[*node]*Error{}
+	errs := map[*node]*wire.Error{}
 	c.survey(ctx, c.nodes.needsSurvey)
-	to, isShortcut := c.nodes.first(r.wait == 0, time.Now())
+	to, isShortcut := c.nodes.first(r.Wait == 0, time.Now())
 	for failures := 0; ctx.Err() == nil; {
 		began := time.Now()
 		token := c.credentials.token.get()
@@ -104,39 +102,39 @@ func (c *cluster) tryNodes(ctx context.Context, r *request) *Error {
 			c.refusesExpect.Store(true)
 			continue
 		}
-		r.omitsExpect = a.expects && a.err != nil && a.err.mayHaveActed() && !c.meetsExpect.Load()
+		r.omitsExpect = a.expects && a.err != nil && a.err.MayHaveActed() && !c.meetsExpect.Load()
 		err := c.accept(ctx, a)
 		if err == nil {
 			c.findLeader(token)
 			return nil
 		}
 		if r.isOverdue {
-			r.wasRepeated = r.wasRepeated || err.mayHaveActed()
+			r.WasRepeated = r.WasRepeated || err.MayHaveActed()
 			return err
 		}
 		now := time.Now()
 		progress := a.observe()
-		if err.has(ErrUnauthorized) && c.credentials.token.get() != token {
+		if err.Has(wire.Unauthorized) && c.credentials.token.get() != token {
 			// The token was replaced and revoked meanwhile, so the new one gets its turn.
-			r.wasRepeated = r.wasRepeated || err.mayHaveActed()
+			r.WasRepeated = r.WasRepeated || err.MayHaveActed()
 			end = end.Add(progress.excused(now))
 			continue
 		}
-		if err.has(ErrBadAnswer) {
+		if err.Has(wire.BadAnswer) {
 			// The next call begins at another address.
 			c.nodes.failed(to, now)
 		}
-		if !err.isTransient() && !(isShortcut && err.has(ErrUnauthorized)) {
+		if !err.IsTransient() && !(isShortcut && err.Has(wire.Unauthorized)) {
 			return err
 		}
-		r.wasRepeated = r.wasRepeated || err.mayHaveActed()
+		r.WasRepeated = r.WasRepeated || err.MayHaveActed()
 		if ctx.Err() != nil {
 			break
 		}
-		if r.isOptional || (r.stopsIfOverloaded && err.has(ErrOverloaded) && !r.wasRepeated) {
+		if r.isOptional || (r.stopsIfOverloaded && err.Has(wire.Overloaded) && !r.WasRepeated) {
 			return err
 		}
-		c.log.Debug("a request has failed", "url", to.url, "error", err)
+		c.Log.Debug("a request has failed", "url", to.url, "error", err.Public())
 		failed := to
 		to = c.nodes.failed(failed, now)
 		if isShortcut {
@@ -151,8 +149,8 @@ func (c *cluster) tryNodes(ctx context.Context, r *request) *Error {
 		}
 		var pause time.Duration
 		if failures >= count {
-			pause = backoff(failures - count)
-			if now.Sub(began) >= r.wait+limit {
+			pause = Backoff(failures - count)
+			if now.Sub(began) >= r.Wait+limit {
 				// Every node has had its turn, so the cluster may be slow rather than silent.
 				limit *= 2
 			}
@@ -160,15 +158,15 @@ func (c *cluster) tryNodes(ctx context.Context, r *request) *Error {
 		if now.Add(pause).After(end) || (len(errs) == count && areAllUntrusted(errs)) {
 			return c.givenUp(errs, timeout)
 		}
-		if pause > 0 && sleep(ctx, pause) {
+		if pause > 0 && Sleep(ctx, pause) {
 			c.survey(ctx, c.nodes.needsSurvey)
 		}
 	}
-	return interrupted(ctx)
+	return wire.Interruption(ctx)
 }
 
 // accept reads an attempt's answer, if it is from the client's own cluster.
-func (c *cluster) accept(ctx context.Context, a *attempt) *Error {
+func (c *Cluster) accept(ctx context.Context, a *attempt) *wire.Error {
 	to := a.to
 	r := a.request
 	answer := a.reply
@@ -182,44 +180,44 @@ func (c *cluster) accept(ctx context.Context, a *attempt) *Error {
 			c.survey(ctx, func() bool { isOurs, mayFollow := c.nodes.meet(to, answer); return !isOurs && mayFollow })
 		}
 		refusal := answer.read(to.url, nil)
-		err = newError(ErrUnavailable, "it belongs to another cluster").after(refusal == nil || refusal.mayHaveActed())
+		err = wire.NewError(wire.Unavailable, "it belongs to another cluster").After(refusal == nil || refusal.MayHaveActed())
 		err.Reason = "other_cluster"
 		return err
 	}
 	r.isReplayed = answer.isReplayed
-	err = answer.read(to.url, r.answer)
+	err = answer.read(to.url, r.Answer)
 	const upgrade = "the Go library needs format 4: upgrade all nodes, then run 'jobboard upgrade finalize'"
 	switch {
-	case r.needsFormat4 && err.has(ErrUnsupported):
+	case r.NeedsFormat4 && err.Has(wire.Unsupported):
 		// No copy can have had an effect.
-		r.wasRepeated = false
-		return newError(ErrUnsupported, upgrade)
-	case r.needsFormat4 && err.has(ErrNotFound) && (answer.history == "" || r.path == exchangePath):
+		r.WasRepeated = false
+		return wire.NewError(wire.Unsupported, upgrade)
+	case r.NeedsFormat4 && err.Has(wire.NotFound) && (answer.history == "" || r.Path == ExchangePath):
 		hint := ""
 		if strings.Count(to.url, "/") > 2 {
 			hint = "is the path in " + to.url + " wrong? Otherwise, "
 		}
 		// An older gateway may stand beside the node that has got an earlier copy.
-		return newError(ErrUnsupported, "%s%s", hint, upgrade).after(r.wasRepeated)
+		return wire.NewError(wire.Unsupported, "%s%s", hint, upgrade).After(r.WasRepeated)
 	}
 	return err
 }
 
-func areAllUntrusted(errs map[*node]*Error) bool {
+func areAllUntrusted(errs map[*node]*wire.Error) bool {
 	for _, err := range errs {
-		if err.Reason != badCertificate {
+		if err.Reason != wire.BadCertificate {
 			return false
 		}
 	}
 	return true
 }
 
-func (c *cluster) givenUp(errs map[*node]*Error, timeout time.Duration) *Error {
+func (c *Cluster) givenUp(errs map[*node]*wire.Error, timeout time.Duration) *wire.Error {
 	var reasons []string
 	var reason string
 	for _, each := range c.nodes.all {
 		if err := errs[each]; err != nil {
-			if err.Code != ErrUnavailable || err.Reason == "archive" {
+			if err.Code != wire.Unavailable || err.Reason == "archive" {
 				// This node knows more than the silent ones.
 				return err
 			}
@@ -232,22 +230,22 @@ func (c *cluster) givenUp(errs map[*node]*Error, timeout time.Duration) *Error {
 		}
 	}
 	text := strings.Join(reasons, "; ")
-	err := newError(ErrUnavailable, "no node answered within %v (%s)", timeout.Round(10*time.Millisecond), text)
+	err := wire.NewError(wire.Unavailable, "no node answered within %v (%s)", timeout.Round(10*time.Millisecond), text)
 	err.Reason = reason
-	if reason == badCertificate {
+	if reason == wire.BadCertificate {
 		err.Message = text
 	}
 	return err
 }
 
-// backoff is the pause between attempts: at most a second.
-func backoff(failures int) time.Duration {
+// Backoff is the pause between attempts: at most a second.
+func Backoff(failures int) time.Duration {
 	longest := min(time.Second, 20*time.Millisecond<<min(failures, 10))
 	return longest/2 + rand.N(longest/2)
 }
 
-// sleep reports whether the time has passed before the context ended.
-func sleep(ctx context.Context, d time.Duration) bool {
+// Sleep reports whether the time has passed before the context ended.
+func Sleep(ctx context.Context, d time.Duration) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
 	select {
@@ -258,10 +256,10 @@ func sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// waitWithin returns how long to wait at one node, so that another can be tried before the context's deadline.
-func waitWithin(ctx context.Context) time.Duration {
+// WaitWithin returns how long to wait at one node, so that another can be tried before the context's deadline.
+func WaitWithin(ctx context.Context) time.Duration {
 	if deadline, ok := ctx.Deadline(); ok {
-		return min(max(time.Until(deadline)/3, 100*time.Millisecond), waitSlice)
+		return min(max(time.Until(deadline)/3, 100*time.Millisecond), WaitSlice)
 	}
-	return waitSlice
+	return WaitSlice
 }

@@ -1,8 +1,11 @@
-package jobboard
+package worker
 
 import (
 	"slices"
 	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/pace"
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
 )
 
 const (
@@ -10,17 +13,17 @@ const (
 	gathering = time.Millisecond
 	// reportPause follows an error, since some come at once and not after the timeout.
 	reportPause = time.Second
-	maxReports  = 2
+	MaxReports  = 2
 )
 
 // outbox has the endings on their way to the cluster.
 type outbox struct {
-	waiting []*ending
+	waiting []*Ending
 	// reports counts the requests in flight.
 	reports int
 	// It has had endings since gatheredSince, and rests until pausedUntil after an error.
 	gatheredSince, pausedUntil time.Time
-	// While isGathering is set, the event `gathered` will come at gatheredAt.
+	// While isGathering is set, the event Gathered will come at gatheredAt.
 	isGathering bool
 	gatheredAt  time.Time
 }
@@ -29,27 +32,27 @@ type outbox struct {
 func (o *outbox) isEmpty() bool { return len(o.waiting) == 0 && o.reports == 0 }
 
 // queueEnding puts an ending into the outbox. There is none if the claim is lost.
-func (c *workerCore) queueEnding(w *work, e *ending, now time.Time) {
+func (c *Core) queueEnding(w *Work, e *Ending, now time.Time) {
 	if e == nil {
-		c.ask(action{kind: doSettle, work: w, wasRefused: true})
+		c.ask(Action{Kind: DoSettle, Work: w, WasRefused: true})
 		return
 	}
 	if len(c.outbox.waiting) == 0 {
 		c.outbox.gatheredSince = now
 	}
-	e.work = w
+	e.Work = w
 	c.outbox.waiting = append(c.outbox.waiting, e)
 	c.claims.isIdle = false
 }
 
-func (c *workerCore) gathered(now time.Time) []action {
+func (c *Core) Gathered(now time.Time) []Action {
 	c.outbox.isGathering = false
 	return c.advance(now)
 }
 
-func (c *workerCore) reportMore(now time.Time) {
+func (c *Core) reportMore(now time.Time) {
 	o := &c.outbox
-	for len(o.waiting) > 0 && o.reports < maxReports {
+	for len(o.waiting) > 0 && o.reports < MaxReports {
 		due := c.reportDue()
 		if !now.Before(due) {
 			c.report(now)
@@ -58,18 +61,18 @@ func (c *workerCore) reportMore(now time.Time) {
 		if !o.isGathering || !due.Equal(o.gatheredAt) {
 			o.isGathering = true
 			o.gatheredAt = due
-			c.ask(action{kind: doGather, delay: due.Sub(now)})
+			c.ask(Action{Kind: DoGather, Delay: due.Sub(now)})
 		}
 		return
 	}
 }
 
 // reportDue returns when to send the outbox. Waiting is of no use once it has half of the jobs.
-func (c *workerCore) reportDue() time.Time {
+func (c *Core) reportDue() time.Time {
 	o := &c.outbox
 	due := o.gatheredSince
-	if o.reports > 0 && 2*len(o.waiting) < c.settings.concurrency {
-		due = due.Add(shortestGathering)
+	if o.reports > 0 && 2*len(o.waiting) < c.settings.Concurrency {
+		due = due.Add(pace.ShortestGathering)
 	} else if len(o.waiting) < c.awaited() {
 		due = due.Add(gathering)
 	}
@@ -79,54 +82,54 @@ func (c *workerCore) reportDue() time.Time {
 	return due
 }
 
-func (c *workerCore) report(now time.Time) {
+func (c *Core) report(now time.Time) {
 	o := &c.outbox
-	taken := fitting(o.waiting, func(e *ending) int { return len(e.body) })
-	r := &reportRequest{endings: slices.Clone(o.waiting[:taken])}
+	taken := wire.Fitting(o.waiting, func(e *Ending) int { return len(e.Body) })
+	r := &ReportRequest{Endings: slices.Clone(o.waiting[:taken])}
 	o.waiting = slices.Delete(o.waiting, 0, taken)
 	o.reports++
 	// An ending that has a sequel frees no slot yet.
-	if !c.lacksSession && slices.ContainsFunc(r.endings, func(e *ending) bool { return e.then == nil }) {
-		r.count = c.room()
-		r.names = c.claimNames(now)
+	if !c.lacksSession && slices.ContainsFunc(r.Endings, func(e *Ending) bool { return e.Then == nil }) {
+		r.Count = c.room()
+		r.Names = c.claimNames(now)
 	}
-	c.reserved += r.count
-	c.ask(action{kind: doReport, report: r})
+	c.reserved += r.Count
+	c.ask(Action{Kind: DoReport, Report: r})
 }
 
-func (c *workerCore) reported(r *reportRequest, answer reportAnswer, now time.Time) []action {
+func (c *Core) Reported(r *ReportRequest, answer ReportAnswer, now time.Time) []Action {
 	o := &c.outbox
 	o.reports--
-	c.reserved -= r.count
-	var problem *Error
-	for i, e := range r.endings {
-		err := answer.errs[i]
-		next := e.next(err, c.log)
-		if next == nil || next.action == "abandon" || next.action == "trash" {
-			delete(c.held, e.work)
+	c.reserved -= r.Count
+	var problem *wire.Error
+	for i, e := range r.Endings {
+		err := answer.Errs[i]
+		next := e.Next(err, c.log)
+		if next == nil || next.Action == "abandon" || next.Action == "trash" {
+			delete(c.held, e.Work)
 		}
 		switch {
 		case next == nil:
-			c.ask(action{kind: doSettle, work: e.work, wasRefused: err != nil})
+			c.ask(Action{Kind: DoSettle, Work: e.Work, WasRefused: err != nil})
 		case next != e && next.holds > 0:
-			next.work = e.work
+			next.Work = e.Work
 			c.hold(next, now)
 		default:
-			next.work = e.work
+			next.Work = e.Work
 			o.waiting = append(o.waiting, next)
 		}
 		if next == e {
 			problem = err
 		}
-		if err.has(ErrUnauthorized) {
+		if err.Has(wire.Unauthorized) {
 			c.fail(err, now)
 		}
 	}
 	if problem != nil {
-		c.log.Warn("can't report jobs yet", "error", problem)
+		c.log.Warn("can't report jobs yet", "error", problem.Public())
 		o.pausedUntil = now.Add(reportPause)
 	}
-	c.dropFilterIfRefused(r.names, answer.claimErr, now)
-	c.take(answer.works, r.names != nil, now)
+	c.dropFilterIfRefused(r.Names, answer.ClaimErr, now)
+	c.take(answer.Works, r.Names != nil, now)
 	return c.advance(now)
 }

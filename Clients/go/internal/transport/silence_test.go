@@ -1,26 +1,27 @@
-package jobboard
+package transport
 
 import (
 	"context"
-	"encoding/json"
 	"net"
 	"strings"
 	"testing"
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/expect"
+	"jobboard.example/jobboard.git/Clients/go/internal/pace"
 )
 
 func TestCopiesWaitForLongerWhileTheClusterIsSlowButNotAfterOneElection(t *testing.T) {
-	var p pace
+	var p pace.Pace
 	at := func(seconds time.Duration) time.Time { return time.Unix(1e9, 0).Add(seconds * time.Second) }
 	for range 8 {
-		p.sample(at(0), at(1))
+		p.Sample(at(0), at(1))
 	}
-	expect.Equal(t, p.threshold(at(1)), shortestSilence)
-	p.sample(at(1), at(2))
-	p.sample(at(2), at(3))
-	expect.Equal(t, []time.Duration{p.threshold(at(3)), p.threshold(at(100))}, []time.Duration{2 * time.Second, shortestSilence})
+	expect.Equal(t, p.Threshold(at(1)), pace.ShortestSilence)
+	p.Sample(at(1), at(2))
+	p.Sample(at(2), at(3))
+	expect.Equal(t, p.Threshold(at(3)), 2*time.Second)
+	expect.Equal(t, p.Threshold(at(100)), pace.ShortestSilence)
 	pauses := []time.Duration{pauseAfter(2, 4), pauseAfter(4, 4), pauseAfter(5, 4), pauseAfter(6, 4)}
 	expect.Equal(t, pauses, []time.Duration{3, 3, 6, 12})
 }
@@ -63,19 +64,6 @@ func TestASickNodeIsAvoidedForAWhileUnlessTheOthersFail(t *testing.T) {
 	copies := []*node{n.forCopy([]*node{c}, now), n.forCopy([]*node{c, b}, now), n.forCopy([]*node{c, b, a}, now)}
 	expect.Equal(t, copies, []*node{b, a, b})
 	expect.Equal(t, []string{n.failed(b, now).url, n.failed(c, now).url, first(time.Second)}, []string{"c", "a", "a"})
-}
-
-func TestAClaimIsNoStrayWhileARequestThatMayBringItIsInFlight(t *testing.T) {
-	now := time.Now()
-	beat := &heartbeat{}
-	expect.Equal(t, json.Unmarshal([]byte(`{"claims": [{"board": "b", "uuid": "u", "fence": 1}]}`), beat), nil)
-	l := newLedger("token", now.Add(time.Hour))
-	later := now.Add(time.Minute)
-	arrived := l.await(now)
-	expect.Equal(t, len(l.takeStrays(beat, now, 0))+len(l.takeStrays(beat, later, strayTime)), 0)
-	arrived()
-	l.await(later)
-	expect.Equal(t, len(l.takeStrays(beat, later, strayTime)), 1)
 }
 
 func TestAHostIsReachedAtItsLastAddressWhileItsLookUpHangsOrFails(t *testing.T) {

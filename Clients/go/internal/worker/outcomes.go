@@ -1,4 +1,4 @@
-package jobboard
+package worker
 
 import "time"
 
@@ -17,51 +17,51 @@ const (
 // heldOutcome is a consume that the cluster refuses for now, and that the checkpoint can't take.
 type heldOutcome struct {
 	// ending is nil while it is on its way to the cluster.
-	ending *ending
+	ending *Ending
 	due    time.Time
 }
 
 // heldSlots leaves one free, since the outcomes may wait for jobs that this worker must run.
-func (c *workerCore) heldSlots() int {
+func (c *Core) heldSlots() int {
 	if len(c.held) >= manyHeld {
 		return len(c.held)
 	}
-	return min(len(c.held), c.settings.concurrency-1)
+	return min(len(c.held), c.settings.Concurrency-1)
 }
 
-func (c *workerCore) hold(e *ending, now time.Time) {
+func (c *Core) hold(e *Ending, now time.Time) {
 	if !e.canWait(now) {
-		c.queueEnding(e.work, e.intoStep(), now)
+		c.queueEnding(e.Work, e.intoStep(), now)
 		return
 	}
 	if e.holds == 1 && !e.exceedsStep && len(c.held) >= manyHeld-1 {
 		// It would take the last slot, and so keep out the jobs whose end makes room for it.
 		record := e.intoStep()
 		e.exceedsStep = true
-		record.otherwise = e
-		c.queueEnding(e.work, record, now)
+		record.Otherwise = e
+		c.queueEnding(e.Work, record, now)
 		return
 	}
 	if e.holds == 1 {
 		const text = "the cluster refuses the outcome of a job for now, and it can't be stored; the worker keeps it and retries"
-		c.log.Warn(text, "task", e.job.Name, "job", e.job.UUID)
+		c.log.Warn(text, "task", e.Job.Name, "job", e.Job.UUID)
 	}
-	c.held[e.work] = heldOutcome{e, now.Add(min(firstHold<<min(e.holds-1, 8), longestHold))}
+	c.held[e.Work] = heldOutcome{e, now.Add(min(firstHold<<min(e.holds-1, 8), longestHold))}
 }
 
 // canWait lets a job with few failures left wait less, as it would with an outcome in its checkpoint.
-func (e *ending) canWait(now time.Time) bool {
+func (e *Ending) canWait(now time.Time) bool {
 	maxHolds := maxRefusals
-	if e.job.MaxFailures > 0 {
-		left := min(e.job.MaxFailures-e.job.countedFailures(), maxHolds)
+	if e.Job.MaxFailures > 0 {
+		left := min(e.Job.MaxFailures-e.Job.CountedFailures, maxHolds)
 		maxHolds = min(left*left, maxHolds)
 	}
-	hasTime := e.job.MaxRun == 0 || e.job.MaxRun.Duration()-now.Sub(e.work.claimedAt) > holdMargin
+	hasTime := e.Job.MaxRun == 0 || e.Job.MaxRun-now.Sub(e.Work.claimedAt) > holdMargin
 	return !e.isLastTry && e.holds < maxHolds && hasTime
 }
 
 // retryHeld queues the outcomes that are due. A worker that stops tries each once more.
-func (c *workerCore) retryHeld(now time.Time) {
+func (c *Core) retryHeld(now time.Time) {
 	for w, each := range c.held {
 		if each.ending != nil && (c.isStopping || !now.Before(each.due)) {
 			each.ending.isLastTry = c.isStopping

@@ -1,13 +1,16 @@
-package jobboard
+package worker
 
 import (
 	"strings"
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
 )
 
 const (
+	// UnknownDelay is the time until a job that this worker's code doesn't know is offered again.
+	UnknownDelay = 10 * time.Second
 	// filterTime is how long a worker remembers that its boards have jobs of other tasks, or that it can't avoid them.
 	filterTime = time.Minute
 	// These limit the names of one claim, the second as JSON. A claim that waits has at most 16 KiB in all.
@@ -19,15 +22,15 @@ const (
 type nameFilter struct{ neededUntil, uselessUntil time.Time }
 
 // claimNames returns the names for a claim, or nil for any job.
-func (c *workerCore) claimNames(now time.Time) []string {
+func (c *Core) claimNames(now time.Time) []string {
 	if !now.Before(c.filter.neededUntil) {
 		return nil
 	}
 	return c.usableNames(now)
 }
 
-func (c *workerCore) usableNames(now time.Time) []string {
-	names := c.settings.taskNames()
+func (c *Core) usableNames(now time.Time) []string {
+	names := c.settings.TaskNames()
 	if now.Before(c.filter.uselessUntil) || len(names) > maxNames || len(jsontext.Must(names)) > maxNamesBytes {
 		return nil
 	}
@@ -35,23 +38,24 @@ func (c *workerCore) usableNames(now time.Time) []string {
 }
 
 // leaveUnknown returns the ending for a job without a task. wasFiltered says whether its claim had names.
-func (c *workerCore) leaveUnknown(job *JobInfo, wasFiltered bool, now time.Time) *ending {
+func (c *Core) leaveUnknown(job *Job, wasFiltered bool, now time.Time) *Ending {
 	if wasFiltered {
 		c.filter.uselessUntil = now.Add(filterTime)
 	}
 	if c.usableNames(now) == nil {
-		c.log.Warn("no task has this name; the job is delayed", "task", job.Name, "job", job.UUID, "delay", unknownDelay)
-		return abandon(job, unknownDelay, false)
+		c.log.Warn("no task has this name; the job is delayed", "task", job.Name, "job", job.UUID, "delay", UnknownDelay)
+		return Abandon(job, UnknownDelay, false)
 	}
 	c.log.Warn("no task has this name; the job is left to other workers", "task", job.Name, "job", job.UUID)
 	c.filter.neededUntil = now.Add(filterTime)
-	return abandon(job, boardsDelay, true)
+	return Abandon(job, BoardsDelay, true)
 }
 
 // dropFilterIfRefused takes a claim's names and its error, and reports whether the cluster has refused the names.
-func (c *workerCore) dropFilterIfRefused(names []string, err *Error, now time.Time) bool {
+func (c *Core) dropFilterIfRefused(names []string, err *wire.Error, now time.Time) bool {
 	// The key may also name one of them, which no job can have.
-	isRefused := names != nil && (err.has(ErrUnsupported) || (err.has(ErrInvalidArgument) && strings.Contains(err.Key, "names")))
+	isAboutNames := err.Has(wire.InvalidArgument) && strings.Contains(err.Key, "names")
+	isRefused := names != nil && (isAboutNames || err.Has(wire.Unsupported))
 	if isRefused {
 		c.filter.uselessUntil = now.Add(filterTime)
 	}

@@ -1,14 +1,16 @@
-package jobboard
+package transport
 
 import (
 	"context"
 	"net/http"
 	"sync"
 	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
 )
 
 const (
-	sequencesPath = exchangePath + "/sessions"
+	sequencesPath = ExchangePath + "/sessions"
 	// A client is busy after this many exchanges without a session, within a minute. One that posts once opens none.
 	busyExchanges = 16
 	maxSequences  = 8
@@ -19,8 +21,8 @@ const (
 // sequence is a session that numbers exchanges, which costs the cluster less than a key for each.
 // It carries one exchange at a time, so each number acknowledges all before it.
 type sequence struct {
-	Token  string       `json:"session"`
-	TTL    Milliseconds `json:"ttl_ms"`
+	Token  string `json:"session"`
+	TTL    int64  `json:"ttl_ms"`
 	number int64
 	// usableUntil is well before it ends at the cluster, where a retry could no longer be recognised.
 	usableUntil time.Time
@@ -78,16 +80,16 @@ func (n *numbering) refused(now time.Time) {
 }
 
 // sequence returns nil if the exchange has to do without one.
-func (c *cluster) sequence(ctx context.Context, isUrgent bool) *sequence {
+func (c *Cluster) sequence(ctx context.Context, isUrgent bool) *sequence {
 	now := time.Now()
 	s, shouldOpen := c.numbering.take(isUrgent, now)
 	if !shouldOpen {
 		return s
 	}
 	s = &sequence{usableUntil: now.Add(trialTime)}
-	r := &request{method: http.MethodPost, path: sequencesPath, answer: s, isOptional: true}
-	if err := c.send(ctx, r); err != nil {
-		if !err.has(ErrUnavailable, ErrInterrupted) {
+	r := &Request{Method: http.MethodPost, Path: sequencesPath, Answer: s, isOptional: true}
+	if err := c.Send(ctx, r); err != nil {
+		if !err.Has(wire.Unavailable, wire.Interrupted) {
 			c.numbering.refused(now)
 		}
 		c.numbering.release(nil)
@@ -97,14 +99,14 @@ func (c *cluster) sequence(ctx context.Context, isUrgent bool) *sequence {
 }
 
 // closeSequences ends those that carry no exchange. If no node answers at once, they expire instead.
-func (c *cluster) closeSequences() {
+func (c *Cluster) closeSequences() {
 	c.numbering.mu.Lock()
 	idle := c.numbering.idle
 	c.numbering.idle = nil
 	c.numbering.mu.Unlock()
 	for _, s := range idle {
-		r := &request{method: http.MethodDelete, path: sequencesPath + "/" + s.Token, isOptional: true, limit: time.Second}
-		if c.send(c.life, r).isTransient() {
+		r := &Request{Method: http.MethodDelete, Path: sequencesPath + "/" + s.Token, isOptional: true, Limit: time.Second}
+		if c.Send(c.Life, r).IsTransient() {
 			return
 		}
 	}

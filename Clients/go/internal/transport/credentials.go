@@ -1,4 +1,4 @@
-package jobboard
+package transport
 
 import (
 	"bytes"
@@ -12,10 +12,12 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
 )
 
 var (
-	issuedToken = regexp.MustCompile(`jbt_[\w-]{16,}`)
+	IssuedToken = regexp.MustCompile(`jbt_[\w-]{16,}`)
 	validToken  = regexp.MustCompile(`^[!-~]{1,256}$`)
 )
 
@@ -46,14 +48,14 @@ func (f *watchedFile[T]) open(path string) (err error) {
 func (f *watchedFile[T]) load(stamp fs.FileInfo) error {
 	data, err := readFile(f.path)
 	if err != nil {
-		if issuedToken.MatchString(f.path) {
-			return invalid("expected the path of the %s, not a token", f.what)
+		if IssuedToken.MatchString(f.path) {
+			return wire.NewError(wire.InvalidArgument, "expected the path of the %s, not a token", f.what).Public()
 		}
-		return invalid("can't read the %s: %w", f.what, err)
+		return wire.NewError(wire.InvalidArgument, "can't read the %s: %w", f.what, err).Public()
 	}
 	content, err := f.parse(data)
 	if err != nil {
-		return invalid("the %s %s %v", f.what, f.path, err)
+		return wire.NewError(wire.InvalidArgument, "the %s %s %v", f.what, f.path, err).Public()
 	}
 	f.content = content
 	f.stamp = stamp
@@ -111,28 +113,29 @@ func parseAuthorities(data []byte) (*x509.CertPool, error) {
 	return pool, nil
 }
 
-// credentials are the client's token, and the authorities that it trusts instead of the system's.
-type credentials struct {
+// Credentials are the client's token, and the authorities that it trusts instead of the system's.
+type Credentials struct {
 	token       watchedFile[string]
 	authorities watchedFile[*x509.CertPool]
 }
 
-func newCredentials(config Config) (*credentials, error) {
-	c := &credentials{
-		token:       watchedFile[string]{what: "token file", parse: parseToken, log: config.Logger},
-		authorities: watchedFile[*x509.CertPool]{what: "CA file", parse: parseAuthorities, log: config.Logger},
+// NewCredentials reads the files. Any of the three may be empty.
+func NewCredentials(token, tokenFile, caFile string, log *slog.Logger) (*Credentials, error) {
+	c := &Credentials{
+		token:       watchedFile[string]{what: "token file", parse: parseToken, log: log},
+		authorities: watchedFile[*x509.CertPool]{what: "CA file", parse: parseAuthorities, log: log},
 	}
-	if config.Token != "" {
-		if config.TokenFile != "" {
-			return nil, invalid("set either Token or TokenFile, not both")
+	if token != "" {
+		if tokenFile != "" {
+			return nil, wire.NewError(wire.InvalidArgument, "set either Token or TokenFile, not both").Public()
 		}
 		var err error
-		if c.token.content, err = parseToken([]byte(config.Token)); err != nil {
-			return nil, invalid("a token %v", err)
+		if c.token.content, err = parseToken([]byte(token)); err != nil {
+			return nil, wire.NewError(wire.InvalidArgument, "a token %v", err).Public()
 		}
 	}
-	if err := c.token.open(config.TokenFile); err != nil {
+	if err := c.token.open(tokenFile); err != nil {
 		return nil, err
 	}
-	return c, c.authorities.open(config.CAFile)
+	return c, c.authorities.open(caFile)
 }

@@ -1,4 +1,4 @@
-package jobboard
+package transport
 
 import (
 	"context"
@@ -12,20 +12,20 @@ import (
 const surveyTime = time.Second
 
 // ask returns nil if the address doesn't say in time who it is.
-func (c *cluster) ask(ctx context.Context, to *node, token string) *reply {
+func (c *Cluster) ask(ctx context.Context, to *node, token string) *reply {
 	// A secure node names its history only to a caller that it knows, and every token may use this route.
-	a := c.newAttempt(ctx, to, &request{method: http.MethodGet, path: "/v1/whoami", isSurvey: true}, surveyTime, false)
+	a := c.newAttempt(ctx, to, &Request{Method: http.MethodGet, Path: "/v1/whoami", isSurvey: true}, surveyTime, false)
 	a.perform(token)
 	return a.reply
 }
 
 // findLeader looks for the leader's address in the background, if that is due. The caller has entered.
-func (c *cluster) findLeader(token string) {
+func (c *Cluster) findLeader(token string) {
 	for _, each := range c.nodes.doubtful(time.Now()) {
 		c.work.Add(1)
 		go func() {
 			defer c.work.Done()
-			if answer := c.ask(c.life, each, token); answer != nil {
+			if answer := c.ask(c.Life, each, token); answer != nil {
 				c.nodes.meet(each, answer)
 			}
 		}()
@@ -33,7 +33,7 @@ func (c *cluster) findLeader(token string) {
 }
 
 // survey asks all addresses which cluster they belong to, and picks one. Calls that need it together share one survey.
-func (c *cluster) survey(ctx context.Context, isNeeded func() bool) {
+func (c *Cluster) survey(ctx context.Context, isNeeded func() bool) {
 	if !isNeeded() {
 		return
 	}

@@ -1,4 +1,4 @@
-package jobboard
+package transport
 
 import (
 	"context"
@@ -14,7 +14,7 @@ const lookupTime = 150 * time.Millisecond
 // dialer opens connections, also while the look-up of a name hangs or fails.
 type dialer struct {
 	net.Dialer
-	credentials *credentials
+	credentials *Credentials
 	// known has the IP address and port of the last connection to each host and port.
 	known sync.Map
 }
@@ -29,7 +29,7 @@ func (d *dialer) dial(ctx context.Context, network, address string) (net.Conn, e
 	delay, endDelay := context.WithCancel(ctx)
 	fallback := make(chan net.Conn, 1)
 	go func() {
-		sleep(delay, lookupTime)
+		Sleep(delay, lookupTime)
 		connection, err := d.DialContext(ctx, network, known.(string))
 		if err == nil {
 			cancel()

@@ -1,4 +1,6 @@
-package jobboard
+// Package transport gets a request to a cluster and its answer back. It chooses among the nodes, sends copies while one is
+// silent, and lets concurrent operations share an exchange. Its retries have no second effect.
+package transport
 
 import (
 	"bytes"
@@ -14,17 +16,27 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
 )
 
 // maxCalls are in flight at once, apart from waits, shared exchanges and a worker's claims and heartbeats.
 const maxCalls = 64
 
-// cluster is what the clients of all boards share.
-type cluster struct {
-	timeout     time.Duration
-	log         *slog.Logger
-	traceparent func(context.Context) string
-	credentials *credentials
+// Settings is what a [Cluster] is made with.
+type Settings struct {
+	URLs      []string
+	Timeout   time.Duration
+	Log       *slog.Logger
+	UserAgent string
+	// DecodeOutcomes reads the answer to an exchange of that many operations.
+	DecodeOutcomes func(data []byte, count int) ([]Outcome, error)
+}
+
+// Cluster has the connections to one cluster, and what is known of its nodes.
+type Cluster struct {
+	Settings
+	credentials *Credentials
 	nodes       *nodes
 	// transport is used without an http.Client and has no Proxy, so neither a redirect nor HTTP_PROXY can divert a token.
 	transport *http.Transport
@@ -32,7 +44,6 @@ type cluster struct {
 	queue     queue
 	// surveying admits one survey at a time.
 	surveying chan struct{}
-	results   results
 	// calls admits maxCalls. isDown is set if the last of them found no node.
 	calls  chan struct{}
 	isDown atomic.Bool
@@ -43,24 +54,21 @@ type cluster struct {
 	// A proxy may ignore or refuse "Expect: 100-continue". These are set once it was met, and once it was refused.
 	meetsExpect, refusesExpect atomic.Bool
 
-	// markRefused is when a node last refused the mark of a default limit.
-	markRefused atomic.Pointer[time.Time]
-
-	// life ends when the client is closed. mu orders that with the start of work that Close waits for.
-	life context.Context
+	// Life ends when the client is closed. mu orders that with the start of work that Close waits for.
+	Life context.Context
 	end  context.CancelCauseFunc
 	mu   sync.RWMutex
 	work sync.WaitGroup
 }
 
-func newCluster(config Config, urls []string, credentials *credentials) *cluster {
-	c := &cluster{
-		timeout: config.Timeout, log: config.Logger, traceparent: config.Traceparent, credentials: credentials,
-		nodes: newNodes(urls, config.Logger), surveying: make(chan struct{}, 1),
-		results: results{watches: map[string]*watch{}}, calls: make(chan struct{}, maxCalls),
+// New connects at the first request.
+func New(settings Settings, credentials *Credentials) *Cluster {
+	c := &Cluster{
+		Settings: settings, credentials: credentials, nodes: newNodes(settings.URLs, settings.Log),
+		surveying: make(chan struct{}, 1), calls: make(chan struct{}, maxCalls),
 	}
-	c.life, c.end = context.WithCancelCause(context.Background())
-	dialer := &dialer{Dialer: net.Dialer{Timeout: c.timeout}, credentials: credentials}
+	c.Life, c.end = context.WithCancelCause(context.Background())
+	dialer := &dialer{Dialer: net.Dialer{Timeout: c.Timeout}, credentials: credentials}
 	c.transport = &http.Transport{
 		DialContext:         dialer.dial,
 		DialTLSContext:      dialer.dialTLS,
@@ -72,59 +80,65 @@ func newCluster(config Config, urls []string, credentials *credentials) *cluster
 	return c
 }
 
-// enter begins work that close waits for, unless the client is closed. The caller ends it with c.work.Done.
-func (c *cluster) enter() bool {
+// Enter begins work that Close waits for, unless the client is closed. The caller ends it with Leave.
+func (c *Cluster) Enter() bool {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
-	if c.life.Err() != nil {
+	if c.Life.Err() != nil {
 		return false
 	}
 	c.work.Add(1)
 	return true
 }
 
-// join is enter for work with a context, which then also ends with the client.
-func (c *cluster) join(ctx context.Context) (joined context.Context, leave func(), err *Error) {
-	if !c.enter() {
-		return nil, nil, interrupted(c.life)
+// Leave ends what Enter has begun.
+func (c *Cluster) Leave() { c.work.Done() }
+
+// HasToken reports whether requests carry one.
+func (c *Cluster) HasToken() bool { return c.credentials.token.get() != "" }
+
+// join is Enter for work with a context, which then also ends with the client.
+func (c *Cluster) join(ctx context.Context) (joined context.Context, leave func(), err *wire.Error) {
+	if !c.Enter() {
+		return nil, nil, wire.Interruption(c.Life)
 	}
 	joined, cancel := context.WithCancelCause(ctx)
-	stop := context.AfterFunc(c.life, func() { cancel(ErrClosed) })
+	stop := context.AfterFunc(c.Life, func() { cancel(wire.ErrClosed) })
 	return joined, func() { stop(); cancel(nil); c.work.Done() }, nil
 }
 
 // inTurn makes a call once fewer than maxCalls are in flight. Time in a queue that moves doesn't count towards its timeout.
-func (c *cluster) inTurn(ctx context.Context, call func() *Error) *Error {
+func (c *Cluster) inTurn(ctx context.Context, call func() *wire.Error) *wire.Error {
 	since := time.Now()
 	select {
 	case c.calls <- struct{}{}:
 		defer func() { <-c.calls }()
 	case <-ctx.Done():
-		return interrupted(ctx)
+		return wire.Interruption(ctx)
 	}
-	if c.isDown.Load() && time.Since(since) > c.timeout {
+	if c.isDown.Load() && time.Since(since) > c.Timeout {
 		return c.unsent()
 	}
 	err := call()
-	if !err.has(ErrInterrupted) {
-		c.isDown.Store(err.has(ErrUnavailable) && err.Reason != "archive")
+	if !err.Has(wire.Interrupted) {
+		c.isDown.Store(err.Has(wire.Unavailable) && err.Reason != "archive")
 	}
 	return err
 }
 
-// call is send in its turn.
-func (c *cluster) call(ctx context.Context, r *request) error {
-	return c.inTurn(ctx, func() *Error { return c.send(ctx, r) }).orNil()
+// Call is Send in its turn.
+func (c *Cluster) Call(ctx context.Context, r *Request) error {
+	return c.inTurn(ctx, func() *wire.Error { return c.Send(ctx, r) }).Public()
 }
 
-func (c *cluster) unsent() *Error {
-	return newError(ErrUnavailable, "the call was not sent, since no node answered within %v", c.timeout)
+func (c *Cluster) unsent() *wire.Error {
+	return wire.NewError(wire.Unavailable, "the call was not sent, since no node answered within %v", c.Timeout)
 }
 
-func (c *cluster) close() {
+func (c *Cluster) Close() {
 	c.closeSequences()
 	c.mu.Lock()
-	c.end(ErrClosed)
+	c.end(wire.ErrClosed)
 	c.mu.Unlock()
 	c.work.Wait()
 	c.transport.CloseIdleConnections()
@@ -149,26 +163,24 @@ func (r *reply) release() {
 // sessionToken is in the path of a heartbeat. A redirect may repeat it there, or in the query of a login page.
 var sessionToken = regexp.MustCompile(`/sessions/[^/?]+`)
 
-const badCertificate = "certificate"
-
-func noReply(cause error) *Error {
+func noReply(cause error) *wire.Error {
 	var certificate *tls.CertificateVerificationError
 	switch {
 	case errors.As(cause, &certificate):
-		err := newError(ErrUnavailable, "bad certificate: %v; is the CA file missing or wrong?", certificate.Err)
-		err.Reason = badCertificate
+		err := wire.NewError(wire.Unavailable, "bad certificate: %v; is the CA file missing or wrong?", certificate.Err)
+		err.Reason = wire.BadCertificate
 		return err
 	case errors.As(cause, &tls.RecordHeaderError{}):
-		return newError(ErrUnavailable, "the answer is not TLS; is TLS turned on at this port?")
+		return wire.NewError(wire.Unavailable, "the answer is not TLS; is TLS turned on at this port?")
 	case errors.Is(cause, context.DeadlineExceeded):
-		return newError(ErrUnavailable, "timed out")
+		return wire.NewError(wire.Unavailable, "timed out")
 	}
-	return newError(ErrUnavailable, "%v", cause)
+	return wire.NewError(wire.Unavailable, "%v", cause)
 }
 
 // read decodes a successful answer into target, if there is one, and otherwise returns the error.
-func (r *reply) read(url string, target any) *Error {
-	var problem struct{ Error *Error }
+func (r *reply) read(url string, target any) *wire.Error {
+	var problem struct{ Error *wire.Error }
 	switch {
 	case r.status/100 == 2:
 		if r.status == http.StatusNoContent && target == nil {
@@ -177,28 +189,32 @@ func (r *reply) read(url string, target any) *Error {
 		if target == nil {
 			target = &struct{}{}
 		}
-		if decodeAnswer(r.body, target) == nil {
+		decode, isFunction := target.(func([]byte) error)
+		if !isFunction {
+			decode = func(data []byte) error { return json.Unmarshal(data, target) }
+		}
+		if decode(r.body) == nil {
 			return nil
 		}
 	case json.Unmarshal(r.body, &problem) == nil && problem.Error != nil && problem.Error.Code != "":
 		return problem.Error
 	case r.status == http.StatusGatewayTimeout:
 		const text = "HTTP status 504 from a proxy; its node is silent, or its read timeout is too short"
-		return newError(ErrUnavailable, text).after(true)
+		return wire.NewError(wire.Unavailable, text).After(true)
 	case r.status == http.StatusRequestTimeout || r.status == http.StatusTooManyRequests || r.status >= 500:
-		return newError(ErrUnavailable, "HTTP status %d from a proxy", r.status).after(true)
+		return wire.NewError(wire.Unavailable, "HTTP status %d from a proxy", r.status).After(true)
 	case r.status == http.StatusRequestEntityTooLarge:
-		err := newError(ErrTooLarge, "the request is too large for the proxy at %s", url)
-		err.Reason = refusedByProxy
+		err := wire.NewError(wire.TooLarge, "the request is too large for the proxy at %s", url)
+		err.Reason = wire.RefusedByProxy
 		return err
 	case r.status/100 == 3 && r.location != "":
 		const text = "%s redirects to %.200q with HTTP status %d; redirects are not followed, so correct the URL or the proxy"
 		target, _, _ := strings.Cut(sessionToken.ReplaceAllString(r.location, "/sessions/<token>"), "?")
-		return newError(ErrBadAnswer, text, url, target, r.status).after(true)
+		return wire.NewError(wire.BadAnswer, text, url, target, r.status).After(true)
 	case r.status == 401 || r.status == 403 || r.status == 404 || r.status == 405:
 		const text = "a proxy or another server at %s has refused the request with HTTP status %d"
-		return newError(ErrBadAnswer, text, url, r.status).after(true)
+		return wire.NewError(wire.BadAnswer, text, url, r.status).After(true)
 	}
 	const text = "%s sent HTTP status %d without a jobboard answer; is it a node's HTTP port?"
-	return newError(ErrBadAnswer, text, url, r.status).after(true)
+	return wire.NewError(wire.BadAnswer, text, url, r.status).After(true)
 }

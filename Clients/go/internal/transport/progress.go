@@ -1,4 +1,4 @@
-package jobboard
+package transport
 
 import "time"
 

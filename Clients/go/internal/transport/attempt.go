@@ -1,4 +1,4 @@
-package jobboard
+package transport
 
 import (
 	"bytes"
@@ -26,9 +26,9 @@ var answerBuffers = sync.Pool{New: func() any { return &bytes.Buffer{} }}
 
 // attempt is one HTTP request to one address.
 type attempt struct {
-	cluster *cluster
+	cluster *Cluster
 	to      *node
-	request *request
+	request *Request
 	body    []byte
 	// isCopy is set if it is sent beside an earlier attempt.
 	isCopy bool
@@ -43,23 +43,23 @@ type attempt struct {
 
 	// One of these is set when it has ended.
 	reply *reply
-	err   *Error
+	err   *wire.Error
 	// wasResent is set if net/http has sent it twice, as it does with a key if a reused connection breaks.
 	wasResent bool
 }
 
 // newAttempt gives the address `limit` to answer after the request's wait. A copy doesn't wait again.
-func (c *cluster) newAttempt(ctx context.Context, to *node, r *request, limit time.Duration, isCopy bool) *attempt {
-	a := &attempt{cluster: c, to: to, request: r, body: r.body, isCopy: isCopy}
+func (c *Cluster) newAttempt(ctx context.Context, to *node, r *Request, limit time.Duration, isCopy bool) *attempt {
+	a := &attempt{cluster: c, to: to, request: r, body: r.Body, isCopy: isCopy}
 	if r.makeBody != nil {
-		a.body = r.makeBody(isCopy || r.wasRepeated)
+		a.body = r.makeBody(isCopy || r.WasRepeated)
 	}
 	a.progress = progress{began: time.Now(), limit: limit, size: int64(len(a.body)), backlog: int64(len(a.body))}
 	a.expects = len(a.body) > largeBody && !r.omitsExpect && !c.refusesExpect.Load()
 	a.progress.owesInterim = a.expects && c.meetsExpect.Load()
 	if !isCopy {
-		a.progress.wait = r.wait
-		a.progress.overtime = r.overtime
+		a.progress.wait = r.Wait
+		a.progress.overtime = r.Overtime
 	}
 	a.ctx, a.cancel = context.WithCancelCause(ctx)
 	return a
@@ -119,14 +119,14 @@ func (a *attempt) perform(token string) {
 	}
 	outgoing, err := a.outgoing(httptrace.WithClientTrace(a.ctx, trace), token, p.wait)
 	if err != nil {
-		a.err = invalid("a name in the request can't be part of a URL")
+		a.err = wire.NewError(wire.InvalidArgument, "a name in the request can't be part of a URL")
 		return
 	}
 	if pinned := c.nodes.begin(a.to, p.wait, p.began); pinned != "" && !a.request.isSurvey {
 		outgoing.Header["Jobboard-Cluster"] = []string{pinned}
 	}
 	a.reply, err = a.roundTrip(outgoing)
-	a.wasResent = a.request.key != "" && connections.Load() > 1
+	a.wasResent = a.request.Key != "" && connections.Load() > 1
 	now := time.Now()
 	due := p.began.Add(p.wait)
 	if err == nil {
@@ -143,24 +143,24 @@ func (a *attempt) perform(token string) {
 	if context.Cause(a.ctx) == context.DeadlineExceeded {
 		err = context.DeadlineExceeded
 	}
-	a.err = noReply(err).after(connections.Load() > 0)
+	a.err = noReply(err).After(connections.Load() > 0)
 }
 
 func (a *attempt) outgoing(ctx context.Context, token string, wait time.Duration) (*http.Request, error) {
 	r := a.request
-	target := a.to.url + a.request.path
-	if r.method == http.MethodGet && wait > 0 {
+	target := a.to.url + a.request.Path
+	if r.Method == http.MethodGet && wait > 0 {
 		separator := "?"
-		if strings.Contains(r.path, "?") {
+		if strings.Contains(r.Path, "?") {
 			separator = "&"
 		}
 		target += separator + "wait_ms=" + strconv.FormatInt(wire.Milliseconds(wait), 10)
 	}
-	outgoing, err := http.NewRequestWithContext(ctx, r.method, target, bytes.NewReader(a.body))
+	outgoing, err := http.NewRequestWithContext(ctx, r.Method, target, bytes.NewReader(a.body))
 	if err != nil {
 		return nil, err
 	}
-	header := http.Header{"Accept": {"application/json"}, "User-Agent": {"jobboard-go/" + Version}}
+	header := http.Header{"Accept": {"application/json"}, "User-Agent": {a.cluster.UserAgent}}
 	if a.body != nil {
 		header["Content-Type"] = []string{"application/json"}
 		header["Jobboard-Steps"] = []string{"1"}
@@ -173,8 +173,8 @@ func (a *attempt) outgoing(ctx context.Context, token string, wait time.Duration
 	if token != "" {
 		header["Authorization"] = []string{"Bearer " + token}
 	}
-	if r.key != "" {
-		header["Idempotency-Key"] = []string{r.key}
+	if r.Key != "" {
+		header["Idempotency-Key"] = []string{r.Key}
 	}
 	if r.keepsRefusals {
 		header["Jobboard-Keep-Refusals"] = []string{"1"}
@@ -201,8 +201,8 @@ func (a *attempt) roundTrip(outgoing *http.Request) (*reply, error) {
 		return nil, err
 	}
 	defer response.Body.Close()
-	if a.request.onAnswer != nil {
-		a.request.onAnswer()
+	if a.request.OnAnswer != nil {
+		a.request.OnAnswer()
 	}
 	a.note(func(p *progress) { p.receive(0, time.Now()) })
 	body := answerBuffers.Get().(*bytes.Buffer)
@@ -219,7 +219,7 @@ func (a *attempt) roundTrip(outgoing *http.Request) (*reply, error) {
 }
 
 // refusal returns the error of an attempt that has ended, or nil if its status is that of a success.
-func (a *attempt) refusal() *Error {
+func (a *attempt) refusal() *wire.Error {
 	if a.reply == nil || a.reply.status/100 == 2 {
 		return a.err
 	}

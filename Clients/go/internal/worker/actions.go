@@ -1,0 +1,134 @@
+package worker
+
+import (
+	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
+)
+
+// Settings is what the core knows of its worker.
+type Settings struct {
+	Concurrency int
+	Grace       time.Duration
+	// UntilIdle makes it stop once no job is running or ready.
+	UntilIdle bool
+	// TaskNames returns the names that have a handler by now.
+	TaskNames func() []string
+}
+
+// Job is what the core knows of a claimed job.
+type Job struct {
+	Board, UUID, Name string
+	Fence             int64
+	MaxRun            time.Duration
+	// CountedFailures count towards MaxFailures, and Signals is the size of the job's inbox.
+	MaxFailures, CountedFailures, Signals int
+	HasFormat5                            bool
+}
+
+type jobKey struct{ uuid, board string }
+
+// Work is a claimed job, until it has an ending and its handler has returned.
+type Work struct {
+	Job *Job
+	// Run is the loop's. The core never looks into it.
+	Run     any
+	HasTask bool
+	// Kept is the ending that an earlier attempt has stored because the cluster refused it for now, if any.
+	Kept *Ending
+
+	claimedAt time.Time
+
+	// Cause is set once the handler has been told to return. If it doesn't, verdict is reported: nil for a lost claim.
+	Cause   error
+	toldAt  time.Time
+	verdict *Ending
+	// HoldsUpCompensation is set if the verdict could start an OnTrash job, which must see the work that is still going on.
+	HoldsUpCompensation bool
+	// MayHaveHookAbove says the same of its callers' OnTrash jobs, but is cleared if they turn out to have none.
+	MayHaveHookAbove bool
+	// isStuck is set if it was reported although its handler has not returned.
+	isStuck bool
+}
+
+type actionKind string
+
+// What the core asks of the loop, with the fields of the action that each has.
+const (
+	// Claim. Answered by Claimed or ClaimFailed, perhaps after ClaimOverdue.
+	DoClaim actionKind = "claim"
+	// Report. Answered by Reported.
+	DoReport actionKind = "report"
+	// Delay. Answered by Gathered after that time, unless another such action comes first.
+	DoGather actionKind = "gather"
+	// Work. Answered by Finished.
+	DoStart actionKind = "start"
+	// Work, Cause. Ends the handler's context.
+	DoEnd actionKind = "end"
+	// Work, Cause. Its job is being reported, although its handler has not returned.
+	DoForget actionKind = "forget"
+	// Work, WasRefused. Nothing more will be sent about its claim.
+	DoSettle actionKind = "settle"
+	// Interrupts the claims in flight, which are still answered.
+	DoStopClaims actionKind = "stop_claims"
+)
+
+// Action is something that the loop must do.
+type Action struct {
+	Kind       actionKind
+	Work       *Work
+	Claim      *ClaimRequest
+	Report     *ReportRequest
+	Delay      time.Duration
+	Cause      error
+	WasRefused bool
+}
+
+// ClaimRequest waits at a node for up to Count jobs.
+type ClaimRequest struct {
+	Count int
+	Wait  time.Duration
+	// Names, unless nil, are the only ones that it may bring.
+	Names []string
+	// Failures is how many claims in a row have failed, to back off by.
+	Failures int
+	// RecoversStrays is set if it first abandons what an unanswered claim may have got.
+	RecoversStrays bool
+	// If MayBeOverdue is set, the core wants to hear of a silence of at least Threshold.
+	MayBeOverdue bool
+	Threshold    time.Duration
+	// Overtime is added to the time that the node has to answer.
+	Overtime time.Duration
+
+	// isOverdue belongs to the core.
+	isOverdue bool
+}
+
+// ClaimAnswer is what has become of a ClaimRequest.
+type ClaimAnswer struct {
+	Sent  time.Time
+	Works []*Work
+	// MayHaveStrays is set if the request may have claimed other jobs than these.
+	MayHaveStrays bool
+}
+
+// ReportRequest sends endings, and claims up to Count jobs that replace them in the same exchange.
+type ReportRequest struct {
+	Endings []*Ending
+	Count   int
+	Names   []string
+}
+
+// ReportAnswer is what has become of a ReportRequest.
+type ReportAnswer struct {
+	// Errs has an error or nil for each ending.
+	Errs     []*wire.Error
+	ClaimErr *wire.Error
+	Works    []*Work
+}
+
+// FinishedRun is a handler that has returned. Its ending is nil if the claim is lost.
+type FinishedRun struct {
+	Work   *Work
+	Ending *Ending
+}

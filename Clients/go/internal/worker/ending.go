@@ -1,0 +1,351 @@
+package worker
+
+import (
+	"cmp"
+	"encoding/json"
+	"log/slog"
+	"slices"
+	"strings"
+	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
+	"jobboard.example/jobboard.git/Clients/go/internal/replay"
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
+)
+
+const (
+	// BoardsDelay leaves the delay to the board: its backoff after a failure, and otherwise none.
+	BoardsDelay time.Duration = -1
+	// postponement is the longest until a job tries again to call children that were refused for now.
+	postponement    = 5 * time.Second
+	maxFailureBytes = 16 << 10
+)
+
+// Ending is a request that ends a claim, or one that has to come before such a request.
+type Ending struct {
+	Job    *Job
+	Action string
+	Body   []byte
+	// Work is set once it is in the outbox.
+	Work *Work
+	// Then is sent once this one has succeeded, and Otherwise is sent if it was refused.
+	Then, Otherwise *Ending
+
+	// Of a consume.
+	result    json.RawMessage
+	followUps []FollowUp
+	// Unread counts the signals in the inbox, and Abandoned names the waits that have taken one in vain.
+	Unread    int
+	Abandoned []string
+	// holds counts how often it has had to wait in the worker, since the checkpoint can't take it.
+	holds int
+	// IsStored is set if an earlier attempt has stored it, and isLastTry if it must not wait again.
+	IsStored, isLastTry bool
+	// exceedsStep is set if it waits because no step takes it either.
+	exceedsStep bool
+	// refusal is why it waits.
+	refusal *wire.Error
+	// Of an abandon.
+	hasDelay bool
+	// Of a record.
+	steps    []replay.NewStep
+	awaited  []string
+	needsAll bool
+}
+
+// About begins an operation on a claim.
+func About(job *Job, action string) jsontext.Object {
+	body := jsontext.Object(nil).String("action", action)
+	return body.String("board", job.Board).String("uuid", job.UUID).Int("fence", job.Fence)
+}
+
+// FollowUp is a job that is posted with a consume. Encode takes whether to mark a default limit of failures.
+type FollowUp struct {
+	Encode             func(isMarked bool) []byte
+	HasKey, HasParents bool
+}
+
+// Consume completes a job.
+func Consume(job *Job, result json.RawMessage, followUps []FollowUp) *Ending {
+	body := withOutcome(About(job, "consume"), result, followUps, job.HasFormat5)
+	return &Ending{Job: job, Action: "consume", Body: body, result: result, followUps: followUps, Unread: job.Signals}
+}
+
+// withOutcome takes no marks for an outcome that is stored, since an older worker may have to read that.
+func withOutcome(body jsontext.Object, result json.RawMessage, followUps []FollowUp, isMarked bool) []byte {
+	items := make([][]byte, len(followUps))
+	for i, job := range followUps {
+		items[i] = job.Encode(isMarked)
+	}
+	return body.Raw("result", result).Array("post", items).End()
+}
+
+// withDelay completes an abandon.
+func withDelay(job *Job, body jsontext.Object, delay time.Duration) *Ending {
+	if delay >= 0 {
+		body = body.Int("delay_ms", wire.Milliseconds(delay))
+	}
+	return &Ending{Job: job, Action: "abandon", Body: body.End(), hasDelay: delay >= 0}
+}
+
+// Abandon returns a job to the board without a failure. If it is unstarted, the claim is not counted either.
+func Abandon(job *Job, delay time.Duration, isUnstarted bool) *Ending {
+	return withDelay(job, About(job, "abandon").Flag("unstarted", isUnstarted), delay)
+}
+
+func Fail(job *Job, failure string, delay time.Duration) *Ending {
+	return withDelay(job, About(job, "abandon").String("failure", FailureText(failure)), delay)
+}
+
+func Trash(job *Job, reason string) *Ending {
+	return &Ending{Job: job, Action: "trash", Body: About(job, "trash").String("reason", FailureText(reason)).End()}
+}
+
+// Saving stores a checkpoint, if there is one, before the claim ends.
+func Saving(job *Job, checkpoint []byte) *Ending {
+	return &Ending{Job: job, Action: "extend", Body: About(job, "extend").Raw("checkpoint", checkpoint).End()}
+}
+
+// FailureText makes any text acceptable as a failure. A long one loses its middle.
+func FailureText(text string) string {
+	text = strings.ToValidUTF8(text, "\ufffd")
+	if len(text) > maxFailureBytes {
+		const half = maxFailureBytes/2 - 8
+		return strings.ToValidUTF8(text[:half]+"\n[...]\n"+text[len(text)-half:], "")
+	}
+	if strings.TrimSpace(text) == "" {
+		return "an error without a message"
+	}
+	return text
+}
+
+// Suspend records the steps, and ends the claim until all or any of the awaited ones are settled.
+func Suspend(job *Job, steps []replay.NewStep, awaited []string, needsAll bool) *Ending {
+	batches := replay.Batches(steps)
+	e := recording(job, batches[len(batches)-1], awaited, needsAll)
+	for _, batch := range slices.Backward(batches[:len(batches)-1]) {
+		earlier := recording(job, batch, nil, true)
+		earlier.Then = e
+		e = earlier
+	}
+	return e
+}
+
+func recording(job *Job, steps []replay.NewStep, awaited []string, needsAll bool) *Ending {
+	body := WithSteps(About(job, "record"), job, steps)
+	if len(awaited) > 0 {
+		key := "any"
+		if needsAll {
+			key = "all"
+		}
+		body = body.Raw("suspend", jsontext.Object{}.Raw(key, jsontext.Must(awaited)).End())
+	}
+	return &Ending{Job: job, Action: "record", Body: body.End(), steps: steps, awaited: awaited, needsAll: needsAll}
+}
+
+// Children returns how many of its steps are children. Except in a race, they come first.
+func (e *Ending) Children() (count int) {
+	for _, step := range e.steps {
+		if step.Board != "" {
+			count++
+		}
+	}
+	return count
+}
+
+// IsAboutSteps reports whether a later run would come to the same ending, without repeating any work.
+func (e *Ending) IsAboutSteps() bool { return e.Action == "record" || e.Action == "continue" }
+
+// halved has half of its children. The job wakes when the last of those ends, and can then call the others.
+func (e *Ending) halved() *Ending {
+	all := e.Children()
+	dropped := map[string]bool{}
+	for _, step := range e.steps[all/2 : all] {
+		dropped[step.Name] = true
+	}
+	awaited := []string{e.steps[all/2-1].Name}
+	for _, name := range e.awaited {
+		if !e.needsAll && !dropped[name] && name != awaited[0] && len(awaited) < replay.MaxStepsAtOnce {
+			awaited = append(awaited, name)
+		}
+	}
+	return recording(e.Job, slices.Concat(e.steps[:all/2], e.steps[all:]), awaited, false)
+}
+
+func (e *Ending) isPostponedBy(err *wire.Error) bool {
+	refusesChildren := e.Children() > 0 && err.Has(wire.QuotaExceeded, wire.Paused, wire.Overloaded)
+	return refusesChildren || (e.IsAboutSteps() && err.Has(wire.ReadOnly))
+}
+
+// isRefusedBy reports whether its content is not acceptable, so that the claim still stands.
+func (e *Ending) isRefusedBy(err *wire.Error) bool {
+	// A missing dependency has the same code as a missing job. If it was the job, the next request shows that.
+	mayLack := e.Children() > 0 || slices.ContainsFunc(e.followUps, func(job FollowUp) bool { return job.HasParents })
+	return err.Has(wire.InvalidArgument, wire.TooLarge, wire.Duplicate, wire.ReadOnly, wire.QuotaExceeded, wire.Unsupported) ||
+		e.isPostponedBy(err) || (mayLack && err.Has(wire.NotFound)) || (e.Children() > 0 && err.Has(wire.Forbidden))
+}
+
+// Next takes the ending's error, if any, and returns what to send next: nothing, the same again, or another.
+func (e *Ending) Next(err *wire.Error, log *slog.Logger) *Ending {
+	if err == nil {
+		return e.Then
+	}
+	isRefused := e.isRefusedBy(err)
+	job := e.Job
+	if !isRefused && (err.IsTransient() || err.Has(wire.BadAnswer, wire.Interrupted, wire.Closed)) {
+		return e
+	}
+	log = log.With("task", job.Name, "job", job.UUID, "error", err.Public())
+	switch {
+	case !isRefused && (err.IsClaimLost() || err.Has(wire.NotFound)):
+		if e.Action == "consume" {
+			log.Warn("a job has finished after its claim had ended, and may run again")
+		}
+		return nil
+	case isRefused && e.Otherwise != nil:
+		return e.Otherwise
+	case isRefused && e.IsAboutSteps():
+		return e.unsuspended(err, log)
+	case isRefused && e.holds > 0 && e.mayPassAfter(err):
+		return e.heldAgain(err)
+	}
+	log.Error("the cluster refused the outcome of a job")
+	switch {
+	case isRefused && e.Action == "consume":
+		return e.unconsumed(err)
+	case isRefused && (e.Action != "abandon" || e.hasDelay):
+		return Fail(job, "the cluster refused the outcome: "+err.Message, BoardsDelay)
+	}
+	// The heartbeats will find the claim, and abandon it.
+	return nil
+}
+
+// unsuspended relies on the next run, which skips the recorded steps and comes to the same wait.
+func (e *Ending) unsuspended(err *wire.Error, log *slog.Logger) *Ending {
+	if err.Has(wire.QuotaExceeded) && e.Children() > 1 && e.steps[0].Race == "" {
+		// The quota may never have room for all at once.
+		return e.halved()
+	}
+	if e.isPostponedBy(err) {
+		// The loop warns of a full cluster, and less often.
+		if !err.Has(wire.ReadOnly, wire.QuotaExceeded) {
+			log.Warn("a job is postponed, since the cluster refused what it waits for")
+		}
+		return Abandon(e.Job, postponement/2+spread(e.Job.Fence, postponement/2), true)
+	}
+	text := "the cluster refused what the job waits for: " + err.Message
+	if e.Action == "continue" {
+		log.Error("the cluster refused to start a job again")
+		text = "the cluster refused to start the job again: " + err.Message
+	} else {
+		log.Error("the cluster refused what a job waits for")
+	}
+	if err.Has(wire.InvalidArgument, wire.TooLarge) {
+		return Trash(e.Job, text)
+	}
+	return Fail(e.Job, text, BoardsDelay)
+}
+
+// spread scatters consecutive fences over a span, so that jobs that are postponed together don't return together.
+func spread(fence int64, span time.Duration) time.Duration {
+	const golden = 0x9e3779b97f4a7c15
+	return time.Duration(uint64(fence) * golden % uint64(span))
+}
+
+// mayPassAfter reports whether a consume that was refused may succeed later.
+func (e *Ending) mayPassAfter(err *wire.Error) bool {
+	hasKeys := slices.ContainsFunc(e.followUps, func(job FollowUp) bool { return job.HasKey })
+	return err.Has(wire.ReadOnly, wire.QuotaExceeded, wire.NotFound, wire.Unsupported) || (hasKeys && err.Has(wire.Duplicate))
+}
+
+// held returns the consume for its next try.
+func (e *Ending) held(err *wire.Error) *Ending {
+	again := *e
+	again.holds++
+	again.refusal = err
+	return &again
+}
+
+func (e *Ending) heldAgain(err *wire.Error) *Ending {
+	if !err.Has(wire.NotFound) {
+		return e.held(err)
+	}
+	// This shows whether it is a dependency that is missing, or the job.
+	probe := Saving(e.Job, nil)
+	probe.Then = e.held(err)
+	probe.Otherwise = probe.Then
+	return probe
+}
+
+// unconsumed keeps the outcome in the checkpoint if the refusal may pass, so that the next attempt only reports it again.
+// If that is refused too, the worker holds it.
+func (e *Ending) unconsumed(err *wire.Error) *Ending {
+	if !e.mayPassAfter(err) {
+		return Trash(e.Job, "the task has run, but the cluster refused the outcome: "+err.Message)
+	}
+	if e.IsStored {
+		return e.postponed(err)
+	}
+	outcome := withOutcome(nil, e.result, e.followUps, false)
+	kept := jsontext.Object{}.Raw(wire.StepsKey, []byte("{}")).Raw(wire.OutcomeKey, outcome)
+	save := Saving(e.Job, kept.End())
+	save.Then = e.postponed(err)
+	save.Otherwise = e.held(err)
+	return save
+}
+
+// intoStep stores an outcome that can't be held any longer. If no step takes it either, the task runs again.
+func (e *Ending) intoStep() *Ending {
+	step := replay.Result(replay.OutcomeStep, "value", withOutcome(nil, e.result, e.followUps, false))
+	record := recording(e.Job, []replay.NewStep{step}, nil, true)
+	record.Then = e.postponed(e.refusal)
+	record.Otherwise = Fail(e.Job, "the cluster refused the outcome: "+e.refusal.Message, BoardsDelay)
+	return record
+}
+
+// postponed ends the claim of an outcome that is stored.
+func (e *Ending) postponed(err *wire.Error) *Ending {
+	return Fail(e.Job, "the cluster refused the outcome, which is kept for the next attempt: "+err.Message, BoardsDelay)
+}
+
+// WithSteps adds a batch to a record.
+func WithSteps(body jsontext.Object, job *Job, steps []replay.NewStep) jsontext.Object {
+	items := make([][]byte, len(steps))
+	var board, race string
+	for i, step := range steps {
+		items[i] = step.Body
+		board = cmp.Or(board, step.Board)
+		race = step.Race
+	}
+	if board != job.Board {
+		body = body.String("child_board", board)
+	}
+	return body.Flag("first", race != "").Array("steps", items)
+}
+
+// WarnOfSignals is for a consume that has succeeded. lost is the cluster's count, which includes signals that came late.
+func (e *Ending) WarnOfSignals(lost int, log *slog.Logger) {
+	unread := max(lost, e.Unread)
+	if unread == 0 && len(e.Abandoned) == 0 {
+		return
+	}
+	text := "a job is complete, but some of its signals were not received"
+	if unread > 0 {
+		text += "; a loop keeps its signals with ContinueWith"
+	}
+	if len(e.Abandoned) > 0 {
+		text += "; a wait that was abandoned has taken one, which the losers of First don't"
+		log = log.With("steps", e.Abandoned)
+	}
+	log.Warn(text, "task", e.Job.Name, "job", e.Job.UUID, "signals", unread+len(e.Abandoned))
+}
+
+// Continuing takes the waits whose signals go back to the inbox.
+func Continuing(job *Job, details json.RawMessage, unread []replay.Step) *Ending {
+	var names [][]byte
+	for _, step := range unread[:min(len(unread), replay.MaxStepsAtOnce)] {
+		names = append(names, jsontext.Must(step.Name))
+	}
+	body := About(job, "continue").Raw("details", details).Array("unread", names)
+	return &Ending{Job: job, Action: "continue", Body: body.End()}
+}
