@@ -11,6 +11,7 @@ from collections import defaultdict
 from collections.abc import Iterator
 from pathlib import Path
 
+from old_go_aliases import adapt_inside_tests
 from releases import ROOT, commit_of, unpack
 from toolchains import TOOLS, attempt, output, share_tools
 
@@ -116,8 +117,10 @@ def go_module_outcomes(module: Path, prefix: str, logs: Path) -> Outcomes:
     """Runs the tests from outside a package first, and then those from inside, whose ids have `/inside` after the prefix."""
     sources = {file: file.read_text() for file in module.rglob("*_test.go")}
     outside = {file for file, text in sources.items() if re.search(r"^package \w+_test$", text, re.MULTILINE)}
+    # These have no tests, but show private names to the tests from outside.
+    exports = {file for file in sources if file.name == "export_test.go"}
     outcomes = {}
-    for files, name in ((outside, prefix), (sources.keys() - outside, f"{prefix}/inside")):
+    for files, name in ((outside | exports, prefix), (sources.keys() - outside, f"{prefix}/inside")):
         for file, text in sources.items():
             file.unlink(missing_ok=True)
             if file in files and file.parent.is_dir():
@@ -129,6 +132,7 @@ def go_module_outcomes(module: Path, prefix: str, logs: Path) -> Outcomes:
 def run_go(tree: Path, commit: str, logs: Path) -> Outcomes:
     provide_libraries(tree, commit)
     unpack_adapted(tree, commit, f"{GO}/*_test.go")
+    adapt_inside_tests(tree / GO)
     outcomes = go_module_outcomes(tree / GO, "Tests/GoTests/library", logs)
     for module in [tree / "Examples/Go", *sorted(file.parent for file in tree.glob("Tests/GoTests/*/go.mod"))]:
         outcomes |= go_outcomes(module, f"Tests/GoTests/{'example' if module.name == 'Go' else module.name}", logs)
