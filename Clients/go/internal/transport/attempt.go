@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptrace"
 	"net/textproto"
@@ -37,9 +38,10 @@ type attempt struct {
 	ctx     context.Context
 	cancel  context.CancelCauseFunc
 
-	mu       sync.Mutex
-	progress progress
-	timer    *time.Timer
+	mu         sync.Mutex
+	progress   progress
+	timer      *time.Timer
+	connection net.Conn
 
 	// One of these is set when it has ended.
 	reply *reply
@@ -80,6 +82,15 @@ func (a *attempt) note(change func(*progress)) {
 	change(&a.progress)
 }
 
+// noteSilence makes new connections prefer the other addresses that the node's name may have.
+func (a *attempt) noteSilence() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.connection != nil {
+		a.cluster.dialer.noteSilence(a.connection)
+	}
+}
+
 // expire ends the attempt at its deadline.
 func (a *attempt) expire() {
 	p := a.observe()
@@ -101,7 +112,10 @@ func (a *attempt) perform(token string) {
 	defer a.cancel(nil)
 	defer a.note(func(*progress) { a.timer.Stop(); a.timer = nil })
 	var connections atomic.Int32
-	trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connections.Add(1) }}
+	trace := &httptrace.ClientTrace{GotConn: func(got httptrace.GotConnInfo) {
+		connections.Add(1)
+		a.note(func(*progress) { a.connection = got.Conn })
+	}}
 	if p.size > largeBody {
 		trace.Got1xxResponse = func(int, textproto.MIMEHeader) error {
 			c.meetsExpect.Store(true)
@@ -141,6 +155,7 @@ func (a *attempt) perform(token string) {
 	}
 	c.nodes.unanswered(a.to, due, now)
 	if context.Cause(a.ctx) == context.DeadlineExceeded {
+		a.noteSilence()
 		err = context.DeadlineExceeded
 	}
 	a.err = noReply(err).After(connections.Load() > 0)

@@ -40,6 +40,7 @@ type Cluster struct {
 	nodes       *nodes
 	// transport is used without an http.Client and has no Proxy, so neither a redirect nor HTTP_PROXY can divert a token.
 	transport *http.Transport
+	dialer    *dialer
 	numbering numbering
 	queue     queue
 	// surveying admits one survey at a time.
@@ -68,10 +69,10 @@ func New(settings Settings, credentials *Credentials) *Cluster {
 		surveying: make(chan struct{}, 1), calls: make(chan struct{}, maxCalls),
 	}
 	c.Life, c.end = context.WithCancelCause(context.Background())
-	dialer := &dialer{Dialer: net.Dialer{Timeout: c.Timeout}, credentials: credentials}
+	c.dialer = &dialer{Dialer: net.Dialer{Timeout: c.Timeout}, credentials: credentials}
 	c.transport = &http.Transport{
-		DialContext:         dialer.dial,
-		DialTLSContext:      dialer.dialTLS,
+		DialContext:         c.dialer.dial,
+		DialTLSContext:      c.dialer.dialTLS,
 		DisableCompression:  true,
 		MaxIdleConnsPerHost: 2 * maxCalls,
 		IdleConnTimeout:     20 * time.Second,

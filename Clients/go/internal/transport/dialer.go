@@ -3,9 +3,15 @@ package transport
 import (
 	"context"
 	"crypto/tls"
+	"errors"
+	"maps"
 	"net"
+	"slices"
 	"sync"
+	"syscall"
 	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/pace"
 )
 
 // lookupTime is how long a connection by name may take before the address that the name last had is tried too.
@@ -17,6 +23,8 @@ type dialer struct {
 	credentials *Credentials
 	// known has the IP address and port of the last connection to each host and port.
 	known sync.Map
+	// silent has the last time at which each IP address and port has owed an answer for too long.
+	silent sync.Map
 }
 
 func (d *dialer) dial(ctx context.Context, network, address string) (net.Conn, error) {
@@ -52,9 +60,47 @@ func (d *dialer) dial(ctx context.Context, network, address string) (net.Conn, e
 }
 
 func (d *dialer) dialByName(ctx context.Context, network, address string) (net.Conn, error) {
-	connection, err := d.DialContext(ctx, network, address)
+	connection, err := d.dialAvoidingSilent(ctx, network, address)
 	if err == nil {
 		d.known.Store(address, connection.RemoteAddr().String())
+	}
+	return connection, err
+}
+
+func (d *dialer) noteSilence(connection net.Conn) {
+	now := time.Now()
+	d.silent.Range(func(address, since any) bool {
+		if now.Sub(since.(time.Time)) > cooldown {
+			d.silent.CompareAndDelete(address, since)
+		}
+		return true
+	})
+	d.silent.Store(connection.RemoteAddr().String(), now)
+}
+
+// dialAvoidingSilent prefers a name's other addresses. The system accepts connections for a frozen node, so dialing alone
+// would always end there. If no other address is left, it takes the one that has been silent the longest ago.
+func (d *dialer) dialAvoidingSilent(ctx context.Context, network, address string) (net.Conn, error) {
+	// The addresses of the two IP versions are tried side by side.
+	var mu sync.Mutex
+	skipped := map[string]time.Time{}
+	avoiding := d.Dialer
+	avoiding.Control = func(_, resolved string, _ syscall.RawConn) error {
+		since, isSilent := d.silent.Load(resolved)
+		if !isSilent || time.Since(since.(time.Time)) > cooldown {
+			return nil
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		skipped[resolved] = since.(time.Time)
+		return errors.New("the address is silent")
+	}
+	connection, err := avoiding.DialContext(ctx, network, address)
+	mu.Lock()
+	rest := slices.SortedFunc(maps.Keys(skipped), func(a, b string) int { return skipped[a].Compare(skipped[b]) })
+	mu.Unlock()
+	for i := 0; err != nil && i < len(rest); i++ {
+		connection, err = d.DialContext(ctx, network, rest[i])
 	}
 	return connection, err
 }
@@ -66,6 +112,8 @@ func (d *dialer) dialTLS(ctx context.Context, network, address string) (net.Conn
 	if err != nil {
 		return nil, err
 	}
+	// No attempt knows of the connection before the handshake has ended.
+	defer time.AfterFunc(pace.ShortestSilence, func() { d.noteSilence(plain) }).Stop()
 	host, _, _ := net.SplitHostPort(address)
 	secure := tls.Client(plain, &tls.Config{RootCAs: d.credentials.authorities.get(), ServerName: host})
 	if err := secure.HandshakeContext(ctx); err != nil {

@@ -123,6 +123,12 @@ func (x *race) check() {
 	if !now.Before(p.deadline()) {
 		return
 	}
+	// The earlier attempts were noted when their copies were due.
+	if len(x.open) == 0 {
+		x.first.noteSilence()
+	} else {
+		x.open[len(x.open)-1].noteSilence()
+	}
 	// Behind one address, the idle connections may lead to the same node.
 	c.transport.CloseIdleConnections()
 	if len(x.copies) == 0 {
