@@ -112,8 +112,8 @@ func (x *race) check() {
 	p := x.first.observe()
 	due := p.suspectFrom(x.threshold, c.uploadRate.Load())
 	for _, each := range x.open {
-		if other := each.observe(); other.isFlowing() && other.suspectFrom(x.threshold, 0).After(due) {
-			due = other.suspectFrom(x.threshold, 0)
+		if other := each.observe(); other.isFlowing() && other.nextCopyFrom(&p, x.threshold).After(due) {
+			due = other.nextCopyFrom(&p, x.threshold)
 		}
 	}
 	if due.After(now) {

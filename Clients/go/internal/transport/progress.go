@@ -70,6 +70,15 @@ func (p *progress) suspectFrom(threshold time.Duration, rate int64) time.Time {
 	return p.began.Add(p.wait + threshold + transferTime(p.size, rate))
 }
 
+// nextCopyFrom is when a copy is suspect too. If it and the first attempt were both asked for a large body, the link is
+// probably slow, and a third upload would only take its share of that.
+func (p *progress) nextCopyFrom(first *progress, threshold time.Duration) time.Time {
+	if !p.acceptedAt.IsZero() && !first.acceptedAt.IsZero() {
+		return p.deadline()
+	}
+	return p.suspectFrom(threshold, 0)
+}
+
 // excused returns the time of a failed attempt that doesn't count towards the call's timeout: its wait and its transfer.
 func (p *progress) excused(now time.Time) time.Duration {
 	excused := p.wait + p.overtime + min(p.lastByte.Sub(p.firstByte), transferTime(p.received, slowestDownload))

@@ -93,3 +93,13 @@ func TestARedirectIsNamedWithoutASessionsToken(t *testing.T) {
 	err := (&reply{status: 308, location: "https://x/v1/sessions/secret?next=secret"}).read("a", nil)
 	expect.Equal(t, strings.Contains(err.Message, `"https://x/v1/sessions/<token>"`), true)
 }
+
+func TestTwoUploadsThatShareASlowLinkGetNoThird(t *testing.T) {
+	began := time.Now()
+	silent := progress{began: began, limit: 3 * time.Second, size: 900_000, backlog: 900_000}
+	uploading := silent
+	uploading.acceptedAt = began
+	bothAtOneMegabit := began.Add(transferTime(2*uploading.size, 125_000))
+	expect.Equal(t, uploading.nextCopyFrom(&uploading, time.Second).After(bothAtOneMegabit), true)
+	expect.Equal(t, uploading.nextCopyFrom(&silent, time.Second), uploading.suspectFrom(time.Second, 0))
+}
