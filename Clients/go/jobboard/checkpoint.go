@@ -93,6 +93,7 @@ func keptSteps(checkpoint []byte) (steps []replay.Step) {
 // keptOutcome returns the ending that an earlier attempt has stored because it was refused for now, or nil.
 func keptOutcome(job *JobInfo) *worker.Ending {
 	data := envelope(job.Checkpoint)[wire.OutcomeKey]
+	isInStep := jsontext.IsNull(data)
 	for _, step := range job.Steps {
 		if jsontext.IsNull(data) && step.Name == replay.OutcomeStep && step.State == "done" {
 			data = step.Value
@@ -110,6 +111,7 @@ func keptOutcome(job *JobInfo) *worker.Ending {
 	}
 	e := worker.Consume(pointer(job.forCore()), kept.Result, followUpsOf(kept.Post))
 	e.IsStored = true
+	e.IsInStep = isInStep
 	return e
 }
 

@@ -23,7 +23,8 @@ type Job struct {
 	MaxRun            time.Duration
 	// CountedFailures count towards MaxFailures, and Signals is the size of the job's inbox.
 	MaxFailures, CountedFailures, Signals int
-	HasFormat5                            bool
+	Claims                                int
+	HasFormat5, IsInGroup                 bool
 }
 
 type jobKey struct{ uuid, board string }

@@ -195,3 +195,28 @@ func TestATimeoutWaitsForAStepThatCompensationMustSee(t *testing.T) {
 	r.Tick(r.after(time.Second))
 	expect.Equal(t, w.isStuck, true)
 }
+
+func TestAJobOfAGroupFreesItsSlotThereWhileItsOutcomeIsRefused(t *testing.T) {
+	r := newRig(t, Settings{Concurrency: 1})
+	full := &wire.Error{Code: wire.QuotaExceeded}
+	w := r.work("a")
+	w.Job.IsInGroup = true
+	w.Job.Claims = 1
+	r.want(r.bring(w), "start a")
+	r.want(r.complete(w), "report consume a, claim 1")
+	r.want(r.answer(full), "report extend a, claim 0")
+	r.want(r.answer(&wire.Error{Code: wire.TooLarge}), "report record a, claim 0")
+	r.want(r.answer(nil), "report abandon a 1000, claim 1")
+
+	// It counts no failure for as long as the worker would have held it.
+	for claims, want := range map[int]string{9: "abandon a 10000", maxRefusals: "abandon a failure"} {
+		w = r.work("a")
+		w.Job.IsInGroup = true
+		w.Job.Claims = claims
+		w.Kept = Consume(w.Job, nil, nil)
+		w.Kept.IsStored = true
+		w.Kept.IsInStep = true
+		r.want(r.answer(nil, w), "settle a", "report consume a, claim 1")
+		r.want(r.answer(full), "report "+want+", claim 1")
+	}
+}

@@ -41,6 +41,8 @@ type Ending struct {
 	holds int
 	// IsStored is set if an earlier attempt has stored it, and isLastTry if it must not wait again.
 	IsStored, isLastTry bool
+	// IsInStep is set if it is stored in a step, and not in the checkpoint.
+	IsInStep bool
 	// exceedsStep is set if it waits because no step takes it either.
 	exceedsStep bool
 	// refusal is why it waits.
@@ -284,12 +286,12 @@ func (e *Ending) unconsumed(err *wire.Error) *Ending {
 		return Trash(e.Job, "the task has run, but the cluster refused the outcome: "+err.Message)
 	}
 	if e.IsStored {
-		return e.postponed(err)
+		return e.postponed(err, e.IsInStep)
 	}
 	outcome := withOutcome(nil, e.result, e.followUps, false)
 	kept := jsontext.Object{}.Raw(wire.StepsKey, []byte("{}")).Raw(wire.OutcomeKey, outcome)
 	save := Saving(e.Job, kept.End())
-	save.Then = e.postponed(err)
+	save.Then = e.postponed(err, false)
 	save.Otherwise = e.held(err)
 	return save
 }
@@ -298,13 +300,17 @@ func (e *Ending) unconsumed(err *wire.Error) *Ending {
 func (e *Ending) intoStep() *Ending {
 	step := replay.Result(replay.OutcomeStep, "value", withOutcome(nil, e.result, e.followUps, false))
 	record := recording(e.Job, []replay.NewStep{step}, nil, true)
-	record.Then = e.postponed(e.refusal)
+	record.Then = e.postponed(e.refusal, true)
 	record.Otherwise = Fail(e.Job, "the cluster refused the outcome: "+e.refusal.Message, BoardsDelay)
 	return record
 }
 
 // postponed ends the claim of an outcome that is stored.
-func (e *Ending) postponed(err *wire.Error) *Ending {
+func (e *Ending) postponed(err *wire.Error, isInStep bool) *Ending {
+	if isInStep && e.Job.IsInGroup && e.Job.Claims < e.Job.maxHolds() {
+		// Without a group, the job would wait in the worker for this long, and count no failure.
+		return Abandon(e.Job, holdDelay(e.Job.Claims), false)
+	}
 	return Fail(e.Job, "the cluster refused the outcome, which is kept for the next attempt: "+err.Message, BoardsDelay)
 }
 

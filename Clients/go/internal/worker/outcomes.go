@@ -34,8 +34,8 @@ func (c *Core) hold(e *Ending, now time.Time) {
 		c.queueEnding(e.Work, e.intoStep(), now)
 		return
 	}
-	if e.holds == 1 && !e.exceedsStep && len(c.held) >= manyHeld-1 {
-		// It would take the last slot, and so keep out the jobs whose end makes room for it.
+	if e.holds == 1 && !e.exceedsStep && (e.Job.IsInGroup || len(c.held) >= manyHeld-1) {
+		// Its claim may have the last slot of its group or of the worker, and so keep out the jobs whose end makes room for it.
 		record := e.intoStep()
 		e.exceedsStep = true
 		record.Otherwise = e
@@ -46,18 +46,23 @@ func (c *Core) hold(e *Ending, now time.Time) {
 		const text = "the cluster refuses the outcome of a job for now, and it can't be stored; the worker keeps it and retries"
 		c.log.Warn(text, "task", e.Job.Name, "job", e.Job.UUID)
 	}
-	c.held[e.Work] = heldOutcome{e, now.Add(min(firstHold<<min(e.holds-1, 8), longestHold))}
+	c.held[e.Work] = heldOutcome{e, now.Add(holdDelay(e.holds))}
 }
 
-// canWait lets a job with few failures left wait less, as it would with an outcome in its checkpoint.
-func (e *Ending) canWait(now time.Time) bool {
-	maxHolds := maxRefusals
-	if e.Job.MaxFailures > 0 {
-		left := min(e.Job.MaxFailures-e.Job.CountedFailures, maxHolds)
-		maxHolds = min(left*left, maxHolds)
+// maxHolds lets a job with few failures left wait less, as it would with an outcome in its checkpoint.
+func (j *Job) maxHolds() int {
+	if j.MaxFailures == 0 {
+		return maxRefusals
 	}
+	left := min(j.MaxFailures-j.CountedFailures, maxRefusals)
+	return min(left*left, maxRefusals)
+}
+
+func holdDelay(holds int) time.Duration { return min(firstHold<<min(max(holds-1, 0), 8), longestHold) }
+
+func (e *Ending) canWait(now time.Time) bool {
 	hasTime := e.Job.MaxRun == 0 || e.Job.MaxRun-now.Sub(e.Work.claimedAt) > holdMargin
-	return !e.isLastTry && e.holds < maxHolds && hasTime
+	return !e.isLastTry && e.holds < e.Job.maxHolds() && hasTime
 }
 
 // retryHeld queues the outcomes that are due. A worker that stops tries each once more.
