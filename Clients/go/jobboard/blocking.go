@@ -116,8 +116,8 @@ func (w *wait) block() error {
 		w.end(wire.Interruption(f.claim.ctx).Public())
 	}
 	f.blocked = slices.DeleteFunc(f.blocked, func(each *wait) bool { return each == w })
-	f.core.Unblock(w.Wait)
 	f.core.LastSeen = time.Now()
+	f.core.Unblock(w.Wait, f.core.LastSeen)
 	f.review()
 	return w.err
 }

@@ -3,6 +3,7 @@ package jobboard
 import (
 	"context"
 	"errors"
+	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/guess"
 	"jobboard.example/jobboard.git/Clients/go/internal/replay"
@@ -37,7 +38,7 @@ func Parallel(ctx context.Context, branches ...func(ctx context.Context) error) 
 	for left := len(branches) - 1; left >= 0; left-- {
 		i := <-ended
 		f.locked(func() {
-			f.core.Join(parent, &scopes[i].own, left == 0)
+			f.core.Join(parent, &scopes[i].own, left == 0, time.Now())
 			f.afterWork()
 		})
 	}

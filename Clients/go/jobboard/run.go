@@ -1,6 +1,7 @@
 package jobboard
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -36,6 +37,10 @@ func newRun(loop *workerLoop, claims *ledger, job *JobInfo) *run {
 func (r *run) execute() {
 	r.checkpoint.data, r.checkpoint.misfit = takeMisfit(r.job.Checkpoint)
 	r.job.Checkpoint = r.checkpoint.data
+	shortest := min(cmp.Or(r.handler.timeLimit, r.held.MaxRun), cmp.Or(r.held.MaxRun, r.handler.timeLimit))
+	if shortest > 0 {
+		r.flow.endsAt = time.Now().Add(shortest)
+	}
 	ctx := r.ctx
 	release := func() {}
 	if limit := r.handler.timeLimit; limit > 0 {

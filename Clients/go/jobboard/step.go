@@ -128,7 +128,7 @@ func (s *scope) runStep(ctx context.Context, name string, function func(context.
 	r := s.run
 	f := &r.flow
 	defer f.leave(func() {
-		f.core.EndStep(name)
+		f.core.EndStep(name, time.Now())
 		if !f.core.HasOpenSteps() && f.stepsEnded != nil {
 			close(f.stepsEnded)
 		}

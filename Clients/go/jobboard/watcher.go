@@ -116,7 +116,7 @@ func (f *workflow) readSteps() {
 			return
 		}
 		f.locked(func() {
-			f.core.Learn(steps, offset)
+			f.core.Learn(steps, offset, time.Now())
 			_, order = f.core.Known()
 		})
 		offset += len(steps)

@@ -16,6 +16,8 @@ type workflow struct {
 	errors stepErrors
 	// stepGrace is how long the steps that the handler has left running may go on.
 	stepGrace time.Duration
+	// endsAt is when the run reaches its time limit or the job's MaxRun, if there is either.
+	endsAt time.Time
 	// Goroutines take turns at asking for a version, and at recording a wait whose signal came with the claim.
 	versioning, receiving sync.Mutex
 
@@ -63,6 +65,7 @@ func (f *workflow) makeCore() {
 		claimed.Signals = append(claimed.Signals, replay.Signal{Name: signal.Name, Value: signal.Value})
 	}
 	f.core = replay.New(claimed, f.stepGrace)
+	f.core.EndsAt = f.endsAt
 }
 
 func (f *workflow) hasOpenSteps() bool { return f.core != nil && f.core.HasOpenSteps() }

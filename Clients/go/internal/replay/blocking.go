@@ -13,6 +13,8 @@ const (
 
 // Block reports whether a wait can't be taken at once. If so, it is blocked until Review names it and Unblock is called.
 func (c *Core) Block(w *Wait, now time.Time) bool {
+	c.noteWork(w.branch, w.branch.wokeAt, now)
+	w.branch.wokeAt = time.Time{}
 	w.update(c.journal)
 	if w.isSettled && w.order == 0 {
 		return false
@@ -27,7 +29,10 @@ func (c *Core) Block(w *Wait, now time.Time) bool {
 }
 
 // Unblock takes a wait whose goroutine goes on, for whatever reason.
-func (c *Core) Unblock(w *Wait) {
+func (c *Core) Unblock(w *Wait, now time.Time) {
+	if !w.settledAt.IsZero() {
+		w.branch.wokeAt = now
+	}
 	c.blocked = slices.DeleteFunc(c.blocked, func(each *Wait) bool { return each == w })
 	c.block(w.branch, -1)
 }
@@ -36,7 +41,8 @@ func (c *Core) Unblock(w *Wait) {
 // a time, after the steps that were settled before them, so that goroutines see them in the same order in each run.
 func (c *Core) Review(now time.Time) (next *Wait, suspendsAll bool) {
 	for _, w := range c.blocked {
-		if w.isSettled && (next == nil || w.order < next.order) {
+		w.isHeld = c.holds(w, now)
+		if w.IsSettled() && (next == nil || w.order < next.order) {
 			next = w
 		}
 	}
@@ -107,7 +113,7 @@ func (c *Core) HasNewFailure(steps []Step) bool {
 }
 
 // Learn takes a page of the job's steps, which begins at an offset.
-func (c *Core) Learn(steps []Step, offset int) {
+func (c *Core) Learn(steps []Step, offset int, now time.Time) {
 	j := c.journal
 	for i, step := range steps {
 		j.see(step, offset+i)
@@ -116,7 +122,10 @@ func (c *Core) Learn(steps []Step, offset int) {
 		}
 	}
 	for _, w := range c.blocked {
-		w.update(j)
+		wasSettled := w.isSettled
+		if w.update(j); w.isSettled && !wasSettled {
+			w.settledAt = now
+		}
 	}
 }
 

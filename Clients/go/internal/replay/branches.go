@@ -32,6 +32,8 @@ type Branch struct {
 	hasYielded bool
 	// failedStep names the last step if that has failed without a record, until the next wait.
 	failedStep string
+	// wokeAt is set from the end of a wait that was settled during this run, until the next wait.
+	wokeAt time.Time
 	// passed is how far the branch has got among the steps of earlier runs, or its parent had when it began.
 	passed position
 }
@@ -111,6 +113,10 @@ type Branches struct {
 	hasGoroutines bool
 	// LastSeen is when a branch last asked for something or ended some work. The caller keeps it up to date.
 	LastSeen time.Time
+	// EndsAt is when the run reaches its time limit, if it has one. The caller sets it.
+	EndsAt time.Time
+	// longestWork is the longest that a branch has worked after its wokeAt.
+	longestWork time.Duration
 	// isSuspending is set once a wait has returned ErrSuspended.
 	isSuspending bool
 	// hasUnwound is set once waits were ended to free their locks, and hasFailedSince if a step has then failed.
@@ -146,7 +152,7 @@ func (bs *Branches) Fork(origin, parent *Branch, count int) []Branch {
 	for i := range branches {
 		branches[i] = Branch{
 			isInStep: origin.isInStep, fork: fork, anchor: memberName(anchor, i), isPositional: true, blocked: 1,
-			passed: parent.passed,
+			passed: parent.passed, wokeAt: parent.wokeAt,
 		}
 		bs.block(&branches[i], -1)
 	}
@@ -155,7 +161,8 @@ func (bs *Branches) Fork(origin, parent *Branch, count int) []Branch {
 }
 
 // Join takes a branch of Parallel that has returned. The parent goes on after the last one.
-func (bs *Branches) Join(parent, b *Branch, isLast bool) {
+func (bs *Branches) Join(parent, b *Branch, isLast bool, now time.Time) {
+	bs.noteWork(b, b.wokeAt, now)
 	bs.block(b, 1)
 	parent.passed = parent.passed.later(b.passed)
 	if isLast {

@@ -120,7 +120,8 @@ func (c *Core) Recorded(result NewStep, value []byte) Step {
 }
 
 // EndStep closes a step. Unless the step was recorded, its name is free for another try.
-func (c *Core) EndStep(name string) {
+func (c *Core) EndStep(name string, now time.Time) {
+	c.noteWork(c.open[name].branch, c.open[name].began, now)
 	c.journal.release(name)
 	if b := c.open[name].branch; !b.isInStep && !c.journal.used[name] {
 		b.failedStep = name

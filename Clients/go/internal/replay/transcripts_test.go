@@ -28,7 +28,7 @@ func TestReplayTranscripts(t *testing.T) {
 	}
 }
 
-// virtualRun stands in for the goroutines around a core, and notes what that answers. Time passes only at `idle`.
+// virtualRun stands in for the goroutines around a core, and notes what that answers. Time passes only at `pass` and `idle`.
 type virtualRun struct {
 	core     *replay.Core
 	now      time.Time
@@ -108,7 +108,7 @@ func (r *virtualRun) tell(e event) (*replay.Wait, error) {
 		if r.keeps[name] {
 			r.finish(name, "error", nil)
 		} else {
-			r.core.EndStep(name)
+			r.core.EndStep(name, r.now)
 		}
 	case "version":
 		name = replay.VersionPrefix + name
@@ -145,9 +145,14 @@ func (r *virtualRun) tell(e event) (*replay.Wait, error) {
 		r.order++
 		r.core.Learn([]replay.Step{{
 			Name: name, Kind: r.recorded[name].Kind, State: e.words[1], Value: e.value(), Order: r.order,
-		}}, 0)
+		}}, 0, r.now)
+	case "limit":
+		r.core.EndsAt = r.now.Add(duration(name, "s"))
+	case "pass":
+		r.now = r.now.Add(duration(name, "s"))
+		r.core.LastSeen = r.now
 	case "idle":
-		r.now = r.now.Add(time.Hour)
+		r.now = r.now.Add(time.Second)
 		defer r.suspend(e)
 		return nil, r.review()
 	default:
@@ -238,7 +243,7 @@ func (r *virtualRun) step(name string, function func()) error {
 }
 
 func (r *virtualRun) finish(name, kind string, value []byte) replay.Step {
-	defer r.core.EndStep(name)
+	defer r.core.EndStep(name, r.now)
 	result := replay.Result(name, kind, value)
 	r.record(result)
 	return r.core.Recorded(result, value)
@@ -276,7 +281,7 @@ func (r *virtualRun) review() error {
 	next, suspendsAll := r.core.Review(r.now)
 	if suspendsAll {
 		for _, w := range r.blocked {
-			r.core.Unblock(w.Wait)
+			r.core.Unblock(w.Wait, r.now)
 			r.awaited = append(r.awaited, w.Wait)
 		}
 		r.blocked = nil
@@ -287,7 +292,7 @@ func (r *virtualRun) review() error {
 	i := r.indexOf(next)
 	e := r.blocked[i].event
 	r.blocked = slices.Delete(r.blocked, i, i+1)
-	r.core.Unblock(next)
+	r.core.Unblock(next, r.now)
 	return cmp.Or(r.take(next, e), r.review())
 }
 

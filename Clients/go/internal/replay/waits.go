@@ -22,6 +22,9 @@ type Wait struct {
 	// order is the wait's rank among the settled steps, or 0 if it needn't keep one.
 	order        int
 	blockedSince time.Time
+	// settledAt is set if the wait was settled while it was blocked, and isHeld while it stays blocked nonetheless.
+	settledAt time.Time
+	isHeld    bool
 }
 
 // Request is a sleep, a wait for a signal or a race that has not got its steps yet.
@@ -127,7 +130,7 @@ func (c *Core) add(w *Wait, step NewStep) error {
 }
 
 // IsSettled reports whether the handler could have the wait's outcome, once it is the wait's turn.
-func (w *Wait) IsSettled() bool { return w.isSettled }
+func (w *Wait) IsSettled() bool { return w.isSettled && !w.isHeld }
 
 // update looks at the wait's steps. A race is settled with any of them, and other waits with all.
 func (w *Wait) update(j *journal) {
