@@ -46,11 +46,13 @@ func (c Config) variable(name string) string {
 	return os.Getenv(name)
 }
 
+const usualGrace = 30 * time.Second
+
 // defaultGrace is the [WorkerConfig.Grace] of the client's workers that set none.
 func (c Config) defaultGrace() time.Duration {
 	grace, err := ParseDuration(c.variable("JOBBOARD_WORK_DRAIN"))
 	if err != nil {
-		return 30 * time.Second
+		return usualGrace
 	}
 	return cmp.Or(grace, -1)
 }

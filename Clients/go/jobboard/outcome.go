@@ -77,11 +77,17 @@ func (f *workflow) withUnhandled(err error, e *worker.Ending) *worker.Ending {
 		return e
 	}
 	names := f.errors.stepsOf(err)
+	var failed []string
 	f.locked(func() {
 		if f.core != nil {
 			names = append(names, f.core.ChildrenGivenUpOn()...)
+			failed = f.core.FailedChildren()
 		}
 	})
+	if e.Action == "trash" && len(names) == 0 && len(failed) > 0 {
+		command := restoreCommand(f.claim.job, failed[0])
+		f.claim.logger().Warn("a plain restore won't repeat the job's failed child; to do that, run: " + command)
+	}
 	slices.Sort(names)
 	for part := range slices.Chunk(slices.Compact(names), replay.MaxStepsAtOnce) {
 		body := worker.About(job, "record").Raw("unhandled", jsontext.Must(part)).End()

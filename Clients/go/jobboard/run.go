@@ -170,6 +170,11 @@ func (r *run) logFailure(text string) {
 	message := "a job has failed, and will run again"
 	if r.job.MaxFailures > 0 && r.failures()+1 >= r.job.MaxFailures {
 		message = "a job has failed, and goes to the trash"
+	} else if r.job.MaxFailuresIsDefault && r.job.Failures+1 == r.job.MaxFailures {
+		// A handler may take this for its last attempt, and undo the job's work.
+		const text = "a job's Failures have reached its MaxFailures, but it will run again, since the default limit counts " +
+			"from its last new step; to count all failures, set MaxFailures"
+		r.logger().Warn(text)
 	}
 	r.logger().Error(message, "failures", r.job.Failures+1, "error", text)
 }

@@ -95,6 +95,8 @@ func (w *watcher) breakDeadlock() {
 		for _, each := range f.blocked {
 			each.suspendIn(each.scope)
 		}
+	} else {
+		f.core.WarnIfStalled(time.Now())
 	}
 }
 

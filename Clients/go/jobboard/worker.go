@@ -102,6 +102,8 @@ func (h *handler) delay(failures int) time.Duration {
 type Worker struct {
 	client *Client
 	config WorkerConfig
+	// hasShortenedGrace is set if the environment has made the grace period shorter than the default.
+	hasShortenedGrace bool
 	// stepGrace is shorter in tests.
 	stepGrace time.Duration
 	guesses   guess.Guesser
@@ -116,10 +118,14 @@ type Worker struct {
 func NewWorker(client *Client, config WorkerConfig) *Worker {
 	config.Concurrency = cmp.Or(config.Concurrency, 16)
 	config.TTL = cmp.Or(config.TTL, 30*time.Second)
+	hasShortenedGrace := config.Grace == 0 && client.grace < usualGrace
 	config.Grace = cmp.Or(config.Grace, client.grace)
 	config.Middleware = slices.Clone(config.Middleware)
 	config.Boards = maps.Clone(config.Boards)
-	return &Worker{client: client, config: config, stepGrace: stepGrace, guesses: guess.New(), handlers: map[string]*handler{}}
+	return &Worker{
+		client: client, config: config, stepGrace: stepGrace, guesses: guess.New(), handlers: map[string]*handler{},
+		hasShortenedGrace: hasShortenedGrace,
+	}
 }
 
 func (w *Worker) register(name, board string, options []HandlerOption, call func(context.Context, *JobInfo) (any, error)) {
@@ -168,6 +174,11 @@ func (w *Worker) Run(ctx context.Context) error {
 		return wire.Interruption(w.client.cluster.Life).Public()
 	}
 	defer w.client.cluster.Leave()
+	if w.hasShortenedGrace {
+		// The variable may have been meant for `jobboard work` alone.
+		const text = "JOBBOARD_WORK_DRAIN has shortened this worker's grace period; to choose another, set WorkerConfig.Grace"
+		w.client.Logger().Warn(text, "grace", max(config.Grace, 0))
+	}
 	return newWorkerLoop(ctx, w, &config).work(ctx)
 }
 

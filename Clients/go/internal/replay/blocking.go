@@ -134,6 +134,13 @@ func (c *Core) IsStalled(quiet time.Duration, now time.Time) bool {
 	return len(c.open) > 0 && len(c.blocked) > 0 && now.Sub(c.LastSeen) >= quiet
 }
 
+// WarnIfStalled is for the locks that Unwind can't know of.
+func (c *Core) WarnIfStalled(now time.Time) {
+	if c.IsStalled(time.Minute, now) {
+		c.warn("stalled", "steps", c.OpenSteps())
+	}
+}
+
 // Unwind reports whether the blocked waits should be suspended to break a deadlock. If all open steps wait for mutexes, the
 // waiting branches may hold those. It takes the goroutines that wait for a mutex, and LastSeen from before they were found.
 func (c *Core) Unwind(locked map[string]bool, seen time.Time) bool {

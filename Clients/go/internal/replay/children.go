@@ -91,6 +91,9 @@ func matchChildren(digests []string, recorded []Step) []int {
 // NoteStepEnd takes whether a step with a function has given the handler an error.
 func (c *Core) NoteStepEnd(hasFailed bool) { c.hasStepFailed = hasFailed }
 
+// FailedChildren names the failed steps of the last call that had any.
+func (c *Core) FailedChildren() []string { return c.failedChildren }
+
 // ChildrenGivenUpOn returns the failed children if they may be why the handler has returned an error of its own: the job
 // has since taken only plain steps, and the last of those has succeeded.
 func (c *Core) ChildrenGivenUpOn() []string {

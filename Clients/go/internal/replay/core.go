@@ -84,6 +84,8 @@ var messages = map[string]string{
 	"other_child": "a call matches no recorded child, and gets the outcome of one with other details",
 	"older_code":  "a job has a version that its handler has not asked for; is this worker's code older?",
 	"deadlock":    "a step waits for a mutex while another branch waits, which is ended early; don't hold a lock across a wait",
+	"stalled": "a step has run for a minute while another branch waits; if that branch holds a lock that " +
+		"the step needs, such as a file's, release it before the wait",
 	"left_branches": "a handler has gone on after Parallel failed, although other branches were still waiting; " +
 		"they continue if the job runs again, so handle the failure inside its branch",
 }

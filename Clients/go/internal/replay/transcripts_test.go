@@ -150,6 +150,7 @@ func (r *virtualRun) tell(e event) (*replay.Wait, error) {
 		r.core.EndsAt = r.now.Add(duration(name, "s"))
 	case "pass":
 		r.now = r.now.Add(duration(name, "s"))
+		r.core.WarnIfStalled(r.now)
 		r.core.LastSeen = r.now
 	case "idle":
 		r.now = r.now.Add(time.Second)
