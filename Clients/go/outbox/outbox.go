@@ -80,6 +80,17 @@ func (o Outbox) sql(template string) string {
 	return strings.Join(parts, "")
 }
 
+// hasTables is needed since a role without the right to create tables is refused even if they exist.
+func (o Outbox) hasTables(ctx context.Context, db Execer) bool {
+	probe := "SELECT 1 FROM @, @_options WHERE 1 = 0"
+	if o.Dialect == PostgreSQL {
+		// This needs no right to read them.
+		probe = "SELECT '@'::regclass, '@_options'::regclass"
+	}
+	_, err := db.ExecContext(ctx, o.sql(probe))
+	return err == nil
+}
+
 // CreateTables creates the two tables, unless they exist.
 func (o Outbox) CreateTables(ctx context.Context, db Execer) error {
 	if err := o.check(); err != nil {
@@ -100,7 +111,7 @@ func (o Outbox) CreateTables(ctx context.Context, db Execer) error {
 	} {
 		if _, err := db.ExecContext(ctx, o.sql(statement+suffix)); err != nil {
 			// On PostgreSQL, it fails if another process creates the table at the same time.
-			if _, again := db.ExecContext(ctx, o.sql(statement+suffix)); again == nil {
+			if _, again := db.ExecContext(ctx, o.sql(statement+suffix)); again == nil || o.hasTables(ctx, db) {
 				continue
 			}
 			return fmt.Errorf("outbox: can't create a table: %w", err)

@@ -157,3 +157,16 @@ func TestRowsKeepTheirOrderInADanishDatabase(t *testing.T) {
 		}
 	})
 }
+
+func TestARoleThatCannotCreateTablesFindsThoseOfAMigration(t *testing.T) {
+	a := newAppWithoutTables(t, newPostgreSQL(t))
+	var schema string
+	check(a.db.QueryRow("SELECT current_schema()").Scan(&schema))
+	must(a.db.Exec(strings.ReplaceAll("CREATE ROLE app_@ LOGIN; GRANT USAGE ON SCHEMA @ TO app_@", "@", schema)))
+	db := a.with(" user=app_" + schema).open(t)
+	equal(t, strings.Contains(a.box.CreateTables(ctx, db).Error(), "permission denied"), true)
+	check(a.box.CreateTables(ctx, a.db))
+	equal(t, a.box.CreateTables(ctx, db), nil)
+	must(a.db.Exec("DROP TABLE outbox_options"))
+	equal(t, strings.Contains(a.box.CreateTables(ctx, db).Error(), "permission denied"), true)
+}
