@@ -254,3 +254,25 @@ func TestTheFirstFollowUpBeyondTheLimitIsWarnedOfAtOnce(t *testing.T) {
 	})
 	contains(t, trashed(ctx, t, must(echo.Post(ctx, client, nil))).LastFailure, "refused the outcome")
 }
+
+func TestAGroupGoesOnWhileALargeOutcomeWaitsForItsQuota(t *testing.T) {
+	t.Parallel()
+	ctx, client := setUp(t)
+	equal(t, client.SetGroup(ctx, jobboard.GroupPolicy{Pattern: "site", Running: 1, MaxJobs: 3}), nil)
+	crawl := jobboard.NewTask[string, any]("crawl", jobboard.Group("site"))
+	var runs atomic.Int32
+	worker := newWorker(client)
+	crawl.Handle(worker, func(ctx context.Context, job *jobboard.Job[string]) (any, error) {
+		if job.Details != "index" {
+			return nil, nil
+		}
+		runs.Add(1)
+		page := crawl.Job(strings.Repeat("x", 40_000))
+		return nil, jobboard.FollowUp(ctx, page, page)
+	})
+	posted := must(client.Post(ctx, crawl.Job("index"), crawl.Job("a"), crawl.Job("b")))
+	start(t, worker)
+	index := crawl.Lookup(client, posted[0].UUID)
+	must(index.Result(ctx))
+	equal(t, []any{runs.Load(), must(index.Job(ctx)).Failures}, []any{int32(1), 0})
+}
