@@ -43,3 +43,18 @@ func TestAReplayWaitsOnlyOnceForResultsThatNoBranchAsksFor(t *testing.T) {
 	expect.Equal(t, j.reaches(4, false), true)
 	expect.Equal(t, j.reaches(6, false), false)
 }
+
+func TestTheFirstFailedStepIsTheCauseInWhicheverOrderTheChildrenAreListed(t *testing.T) {
+	failed := func(name, digest string) Step {
+		return Step{Name: name, Kind: "child", State: "failed", Digest: digest}
+	}
+	for _, children := range [][]NewStep{
+		{{Kind: "child", Digest: "a"}, {Kind: "child", Digest: "b"}},
+		{{Kind: "child", Digest: "b"}, {Kind: "child", Digest: "a"}},
+	} {
+		c := New(Claim{Steps: []Step{failed("parts[0]", "a"), failed("parts[1]", "b")}, HasFormat5: true}, 0)
+		w, _ := c.Call(&Branch{}, "parts", children, true)
+		reply, _ := c.Take(w)
+		expect.Equal(t, reply.Cause.Name, "parts[0]")
+	}
+}
