@@ -45,7 +45,7 @@ SUBSTITUTIONS = {
         r"\br\.err\b": "r.Err", r"\{true, err\}": "{true, err.Public()}",
         r"\[\]NewJob\{.*After.*": "[]FollowUp{{HasParents: true}}",
         # The test of the core's purity lists its files and their imports. The core has since taken in its errors.
-        "core_(?=claims|names|outcomes|reports)": "", 'ending pace"': 'ending ../pace/pace"', r"\\\.run\\": r"\\.Run\\",
+        "core_(?=claims|names|outcomes|reports)": "", 'ending pace"': 'ending refusals ../pace/pace"', r"\\\.run\\": r"\\.Run\\",
         r"\.\*/jsontext": "cmp|context|errors|fmt|.*/(jsontext|pace|replay|wire)",
     },
     "jobboard": {
