@@ -77,9 +77,15 @@ def provide_libraries(tree: Path, commit: str) -> None:
     unpack_adapted(tree, commit, *(f"{TYPESCRIPT}/{name}" for name in ("README.md", "test/tsconfig.json", "test/manual.d.ts")))
 
 
+def go_settings(module: Path) -> dict[str, str]:
+    """The driver for SQLite is written in C."""
+    return {"CGO_ENABLED": "1", "CC": "gcc"} if "go-sqlite3" in (module / "go.mod").read_text() else {}
+
+
 def go_test(module: Path, prefix: str, logs: Path, *arguments: str) -> Outcomes:
     """A package that fails although none of its tests does, as when they don't compile, has a failure under its own id."""
-    done = attempt("go", "test", "-json", "-count=1", "-vet=off", "-timeout=30m", *arguments, folder=module)
+    command = ["go", "test", "-json", "-count=1", "-vet=off", "-timeout=30m", *arguments]
+    done = attempt(*command, folder=module, **go_settings(module))
     with (logs / "log").open("a") as log:
         log.write(done.stdout + done.stderr)
     path = re.search(r"^module (\S+)", (module / "go.mod").read_text(), re.MULTILINE)[1]
@@ -106,7 +112,7 @@ def go_outcomes(module: Path, prefix: str, logs: Path) -> Outcomes:
     outcomes = go_test(module, prefix, logs, "./...")
     for package in sorted({test.partition("::")[0] for test, (outcome, _) in outcomes.items() if outcome in BAD}):
         folder = "." + package.removeprefix(prefix)
-        listed = attempt("go", "test", "-vet=off", "-list=.", folder, folder=module).stdout
+        listed = attempt("go", "test", "-vet=off", "-list=.", folder, folder=module, **go_settings(module)).stdout
         for name in re.findall(r"^(?:Test|Example|Fuzz)\w*$", listed, re.MULTILINE):
             if outcomes.get(test := f"{package}::{name}", (UNFINISHED,))[0] == UNFINISHED:
                 outcomes |= {test: (UNFINISHED, "it has not run")} | go_test(module, prefix, logs, f"-run=^{name}$", folder)
@@ -133,6 +139,8 @@ def run_go(tree: Path, commit: str, logs: Path) -> Outcomes:
     provide_libraries(tree, commit)
     unpack_adapted(tree, commit, f"{GO}/*_test.go")
     adapt_inside_tests(tree / GO)
+    # A test of the manual checks the format of all files.
+    output("gofmt", "-w", tree / GO)
     outcomes = go_module_outcomes(tree / GO, "Tests/GoTests/library", logs)
     for module in [tree / "Examples/Go", *sorted(file.parent for file in tree.glob("Tests/GoTests/*/go.mod"))]:
         outcomes |= go_outcomes(module, f"Tests/GoTests/{'example' if module.name == 'Go' else module.name}", logs)
