@@ -17,6 +17,7 @@ ALLOWED_IN_CLIENTS = [
         ("0.5.0", tests, "not_applied", "a cancel whose copy is unanswered may still succeed, so its outcome is now unknown")
         for tests in (
             "GoTests/*::TestARefusalThatACopyCouldOvertakeIsAskedForOnceMore",
+            "GoTests/*::TestAJobIsRestoredAndPurgedOnceAlthoughAnswersAreLost",
             "TypeScriptTests/*a refusal that a copy could overtake is asked for once more",
         )
     ),
