@@ -86,7 +86,7 @@ private struct TranscriptRun {
         case .failed: said.append("replay \(name) error=kept")
         case .run:
             enter()
-            replay.beginWork()
+            replay.beginWork(in: branch)
             working[name] = (branch, keepsError)
             said.append("run \(name)")
         }
@@ -97,7 +97,7 @@ private struct TranscriptRun {
         let isKept = result == nil && replay.raised(in: name, keepsError: work.keepsError, isAboutRun: false, hasMark: false)
         if let result { said += job.record([NewStep(name, .value(result))]) }
         if isKept { said += job.record([NewStep(name, .error([]))]) }
-        replay.endWork()
+        replay.endWork(in: work.branch)
         replay.ended(step: name, in: work.branch, error: result == nil ? StepError() : nil, isKept: isKept)
         replay.gate.leave()
     }
@@ -149,7 +149,11 @@ private struct TranscriptRun {
     private mutating func poll(at event: ReplayTranscript.Line) throws {
         let time = event["elapsed"].map { (Duration.seconds(Int($0)!), Duration.seconds(Int(event["limit"]!)!)) }
         recordAndRead(replay.watchedWaits)
-        for ticket in replay.releaseSettledWaits(time: time) { try sayOutcome(of: resume(ticket, as: .released).request) }
+        for ticket in replay.releaseSettledWaits(time: time) {
+            let request = try resume(ticket, as: .released).request
+            replay.branches.note(waking: request.branch)
+            try sayOutcome(of: request)
+        }
     }
 
     private mutating func resume(

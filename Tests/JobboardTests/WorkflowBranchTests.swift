@@ -105,8 +105,9 @@ import Testing
                 group.addTask {
                     try await context.step("first") { () -> Void in
                         notes.add("first")
-                        await until("late")
+                        await until("second")
                     }
+                    if context.job.steps.isEmpty { notes.add("alone") }
                 }
                 group.addTask {
                     await until("first")
@@ -130,11 +131,12 @@ import Testing
         let done = try await bench.working { () -> Job in
             try await bench.job(id) { $0.steps.count == 2 }
             board.clock.advance(by: .seconds(1))
-            await until("second")
+            await until("alone")
             board.clock.advance(by: .seconds(6))
             notes.add("late")
             return try await bench.ended(id)
         }
-        #expect(done.state == .complete && notes.all == ["first", "second", "late", "next run"])
+        #expect(done.state == .complete)
+        #expect(notes.all == ["first", "second", "alone", "late", "next run"])
     }
 }

@@ -25,6 +25,8 @@ struct Branches: Sendable {
     var failedStep: String?
     /// For each branch, the offsets of the claim's steps that it has asked for.
     private(set) var offsets: [ID: [Int]] = [:]
+    /// The branches that have gone on from a halted wait in this run.
+    private(set) var woken: Set<ID> = []
     /// For the other branches, the step that each has run since its last wait.
     private var lastSteps: [ID: String] = [:]
     private var uses: [Int: Use] = [:]
@@ -45,6 +47,8 @@ struct Branches: Sendable {
     mutating func note(_ branch: ID, failing step: String) { if branch == root { failedStep = step } }
 
     mutating func note(_ branch: ID, waitingAt recorded: [Int]) { offsets[branch, default: []] += recorded }
+
+    mutating func note(waking branch: ID) { woken.insert(branch) }
 
     /// Tells a branch's next wait from those of branches that share its code; 0 if nothing does.
     mutating func takeDigest(of branch: ID) -> UInt64 {

@@ -36,13 +36,15 @@ extension Replay {
     mutating func abandon(step name: String) { names.remove(Array(name.utf8)) }
 
     /// The step's function is about to run.
-    mutating func beginWork() {
+    mutating func beginWork(in branch: Branches.ID) {
         warnBeforeNewWork()
-        working += 1
+        working.append(branch)
     }
 
     /// The step's function has ended, and its outcome is stored or given up.
-    mutating func endWork() { working -= 1 }
+    mutating func endWork(in branch: Branches.ID) {
+        if let index = working.firstIndex(of: branch) { working.remove(at: index) }
+    }
 
     /// The step's function has thrown. Returns whether the error is to be recorded.
     /// - Parameters:

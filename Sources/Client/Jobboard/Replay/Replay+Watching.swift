@@ -4,7 +4,7 @@ import BoardRules
 /// hour. So the waits beside working steps are recorded at once, and go on when the run learns that they are settled.
 extension Replay {
     /// The waits to record and to poll now.
-    var watchedWaits: [SuspensionPlan.Wait] { working > 0 ? gate.waits : [] }
+    var watchedWaits: [SuspensionPlan.Wait] { working.isEmpty ? [] : gate.waits }
 
     /// The plan for the waits, without the steps that this run has recorded.
     func plan(for waits: [SuspensionPlan.Wait]) -> SuspensionPlan {
@@ -38,9 +38,12 @@ extension Replay {
     /// Lets the halted waits that are settled go on, and returns their tickets.
     /// - Parameter time: how long the run has lasted, and may last; nil if it has no limit.
     mutating func releaseSettledWaits(time: (elapsed: Duration, limit: Duration)?) -> [Int] {
-        if let time, !gate.mayRelease(after: time.elapsed, of: time.limit) { return [] }
-        let settled = gate.halts.filter { $0.value.wait.map(isSettled) ?? false }
-        return settled.keys.sorted().filter { gate.release($0) }
+        var settled = gate.halts.filter { $0.value.wait.map(isSettled) ?? false }.keys.sorted()
+        // A branch that has needed no wait would keep the run going anyway.
+        if let time, working.allSatisfy(branches.woken.contains) {
+            settled.removeAll { gate.holds($0, after: time.elapsed, of: time.limit) }
+        }
+        return settled.filter { gate.release($0) }
     }
 }
 

@@ -77,8 +77,8 @@ struct Replay: Sendable {
     var hasProgressed = false
     /// Nil until the first wait.
     var waitNames: WaitNames?
-    /// How many steps' functions are running, or their outcomes being stored.
-    var working = 0
+    /// The branch of each step whose function is running, or whose outcome is being stored.
+    var working: [Branches.ID] = []
     /// The waits for signals that this run has asked for, and whose values it has not got.
     var unread: Set<[UInt8]> = []
     var cancelledWaits: [String] = []

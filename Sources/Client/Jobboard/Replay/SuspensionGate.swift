@@ -29,8 +29,8 @@ struct SuspensionGate: Sendable {
     private var lastTicket = 0
     private var hasDroppedHalts = false
     private var hasReleased = false
-    /// When `mayRelease` first saw the present `activity`.
-    private var stall: (activity: Int, since: Duration)?
+    /// When `holds` first kept each wait halted, by ticket.
+    private var heldSince: [Int: Duration] = [:]
 
     private var orderedHalts: [Halt] { halts.sorted { $0.key < $1.key }.map(\.value) }
     var waits: [SuspensionPlan.Wait] { orderedHalts.compactMap(\.wait) }
@@ -58,18 +58,16 @@ struct SuspensionGate: Sendable {
         return lastTicket
     }
 
-    /// Whether settled waits may go on in a run that has a time limit.
+    /// Whether a settled wait stays halted, in a run that has a time limit.
     ///
     /// If branches wake one after the other, and each starts a step before the last has ended, the run never unwinds, and times
-    /// out. So after half of its limit, waits stay halted until the next run, which has the whole limit again. A running step may
-    /// need a halted branch, though, so they do go on if no request has begun or ended for a quarter of the limit.
-    mutating func mayRelease(after elapsed: Duration, of limit: Duration) -> Bool {
-        guard hasReleased, elapsed > limit / 2 else { return true }
-        guard let stall, stall.activity == activity else {
-            stall = (activity, elapsed)
-            return false
-        }
-        return elapsed - stall.since >= limit / 4
+    /// out. So after half of its limit, waits stay halted until the next run, which has the whole limit again. The running steps
+    /// may need a halted branch, though, so a wait is held for only half of the time that was left at first.
+    mutating func holds(_ ticket: Int, after elapsed: Duration, of limit: Duration) -> Bool {
+        guard hasReleased, elapsed > limit / 2 else { return false }
+        let since = heldSince[ticket] ?? elapsed
+        heldSince[ticket] = since
+        return elapsed - since < (limit - since) / 2
     }
 
     /// Lets a halted wait go on. Returns false if it is too late for that.

@@ -129,7 +129,7 @@ extension JobLoop {
     /// Whether a failure could now start an `onTrash` job beside the work that it undoes, also through a retry or a cancel.
     private func holdsUpHook(_ claim: JobboardWorker.Context) async -> Bool {
         let job = claim.steps.jobWithProgress
-        if job.onTrash != nil, job.isInLastAttempt || claim.steps.withReplay({ $0.working > 0 }) { return true }
+        if job.onTrash != nil, job.isInLastAttempt || claim.steps.withReplay({ !$0.working.isEmpty }) { return true }
         // A child is a step of its callers.
         var next = job.calledBy
         // The links can form a cycle if the id of a purged job is reused.

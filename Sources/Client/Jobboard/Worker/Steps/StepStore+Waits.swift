@@ -31,6 +31,7 @@ extension StepStore {
             if try await !isSettledAtOnce(wait) {
                 hasHalted = true
                 try await pause(for: .wait(wait))
+                withReplay { $0.branches.note(waking: request.branch) }
             }
         } catch let error as CancellationError {
             withReplay { $0.cancelled(request, haltedFor: hasHalted ? wait : nil) }

@@ -15,7 +15,7 @@ extension StepStore {
     /// Looks at the pending waits soon, if a step is working.
     func watch() {
         let watcher = state.withLockedValue { (state: inout State) -> Watcher? in
-            guard state.replay.working > 0, !state.replay.gate.halts.isEmpty else { return nil }
+            guard !state.replay.working.isEmpty, !state.replay.gate.halts.isEmpty else { return nil }
             if state.watcher == nil {
                 let (stream, nudges) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
                 state.watcher = Watcher(task: Task { await self.poll(at: stream, nudges) }, nudges: nudges)

@@ -89,7 +89,7 @@ final class StepStore: Sendable {
             if let json = try ask({ try $0.step(name, in: branch, checkpoint: checkpoint) }).storedResult() {
                 return (json, true)
             }
-            return (try await perform(name, keepsError: keepsError, body: body, encode: encode), false)
+            return (try await perform(name, in: branch, keepsError: keepsError, body: body, encode: encode), false)
         } catch {
             failure = error
             throw error
@@ -97,7 +97,8 @@ final class StepStore: Sendable {
     }
 
     private func perform<Value>(
-        _ name: String, keepsError: Bool, body: () async throws -> Value, encode: (Value) throws -> [UInt8]
+        _ name: String, in branch: Branches.ID, keepsError: Bool, body: () async throws -> Value,
+        encode: (Value) throws -> [UInt8]
     ) async throws -> [UInt8] {
         let isRecorded: Bool
         do {
@@ -106,8 +107,8 @@ final class StepStore: Sendable {
             withReplay { $0.abandon(step: name) }
             throw error
         }
-        withReplay { $0.beginWork() }
-        defer { withReplay { $0.endWork() } }
+        withReplay { $0.beginWork(in: branch) }
+        defer { withReplay { $0.endWork(in: branch) } }
         watch()
         let value: Value
         do {
