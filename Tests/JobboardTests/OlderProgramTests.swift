@@ -5,7 +5,7 @@ import Logging
 import ServiceLifecycle
 import Testing
 
-/// Handlers that were written for 0.4.0 still work, or get a warning.
+/// Handlers that were written for 0.4.0 or 0.5.0 still work, or get a warning.
 @Suite(.timeLimit(.minutes(5))) struct OlderProgramTests {
     private typealias Context = JobboardWorker.Context
 
@@ -22,8 +22,8 @@ import Testing
     }
 
     /// With a limit of 3, the job is trashed after 3 failures from the run with the step on.
-    @Test(arguments: [(1, ["3"], 0), (2, ["2", "4"], 1)])
-    func `a handler knows its last attempt under a default limit, or is warned`(
+    @Test(arguments: [(0, ["2"], 0), (1, ["2", "3"], 1), (2, ["2", "3", "4"], 2)])
+    func `a handler sees its job as claimed, and is warned if an attempt only looked like the last`(
         stepAfter: Int, seenAsLast: [String], warnings: Int
     ) async throws {
         let bench = WorkflowBench()
@@ -34,7 +34,7 @@ import Testing
             let job = context.job
             if job.failures >= stepAfter { try await context.step("charge") {} }
             let isLast = job.failures + 1 >= job.maxFailures ?? .max
-            #expect(isLast == (job.failures - job.overcomeFailures + 1 >= job.maxFailures ?? .max))
+            #expect(job.maxFailures == 3 && job.overcomeFailures == (job.failures > stepAfter ? stepAfter : 0))
             if isLast { notes.add("\(job.failures)") }
             throw Declined()
         }
@@ -96,6 +96,52 @@ import Testing
             await Task.yield()
         }
         #expect(try await board.job(first).failures > 0)
+        working.cancel()
+        try await working.value
+    }
+
+    @Test func `large follow-ups keep waiting for a quota while their group's other slots are busy`() async throws {
+        let bench = WorkflowBench()
+        let board = bench.board
+        let clock = SteppedClock(board.clock)
+        var configuration = JobboardWorker.Configuration()
+        configuration.lease = .seconds(4 * 3600)
+        configuration.concurrency = 2
+        let worker = JobboardWorker(board: board, name: "w", configuration: configuration, logger: bench.logger, clock: clock)
+        var policy = GroupPolicy(maxJobs: 2)
+        policy.running = 2
+        try await board.flowControl().setPolicy(policy, for: "site")
+        let pages = [1, 1, 550_000, 550_000].map { (bytes: Int) -> NewJob in
+            var page = NewJob("page", detailsJSON: Array("\"\(String(repeating: "x", count: bytes))\"".utf8))
+            page.group = "site"
+            return page
+        }
+        let first = try await board.post(pages[0]).job.id
+        let second = try await board.post(pages[1]).job.id
+        let (ends, end) = AsyncStream.makeStream(of: Void.self)
+        worker.register("page") { (context: Context) in
+            if context.job.id == second { for await _ in ends {} }
+            return .consume(followUps: context.job.id == first ? Array(pages[2...]) : [])
+        }
+        let working = Task { try await worker.run() }
+        let passing = Task {
+            var seen = 0
+            while true {
+                try await clock.waitForSleep(of: Duration.zero...Duration.seconds(2))
+                let retries = bench.warnings(with: "retrying").count
+                if retries >= 5 { end.finish() }
+                clock.advance(by: .seconds(retries > seen ? 301 : 2))
+                seen = retries
+            }
+        }
+        defer { passing.cancel() }
+        var job = try await board.job(first)
+        while job.state != .complete, job.failures == 0 {
+            try Task.checkCancellation()
+            await Task.yield()
+            job = try await board.job(first)
+        }
+        #expect(job.failures == 0)
         working.cancel()
         try await working.value
     }

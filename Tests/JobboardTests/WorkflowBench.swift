@@ -22,6 +22,7 @@ struct WorkflowBench: Sendable {
 
     let board: InMemoryJobBoard
     let worker: JobboardWorker
+    let logger: Logger
     let notes = Notes()
     private let log = Notes()
 
@@ -33,7 +34,7 @@ struct WorkflowBench: Sendable {
         var configuration = JobboardWorker.Configuration()
         (configuration.lease, configuration.otherBoards) = (.seconds(4 * 3600), ["other"])
         configure(&configuration)
-        let logger = Logger(label: "bench", factory: { [log] _ in NotingHandler(lines: log) })
+        logger = Logger(label: "bench", factory: { [log] _ in NotingHandler(lines: log) })
         worker = JobboardWorker(
             board: board, name: "w", configuration: configuration, middleware: middleware, logger: logger, clock: board.clock)
         worker.register("double", Int.self) { (number: Int, _: Context) async throws -> Int in

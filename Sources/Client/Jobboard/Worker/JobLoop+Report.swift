@@ -84,7 +84,7 @@ extension JobLoop {
         guard job.group != nil, outcome.followUps.contains(where: { $0.group == job.group }),
             let group = await (board as? any ReadableJobBoard)?.group(of: job)
         else { return false }
-        return group.claimed >= group.rule?.policy.running ?? .max
+        return group.rule?.policy.running == 1
     }
 
     /// What to send instead of a report that is refused; nil if nothing else would be accepted.

@@ -4,9 +4,7 @@ public import Logging
 extension JobboardWorker {
     /// What a handler gets besides its input.
     public struct Context: Sendable {
-        /// The job, as it was claimed. Its checkpoint is the one that a handler saved, without the results of steps. If
-        /// `isMaxFailuresDefault`, its `overcomeFailures` are added to its `maxFailures` instead, so that `failures` can be
-        /// compared with that.
+        /// The job, as it was claimed. Its checkpoint is the one that a handler saved, without the results of steps.
         public let job: Job
         /// The name under which the job was claimed.
         public let worker: String
@@ -22,9 +20,7 @@ extension JobboardWorker {
         init(_ job: Job, loop: JobLoop) {
             let steps = StepStore(job, loop: loop)
             self.steps = steps
-            let shown = steps.checkpoints.jobWithoutSteps
-            // A script gets the job as the command line prints it.
-            self.job = loop.configuration.runsScripts ? shown : shown.withTotalLimit
+            self.job = steps.checkpoints.jobWithoutSteps
             board = loop.board
             worker = loop.worker
             fence = job.fence ?? 0

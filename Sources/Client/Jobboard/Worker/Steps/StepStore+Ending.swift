@@ -47,7 +47,8 @@ extension StepStore {
             warn(
                 "a plain restore won't call the failed child '\(child)' again, since the job has waited or called since; "
                     + "to repeat it, run: \(JobboardWorker.Reject.command(restoring: job.id, on: job.board, from: child))")
-        } else if !isTrashed, job.isInLastAttempt {
+        } else if !isTrashed, job.failures + 1 >= job.maxFailures ?? .max {
+            // A handler may have taken this for its last attempt, and undone the job's work.
             warn(
                 "this was not the last attempt after all, since a default maxFailures counts from the last new step; "
                     + "to count all failures, post the job with its own maxFailures")
