@@ -28,6 +28,6 @@ func (bs *Branches) holds(w *Wait, now time.Time) bool {
 			return false
 		}
 	}
-	// A step that takes longer than the earlier ones may be waiting for this branch.
-	return now.Sub(w.settledAt) < needed+2*goroutineQuiet
+	// A step that takes longer than the earlier ones may be waiting for this branch, which then needs time before the limit.
+	return now.Sub(w.settledAt) < min(needed+2*goroutineQuiet, bs.EndsAt.Sub(w.settledAt)/2)
 }
