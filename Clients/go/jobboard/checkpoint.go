@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"sync"
+	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 	"jobboard.example/jobboard.git/Clients/go/internal/replay"
@@ -94,9 +95,12 @@ func keptSteps(checkpoint []byte) (steps []replay.Step) {
 func keptOutcome(job *JobInfo) *worker.Ending {
 	data := envelope(job.Checkpoint)[wire.OutcomeKey]
 	isInStep := jsontext.IsNull(data)
+	var stepAge time.Duration
 	for _, step := range job.Steps {
 		if jsontext.IsNull(data) && step.Name == replay.OutcomeStep && step.State == "done" {
 			data = step.Value
+			// Both times are the cluster's, and the claim was the job's last change.
+			stepAge = job.LastModified.Sub(step.StartedOn)
 		}
 	}
 	if jsontext.IsNull(data) {
@@ -112,6 +116,7 @@ func keptOutcome(job *JobInfo) *worker.Ending {
 	e := worker.Consume(pointer(job.forCore()), kept.Result, followUpsOf(kept.Post))
 	e.IsStored = true
 	e.IsInStep = isInStep
+	e.StepAge = stepAge
 	return e
 }
 

@@ -34,7 +34,7 @@ func (j *JobInfo) forCore() worker.Job {
 	return worker.Job{
 		Board: j.Board, UUID: j.UUID, Name: j.Name, Fence: j.Fence, MaxRun: j.MaxRun.Duration(), MaxFailures: j.MaxFailures,
 		CountedFailures: j.countedFailures(), Signals: len(j.Signals), HasFormat5: j.hasFormat5(),
-		Claims: j.Claims, IsInGroup: j.Group != "",
+		IsInGroup: j.Group != "",
 	}
 }
 

@@ -259,18 +259,23 @@ func TestAGroupGoesOnWhileALargeOutcomeWaitsForItsQuota(t *testing.T) {
 	t.Parallel()
 	ctx, client := setUp(t)
 	equal(t, client.SetGroup(ctx, jobboard.GroupPolicy{Pattern: "site", Running: 1, MaxJobs: 3}), nil)
-	crawl := jobboard.NewTask[string, any]("crawl", jobboard.Group("site"))
+	crawl := jobboard.NewTask[string, any]("crawl", jobboard.Group("site"), jobboard.MaxFailures(3))
 	var runs atomic.Int32
 	worker := newWorker(client)
 	crawl.Handle(worker, func(ctx context.Context, job *jobboard.Job[string]) (any, error) {
 		if job.Details != "index" {
 			return nil, nil
 		}
+		// These claims must not shorten the outcome's wait.
+		if job.Claims <= 8 {
+			return nil, jobboard.Retry(0)
+		}
 		runs.Add(1)
+		must(client.Post(ctx, crawl.Job("a"), crawl.Job("b")))
 		page := crawl.Job(strings.Repeat("x", 40_000))
 		return nil, jobboard.FollowUp(ctx, page, page)
 	})
-	posted := must(client.Post(ctx, crawl.Job("index"), crawl.Job("a"), crawl.Job("b")))
+	posted := must(client.Post(ctx, crawl.Job("index")))
 	start(t, worker)
 	index := crawl.Lookup(client, posted[0].UUID)
 	must(index.Result(ctx))

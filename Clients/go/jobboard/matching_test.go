@@ -2,6 +2,7 @@ package jobboard
 
 import (
 	"testing"
+	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/expect"
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
@@ -36,4 +37,11 @@ func TestOnlyADefaultLimitForgetsTheFailuresThatWereOvercome(t *testing.T) {
 	expect.Equal(t, r.failures(), 2)
 	r.noteProgress("step")
 	expect.Equal(t, r.failures(), 0)
+}
+
+func TestAnOutcomeInAStepHasWaitedFromThatStepUntilTheClaim(t *testing.T) {
+	stored := time.Unix(1000, 0)
+	step := StepInfo{Name: "$refused outcome", State: "done", Value: []byte(`{"result": 7}`), StartedOn: stored}
+	job := &JobInfo{LastModified: stored.Add(time.Minute), Steps: []StepInfo{step}}
+	expect.Equal(t, keptOutcome(job).StepAge, time.Minute)
 }

@@ -23,7 +23,6 @@ type Job struct {
 	MaxRun            time.Duration
 	// CountedFailures count towards MaxFailures, and Signals is the size of the job's inbox.
 	MaxFailures, CountedFailures, Signals int
-	Claims                                int
 	HasFormat5, IsInGroup                 bool
 }
 

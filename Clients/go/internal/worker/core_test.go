@@ -201,7 +201,7 @@ func TestAJobOfAGroupFreesItsSlotThereWhileItsOutcomeIsRefused(t *testing.T) {
 	full := &wire.Error{Code: wire.QuotaExceeded}
 	w := r.work("a")
 	w.Job.IsInGroup = true
-	w.Job.Claims = 1
+	w.Job.MaxFailures = 3
 	r.want(r.bring(w), "start a")
 	r.want(r.complete(w), "report consume a, claim 1")
 	r.want(r.answer(full), "report extend a, claim 0")
@@ -209,13 +209,14 @@ func TestAJobOfAGroupFreesItsSlotThereWhileItsOutcomeIsRefused(t *testing.T) {
 	r.want(r.answer(nil), "report abandon a 1000, claim 1")
 
 	// It counts no failure for as long as the worker would have held it.
-	for claims, want := range map[int]string{9: "abandon a 10000", maxRefusals: "abandon a failure"} {
+	for age, want := range map[time.Duration]string{1: "abandon a 2000", 54: "abandon a 10000", 55: "abandon a failure"} {
 		w = r.work("a")
 		w.Job.IsInGroup = true
-		w.Job.Claims = claims
+		w.Job.MaxFailures = 3
 		w.Kept = Consume(w.Job, nil, nil)
 		w.Kept.IsStored = true
 		w.Kept.IsInStep = true
+		w.Kept.StepAge = age * time.Second
 		r.want(r.answer(nil, w), "settle a", "report consume a, claim 1")
 		r.want(r.answer(full), "report "+want+", claim 1")
 	}

@@ -43,6 +43,8 @@ type Ending struct {
 	IsStored, isLastTry bool
 	// IsInStep is set if it is stored in a step, and not in the checkpoint.
 	IsInStep bool
+	// StepAge is how long that step had existed when the job was claimed.
+	StepAge time.Duration
 	// exceedsStep is set if it waits because no step takes it either.
 	exceedsStep bool
 	// refusal is why it waits.

@@ -60,6 +60,15 @@ func (j *Job) maxHolds() int {
 
 func holdDelay(holds int) time.Duration { return min(firstHold<<min(max(holds-1, 0), 8), longestHold) }
 
+// holdsAfter returns how often an outcome would have been refused if the worker had held it for this long.
+func holdsAfter(age time.Duration) int {
+	holds := 1
+	for ; holds < maxRefusals && age >= holdDelay(holds); holds++ {
+		age -= holdDelay(holds)
+	}
+	return holds
+}
+
 func (e *Ending) canWait(now time.Time) bool {
 	hasTime := e.Job.MaxRun == 0 || e.Job.MaxRun-now.Sub(e.Work.claimedAt) > holdMargin
 	return !e.isLastTry && e.holds < e.Job.maxHolds() && hasTime

@@ -159,9 +159,9 @@ func (e *Ending) intoStep() *Ending {
 
 // postponed ends the claim of an outcome that is stored.
 func (e *Ending) postponed(err *wire.Error, isInStep bool) *Ending {
-	if isInStep && e.Job.IsInGroup && e.Job.Claims < e.Job.maxHolds() {
+	if holds := holdsAfter(e.StepAge); isInStep && e.Job.IsInGroup && holds < e.Job.maxHolds() {
 		// Without a group, the job would wait in the worker for this long, and count no failure.
-		return Abandon(e.Job, holdDelay(e.Job.Claims), false)
+		return Abandon(e.Job, holdDelay(holds), false)
 	}
 	return Fail(e.Job, "the cluster refused the outcome, which is kept for the next attempt: "+err.Message, BoardsDelay)
 }
