@@ -22,3 +22,21 @@ def test_a_task_that_compares_its_failures_with_the_limit_finds_its_last_run(app
     job_board.run_until_idle(app)
     assert is_last == [(False, False)] * (runs - 1) + [(True, True)]
     assert (direct.get(handle).state, direct.get(handle).max_failures) == ("TRASHED", 20)
+
+
+@STYLES
+def test_a_task_reads_the_failures_since_its_last_step_and_the_usual_limit(app, job_board, style):
+    seen = []
+
+    @task(app, style)
+    async def shipping(calls):
+        job = current().job
+        if job.failures == 2:
+            await calls.step("pack", int)
+        seen.append((job.failures, job.max_failures))
+        if job.failures - job.overcome_failures < 3:
+            raise ConnectionError
+
+    shipping.post()
+    job_board.run_until_idle(app)
+    assert seen == [(failures, 20) for failures in range(6)]

@@ -112,9 +112,10 @@ class RunState:
             self._show_limit()
 
     def _show_limit(self) -> None:
-        """A task may refund if `failures + 1 >= max_failures`. So the failures that no longer count are added to the limit."""
-        if self._claimed_job is not None and (limit := self.max_failures):
-            vars(self.job).update(max_failures=limit + self.job.failures - self.failures, overcome_failures=0)
+        """A task may refund if `failures + 1 >= max_failures`. Where that would mislead, the limit includes all failures."""
+        limit = self.max_failures
+        if self._claimed_job is not None and limit and self.failures + 1 < limit <= self.job.failures + 1:
+            vars(self.job).update(max_failures=limit + self.job.failures - self.failures)
 
     def note_step(self, is_progress: bool) -> None:
         self.has_recorded = True
