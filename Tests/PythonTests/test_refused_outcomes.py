@@ -1,5 +1,7 @@
 """Outcomes that the cluster refuses for now, and that don't fit into the checkpoint."""
 
+from datetime import timedelta
+from types import SimpleNamespace
 from urllib.request import urlopen
 from uuid import uuid4
 
@@ -10,6 +12,7 @@ from jobboard._core import outbox as outboxes
 from jobboard._core import values
 from jobboard._core.outbox import Outbox
 from jobboard._nodes import TIMEOUT, wait_for
+from jobboard._worker import outcomes
 from support import HOUR, working
 
 
@@ -158,7 +161,28 @@ def test_a_job_does_not_keep_the_only_slot_of_its_group(direct):
         behind.result(TIMEOUT)
         direct.cancel(fan.blocker)
         make_due(direct, fan.handle)
-        assert (fan.handle.result(TIMEOUT), fan.runs, fan.handle.job.failures) == ("done", 1, 1)
+        assert (fan.handle.result(TIMEOUT), fan.runs, fan.handle.job.failures) == ("done", 1, 0)
+
+
+def test_a_job_that_frees_its_group_s_slot_fails_only_when_its_stored_outcome_is_old(direct, monkeypatch):
+    def refused_at(age):
+        clock.age = timedelta(seconds=age)
+        claims = direct.get(fan.handle).claims
+        make_due(direct, fan.handle)
+        with working(fan.app):
+            wait_for(lambda: (job := direct.get(fan.handle)).claims > claims and job.state != "CLAIMED")
+        return direct.get(fan.handle).failures
+
+    def now(_):
+        return next(iter(direct.steps(fan.handle))).started_on + clock.age
+
+    clock = SimpleNamespace(now=now)
+    monkeypatch.setattr(outcomes, "datetime", clock)
+    fan = FanOut(direct, group="g2", max_failures=3)
+    direct.set_group("g2", running=1)
+    # In a worker, it would wait for 1 + 2 + 4 + 8 + 4 * 10 s.
+    assert [refused_at(age) for age in (0, 1, 3, 54, 55)] == [0, 0, 0, 0, 1]
+    assert fan.runs == 1
 
 
 def test_a_job_stays_claimed_in_a_group_without_a_limit(direct, caplog):

@@ -21,13 +21,15 @@ from jobboard._worker.limits import takes_group_slot
 from jobboard._worker.logs import log
 from jobboard._workflows.context import Context
 from jobboard.errors import ClaimLost, InvalidArgument, JobboardError, NotFound, QuotaExceeded, TooLarge
-from jobboard.models import Claim, Job
+from jobboard.models import Claim, Job, Step
 
 UNSTORED = "the task has run, but its outcome can't be stored"
 #: Seconds until a job tries again to call children that were refused for now.
 _POSTPONEMENT = 5
 #: How often a worker reports an outcome that it has to keep itself, which takes an hour.
 _MAX_REFUSALS = 360
+#: Seconds between two reports of a refused outcome, at most.
+_LONGEST_PAUSE = 10
 #: It stops this long before the claim's `max_run`, which would make the task run again.
 _MARGIN = timedelta(seconds=30)
 
@@ -90,16 +92,18 @@ def _postponed(client: Client, ending: Consume, error: JobboardError, has_room: 
     """The task must not run again. If the checkpoint can't take its outcome, this worker keeps the claim for a while."""
     postponed = Abandon(ending.claim, failure=f"the cluster refused the outcome, which is kept for the next attempt: {error}")
     if isinstance(ending, _Stored):
-        return postponed
+        return _delayed_again(client, ending.claim) or postponed
     # An older worker may pass the follow-ups on to an older node.
     job, encoded = ending.claim, ending._encoded
     outcome = {key: values.decode(default_limit.unmarked(value)) for key, value in encoded.items() if value is not None}
     try:
         if ending._refusals or not _succeeds(lambda: client.extend(job, checkpoint={STEPS: {}, OUTCOME: outcome})):
             can_wait = _can_wait(ending)
-            should_wait = can_wait and (ending._refusals or (has_room and not takes_group_slot(client, job)))
+            # The jobs that fill the quota may need its group's slot, so it waits on the board, also without a failure.
+            frees_slot = not ending._refusals and takes_group_slot(client, job)
+            should_wait = can_wait and (ending._refusals or has_room) and not frees_slot
             if not should_wait and _succeeds(lambda: _save_as_step(client, job, outcome)):
-                return postponed
+                return Abandon(job, delay=1) if frees_slot else postponed
             if can_wait:
                 if not ending._refusals:
                     log.warning("job %s stays claimed while its outcome is refused, since its checkpoint can't hold it", job.uuid)
@@ -110,6 +114,21 @@ def _postponed(client: Client, ending: Consume, error: JobboardError, has_room: 
     except calls.TRANSIENT:
         return ending
     return postponed
+
+
+def _delayed_again(client: Client, job: Claim | Job) -> Ending | None:
+    """An outcome that has left the worker for its group's sake waits on the board for as long as it would have in the worker."""
+    if not isinstance(job, Job) or (step := _outcome_step(job)) is None or not takes_group_slot(client, job):
+        return None
+    age = (datetime.now(timezone.utc) - step.started_on).total_seconds()
+    patience = sum(min(2**refusals, _LONGEST_PAUSE) for refusals in range(_max_refusals(job) - 1))
+    if age >= patience:
+        return None
+    return Abandon(job, delay=min(max(age, 1), _LONGEST_PAUSE))
+
+
+def _outcome_step(job: Job) -> Step | None:
+    return next((step for step in job.steps if step.name == STEP and step.state == "done"), None)
 
 
 def _save_as_step(client: Client, job: Claim | Job, outcome: dict[str, object]) -> None:
@@ -126,19 +145,24 @@ def _succeeds(store: Callable[[], object]) -> bool:
     return True
 
 
-def _can_wait(ending: Ending) -> bool:
+def _max_refusals(job: Job) -> int:
     """A job with few failures left waits less, as it would with an outcome in its checkpoint."""
+    if not job.max_failures:
+        return _MAX_REFUSALS
+    return min((job.max_failures - default_limit.counted_failures(job)) ** 2, _MAX_REFUSALS)
+
+
+def _can_wait(ending: Ending) -> bool:
     if ending._is_last_try or not isinstance(job := ending.claim, Job):
         return False
-    most = _MAX_REFUSALS
-    if job.max_failures:
-        most = min((job.max_failures - default_limit.counted_failures(job)) ** 2, most)
-    return ending._refusals + 1 < most and (job.run_until is None or job.run_until - datetime.now(timezone.utc) > _MARGIN)
+    has_time = job.run_until is None or job.run_until - datetime.now(timezone.utc) > _MARGIN
+    return has_time and ending._refusals + 1 < _max_refusals(job)
 
 
 def kept(context: Context) -> Ending | None:
     """The outcome that `_postponed` has stored in an earlier attempt."""
-    in_step = next((step.value for step in context.job.steps if step.name == STEP and step.state == "done"), None)
+    step = _outcome_step(context.job)
+    in_step = None if step is None else step.value
     if not isinstance(outcome := context._state.checkpoint.members.get(OUTCOME, in_step), dict):
         return None
     try:
