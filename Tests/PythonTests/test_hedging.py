@@ -246,17 +246,26 @@ def test_a_proxy_that_cuts_waits_short_is_named(one):
         one.client._transport.run(calls.send(one.client._cluster, calls.Request("GET", "/x", {}, wait_until=NEVER)))
 
 
-@pytest.mark.parametrize(("size", "attempts"), [(600_000, 1), (900_000, 2)])
-def test_a_large_post_gets_through_a_slow_tunnel(one, size, attempts):
+@pytest.mark.parametrize("size", [600_000, 900_000, 1_040_000])
+@pytest.mark.parametrize(("urls", "frozen"), [("a", ""), ("abc", ""), ("abc", "a"), ("abcde", "ab")])
+def test_a_large_post_gets_through_a_slow_tunnel(monkeypatch, size, urls, frozen):
     def play(step):
         # The tunnel takes each request at once, and its link passes them on in turn, also those whose senders have left.
-        free_at[0] = max(free_at[0], one.now) + len(step.body) / 250_000
-        return free_at[0] - one.now, reply(POSTED)
+        free_at[0] = max(free_at[0], world.now) + len(step.body) / 250_000
+        return NEVER if step.node[-1] in frozen else free_at[0] - world.now, reply(POSTED)
 
     free_at = [0]
-    one.play = play
-    one.client.post("x", "x" * size)
-    assert one.asked == "a" * attempts
+    world = World(monkeypatch, urls)
+    world.play = play
+    world.client.post("x", "x" * size)
+    assert world.asked == urls[: len(frozen) + 1]
+
+
+@pytest.mark.parametrize(("size", "seconds"), [(900_000, 6.9), (8_000_000, 10)])
+def test_a_large_post_leaves_a_frozen_node_on_an_unproven_link(three, size, seconds):
+    three.script((NEVER, reply()), (0, reply(POSTED)))
+    three.client._transport.run(calls.send(three.client._cluster, calls.Request("POST", "/x", {"text": "x" * size})))
+    assert three.asked == "ab" and three.now == pytest.approx(1000 + seconds, abs=0.1)
 
 
 def test_a_large_post_soon_leaves_a_silent_node_once_the_link_has_proved_fast(three):

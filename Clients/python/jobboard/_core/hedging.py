@@ -60,6 +60,12 @@ def exchange(cluster: Cluster, request: Request, step: Attempt, now: float) -> G
     return outcome
 
 
+def hidden_transfer(cluster: Cluster, step: Attempt) -> float:
+    """For how many seconds the request may still be on its way, although it seems to have been sent."""
+    size = len(step.body or b"")
+    return size / _SLOW_LINK if size >= _LARGE and not cluster.nodes.write_pace.is_link_fast else 0
+
+
 def _learn(pace: Pace, step: Attempt, began: float, reply: Reply | NoReply) -> None:
     """From the attempt that counts. If that is a copy, the silence before it shows a sick node, and not a slow cluster."""
     taken = (now := time.monotonic()) - began - step.wait
@@ -157,9 +163,8 @@ class _Race(Signal):
             return math.inf
         # Nothing is sent again while it flows.
         quiet = max(each.owed_since + (1 if each is self._first else _GAP) * self._threshold for each in self._open)
-        size = len(self._first.step.body or b"")
-        if self._first.was_sent and size >= _LARGE and not self._cluster.nodes.write_pace.is_link_fast:
-            quiet = max(quiet, self._first.began + size / _SLOW_LINK)
+        if self._first.was_sent:
+            quiet = max(quiet, self._first.began + hidden_transfer(self._cluster, self._first.step))
         return max(quiet, self._next_copy)
 
     def _send_copy(self, now: float) -> Generator[Attempt, Any, None]:
