@@ -1,5 +1,6 @@
 """Runs that steps beside waits keep going, and steps that outlast their claims."""
 
+import asyncio
 import threading
 
 import jobboard
@@ -105,3 +106,77 @@ def test_a_step_that_has_read_lost_gets_a_warning_that_it_will_run_again(app, di
         direct.cancel(handle)
         heartbeats.set()
         wait_for(lambda: warnings(caplog, "has read lost in the step 'charge'"))
+
+
+@STYLES
+def test_a_step_that_grows_old_ends_the_hold(app, direct, monkeypatch, style):
+    monkeypatch.setattr(suspender, "_HOLD_FROM", 0)
+    steps = []
+
+    @task(app, style, timeout=HOUR, max_failures=1)
+    async def export(calls):
+        def long_step():
+            wait_for(lambda: len(calls.run._steps.open()) == 1)
+            direct.signal(calls.run.job, "short")
+            workflow = calls.run._workflow
+            wait_for(lambda: getattr(workflow.journal.history.steps.get("short"), "state", None) == "done")
+            steps.append(workflow.suspender.holds_waits())
+            calls.run._steps.calls["run long"].began -= HOUR / 5
+            wait_for(lambda: "short" in steps)
+
+        async def branch(name, work):
+            await calls.wait_for(name)
+            await calls.blocking(f"run {name}", work)
+
+        def first_step():
+            wait_for(lambda: {"long", "short"} <= set(states(direct, calls.run.job)))
+            direct.signal(calls.run.job, "long")
+            wait_for(lambda: "run long" in calls.run._steps.calls)
+
+        short = branch("short", lambda: steps.append("short"))
+        await calls.together(calls.blocking("first", first_step), branch("long", long_step), short)
+
+    with working(app):
+        export.post().result(TIMEOUT)
+    assert steps == [True, "short"]
+
+
+def test_a_wait_is_not_held_while_a_step_has_a_timeout_of_the_task_s_own(app, direct, monkeypatch):
+    monkeypatch.setattr(suspender, "_HOLD_FROM", 0)
+    runs = []
+
+    @app.task(timeout=HOUR, max_failures=1)
+    async def order():
+        def charge():
+            wait_for(lambda: "first" in states(direct, run.job) and len(run._steps.open()) == 2)
+            direct.signal(run.job, "mail")
+            wait_for(lambda: getattr(run._workflow.journal.history.steps.get("mail"), "state", None) == "done")
+            return "charged"
+
+        def first_step():
+            wait_for(lambda: {"pay", "pack", "mail"} <= set(states(direct, run.job)))
+            direct.signal(run.job, "pack")
+            wait_for(lambda: "packing" in run._steps.calls)
+            direct.signal(run.job, "pay")
+            wait_for(lambda: "charge" in run._steps.calls)
+
+        async def pay():
+            await run.await_for("pay")
+            work = run.astep("charge", lambda: asyncio.to_thread(charge))
+            try:
+                return await asyncio.wait_for(work, TIMEOUT / 2)
+            finally:
+                paid.set()
+
+        async def pack():
+            await run.await_for("pack")
+            await run.astep("packing", paid.wait)
+
+        run = jobboard.current()
+        runs.append(1)
+        paid = asyncio.Event()
+        first = run.astep("first", lambda: asyncio.to_thread(first_step))
+        return (await asyncio.gather(pay(), pack(), run.await_for("mail"), first))[0]
+
+    with working(app):
+        assert (order.post().result(TIMEOUT), len(runs)) == ("charged", 1)

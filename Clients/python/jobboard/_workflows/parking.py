@@ -177,7 +177,11 @@ class Parking:
         if self._behind or not self._ready:
             return False
         place, _, future = self._ready[0]
-        return future.wait is not None and place >= self._order.claimed and self._run.holds_waits()
+        if future.wait is None or place < self._order.claimed:
+            return False
+        # Otherwise `asyncio.wait_for` could time out on a step that has succeeded, and only lacks its turn.
+        rest = self._run.rest_of_hold()
+        return rest > 0 and not self._has_time_limit(rest + _GAP_TIMEOUT)
 
     def _others(self) -> list[asyncio.Task[Any]]:
         return [task for task in self._run.branches.tasks(self._loop).difference(self._parked) if not task.done()]

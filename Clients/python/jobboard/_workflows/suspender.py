@@ -22,6 +22,8 @@ from jobboard.errors import JobboardError
 #: The shares of a run's time limit between which `holds_waits` applies. A step may need a held branch, which then gets the rest.
 _HOLD_FROM = 0.5
 _HOLD_UNTIL = 0.875
+#: The share after which an open step ends the hold. That step may last long, and the held branches need the time beside it.
+_OLD_STEP = 1 / 6
 #: Seconds after which a step beside a wait gets a warning about locks.
 _LONG_STEP = 60
 
@@ -62,11 +64,20 @@ class Suspender:
         If many branches each sleep and then run a step, and the steps overlap, a run would go on until it times out. So late in
         a run that only such steps keep going, no further branch wakes. The job is then suspended, and resumed at once.
         """
+        return self.rest_of_hold() > 0
+
+    def rest_of_hold(self) -> float:
+        """For how many more seconds waits may be held; 0 if they aren't."""
         state = self.state
-        limit = min(filter(None, (state.rules.timeout, state.job.max_run)), default=0)
-        if not (self._has_woken and _HOLD_FROM * limit <= time.monotonic() - state.claimed < _HOLD_UNTIL * limit):
-            return False
-        return all(step.woken_in is self._token for step in self.steps.open())
+        now = time.monotonic()
+        limit: float = min(filter(None, (state.rules.timeout, state.job.max_run)), default=0)
+        if not (self._has_woken and limit and now - state.claimed >= _HOLD_FROM * limit):
+            return 0
+        steps = self.steps.open()
+        if any(step.woken_in is not self._token for step in steps):
+            return 0
+        oldest = min([now, *(step.began for step in steps)])
+        return max(min(state.claimed + _HOLD_UNTIL * limit, oldest + _OLD_STEP * limit) - now, 0)
 
     def suspend(self, *others: Wait) -> None:
         """For all the waits that branches are in, and these."""
