@@ -17,8 +17,8 @@ class Suspended(BaseException):
     the wait ends. The worker warns of any step that runs beside a wait after 60 s.
 
     Waits that end beside steps could keep one run going until its `timeout` or `max_run`. So after half of that, if all open
-    steps have followed such waits, further branches go on in the next run. If the steps haven't ended after seven eighths of the
-    limit, the branches go on at once.
+    steps have followed such waits, further branches go on in the next run. They go on at once when an open step has taken a
+    sixth of the limit, or the run seven eighths. So do coroutines, if one of the run's asyncio timeouts could expire meanwhile.
 
     From format 5 on, coroutines get their steps in the order in which those were settled. So each run has the same winner of
     `asyncio.wait`, and the same error from `gather`. Threads have no such order, and no run has the same timers: use `first`.

@@ -34,8 +34,8 @@ class Context:
     `job`: the job as it was claimed.
     `follow_ups`: the jobs that `post` has collected.
 
-    A failure trashes the job if `job.failures + 1 >= job.max_failures`. The default limit counts from the last new step, so here
-    it includes the earlier failures, and rises when this run records a step.
+    A failure trashes the job if `job.failures + 1 >= job.max_failures`. The default limit counts from the last new step. Where
+    that would make this test true too early, `max_failures` includes the earlier failures, also after a step of this run.
 
     Some errors would recur in every run, such as an invalid follow-up or a step's name used twice. They trash the job unless the
     task catches them. If it does, the worker warns of them when the run ends.
@@ -289,6 +289,7 @@ class Context:
         If they exceed 64 KiB, or before format 3, the worker keeps the claim instead, and submits them again for up to an hour.
         When it stops, or nears `max_run`, it saves them as a step. If that fails, as above 1 MiB, it trashes the job. A worker
         saves them as a step at once, if they fit, when it holds 63 outcomes or the job's group has a limit of running jobs.
+        In such a group the job then waits on the board, and counts no failure for as long as the worker would have kept it.
         """
         if (step := current_step(self._state)) is not None:
             problem = f"a follow-up in the step {step.name!r} would be lost when a run skips it; post it after"
