@@ -4,6 +4,8 @@ import { type ErrorCode, JobboardError } from "jobboard";
 import { type History, Pin, parseHistory } from "#internal/net/history.js";
 import { Nodes, parseUrls } from "#internal/net/nodes.js";
 import { Numbering } from "#internal/net/numbering.js";
+import { Actions, Work } from "#internal/worker/core/actions.js";
+import { Reports } from "#internal/worker/core/reports.js";
 import { consume, instead } from "#internal/worker/endings.js";
 import { keptOutcome, withOutcome } from "#internal/worker/kept-outcomes.js";
 import { Ledger } from "#internal/worker/ledger.js";
@@ -143,4 +145,18 @@ test("a step is refused before its work if the job has no room for it", () => {
   assert.throws(() => journal.reserve("more"), hasCode("too_large"));
   journal.release("last");
   journal.reserve("more");
+});
+
+test("a large outcome in a group fails only when its step is old, however often the job has been claimed", () => {
+  const after = (age: number | undefined) => {
+    const job = { uuid: "a", board: "b", name: "crawl", group: "site", claims: 50, failures: 0, max_failures: 3 };
+    const work = Object.assign(new Work(job), { isReplayed: age !== undefined, outcomeAge: age });
+    const reports = new Reports(new Actions(0), { session: 0 });
+    reports.send(work, consume(`"${"x".repeat(80_000)}"`, [{}], '[{"name":"page"}]'));
+    reports.reported(work, refusal("quota_exceeded"), 0);
+    if (age === undefined) reports.kept(work, undefined, 0);
+    return work.ending?.action === "abandon" && (work.ending.delay_ms ?? "failure");
+  };
+  // In the worker, it would wait for 1 + 2 + 4 + 8 + 4 * 10 s.
+  assert.deepEqual([undefined, 3000, 54_999, 55_000].map(after), [1000, 3000, 10_000, "failure"]);
 });

@@ -5,6 +5,7 @@ import { stringifyJson } from "../values/json.js";
 import { OUTCOME_STEP, verbatim } from "../values/stored-outcomes.js";
 import { byteLength } from "../values/text.js";
 import { CHECKPOINT_BYTES, type Checkpointed } from "../workflow/core/checkpoint.js";
+import type { ClaimedJob } from "../workflow/core/claimed-job.js";
 import { type NewStep, newStep } from "../workflow/core/steps.js";
 import { type Consume, consume } from "./endings.js";
 
@@ -21,9 +22,17 @@ export function outcomeStep(ending: Consume): NewStep {
   return newStep(OUTCOME_STEP, "value", `,"value":{${ending.members.slice(1)}}`);
 }
 
+const isOutcomeStep = (step: { name: string; state: string }) => step.name === OUTCOME_STEP && step.state === "done";
+
+/** How long an outcome has been in its step. `now` is by the calendar. */
+export function ageOfOutcomeStep({ steps }: ClaimedJob, now: number): number | undefined {
+  const step = steps?.find(isOutcomeStep);
+  return step && now - Date.parse(step.started_on);
+}
+
 export function keptOutcome({ checkpoint, steps }: Checkpointed): Consume | undefined {
   const inCheckpoint = isEnvelope(checkpoint) ? checkpoint.$outcome : undefined;
-  const outcome = inCheckpoint ?? steps?.find((step) => step.name === OUTCOME_STEP && step.state === "done")?.value;
+  const outcome = inCheckpoint ?? steps?.find(isOutcomeStep)?.value;
   if (!isObject(outcome)) return undefined;
   const { result, post } = verbatim(outcome);
   return consume(stringifyJson(result), Array.isArray(post) ? post.filter(isObject) : [], stringifyJson(post));

@@ -20,7 +20,7 @@ export interface CoreSettings {
 
 type JobFacts = Pick<ClaimedJob, "uuid" | "board" | "name" | "failures"> &
   Partial<Pick<ClaimedJob, "max_failures" | "max_failures_is_default" | "overcome_failures" | "max_run_ms">> &
-  Partial<Pick<ClaimedJob, "checkpoint" | "steps" | "partial" | "on_trash" | "group" | "claims">>;
+  Partial<Pick<ClaimedJob, "checkpoint" | "steps" | "partial" | "on_trash" | "group">>;
 
 /** A claimed job, until the cluster has its ending and its handler has returned. Only the core changes it. */
 export class Work<Job extends JobFacts = JobFacts> {
@@ -31,6 +31,8 @@ export class Work<Job extends JobFacts = JobFacts> {
   claimedAt = 0;
   /** An earlier attempt has stored its outcome. */
   isReplayed = false;
+  /** If that is in a step, its age when the job was claimed. */
+  outcomeAge: number | undefined;
   /** Set once the run has been told to end: what to report, whatever the handler does. */
   verdict: { ending: Ending | undefined; time: number } | undefined;
   /** It was reported, though its handler has not returned. */

@@ -22,6 +22,13 @@ function maxRefusalsOf({ job: { max_failures: limit }, failures }: Work): number
   return Math.min(limit ? (limit - failures) ** 2 : Infinity, MAX_REFUSALS);
 }
 
+/** How long its outcome may wait in the worker. */
+function patienceOf(work: Work): number {
+  let time = 0;
+  for (let refusals = 0; refusals + 1 < maxRefusalsOf(work); refusals++) time += pauseAfter(refusals);
+  return time;
+}
+
 interface Keeping {
   readonly refusal: JobboardError;
   readonly isInStep: boolean;
@@ -162,12 +169,13 @@ export class Reports<W extends Work> {
   /** If the outcome is stored, the next attempt only reports it again. */
   #fail(work: W, refusal: JobboardError, isStored: boolean): void {
     const fate = isStored ? ", which is kept for the next attempt" : "";
-    const { group, claims = 1, failures } = work.job;
+    const age = work.outcomeAge;
     // A large outcome that has left the worker for its group's sake waits on the board instead, and about as long.
-    const waits = isStored && group && !canKeep(work.ending as Consume) && claims - failures < maxRefusalsOf(work);
+    const hasTime = age === undefined ? !work.isReplayed : age < patienceOf(work);
+    const waits = isStored && work.job.group && !canKeep(work.ending as Consume) && hasTime;
     const failure = `the cluster refused the outcome${fate}: ${refusal.message}`;
     this.#waiting.delete(work);
-    this.send(work, abandon(waits ? { delay_ms: pauseAfter(Math.max(claims - failures - 1, 0)) } : { failure }));
+    this.send(work, abandon(waits ? { delay_ms: Math.min(Math.max(age ?? 0, FIRST_PAUSE), MAX_PAUSE) } : { failure }));
   }
 
   /** Keeps the claim and the outcome for a while. */
