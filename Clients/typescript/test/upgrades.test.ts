@@ -30,14 +30,10 @@ test("branches that keep a run going", { concurrency: true }, async (context) =>
       const { app, board } = setUp();
       const ran: string[] = [];
       const task = app.task("relay", { timeout: "10s", maxFailures: 1 }, async (_, run) => {
-        const [woken, late, second] = [latch(), latch(), latch()];
+        const [woken, second] = [latch(), latch()];
         await Promise.all([run.step("early", () => woken), run.sleep("nap", 0).then(() => woken.open())]);
-        const first = run.step("first", () =>
-          delay(5100)
-            .then(() => late.open())
-            .then(() => second),
-        );
-        await late;
+        await run.step("slow", () => delay(5100));
+        const first = run.step("first", () => second);
         void run.step("second", () => {
           ran.push("second");
           second.open();

@@ -11,6 +11,8 @@ const isResolver = (callback: { name: string }) => callback.name === "" && Strin
 export class StepRaces {
   /** The callers of `then`. A stack is formatted only when it is read. */
   readonly #subscribers: Error[] = [];
+  /** Told when the step enters a race. */
+  onRace: (() => void) | undefined;
 
   get isRaced(): boolean {
     return this.#subscribers.some(isRace);
@@ -20,6 +22,7 @@ export class StepRaces {
   watch<T>(promise: Promise<T>): Promise<T> {
     const then: Promise<T>["then"] = (onValue, onError) => {
       if (onValue && onError) this.#subscribers.push(new Error());
+      if (this.onRace && this.isRaced) this.onRace();
       return Promise.prototype.then.call(promise, onValue, onError) as Promise<never>;
     };
     // biome-ignore lint/suspicious/noThenProperty: It is a promise.

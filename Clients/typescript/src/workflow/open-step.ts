@@ -7,6 +7,8 @@ import { ignore } from "../values/waiting.js";
  */
 export class OpenStep {
   isGivenUp = false;
+  /** When its function was called, by `performance.now`. */
+  began = Infinity;
   /** The step whose function has begun this one. */
   outer: OpenStep | undefined;
   readonly races = new StepRaces();

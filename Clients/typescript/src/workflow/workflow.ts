@@ -50,7 +50,7 @@ export class Workflow {
   constructor(host: Host) {
     this.#host = host;
     this.replay = new Replay(host.claimed);
-    this.postponed = new PostponedSteps(host, this.replay.postponement);
+    this.postponed = new PostponedSteps(host, this.replay.postponement, this.open);
     this.#turns = new Turns(this.replay.turns, () => this.consider());
     this.#recorder = new Recorder(host, this.replay.journal, () => {
       this.#parking.review();
@@ -85,7 +85,7 @@ export class Workflow {
       return this.replay.replayed(answer.step, options.replayCause);
     }
     this.consider();
-    if (answer.kind === "postpone") await this.postponed.add();
+    if (answer.kind === "postpone") await this.postponed.add(step);
     try {
       return await this.#host.busy(() => this.#perform(step, work, options));
     } finally {
@@ -96,6 +96,7 @@ export class Workflow {
 
   async #perform(step: OpenStep, work: () => unknown, options: StepOptions): Promise<unknown> {
     const { name } = step;
+    step.began = performance.now();
     this.open.add(step);
     let result: unknown;
     try {

@@ -32,9 +32,13 @@ export class Postponement {
     this.#woken ??= name;
   }
 
-  /** The postponed steps run after all, and so do all later ones. */
-  end(): void {
+  /** The postponed steps run after all. */
+  release(): void {
     this.#hasSteps = false;
+  }
+
+  /** No later step is postponed. */
+  end(): void {
     this.#isOver = true;
   }
 }
