@@ -121,8 +121,8 @@ def _delayed_again(client: Client, job: Claim | Job) -> Ending | None:
     if not isinstance(job, Job) or (step := _outcome_step(job)) is None or not takes_group_slot(client, job):
         return None
     age = (datetime.now(timezone.utc) - step.started_on).total_seconds()
-    patience = sum(min(2**refusals, _LONGEST_PAUSE) for refusals in range(_max_refusals(job) - 1))
-    if age >= patience:
+    longest_wait = sum(min(2**refusals, _LONGEST_PAUSE) for refusals in range(_max_refusals(job) - 1))
+    if age >= longest_wait:
         return None
     return Abandon(job, delay=min(max(age, 1), _LONGEST_PAUSE))
 

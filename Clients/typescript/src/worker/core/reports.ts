@@ -23,7 +23,7 @@ function maxRefusalsOf({ job: { max_failures: limit }, failures }: Work): number
 }
 
 /** How long its outcome may wait in the worker. */
-function patienceOf(work: Work): number {
+function longestWaitOf(work: Work): number {
   let time = 0;
   for (let refusals = 0; refusals + 1 < maxRefusalsOf(work); refusals++) time += pauseAfter(refusals);
   return time;
@@ -171,7 +171,7 @@ export class Reports<W extends Work> {
     const fate = isStored ? ", which is kept for the next attempt" : "";
     const age = work.outcomeAge;
     // A large outcome that has left the worker for its group's sake waits on the board instead, and about as long.
-    const hasTime = age === undefined ? !work.isReplayed : age < patienceOf(work);
+    const hasTime = age === undefined ? !work.isReplayed : age < longestWaitOf(work);
     const waits = isStored && work.job.group && !canKeep(work.ending as Consume) && hasTime;
     const failure = `the cluster refused the outcome${fate}: ${refusal.message}`;
     this.#waiting.delete(work);
