@@ -89,6 +89,8 @@ class Worker:
         #: By the monotonic clock: when running handlers are given up. It is polled, since a signal handler can't notify.
         self._deadline = math.inf
         self._has_run = False
+        #: The variable may have been meant for `jobboard work` alone.
+        self._has_shortened_grace = isinstance(grace, Unset) and self._settings.grace < DEFAULT_GRACE
         #: For tests: the kinds of waits that end at once.
         self._skipped: frozenset[str] = frozenset()
         #: Also for tests: a job that has no task is delayed, and so is not left ready.
@@ -106,6 +108,9 @@ class Worker:
             raise RuntimeError("a Worker can only run once")
         self._has_run = True
         logs.name_jobs()
+        if self._has_shortened_grace:
+            text = "JOBBOARD_WORK_DRAIN has shortened this worker's grace period to %g s; to choose another, set grace or --grace"
+            calls.log.warning(text, self._settings.grace)
         _integrations.start()
         WorkerLoop(self).run()
 
