@@ -107,13 +107,6 @@ DIFFERENCES = [
         "0.4.0", "GoTests/library/inside/outbox::TestEachDialectHasItsPlaceholders", '"max_failures_is_default":true', ALLOWED,
         "a row's options have a new key, which older relays ignore",
     ),
-    *(
-        Difference(
-            release, "PythonTests/test_layers.py::test_no_module_imports", "to a layer", PRIVATE,
-            "it lists the private modules of its own package",
-        )
-        for release in ("0.4.0", "0.5.0")
-    ),
     Difference(
         "0.4.0", "PythonTests/test_lost_claims.py::test_a_follow_up_that_is_refused_for_now_is_posted_later[*-100000",
         "timed out after", ALLOWED, "it expects a task with a large outcome to fail and run again; now it runs once",

@@ -15,6 +15,10 @@ RENAMED = {
     "run._waiting_threads": "run._workflow.waiting.threads",
     "Workflow._interruption": "Workflow.interruption",
     'Workflow, "_interruption': 'Workflow, "interruption',
+    # The test of layers lists the private modules, most of which are now in these folders.
+    "_core.* _integrations": "_core.* _guesses* _integrations",
+    "_async_client _transport": "_async_client _http* _transport",
+    "_app _task _context": "_app _task _members _replay* _tasks* _workflows* _context",
 }
 _OLD = re.compile("|".join(rf"{re.escape(name)}\b" for name in RENAMED))
 

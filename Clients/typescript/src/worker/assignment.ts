@@ -10,7 +10,7 @@ import { type Action, Work } from "./core/actions.js";
 import type { WorkerCore } from "./core/core.js";
 import { type Consume, type Ending, operation, operationOf } from "./endings.js";
 import { Execution } from "./execution.js";
-import { ageOfOutcomeStep, outcomeStep, withOutcome } from "./kept-outcomes.js";
+import { outcomeStep, startOfOutcomeStep, withOutcome } from "./kept-outcomes.js";
 import type { Claim, Ledger } from "./ledger.js";
 import type { Observer, Surroundings } from "./observer.js";
 import type { Session } from "./session.js";
@@ -35,7 +35,8 @@ export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Rec
 
   constructor(worker: WorkerCallbacks, { ledger, isLive }: Session, job: ClaimedJob) {
     super(job, job.gone === true || !isLive || !ledger.admits(job.fence));
-    this.outcomeAge = ageOfOutcomeStep(job, Date.now());
+    const outcomeStart = startOfOutcomeStep(job);
+    this.outcomeAge = outcomeStart === undefined ? undefined : Date.now() - Date.parse(outcomeStart);
     this.#worker = worker;
     this.#ledger = ledger;
     if (!this.isVoid) ledger.claims.set(job.fence, this);

@@ -24,10 +24,9 @@ export function outcomeStep(ending: Consume): NewStep {
 
 const isOutcomeStep = (step: { name: string; state: string }) => step.name === OUTCOME_STEP && step.state === "done";
 
-/** How long an outcome has been in its step. `now` is by the calendar. */
-export function ageOfOutcomeStep({ steps }: ClaimedJob, now: number): number | undefined {
-  const step = steps?.find(isOutcomeStep);
-  return step && now - Date.parse(step.started_on);
+/** When an outcome was put into its step. */
+export function startOfOutcomeStep({ steps }: ClaimedJob): string | undefined {
+  return steps?.find(isOutcomeStep)?.started_on;
 }
 
 export function keptOutcome({ checkpoint, steps }: Checkpointed): Consume | undefined {
