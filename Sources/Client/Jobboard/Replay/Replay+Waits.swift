@@ -109,7 +109,7 @@ extension Replay {
         var digest = branches.takeDigest(of: branch)
         var names = waitNames.take() ?? WaitNames(claim.steps)
         let choice = names.take(
-            name, for: wanted, isRace: isRace, branch: digest, isConcurrent: branches.isConcurrent, isAlone: isOfRoot)
+            name, for: wanted, isRace: isRace, branch: digest, isConcurrent: branches.isConcurrent, mayTakeRenamed: isOfRoot)
         waitNames = names
         if isOfRoot {
             let isAfterRenaming = wanted[0].signal != nil && names.renamed.contains(Array(name.utf8))

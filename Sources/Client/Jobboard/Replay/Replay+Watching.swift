@@ -39,7 +39,7 @@ extension Replay {
     /// - Parameter time: how long the run has lasted, and may last; nil if it has no limit.
     mutating func releaseSettledWaits(time: (elapsed: Duration, limit: Duration)?) -> [Int] {
         var settled = gate.halts.filter { $0.value.wait.map(isSettled) ?? false }.keys.sorted()
-        // A branch that has needed no wait would keep the run going anyway.
+        // Holding waits ends the run sooner only if every working branch has woken from a wait in this run.
         if let time, working.allSatisfy(branches.woken.contains) {
             settled.removeAll { gate.holds($0, after: time.elapsed, of: time.limit) }
         }

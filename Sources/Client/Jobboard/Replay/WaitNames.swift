@@ -119,17 +119,17 @@ package struct WaitNames: Sendable {
     ///   - wanted: one sleep or wait, or the members of a race. Their names don't matter.
     ///   - branch: the digest of the branch that asks; 0 if it has none.
     ///   - isConcurrent: if false, the waits for one signal keep their order whatever their timeouts.
-    ///   - isAlone: no other branch is on its way to a step, so a wait for another signal may be this one before a deployment.
+    ///   - mayTakeRenamed: no other branch is on its way to a step, so a wait for another signal may be this one before a deployment.
     package mutating func take(
         _ name: String, for wanted: [NewStep], isRace: Bool = false, branch: UInt64 = 0, isConcurrent: Bool = false,
-        isAlone: Bool = false
+        mayTakeRenamed: Bool = false
     ) -> Choice {
         let key = Array(name.utf8)
         // A name like "order#17" that the handler has chosen isn't a repeat of "order".
         if let (stem, number) = Self.split(key), let index = families[stem]?.unused.firstIndex(where: { $0.number == number }) {
             families[stem]?.unused.remove(at: index)
         }
-        if isAlone, isRenamed(name, wanted[0]), let entry = families[key]?.unused.popFirst() {
+        if mayTakeRenamed, isRenamed(name, wanted[0]), let entry = families[key]?.unused.popFirst() {
             renamed.insert(key)
             return Choice(name: Self.numbered(name, entry.number), ground: .renamed, key: key, entry: entry)
         }
@@ -168,7 +168,7 @@ package struct WaitNames: Sendable {
         _ wanted: [NewStep], isRace: Bool, in unused: Deque<Entry>, branch: UInt64, heedsTime: Bool
     ) -> (Int, Choice.Ground)? {
         guard let first = unused.firstIndex(where: { $0.fits(wanted, isRace: isRace) }) else { return nil }
-        // No more can have been pending at once.
+        // Searches only as many steps as can be pending at once.
         let near = (first..<unused.count).prefix(Replay.limits.stepsAtOnce)
         if branch != 0, unused[first].branch != 0,
             let own = near.first(where: { unused[$0].branch == branch && unused[$0].fits(wanted, isRace: isRace) })

@@ -119,7 +119,7 @@ export class Planner {
     return choice.name;
   }
 
-  /** The order of settling keeps equal waits apart, unless it is unknown, or threads have recorded them under a digest. */
+  /** Equal waits are matched by the order of settling. That fails if it is unknown, or if threads matched them by digest. */
   #isAmbiguous({ own, twin }: Choice, hasOtherBranches: boolean): boolean {
     if (!twin || (this.#journal.isOrdered && !(twin.digest && twin.kind !== "child"))) return false;
     const endsAfter = (a: WireStep, b: WireStep) => a.state === "pending" || (a.ended_on ?? "") > b.started_on;
@@ -140,7 +140,7 @@ export class Planner {
     const plan: Plan = { kind, names, missing: [] };
     const isNew = names.map((name, index) => !this.#journal.take(checkedName(name, "a step's name"), all[index]?.kind as string));
     if (!isNew.includes(true)) return plan;
-    // The cluster's numbers are above 0.
+    // New races get negative numbers, which can't clash with the cluster's.
     const race = kind === "race" ? -++this.#races : undefined;
     const skipped = skippedAmong(all, facts);
     for (const [index, member] of all.entries()) {

@@ -25,7 +25,7 @@ export class Replay {
   readonly planner: Planner;
   readonly turns = new TurnQueue();
   readonly postponement = new Postponement();
-  /** The shell takes them out. */
+  /** The warnings that `Workflow` has yet to log and remove. */
   readonly warnings: Warning[] = [];
   /** The details with which the job is to start again, as JSON. */
   next: string | undefined;
@@ -117,12 +117,15 @@ export class Replay {
 
   // Waits
 
-  /** This error isn't final, so it comes before the checks of a request's arguments. */
+  /** Call this before checking a request's arguments: their errors trash the job, but this one allows a retry. */
   demand(request: "first" | "continueWith"): void {
     demandFormatFive(this.#job, request);
   }
 
-  /** `record`: a signal from the inbox settles the plan, once its missing steps are sent. `wait`: see `takeEnded`. */
+  /**
+   * `replay`: the plan is settled. `record`: a signal in the inbox settles it, once its missing steps are sent. `wait`: it is
+   * pending until `takeEnded` returns it.
+   */
   advance(plan: Plan): "replay" | "record" | "wait" {
     if (this.#isOver(plan)) return "replay";
     if (plan.missing.some(({ known }) => known.state !== "pending")) return "record";

@@ -5,7 +5,10 @@ import BoardRules
 extension StepStore {
     func settle(_ wait: NewStep) async throws -> Replay.WaitOutcome {
         let origin = origin
-        if withReplay({ $0.shouldYield(before: wait, in: origin.branch) }) {
+        // Under one lock, or another branch could take a step in between, and make the next one look renamed.
+        let prompt = try ask { $0.shouldYield(before: wait, in: origin.branch) ? nil : try $0.request(wait, from: origin) }
+        if let prompt { return try await settle(request: prompt) }
+        do {
             try enter()
             defer { leave() }
             try await guesses.waitForBranches(isFinal: true)
