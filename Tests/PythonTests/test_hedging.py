@@ -247,8 +247,8 @@ def test_a_proxy_that_cuts_waits_short_is_named(one):
 
 
 @pytest.mark.parametrize("size", [600_000, 900_000, 1_040_000])
-@pytest.mark.parametrize(("urls", "frozen"), [("a", ""), ("abc", ""), ("abc", "a"), ("abcde", "ab")])
-def test_a_large_post_gets_through_a_slow_tunnel(monkeypatch, size, urls, frozen):
+@pytest.mark.parametrize(("urls", "frozen", "timeout"), [("a", "", 10), ("abc", "", 10), ("abc", "a", 20), ("abcde", "ab", 30)])
+def test_a_large_post_gets_through_a_slow_tunnel(monkeypatch, size, urls, frozen, timeout):
     def play(step):
         # The tunnel takes each request at once, and its link passes them on in turn, also those whose senders have left.
         free_at[0] = max(free_at[0], world.now) + len(step.body) / 250_000
@@ -257,15 +257,27 @@ def test_a_large_post_gets_through_a_slow_tunnel(monkeypatch, size, urls, frozen
     free_at = [0]
     world = World(monkeypatch, urls)
     world.play = play
+    world.client._cluster.timeout = timeout
     world.client.post("x", "x" * size)
     assert world.asked == urls[: len(frozen) + 1]
 
 
-@pytest.mark.parametrize(("size", "seconds"), [(900_000, 6.9), (8_000_000, 10)])
+@pytest.mark.parametrize(("size", "seconds"), [(500_000, 3.8), (900_000, 5), (8_000_000, 5)])
 def test_a_large_post_leaves_a_frozen_node_on_an_unproven_link(three, size, seconds):
     three.script((NEVER, reply()), (0, reply(POSTED)))
     three.client._transport.run(calls.send(three.client._cluster, calls.Request("POST", "/x", {"text": "x" * size})))
     assert three.asked == "ab" and three.now == pytest.approx(1000 + seconds, abs=0.1)
+
+
+@pytest.mark.parametrize("timeout", [1, 10, 30])
+@pytest.mark.parametrize("urls", ["a", "abc"])
+def test_a_large_post_to_frozen_nodes_tries_each_and_fails_at_its_timeout(monkeypatch, urls, timeout):
+    world = World(monkeypatch, urls)
+    world.script((NEVER, reply()))
+    request = calls.Request("POST", "/x", {"text": "x" * 900_000})
+    with pytest.raises(errors.Unavailable):
+        world.client._transport.run(calls.send(world.client._cluster, request, timeout=timeout))
+    assert set(world.asked) == set(urls) and world.now <= 1000.1 + timeout
 
 
 def test_a_large_post_soon_leaves_a_silent_node_once_the_link_has_proved_fast(three):

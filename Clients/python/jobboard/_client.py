@@ -33,7 +33,8 @@ class Client(BaseClient, Blocking):
     - A node that says that it is sick is avoided for 10 s, unless the others fail.
     - A transfer is not cut off while it moves at 16 KiB/s or more, even after the `timeout`.
     - A tunnel can hide a slow link. So until a request of 256 KiB or more has been answered quickly, each node gets 8 s per MiB
-      for one, up to the `timeout`, and the call may take that much longer. Leaving a frozen node then takes 7 s for 900 KB.
+      for one, up to half of what is left of the `timeout`. Leaving a frozen node then takes 5 s for 900 KB. On a slow link, raise
+      the `timeout`.
     - A request that a proxy refuses with 413 raises `TooLarge`, with the reason `proxy`. A job whose result, step, checkpoint or
       child is refused in this way runs again, so a proxy should accept bodies of 5 MiB.
     - Waits are made in slices of 4 s, so a proxy needs a read timeout of 5 s. A session's claims and `events` use 0.5 s.

@@ -94,10 +94,9 @@ def send(cluster: Cluster, request: Request, *, timeout: float | None = None, at
         allowed = min(limit / 2, _SHORTCUT_TIME) if is_shortcut else limit
         step = request.attempt(node, cluster.security, wait, max(min(allowed, end - began), 0.01))
         step.timeout += extra - wait
-        usual_timeout = step.timeout
-        if failures < len(nodes.urls):
-            # Like any transfer, this extra time isn't counted, so a frozen node leaves the others their turns.
-            step.timeout += max(min(hedging.hidden_transfer(cluster, step), timeout) - step.connect_timeout, 0)
+        # A frozen node looks like a slow tunnel, so half of the time is kept for the other nodes.
+        request.copy_delay = min(hedging.hidden_transfer(cluster, step), (end - began) / 2)
+        step.timeout += max(request.copy_delay - step.connect_timeout, 0)
         if (pinned := nodes.pin.history) is not None:
             step.headers[history.HEADER] = pinned.text
         node, reply = yield from hedging.exchange(cluster, request, step, began)
@@ -152,7 +151,7 @@ def send(cluster: Cluster, request: Request, *, timeout: float | None = None, at
         now = time.monotonic()
         nodes.failed(node, better, errors)
         if failures < len(nodes.urls):
-            end += request.flowed + max(min(now - began - request.flowed, step.timeout) - usual_timeout, 0)
+            end += request.flowed
         if is_shortcut:
             # It doesn't count as a node's turn.
             del errors[node]

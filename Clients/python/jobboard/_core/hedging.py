@@ -164,7 +164,7 @@ class _Race(Signal):
         # Nothing is sent again while it flows.
         quiet = max(each.owed_since + (1 if each is self._first else _GAP) * self._threshold for each in self._open)
         if self._first.was_sent:
-            quiet = max(quiet, self._first.began + hidden_transfer(self._cluster, self._first.step))
+            quiet = max(quiet, self._first.began + self._request.copy_delay)
         return max(quiet, self._next_copy)
 
     def _send_copy(self, now: float) -> Generator[Attempt, Any, None]:

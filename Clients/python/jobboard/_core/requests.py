@@ -71,6 +71,8 @@ class Request:
     #: Its claims are a worker's; and it is for a node that refuses the mark of a default limit.
     is_of_worker: bool = field(default=False, init=False)
     is_unmarked: bool = field(default=False, init=False)
+    #: For how many seconds the current attempt gets no copy, since a tunnel may still be passing it on.
+    copy_delay: float = field(default=0, init=False)
     #: The cluster's time at the answer.
     date: str | None = field(default=None, init=False)
     #: The answer's history; nodes of earlier releases name none.
