@@ -4,6 +4,9 @@ import importlib
 import inspect
 import os
 import pkgutil
+import socket
+import subprocess
+import sys
 
 import pydantic
 import pytest
@@ -68,6 +71,22 @@ def test_a_function_with_the_explicit_forms_is_only_searched_for_threads(app, jo
     handle = order.post(Sent(cents=1))
     job_board.run_until_idle(app)
     assert (handle.result(0), guesses) == (1, {"threads"})
+
+
+def test_only_what_startup_takes_after_the_snapshot_counts_as_held():
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        program = f"""
+import atexit, threading
+from jobboard._guesses import startup
+threading.Thread(target=threading.Event().wait, name="early", daemon=True).start()
+atexit.register(int)
+early = startup.Snapshot()
+print(startup.early_threads(early), startup.held_resource(early, set()), startup.held_resource(early, {{{server.fileno()}}}))
+atexit.register(str)
+print(startup.held_resource(early, set()))
+"""
+        output = subprocess.check_output([sys.executable, "-c", program], pass_fds=[server.fileno()], text=True)
+    assert output == "['early'] None a listening socket\nan atexit handler (str)\n"
 
 
 def test_a_model_without_a_choice_is_guessed_at(app, guesses):

@@ -10,5 +10,6 @@ Each function only answers a question. Its caller decides what follows, and impo
 | `plain_posts` | Has any task checked a job's details? | posting through the task |
 | `coroutines` | Can another coroutine go on? | `afirst`, `acall_all` |
 | `threads` | Can another thread go on, or does it need a lock? | `first`, `call_all`; but every wait looks for threads |
+| `startup` | Does Django's startup hold what a worker process needs? | `--keep-django`, `--drop-django` |
 | `tracebacks` | Has the task given up a step or a child? | none |
 """
