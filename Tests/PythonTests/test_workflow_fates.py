@@ -4,6 +4,7 @@ import asyncio
 import json
 import sys
 import threading
+from contextlib import suppress
 
 import jobboard
 import pytest
@@ -82,7 +83,9 @@ def test_a_worker_that_stops_reports_the_end_of_a_cancelled_coroutine(app, proxy
 @STYLES
 @pytest.mark.parametrize("end", ["in a later step", "in the handler", "after the handler"])
 @pytest.mark.parametrize("waits", [False, True])
-def test_a_restore_calls_a_failed_child_again_only_if_the_task_may_have_given_up(app, job_board, direct, style, end, waits):
+def test_a_restore_calls_a_failed_child_again_only_if_the_task_may_have_given_up(
+    app, job_board, direct, caplog, style, end, waits
+):
     calls_made, is_broken = [], [True]
 
     @app.task(max_failures=1)
@@ -112,6 +115,34 @@ def test_a_restore_calls_a_failed_child_again_only_if_the_task_may_have_given_up
     job_board.run_until_idle(app)
     is_called_again = end == "in the handler" or (end == "after the handler" and not waits)
     assert (handle.result(0), calls_made) == (None, ["card", "invoice", *["card"] * is_called_again])
+    assert len(warnings(caplog, "--from-step card")) == (end == "after the handler" and waits)
+
+
+@pytest.mark.parametrize(
+    ("options", "is_trashed"), [({"max_failures": 1}, True), ({"reject_on": ValueError}, True), ({"backoff": HOUR}, False)]
+)
+def test_a_job_that_is_trashed_after_an_alert_names_the_restore_that_repeats_its_child(
+    app, job_board, direct, caplog, options, is_trashed
+):
+    is_broken = [True]
+    book = app.task(name="book", max_failures=1)(lambda: 1 / (not is_broken))
+    alert = app.task(name="alert")(lambda: None)
+
+    @app.task(**options)
+    def trip():
+        with suppress(jobboard.JobFailed):
+            return current().call("book it", book.job())
+        current().call("alert", alert.job())
+        raise ValueError("not booked")
+
+    handle = trip.post()
+    job_board.run_until_idle(app)
+    assert len(warnings(caplog, f"jobboard restore {handle.uuid} --board {direct.board} --from-step 'book it'")) == is_trashed
+    if is_trashed:
+        is_broken.clear()
+        direct.restore(handle, from_step="book it")
+        job_board.run_until_idle(app)
+        assert handle.result(0) == 1
 
 
 def passed_on(error):

@@ -103,8 +103,12 @@ class History:
         """For a step whose result couldn't be stored. `--from-step` doesn't find the marks in a checkpoint."""
         if name not in self.steps:
             return "to repeat it, make room and rename it"
+        return f"to repeat it, correct the task and run: {self.restore_command(name)}"
+
+    def restore_command(self, name: str) -> str:
+        """The command that repeats this step and all later ones."""
         option = shlex.quote(f"--from-step={name}") if name.startswith("-") else f"--from-step {shlex.quote(name)}"
-        return f"to repeat it, correct the task and run: jobboard restore {self.job.uuid} --board {self.job.board} {option}"
+        return f"jobboard restore {self.job.uuid} --board {self.job.board} {option}"
 
     def note_result(self, new: NewStep, state: str) -> None:
         """The cluster has recorded this result. As there, the first one of a name stays."""

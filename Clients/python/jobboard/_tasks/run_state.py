@@ -104,6 +104,15 @@ class RunState:
     def max_failures(self) -> int | None:
         return (self._claimed_job or self.job).max_failures
 
+    @property
+    def is_last_attempt(self) -> bool:
+        return bool(self.max_failures and self.failures + 1 >= self.max_failures)
+
+    def fate(self) -> str:
+        """For the log: what becomes of the job if this run fails."""
+        count = f"failure {self.failures + 1}" + (f" of {self.max_failures}" if self.max_failures else "")
+        return f"{'goes to the trash' if self.is_last_attempt else 'will run again'} ({count})"
+
     def show_job(self) -> None:
         """Makes the job what the task should read."""
         self.checkpoint.hide_misfits()

@@ -232,7 +232,7 @@ class Run:
         def write() -> None:
             running.set(self.context)
             with _integrations.reporting(self.job, cause, max(time.monotonic() - self.began, 0)):
-                log.error("%s %s failed and %s:\n%s", self.job.name, self.job.uuid, self._fate(), cause)
+                log.error("%s %s failed and %s:\n%s", self.job.name, self.job.uuid, self.state.fate(), cause)
 
         contextvars.Context().run(write)
 
@@ -286,12 +286,6 @@ class Run:
         for text in sorted(self.state.finals.difference(map(summary, passed))):
             log.warning("%s %s has caught an error that would have trashed it: %s", self.job.name, self.job.uuid, text)
 
-    def _fate(self) -> str:
-        limit, failures = self.state.max_failures, self.state.failures
-        count = f"failure {failures + 1}" + (f" of {limit}" if limit else "")
-        is_last = limit and failures + 1 >= limit
-        return f"{'goes to the trash' if is_last else 'will run again'} ({count})"
-
     def _suspension(self, errors: list[BaseException]) -> Ending:
         """Other errors may come from the unwinding itself. A real one comes again in a later run."""
         job = self.job
@@ -328,6 +322,7 @@ class Run:
             if error.__cause__ is not None:
                 _integrations.record_failure(job, error)
             log.warning("%s %s was rejected: %s", job.name, job.uuid, reason)
+            workflows.warn_of_kept_failure(self.context, error)
             return Trash(job, reason or None)
         retry = raised if isinstance(raised, Retry) else None
         cause, frames = cause_of(raised)
@@ -339,10 +334,12 @@ class Run:
             text = str(error)
         else:
             text = "".join(traceback.format_exception(type(cause), cause, frames))
-            fate = "goes to the trash without a retry" if is_rejected else self._fate()
+            fate = "goes to the trash without a retry" if is_rejected else self.state.fate()
             if is_cut_off and isinstance(raised, ClaimLost):
                 fate = "has lost its claim, so this doesn't count as a failure"
             log.error("%s %s failed and %s", job.name, job.uuid, fate, exc_info=(type(cause), cause, frames))
+        if is_rejected or self.state.is_last_attempt:
+            workflows.warn_of_kept_failure(self.context, error)
         if is_rejected:
             return Trash(job, text)
         delay = None if retry is None else retry.delay

@@ -19,7 +19,7 @@ from jobboard._replay.final_errors import handled_steps, steps_behind, with_memb
 from jobboard._worker.logs import log
 from jobboard._workflows.context import Context
 from jobboard.errors import ClaimLost, JobboardError
-from jobboard.models import Claim, Job, JobLink
+from jobboard.models import Claim, Job, JobLink, Step
 
 _LOOP_ADVICE = "a loop keeps its signals with continue_with"
 #: In the job of a run that has recorded a step, once that run has ended.
@@ -39,11 +39,15 @@ def _given_up_children(context: Context, error: BaseException) -> list[str]:
     if not history.failed_waits or tracebacks.passes_through(with_members(error), _STEP_CODE):
         return []
     steps, names = history.steps.copy(), handled_steps(error)
-    last = max((step for step in steps.values() if step.kind != "value"), key=lambda step: _time(step.started_on))
+    last = _last_wait(steps)
     for wait in history.failed_waits:
         is_last = last.name in wait
         names += [name for name in wait if is_last or (name in steps and _time(steps[name].ended_on) > _time(last.started_on))]
     return [name for name in dict.fromkeys(names) if (step := steps.get(name)) and (step.kind, step.state) == ("child", "failed")]
+
+
+def _last_wait(steps: Mapping[str, Step]) -> Step:
+    return max((step for step in steps.values() if step.kind != "value"), key=lambda step: _time(step.started_on))
 
 
 def _time(moment: datetime | None) -> float:
@@ -58,6 +62,26 @@ def report_unhandled(context: Context, error: BaseException) -> None:
         # The ending meets the same refusal.
         with suppress(JobboardError):
             context._state.insist(lambda: client._transport.run(workflows.record_unhandled(client._cluster, context.job, names)))
+
+
+def warn_of_kept_failure(context: Context, error: BaseException) -> None:
+    """For a task's own error that trashes the job. A restore keeps a child's failure if the job has waited or called since."""
+    if not context._is_workflow or context._state.is_lost:
+        return
+    history = context._workflow.journal.history
+    if not (history.is_format_5 and history.failed_waits) or steps_behind(error):
+        return
+    steps = history.steps.copy()
+    last = _last_wait(steps)
+    repeated = set(unhandled_steps(context, error))
+    # An earlier attempt's marks last until the job records another step.
+    if not context._state.has_progressed:
+        repeated.update(step.name for step in steps.values() if step.unhandled)
+    for step in (steps[name] for wait in history.failed_waits if last.name not in wait for name in wait if name in steps):
+        if step.state == "failed" and step.name not in repeated and _time(step.ended_on) < _time(last.started_on):
+            text = "%s %s has gone on after its child %r failed, so a plain restore won't call that again; to repeat it, run: %s"
+            log.warning(text, context.job.name, context.job.uuid, step.name, history.restore_command(step.name))
+            return
 
 
 def note_timeout(context: Context) -> None:
