@@ -40,25 +40,21 @@ type exchangeAnswer struct {
 	Outcomes []outcome `json:"outcomes"`
 }
 
+type readable[T any] interface {
+	*T
+	read(*jsontext.Reader)
+}
+
 // decodeAnswer reads what every job causes by hand, since encoding/json would take a third of a busy client's time.
 // That still reads the rare members, and any answer that isn't written as the nodes do.
-func decodeAnswer(data []byte, target any) error {
+func decodeAnswer[T any, P readable[T]](data []byte, answer P) error {
 	r := jsontext.NewReader(data)
-	switch answer := target.(type) {
-	case *exchangeAnswer:
-		answer.read(r)
-		if r.IsDone() {
-			return nil
-		}
-		*answer = exchangeAnswer{}
-	case *outcome:
-		answer.read(r)
-		if r.IsDone() {
-			return nil
-		}
-		*answer = outcome{}
+	answer.read(r)
+	if r.IsDone() {
+		return nil
 	}
-	return json.Unmarshal(data, target)
+	*answer = *new(T)
+	return json.Unmarshal(data, answer)
 }
 
 func (a *exchangeAnswer) read(r *jsontext.Reader) {

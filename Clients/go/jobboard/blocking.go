@@ -136,7 +136,7 @@ func (w *wait) end(err error) {
 func (w *wait) suspendIn(s *scope) {
 	if !w.hasEnded && w.ctx.Err() == nil {
 		s.awaited = append(s.awaited, w.Wait)
-		s.run.flow.core.NoteSuspended()
+		s.run.flow.core.IsSuspending = true
 		w.end(ErrSuspended)
 	}
 }

@@ -39,11 +39,13 @@ func (f *workflow) suspension(err error, h *handler) *worker.Ending {
 	return worker.Suspend(job, s.Steps, s.Awaited, s.NeedsAll)
 }
 
-func (f *workflow) noteSuccess() {
+// warnOfLeftBranches is for a handler that has returned without a failure.
+func (f *workflow) warnOfLeftBranches() {
 	f.mu.Lock()
 	defer f.unlock()
-	if f.core != nil {
-		f.core.NoteSuccess()
+	if f.hasLeftBranches {
+		f.claim.logger().Warn("a handler has gone on after Parallel failed, although other branches were still waiting; " +
+			"they continue if the job runs again, so handle the failure inside its branch")
 	}
 }
 
@@ -81,7 +83,7 @@ func (f *workflow) withUnhandled(err error, e *worker.Ending) *worker.Ending {
 	f.locked(func() {
 		if f.core != nil {
 			names = append(names, f.core.ChildrenGivenUpOn()...)
-			failed = f.core.FailedChildren()
+			failed = f.core.FailedChildren
 		}
 	})
 	if e.Action == "trash" && len(names) == 0 && len(failed) > 0 {

@@ -76,7 +76,7 @@ func (s *scope) join(scopes []scope, errs []error) error {
 	}
 	switch err := errors.Join(errs...); {
 	case err != nil:
-		f.core.HasLeftBranches = f.core.HasLeftBranches || len(awaited) > 0
+		f.hasLeftBranches = f.hasLeftBranches || len(awaited) > 0
 		if continues {
 			// Starting again would drop the work that has failed.
 			f.continuation = nil

@@ -102,11 +102,11 @@ func (r *run) decide(err, cause error) *worker.Ending {
 		if !errors.Is(err, ErrSuspended) {
 			r.logger().Warn("the job is suspended, although its handler has not returned ErrSuspended", "error", err)
 		}
-		r.flow.noteSuccess()
+		r.flow.warnOfLeftBranches()
 		return e
 	}
 	if err == nil {
-		r.flow.noteSuccess()
+		r.flow.warnOfLeftBranches()
 		return r.flow.completed(r.result)
 	}
 	text := fmt.Sprint(err)

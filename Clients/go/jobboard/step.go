@@ -60,7 +60,7 @@ func Step[T any](ctx context.Context, name string, function func(ctx context.Con
 	f := &s.run.flow
 	defer f.locked(func() {
 		if f.core != nil {
-			f.core.NoteStepEnd(step.State != "done")
+			f.core.HasStepFailed = step.State != "done"
 		}
 	})
 	step, err = s.runStep(ctx, name, func(ctx context.Context) (any, error) { return function(ctx) })

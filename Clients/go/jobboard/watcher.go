@@ -11,20 +11,11 @@ import (
 // lockTime is how long nothing may happen in a run before it is checked for a deadlock.
 const lockTime = 5 * time.Second
 
-// watcher is a goroutine that records a workflow's waits and reads their outcomes, for as long as any is blocked.
-type watcher struct {
-	flow  *workflow
-	claim *claim
-	// wakeUp gets a value when the watcher should look soon.
-	wakeUp <-chan struct{}
-	pause  time.Duration
-}
-
-// wakeWatcher starts one if there is none. The caller holds the lock.
+// wakeWatcher starts a goroutine for watch, unless there is one. The caller holds the lock.
 func (f *workflow) wakeWatcher() {
 	if f.wakeUp == nil {
 		f.wakeUp = make(chan struct{}, 1)
-		go (&watcher{f, f.claim, f.wakeUp, replay.LongestPoll}).watch()
+		go f.watch(f.wakeUp)
 	}
 	select {
 	case f.wakeUp <- struct{}{}:
@@ -32,22 +23,23 @@ func (f *workflow) wakeWatcher() {
 	}
 }
 
-func (w *watcher) watch() {
-	f := w.flow
-	for ; w.pause > 0; f.locked(w.choosePause) {
+// watch records the workflow's waits and reads their outcomes, for as long as any is blocked. wakeUp makes it look soon.
+func (f *workflow) watch(wakeUp <-chan struct{}) {
+	ctx := f.claim.ctx
+	for pause := replay.LongestPoll; pause > 0; pause = f.nextPause(pause) {
 		select {
-		case <-time.After(w.pause):
-		case <-w.wakeUp:
+		case <-time.After(pause):
+		case <-wakeUp:
 			// Other branches may be about to wait too, and then one request suspends the job.
-			w.pause = replay.FirstPoll
-			transport.Sleep(w.claim.ctx, w.pause)
-		case <-w.claim.ctx.Done():
+			pause = replay.FirstPoll
+			transport.Sleep(ctx, pause)
+		case <-ctx.Done():
 		}
-		if w.claim.ctx.Err() != nil {
+		if ctx.Err() != nil {
 			return
 		}
-		w.recordEarly()
-		w.breakDeadlock()
+		f.recordEarly()
+		f.breakDeadlock()
 		var isNeeded bool
 		f.locked(func() { isNeeded = f.core.AwaitsCluster() })
 		if isNeeded {
@@ -56,30 +48,29 @@ func (w *watcher) watch() {
 	}
 }
 
-// choosePause sets no pause if the watch is over. The caller holds the lock.
-func (w *watcher) choosePause() {
-	f := w.flow
+// nextPause returns 0 if the watch is over.
+func (f *workflow) nextPause(last time.Duration) time.Duration {
+	f.mu.Lock()
+	defer f.unlock()
 	f.review()
-	w.pause = f.core.NextPoll(w.pause, time.Now())
-	if len(f.blocked) == 0 && len(w.wakeUp) == 0 {
+	if len(f.blocked) == 0 && len(f.wakeUp) == 0 {
 		f.wakeUp = nil
-		w.pause = 0
+		return 0
 	}
+	return f.core.NextPoll(last, time.Now())
 }
 
-func (w *watcher) recordEarly() {
-	f := w.flow
+func (f *workflow) recordEarly() {
 	var batches [][]replay.NewStep
 	f.locked(func() { batches = f.core.EarlyRecords() })
 	for _, batch := range batches {
-		if w.claim.recordWaits(batch) {
+		if f.claim.recordWaits(batch) {
 			f.locked(func() { f.core.RecordedEarly(batch, time.Now()) })
 		}
 	}
 }
 
-func (w *watcher) breakDeadlock() {
-	f := w.flow
+func (f *workflow) breakDeadlock() {
 	quiet := min(lockTime, f.stepGrace)
 	f.mu.Lock()
 	seen := f.core.LastSeen
@@ -88,7 +79,7 @@ func (w *watcher) breakDeadlock() {
 	if !isStalled {
 		return
 	}
-	locked := w.claim.loop.worker.guesses.LockedGoroutines(time.Now().Add(-quiet), f.stepGrace)
+	locked := f.claim.loop.worker.guesses.LockedGoroutines(time.Now().Add(-quiet), f.stepGrace)
 	f.mu.Lock()
 	defer f.unlock()
 	if f.core.Unwind(locked, seen) {

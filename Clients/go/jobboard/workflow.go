@@ -32,6 +32,8 @@ type workflow struct {
 	// continuation has the details with which the job starts again.
 	continuation *json.RawMessage
 	hasReturned  bool
+	// hasLeftBranches is set once Parallel has returned a failure while another of its branches had to wait.
+	hasLeftBranches bool
 	// stepsEnded, if set, is closed when no step is open any more.
 	stepsEnded chan struct{}
 	// isRunning is set until the handler's ending is known, and isUnreported if the cluster has not taken that ending.

@@ -55,9 +55,6 @@ func (c *Core) Review(now time.Time) (next *Wait, suspendsAll bool) {
 	return next, false
 }
 
-// NoteSuspended says that a wait has returned ErrSuspended. Code outside steps then no longer counts as work.
-func (c *Core) NoteSuspended() { c.isSuspending = true }
-
 // NeedsEarlyRecord reports whether other branches of Parallel go on beside a wait that isn't settled.
 func (c *Core) NeedsEarlyRecord(w *Wait) bool { return !w.isSettled && c.running > 0 }
 

@@ -117,12 +117,10 @@ type Branches struct {
 	EndsAt time.Time
 	// longestWork is the longest that a branch has worked after its wokeAt.
 	longestWork time.Duration
-	// isSuspending is set once a wait has returned ErrSuspended.
-	isSuspending bool
+	// IsSuspending is set by the caller once a wait has returned ErrSuspended. Code outside steps is then ignored.
+	IsSuspending bool
 	// hasUnwound is set once waits were ended to free their locks, and hasFailedSince if a step has then failed.
 	hasUnwound, hasFailedSince bool
-	// HasLeftBranches is set by the caller once Parallel has returned a failure while another of its branches had to wait.
-	HasLeftBranches bool
 }
 
 // OpenSteps names the steps whose functions are running.
@@ -222,7 +220,7 @@ func (bs *Branches) busyFor(now time.Time) time.Duration {
 			return LongestPoll
 		}
 	}
-	if bs.isSuspending {
+	if bs.IsSuspending {
 		return 0
 	}
 	return bs.quiet() - now.Sub(bs.LastSeen)

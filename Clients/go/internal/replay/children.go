@@ -88,21 +88,15 @@ func matchChildren(digests []string, recorded []Step) []int {
 	return indexes
 }
 
-// NoteStepEnd takes whether a step with a function has given the handler an error.
-func (c *Core) NoteStepEnd(hasFailed bool) { c.hasStepFailed = hasFailed }
-
-// FailedChildren names the failed steps of the last call that had any.
-func (c *Core) FailedChildren() []string { return c.failedChildren }
-
 // ChildrenGivenUpOn returns the failed children if they may be why the handler has returned an error of its own: the job
 // has since taken only plain steps, and the last of those has succeeded.
 func (c *Core) ChildrenGivenUpOn() []string {
-	if len(c.failedChildren) == 0 || c.hasStepFailed || !c.claim.HasFormat5 {
+	if len(c.FailedChildren) == 0 || c.HasStepFailed || !c.claim.HasFormat5 {
 		return nil
 	}
 	j := c.journal
-	last := j.steps[c.failedChildren[0]]
-	for _, name := range c.failedChildren {
+	last := j.steps[c.FailedChildren[0]]
+	for _, name := range c.FailedChildren {
 		if j.steps[name].Order > last.Order {
 			last = j.steps[name]
 		}
@@ -113,5 +107,5 @@ func (c *Core) ChildrenGivenUpOn() []string {
 			return nil
 		}
 	}
-	return c.failedChildren
+	return c.FailedChildren
 }

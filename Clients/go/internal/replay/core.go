@@ -29,9 +29,10 @@ type Core struct {
 	hasNewWork bool
 	warnings   []Warning
 	warned     map[string]bool
-	// failedChildren has the steps of the last call that has failed. hasStepFailed is set if the latest step since has too.
-	failedChildren []string
-	hasStepFailed  bool
+	// FailedChildren has the steps of the last call that has failed.
+	// The caller sets HasStepFailed to whether the latest step since has given the handler an error.
+	FailedChildren []string
+	HasStepFailed  bool
 }
 
 // New takes the time for which the step of a user's goroutine keeps the handler's waits blocked.
@@ -86,8 +87,6 @@ var messages = map[string]string{
 	"deadlock":    "a step waits for a mutex while another branch waits, which is ended early; don't hold a lock across a wait",
 	"stalled": "a step has run for a minute while another branch waits; if that branch holds a lock that " +
 		"the step needs, such as a file's, release it before the wait",
-	"left_branches": "a handler has gone on after Parallel failed, although other branches were still waiting; " +
-		"they continue if the job runs again, so handle the failure inside its branch",
 }
 
 // Message returns the text for people.

@@ -130,10 +130,3 @@ func (c *Core) Unread() (steps []Step) {
 
 // InboxSize counts the signals that no wait has taken.
 func (c *Core) InboxSize() int { return len(c.journal.inbox) }
-
-// NoteSuccess says that the handler has returned without a failure.
-func (c *Core) NoteSuccess() {
-	if c.HasLeftBranches {
-		c.warn("left_branches")
-	}
-}

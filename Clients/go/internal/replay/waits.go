@@ -200,8 +200,8 @@ func (c *Core) Take(w *Wait) (reply Reply, err error) {
 		reply.Failed = append(reply.Failed, step.Name)
 	}
 	if reply.Cause.Failure() == ChildFailed {
-		c.failedChildren = reply.Failed
-		c.hasStepFailed = false
+		c.FailedChildren = reply.Failed
+		c.HasStepFailed = false
 	}
 	return reply, nil
 }
