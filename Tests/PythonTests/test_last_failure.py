@@ -7,7 +7,9 @@ from workflow_support import STYLES, task
 
 @STYLES
 @pytest.mark.parametrize(("options", "runs"), [({}, 39), ({"max_failures": 20}, 20)])
-def test_a_task_that_compares_its_failures_with_the_limit_finds_its_last_run(app, job_board, direct, style, options, runs):
+def test_a_task_that_compares_its_failures_with_the_limit_finds_its_last_run(
+    app, job_board, direct, caplog, style, options, runs
+):
     is_last = []
 
     @task(app, style, **options)
@@ -22,6 +24,7 @@ def test_a_task_that_compares_its_failures_with_the_limit_finds_its_last_run(app
     job_board.run_until_idle(app)
     assert is_last == [(False, False)] * (runs - 1) + [(True, True)]
     assert (direct.get(handle).state, direct.get(handle).max_failures) == ("TRASHED", 20)
+    assert caplog.text.count("this began as its last attempt") == (runs == 39)
 
 
 @STYLES

@@ -50,7 +50,7 @@ def warn_of_omitted(model: Any, name: str, *, is_argument: bool) -> None:
 
 def effect_of_sending(model: type, names: list[str]) -> str:
     fields = ", ".join(f"{model.__name__}.{name}" for name in names)
-    risk = "which exposes a secret, and overwrites a value in a partial update"
+    risk = "which would expose a secret, or overwrite a value in a partial update"
     return f'the defaults of {fields} are stored in the job, {risk}; set {_OPTION} = "omit" in the class to stop that, or "send"'
 
 

@@ -111,7 +111,12 @@ class RunState:
     def fate(self) -> str:
         """For the log: what becomes of the job if this run fails."""
         count = f"failure {self.failures + 1}" + (f" of {self.max_failures}" if self.max_failures else "")
-        return f"{'goes to the trash' if self.is_last_attempt else 'will run again'} ({count})"
+        if self.is_last_attempt:
+            return f"goes to the trash ({count})"
+        # The task may have refunded in that very step.
+        if counted_failures(self._claimed_job or self.job) + 1 == self.max_failures:
+            count += "; this began as its last attempt, but a new step restarts the default limit: set max_failures to count all"
+        return f"will run again ({count})"
 
     def show_job(self) -> None:
         """Makes the job what the task should read."""
