@@ -12,7 +12,7 @@ import pytest
 import unruly
 from jobboard._nodes import TIMEOUT, free_port, wait_for
 from jobboard.testing import LocalCluster, TestBoard
-from test_supervision import Site, site  # noqa: F401
+from test_supervision import Site, needs_gil, site  # noqa: F401
 
 # ruff: noqa: F811
 long, proof = pytest.mark.long, pytest.mark.proof
@@ -233,6 +233,7 @@ def test_a_task_that_has_consumed_its_job_runs_to_its_end_in_isolation_or_with_t
 
 
 @long
+@needs_gil
 def test_a_cancelled_task_that_holds_the_gil_has_the_grace_period(site):
     site.start("--grace", "5")
     job, before = site.running("hold_gil"), time.monotonic()

@@ -1,6 +1,7 @@
 """What jobboard-worker does about tasks that hang, crash, leak or outlast it, in real processes."""
 
 import fcntl
+import sys
 from pathlib import Path
 from uuid import uuid4
 
@@ -11,6 +12,7 @@ from jobboard._nodes import TIMEOUT, free_port, wait_for
 from jobboard.testing import LocalCluster, TestBoard
 
 long = pytest.mark.long
+needs_gil = pytest.mark.skipif(not getattr(sys, "_is_gil_enabled", lambda: True)(), reason="no task can stop the other threads")
 
 
 class Site:
@@ -182,6 +184,7 @@ def test_a_task_that_holds_the_gil_keeps_its_claim_until_its_timeout(site):
 
 
 @long
+@needs_gil
 def test_a_timeout_in_a_process_that_stood_still_counts_only_when_it_recurs_alone(site):
     site.start()
     site.running("work", gate="gate")

@@ -87,9 +87,16 @@ DIFFERENCES = [
         "0.5.0", "Conformance/test_sharing.py::test_a_worker_with_more_names*[swift", "it gets no unknown job",
         SKIPPED, "Swift's worker claims only the names that it knows",
     ),
+    *(
+        Difference(
+            release, "WorldTests/test_http_reference.py::test_the_http_reference_says", "UPDATE_DOCS=1", ALLOWED,
+            "it compares its own reference with the node's, which has new keys",
+        )
+        for release in ("0.4.0", "0.5.0")
+    ),
     Difference(
-        "0.4.0", "WorldTests/test_http_reference.py::test_the_http_reference_says", "UPDATE_DOCS=1", ALLOWED,
-        "it compares its own reference with the node's, which has new keys",
+        "0.5.0", "FlowTests/test_large_backlog.py::*_in_the_log", "snapshot_index", ALLOWED,
+        "large details are no longer in snapshots, so a backlog of them postpones none",
     ),
     Difference(
         "0.4.0", "PythonTests/test_client.py::test_dead_and_silent_nodes", "DID NOT RAISE BlockingIOError", ALLOWED,

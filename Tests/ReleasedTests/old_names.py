@@ -1,4 +1,4 @@
-"""Private names of the Python package that the tests of releases use, and what they are called today."""
+"""Private names that the Python tests of releases use, and what they are called today."""
 
 import re
 
@@ -19,6 +19,8 @@ RENAMED = {
     "_core.* _integrations": "_core.* _guesses* _integrations",
     "_async_client _transport": "_async_client _http* _transport",
     "_app _task _context": "_app _task _members _replay* _tasks* _workflows* _context",
+    # The search of a node's files for erased text: the archive's blocks have another magic in format 6.
+    '_BLOCKS = {b"jblk': '_BLOCKS = {b"evtx": (48, 8, 4), b"jblk',
 }
 _OLD = re.compile("|".join(rf"{re.escape(name)}\b" for name in RENAMED))
 
