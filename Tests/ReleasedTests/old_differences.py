@@ -94,6 +94,13 @@ DIFFERENCES = [
         )
         for release in ("0.4.0", "0.5.0")
     ),
+    *(
+        Difference(
+            release, "MemberTests/test_members.py::Waiting::test_a_change_outlives", "timed out after", ALLOWED,
+            "large details are no longer in memory, so the new nodes have enough for them",
+        )
+        for release in ("0.4.0", "0.5.0")
+    ),
     Difference(
         "0.5.0", "FlowTests/test_large_backlog.py::*_in_the_log", "snapshot_index", ALLOWED,
         "large details are no longer in snapshots, so a backlog of them postpones none",
