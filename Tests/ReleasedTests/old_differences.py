@@ -102,7 +102,7 @@ DIFFERENCES = [
         for release in ("0.4.0", "0.5.0")
     ),
     Difference(
-        "0.5.0", "FlowTests/test_large_backlog.py::*_in_the_log", "snapshot_index", ALLOWED,
+        "0.5.0", "FlowTests/test_large_backlog.py::*_in_the_log", "test_a_backlog_stays_in_the_log| == 0", ALLOWED,
         "large details are no longer in snapshots, so a backlog of them postpones none",
     ),
     Difference(
