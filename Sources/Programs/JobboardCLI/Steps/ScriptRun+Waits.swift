@@ -13,7 +13,7 @@ extension ScriptRun {
         while true {
             var names = WaitNames(job.stepList, passed: passed)
             // Without the worker, there is no telling which of the steps the run has passed.
-            var new = folder == nil ? wait : wait.named(names.take(wait.name, for: [wait], isAlone: true).name)
+            var new = folder == nil ? wait : wait.named(names.take(wait.name, for: [wait], mayTakeRenamed: true).name)
             if isAfterRenaming { new.digest = WaitNames.digestAfterRenaming }
             let isMissing = try step(new.name, kind: new.stepKind, of: job) == nil
             if isMissing {
