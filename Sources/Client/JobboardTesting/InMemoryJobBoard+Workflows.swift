@@ -54,12 +54,13 @@ extension InMemoryJobBoard {
 
 extension InMemoryJobBoard: RacingJobBoard {
     package func claimSeeingRaces(
-        worker: String, count: Int, wait: Duration, session: JobSession, priorities: JobPriorities, name: String?, board: String?
+        worker: String, count: Int, wait: Duration, session: JobSession, priorities: JobPriorities, name: String?, board: String?,
+        support: StepSupport
     ) async throws(JobboardError) -> [Job] {
         var want = ClaimNext(
             board: board ?? self.name, who: worker, count: UInt32(clamping: count), priorities: priorities, name: name,
             session: session.secret)
-        want.stepSupport = .races
+        want.stepSupport = support
         return try await self.wait(for: .claim(want), upTo: wait)
     }
 

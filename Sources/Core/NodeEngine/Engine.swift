@@ -65,6 +65,7 @@ package struct Engine: Sendable {
         self.state.collectDetails()
         details.isInUse = state.machine.largeDetailsBytes > 0
         if details.isInUse { details.repair.suspect() }
+        if settings.hasTestClock { resumeTestClock() }
     }
 
     /// Runs one turn.

@@ -6,6 +6,8 @@ import WireFormat
 package struct EngineSettings: Sendable {
     package var replica = ReplicaSettings()
     package var limits = BoardLimits()
+    /// Requests can move the node's clock ahead. It then never has a peer.
+    package var hasTestClock = false
     /// A block is sealed at this many bytes even while the disk is busy.
     package var batchBytes = 256 << 10
     /// A block is sealed at this many commands.

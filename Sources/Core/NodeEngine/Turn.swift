@@ -15,15 +15,22 @@ struct Turn: Sendable {
     /// A buffer for the outputs of a replica step; nil while these are carried out, see `Engine.drive`.
     var outputs: [ReplicaOutput]? = []
 
+    var testClock = TestClock()
+
     /// Before the first turn.
     init(now: Moment) { self.now = now }
 
     mutating func begin(at now: Moment, acceptsWrites: Bool, _ settings: EngineSettings) {
-        self.now = now
+        self.now = Moment(monotonic: now.monotonic, wall: now.wall &+ testClock.lead)
         self.acceptsWrites = acceptsWrites
         bytes = settings.answerBytesPerTurn
         records = settings.scannedRecordsPerTurn
         answers = settings.parkedAnswersPerTurn
+    }
+
+    mutating func jump(by milliseconds: UInt64) {
+        testClock.lead += milliseconds
+        now = Moment(monotonic: now.monotonic, wall: now.wall + milliseconds)
     }
 
     var mayAnswer: Bool { bytes > 0 && records > 0 }

@@ -43,6 +43,8 @@ package struct LocalNode: Sendable {
     package var connect: (@Sendable () -> CInt?)?
     /// False while its ports are closed on purpose, such as while it reads its data folder.
     package var isListening: @Sendable () -> Bool = { true }
+    /// Only then does the gateway have the clock's routes.
+    package var hasTestClock = false
     /// The gateway uses no other history.
     package var history: (@Sendable () -> ClusterHistory?)?
 }

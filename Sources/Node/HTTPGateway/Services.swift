@@ -27,7 +27,7 @@ final class Services: Sendable {
         ) {
             (self.settings, self.callers, self.tail) = (settings, callers, tail)
             (self.activity, self.meters, self.unsent) = (activity, meters, unsent)
-            document = OpenAPI.document(of: RouteTable.all, version: settings.version)
+            document = OpenAPI.document(of: RouteTable.served(with: settings), version: settings.version)
         }
     }
 

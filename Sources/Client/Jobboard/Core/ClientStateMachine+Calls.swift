@@ -236,7 +236,8 @@ extension ClientStateMachine {
 
     /// A node of an older version would refuse the flags that it doesn't know.
     private func readable(_ command: consuming Command) -> Command {
-        guard case .ready(_, let health) = state, !health.knowsHints else { return command }
+        guard case .ready(_, let health) = state, !health.knowsStrict else { return command }
+        if health.knowsHints { return command.withoutStrictClaims }
         if health.exchangesFrom == .never { command.stepSupport = .checkpoint }
         return command.withoutHints
     }

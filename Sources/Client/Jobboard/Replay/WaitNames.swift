@@ -202,7 +202,7 @@ extension NewStep {
     package var stepKind: JobStep.Kind {
         switch action {
         case .value, .error, .unstored: .value
-        case .sleep: .sleep
+        case .sleep, .attempt: .sleep
         case .signal: .signal
         case .child: .child
         }

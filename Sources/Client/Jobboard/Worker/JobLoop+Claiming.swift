@@ -1,5 +1,6 @@
 import BoardRules
 import Logging
+import NIOConcurrencyHelpers
 import ServiceLifecycle
 
 extension JobLoop {
@@ -97,8 +98,12 @@ extension JobLoop {
         configuration.isBusy(true)
         group.addTask {
             defer { configuration.isBusy(false) }
-            guard isAbandoning else { return await handle(job, session) }
-            await abandon(unstarted: job)
+            let lacksFormat = isStrict(job) && !job.ownerKnowsStrict
+            guard isAbandoning || lacksFormat else { return await handle(job, session) }
+            if lacksFormat, !hasWarnedOfFormat.withLockedValue({ exchange(&$0, with: true) }) {
+                logger.error("\(JobboardError.strictNeedsFormatSix.message)")
+            }
+            await abandon(unstarted: job, delay: lacksFormat ? .seconds(5) : nil)
             return .abandoned
         }
     }

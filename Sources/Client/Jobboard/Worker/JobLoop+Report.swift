@@ -29,8 +29,8 @@ extension JobLoop {
     private static let quotaWait = Duration.seconds(300)
 
     /// Abandons a job without running its handler.
-    func abandon(unstarted job: Job) async {
-        if case .failed = await carryOut(.unstarted(delay: nil), job) { await StepStore(job, loop: self).reportEnd() }
+    func abandon(unstarted job: Job, delay: Duration? = nil) async {
+        if case .failed = await carryOut(.unstarted(delay: delay), job) { await StepStore(job, loop: self).reportEnd() }
     }
 
     /// Sends the report until the cluster answers or the task is cancelled, because the claim is lost or the worker is shut down.

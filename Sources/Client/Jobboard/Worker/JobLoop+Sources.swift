@@ -47,7 +47,7 @@ extension JobLoop {
         if let racing = board as? any RacingJobBoard {
             return try await racing.claimSeeingRaces(
                 worker: worker, count: count, wait: wait, session: session, priorities: configuration.priorities,
-                name: source.name, board: source.board)
+                name: source.name, board: source.board, support: support)
         }
         return try await board.claimNext(
             worker: worker, count: count, wait: wait, session: session, priorities: configuration.priorities, name: source.name,

@@ -16,10 +16,16 @@ struct JobLoop: Sendable {
     let logger: Logger
     let options: JobboardWorker.HandlerOptions
     let handler: JobboardWorker.Handler
+    /// What the claims say that the worker knows.
+    let support: StepSupport
     /// Whether the board is known to store checkpoints, which steps need unless it records them.
     let hasCheckpoints = NIOLockedValueBox<Bool>(false)
     let records = NIOLockedValueBox<Records>(.unknown)
     let lastWarningOfRoom = NIOLockedValueBox<Duration?>(nil)
+    let hasWarnedOfFormat = NIOLockedValueBox<Bool>(false)
+
+    /// Whether a run of the job follows the rules of strict apps.
+    func isStrict(_ job: Job) -> Bool { options.strict ?? configuration.strict || job.needsStrictWorker }
 
     func run() async throws {
         try await withThrowingTaskGroup(of: Step.self) { group in

@@ -27,6 +27,9 @@ extension JobboardWorker {
         public var shutdown = Shutdown.finish(within: defaultGrace(ProcessInfo.processInfo.environment)) {
             didSet { isShutdownDefault = false }
         }
+        /// Whether the handlers follow the rules of strict apps, which new programs should choose; see `Docs/Workflows.md`. It
+        /// needs format 6. `HandlerOptions.strict` overrides it. Default: false.
+        public var strict = false
         package var isShutdownDefault = true
         /// Called with true when a job was claimed, and with false when the worker is done with it. Called in the same way for
         /// each pause.

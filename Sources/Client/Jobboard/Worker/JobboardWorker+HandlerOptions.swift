@@ -17,11 +17,19 @@ extension JobboardWorker {
         public var timeout: Duration?
         /// The delay after a failure, unless the handler's verdict has one; nil for the board's backoff.
         public var backoff: Backoff?
+        /// Whether this handler is strict; nil for `Configuration.strict`.
+        public var strict: Bool?
 
         /// By default there is no time limit, and the board chooses the backoff.
         public init(timeout: Duration? = nil, backoff: Backoff? = nil) {
             self.timeout = timeout
             self.backoff = backoff
+        }
+
+        /// Options that override `Configuration.strict`.
+        public init(timeout: Duration? = nil, backoff: Backoff? = nil, strict: Bool) {
+            self.init(timeout: timeout, backoff: backoff)
+            self.strict = strict
         }
 
         func validate() throws(JobboardError) {

@@ -140,13 +140,15 @@ public final class JobboardWorker: Service, Sendable {
             entity: entity(names: registered.flatMap(\.names)), clock: clock,
             logger: logger)
         keeper.withLockedValue { $0 = sessions }
+        let isStrict = registered.contains { $0.options.strict ?? configuration.strict }
         let loops = registered.map { registered in
             JobLoop(
                 board: board, worker: name, jobNames: registered.names, configuration: configuration, sessions: sessions,
                 clock: clock, logger: logger, options: registered.options,
-                handler: wrapped(registered.handler))
+                handler: wrapped(registered.handler), support: isStrict ? .strict : .races)
         }
         guard !loops.isEmpty else { throw JobboardError(.invalidArgument, "no handler is registered") }
+        guard !isStrict || board is any RacingJobBoard else { throw loops[0].lackOfRaces("strict") }
         do {
             try await run(loops, keeping: sessions)
         } catch {

@@ -23,6 +23,8 @@ public struct BoardStatus: Sendable, Equatable {
     public var ready: Int { Int(summary.ready) }
     /// How many of the unclaimed jobs are suspended.
     public var suspended: Int { Int(summary.flow.suspended) }
+    /// The jobs that strict workers couldn't go on with.
+    public var held: Int { Int(summary.flow.held) }
     /// The number of claimed jobs.
     public var claimed: Int { Int(summary.claimed) }
     /// The number of all jobs ever consumed, whether still remembered or not.

@@ -16,8 +16,8 @@ extension Command {
     package var hasHints: Bool {
         switch self {
         case .post(_, let jobs), .consume(_, _, let jobs): jobs.indices.contains { jobs[$0].hasHints }
-        case .claim(_, _, _, _, _, let stepSupport): stepSupport == .races
-        case .claimNext(let want): want.stepSupport == .races || want.minRank > 0 || want.prefersRanks
+        case .claim(_, _, _, _, _, let stepSupport): stepSupport >= .races
+        case .claimNext(let want): want.stepSupport >= .races || want.minRank > 0 || want.prefersRanks
         case .flow(_, .setSchedule(let schedule)): schedule.job.hasHints
         case .workflow(.record(let want)): want.steps.contains { $0.digest != 0 || $0.child?.hasHints == true }
         case .exchange(let operations): operations.contains(where: \.hasHints)

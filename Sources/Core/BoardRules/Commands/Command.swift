@@ -71,6 +71,8 @@ package enum Command: Sendable, Equatable {
     case moveResults([JobLink])
     /// Only a leader proposes it.
     case holdJobs([JobHold])
+    /// Gives all claims this much more time, before a test clock jumps by as much. Only a leader proposes it.
+    case prolongClaims(milliseconds: UInt64)
     /// Independent operations, applied in order. Each has its own outcome. See `Docs/Design/Exchanges.md`.
     case exchange([Command])
     /// Only in an exchange, in place of an operation that the node does not accept.
@@ -94,7 +96,7 @@ extension Command {
             case .openSession, .closeSession, .post, .extend, .abandon, .consume, .trash, .restore, .revive, .cancel, .purge,
                 .purgeFinished, .set, .release, .pause, .resume, .configure, .startBulk, .cancelBulk, .stepBulk, .expireSession,
                 .flow, .stepSchedule, .planArchive, .stepStoredPurge, .moveResults, .holdJobs, .abandonUnstarted, .refuse,
-                .workflow:
+                .workflow, .prolongClaims:
                 nil
             }
         }
@@ -113,7 +115,7 @@ extension Command {
             case .openSession, .closeSession, .post, .extend, .abandon, .consume, .trash, .restore, .revive, .cancel, .purge,
                 .purgeFinished, .set, .release, .pause, .resume, .configure, .startBulk, .cancelBulk, .stepBulk, .expireSession,
                 .flow, .stepSchedule, .planArchive, .stepStoredPurge, .moveResults, .holdJobs, .abandonUnstarted, .exchange,
-                .refuse, .workflow:
+                .refuse, .workflow, .prolongClaims:
                 break
             }
         }

@@ -111,7 +111,7 @@ extension Command {
                 answer: .bulk, table: .bulkOperations, board: want.board, who: want.worker, name: want.filter.longestValue,
                 tags: want.tags, textBytes: want.reason?.utf8.count ?? 0, fixedGrowth: StateCost.bulkOperation + want.textBytes)
         case .cancelBulk: CommandFacts(answer: .bulk)
-        case .stepBulk, .planArchive, .stepStoredPurge, .moveResults, .holdJobs: CommandFacts(answer: .done)
+        case .stepBulk, .planArchive, .stepStoredPurge, .moveResults, .holdJobs, .prolongClaims: CommandFacts(answer: .done)
         case .openOwningSession(_, let who, _):
             CommandFacts(
                 answer: .session, table: .owningSessions, who: who, fixedGrowth: StateCost.owningSession + who.utf8.count)
@@ -136,7 +136,9 @@ extension Command {
     /// Only a leader proposes it, and it is refused from clients. There is no `default`, so that a new command must decide.
     package var isInternal: Bool {
         switch self {
-        case .expireSession, .stepBulk, .stepSchedule, .planArchive, .stepStoredPurge, .moveResults, .holdJobs: true
+        case .expireSession, .stepBulk, .stepSchedule, .planArchive, .stepStoredPurge, .moveResults, .holdJobs,
+            .prolongClaims:
+            true
         case .openSession, .closeSession, .post, .claim, .claimNext, .extend, .abandon, .consume, .trash, .restore, .purge, .set,
             .release, .pause, .resume, .configure, .startBulk, .cancelBulk, .openOwningSession, .closeOwningSession, .register,
             .revive, .cancel, .purgeFinished, .flow, .abandonUnstarted, .exchange, .refuse, .workflow:

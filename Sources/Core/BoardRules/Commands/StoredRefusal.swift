@@ -35,6 +35,12 @@ package final class StoredRefusal: Sendable {
         /// The job's id.
         case noCancelledRun = 20
         case needsRaces = 21
+        /// From format 6 on. The job's id.
+        case needsStrict = 22
+        /// The job's id, and the step's name.
+        case handledFailure = 23
+        /// The id of a child, and that of its `on_trash` job if it has been posted.
+        case compensating = 24
     }
 
     package static let maxValues = 4
@@ -94,6 +100,20 @@ package final class StoredRefusal: Sendable {
                 JobboardError(
                     .unclaimable, "job \(value(0)) uses first, version or continue_with, which only a newer worker knows",
                     reason: .needsNewerWorker)
+            case .needsStrict:
+                JobboardError(.unclaimable, "job \(value(0)) has steps that need a strict worker", reason: .needsNewerWorker)
+            case .handledFailure:
+                JobboardError(
+                    .invalidArgument,
+                    "job \(value(0)) has gone on after step '\(value(1))' failed, and may have made up for it; "
+                        + "restore it from a step, or keeping its steps")
+            case .compensating:
+                JobboardError(
+                    .unclaimable,
+                    values.count < 2
+                        ? "child \(value(0)) is being cancelled, and its on_trash job must end first"
+                        : "job \(value(1)), the on_trash of child \(value(0)), must end first; if it is trashed, restore or purge it",
+                    reason: .compensating)
             case .overMaxBytes: JobboardError(.quotaExceeded, "board \(value(0)) would exceed its max_bytes of \(value(1))")
             case .overAllowance:
                 JobboardError(

@@ -118,7 +118,7 @@ extension Command {
     package var needsFormatTwo: Bool {
         switch self {
         case .flow, .stepSchedule, .revive, .cancel, .purgeFinished, .planArchive, .stepStoredPurge, .moveResults: true
-        case .holdJobs, .abandonUnstarted, .exchange, .refuse, .workflow: true
+        case .holdJobs, .prolongClaims, .abandonUnstarted, .exchange, .refuse, .workflow: true
         case .post(_, let jobs), .consume(_, _, let jobs): jobs.indices.contains { jobs[$0].extras != nil }
         case .configure(_, let settings, _): settings.maxJobs != nil || settings.retryOrder != nil
         case .startBulk(let want): want.filter.terms.contains { $0.field == .group || $0.field == .schedule }
@@ -132,7 +132,7 @@ extension Command {
     package var needsFormatThree: Bool {
         switch self {
         case .cancel, .purgeFinished, .planArchive, .stepStoredPurge, .moveResults: true
-        case .holdJobs, .abandonUnstarted, .exchange, .refuse, .workflow: true
+        case .holdJobs, .prolongClaims, .abandonUnstarted, .exchange, .refuse, .workflow: true
         case .flow(_, .setSchedule(let schedule)): schedule.job.needsFormatThree
         case .post(_, let jobs), .consume(_, _, let jobs): jobs.indices.contains { jobs[$0].needsFormatThree }
         case .extend(_, _, _, let checkpoint): checkpoint != nil

@@ -110,7 +110,7 @@ public struct WaitReason: Sendable, Equatable {
     public var since: JobTimestamp?
     /// For `descendant_failing`: the board of the job in `waitsFor`.
     public var board: String?
-    /// For `descendant_failing`: that job's name.
+    /// For `descendant_failing`: that job's name. For `step_backoff`: the step's.
     public var name: String?
 
     /// Creates a reason.
@@ -163,6 +163,10 @@ extension WaitReason.Kind {
     public static let suspended = Self(rawValue: "suspended")
     /// A worker has skipped the job, since it can't see the job's steps.
     public static let needsNewerWorker = Self(rawValue: "needs_newer_worker")
+    /// A strict worker couldn't go on with the job. `text` says why, and `until` is when it is offered again.
+    public static let held = Self(rawValue: "held")
+    /// The step `name` has failed `failures` times, last with the error `text`. Its next attempt is due at `until`.
+    public static let stepBackoff = Self(rawValue: "step_backoff")
     /// No reachable node has the job's details. It is held until a copy returns.
     public static let detailsLost = Self(rawValue: "details_lost")
     /// Memory is full of the pinned results of a board, so further results there are refused. `text` says what helps, and

@@ -29,7 +29,7 @@ public struct JobStep: Sendable, Equatable {
         case unstored = 4
         /// A restore has given the step another chance. Recording it again calls its child again, or waits again.
         case reopened = 5
-        /// Another step has won its race.
+        /// Another step has won its race. An attempt no longer counts, since the job was restored.
         case withdrawn = 6
 
         /// The name in the command line and in JSON.
@@ -41,6 +41,8 @@ public struct JobStep: Sendable, Equatable {
     package indirect enum Subject: Sendable, Equatable {
         case signal(String)
         case child(JobLink)
+        /// The name of the step whose attempt has failed.
+        case attempt(String)
     }
 
     /// Unique in its job. Names are compared by their bytes.
@@ -56,6 +58,8 @@ public struct JobStep: Sendable, Equatable {
     public package(set) var digest: UInt64 = 0
     /// Its place in the order in which the job's steps were settled, from 1. It is 0 until then, and before format 5.
     public package(set) var order: UInt32 = 0
+    /// How long its function ran, in the attempt that settled it; 0 if that is unknown. Only strict workers say.
+    public package(set) var runMilliseconds: UInt32 = 0
     /// The same number for all steps of one race; 0 for a step outside any.
     public package(set) var race: UInt16 = 0
     /// What settles the step.
@@ -68,6 +72,8 @@ public struct JobStep: Sendable, Equatable {
     public package(set) var isUnhandled = false
     /// It was recorded after its run was cancelled, so it may have stopped early. The job's next claim drops it.
     public package(set) var isLate = false
+    /// A strict job has begun another step after it got this one's error, so a restore doesn't reopen it.
+    public package(set) var isHandled = false
 
     package init(_ name: String, _ kind: Kind, startedOn: JobTimestamp) {
         (self.name, self.kind, self.startedOn) = (name, kind, startedOn)
@@ -89,10 +95,12 @@ public struct JobStep: Sendable, Equatable {
     public var signal: String? { if case .signal(let name) = subject { name } else { nil } }
     /// The job that it has called.
     public var child: JobLink? { if case .child(let link) = subject { link } else { nil } }
+    /// For the sleep between two attempts of a step: that step's name. `value` is the error of the attempt.
+    public var attemptOf: String? { if case .attempt(let name) = subject { name } else { nil } }
 
     /// What it counts towards the 3 MiB of a job's steps and signals.
     public var byteCount: Int {
-        StateCost.step + name.utf8.count + value.count + (signal?.utf8.count ?? child?.board.utf8.count ?? 0)
+        StateCost.step + name.utf8.count + value.count + ((signal ?? child?.board ?? attemptOf)?.utf8.count ?? 0)
     }
 
     /// Whether a checkpoint's `$steps` can show it.
@@ -102,6 +110,7 @@ public struct JobStep: Sendable, Equatable {
 
     /// Whether a library has recorded it for its own purposes.
     package var isInternal: Bool {
+        guard attemptOf == nil else { return true }
         guard name.utf8.first == UInt8(ascii: "$") else { return false }
         let prefixes: [String] = [Self.versionPrefix, "$schema:", "$refused outcome", "$retry#"]
         return name.utf8.elementsEqual("$retry".utf8) || prefixes.contains { name.utf8.starts(with: $0.utf8) }

@@ -26,6 +26,8 @@ package final class JobWorkflow: Sendable, Equatable {
         package var undone: [JobStep]?
         /// In a complete job: the signals that were left in its inbox.
         package var lostSignals: UInt32 = 0
+        /// Needs format 6.
+        package var strictness = Strictness.off
 
         package init() {}
 
@@ -65,6 +67,7 @@ package final class JobWorkflow: Sendable, Equatable {
             + (values.caller.map { StateCost.parent + $0.link.board.utf8.count } ?? 0)
             + (values.hook.map { StateCost.job + $0.textBytes } ?? 0) + values.undoneBytes
             + (values.cancelledRun.map { StateCost.parent + $0.owner.utf8.count } ?? 0)
+            + (values.strictness.hold.map { StateCost.parent + $0.reason.utf8.count } ?? 0)
     }
 
     package static func changing(_ workflow: JobWorkflow?, _ change: (inout Values) -> Void) -> JobWorkflow? {
@@ -103,6 +106,7 @@ public struct JobSuspension: Sendable, Equatable {
         self.awaited = awaited
         // Its encoding has no place for these.
         (step.digest, step.race) = (0, 0)
+        if step.attemptOf != nil { (step.subject, step.value) = (nil, []) }
     }
 
     fileprivate var cost: Int { step.byteCount + 8 * awaited.count }

@@ -6,6 +6,8 @@ package enum StepSupport: UInt8, Sendable, Comparable, CaseIterable {
     case steps
     /// Also races, versions and continuing, and it reports the end of a cancelled run. Needs format 5.
     case races
+    /// Also attempts, holds and the other rules of strict apps. Needs format 6.
+    case strict
 
     package static func < (left: StepSupport, right: StepSupport) -> Bool { left.rawValue < right.rawValue }
 }

@@ -5,10 +5,11 @@ package enum WorkflowCommand: Sendable, Equatable {
     /// `revives`: as `Command.revive`.
     case restore(board: String, job: JobID, StepReset, revives: Bool)
     /// Starts a claimed job again with other details and without its steps. The signals that the `unread` steps have taken go
-    /// back to its inbox. Needs format 5.
-    case continueWith(ClaimCredential, details: [UInt8], unread: [String])
-    /// What a cancelled run may still do: record results, and say that it has ended. Needs format 5.
-    case windUp(ClaimCredential, steps: [NewStep], hasEnded: Bool)
+    /// back to its inbox. Needs format 5, and format 6 if it `isStrict`.
+    case continueWith(ClaimCredential, details: [UInt8], unread: [String], isStrict: Bool = false)
+    /// What a cancelled run may still do: record results, and say that it has ended. Needs format 5. `result`: its handler has
+    /// returned this after all, which needs format 6.
+    case windUp(ClaimCredential, steps: [NewStep], hasEnded: Bool, result: [UInt8]? = nil)
 
     var facts: CommandFacts {
         var facts = CommandFacts(answer: .changed)
@@ -19,8 +20,10 @@ package enum WorkflowCommand: Sendable, Equatable {
             facts.job = want.claim.job
             facts.who = want.claim.who
             facts.newJobs = want.children
-            let names = want.steps.flatMap { [$0.name, $0.signal ?? ""] } + (want.wait?.names ?? []) + [want.childBoard ?? ""]
-            facts.name = (names + want.unhandled).max { $0.utf8.count < $1.utf8.count }
+            let ofSteps: [String] = want.steps.flatMap { [$0.name, $0.signal ?? $0.attemptOf ?? ""] }
+            let names = ofSteps + (want.wait?.names ?? []) + [want.childBoard ?? ""]
+            facts.name = (names + want.unhandled + want.handled).max { $0.utf8.count < $1.utf8.count }
+            if let reason = want.hold { facts.fixedGrowth += StateCost.parent + reason.utf8.count }
             facts.jsonBytes = want.steps.reduce(0) { $0 + $1.value.count }
             facts.fixedGrowth += names.reduce(StateCost.step * (1 + want.steps.count)) { $0 + 8 + $1.utf8.count }
             let link = StateCost.extras + StateCost.workflow + StateCost.parent + 2 * want.boardOfChildren.utf8.count
@@ -35,15 +38,16 @@ package enum WorkflowCommand: Sendable, Equatable {
         case .restore(let board, let job, let reset, _):
             (facts.board, facts.job, facts.fixedGrowth) = (board, job, 0)
             if case .fromStep(let name) = reset { facts.name = name }
-        case .continueWith(let claim, let details, let unread):
+        case .continueWith(let claim, let details, let unread, _):
             facts.board = claim.board
             facts.job = claim.job
             facts.who = claim.who
             facts.jsonBytes = details.count
             facts.setsDetails = true
             facts.name = unread.max { $0.utf8.count < $1.utf8.count }
-        case .windUp(let claim, let steps, _):
+        case .windUp(let claim, let steps, _, let result):
             facts = WorkflowCommand.record(StepRequest(claim, steps: steps)).facts
+            facts.jsonBytes += result?.count ?? 0
             // The hook's job may get a copy.
             facts.fixedGrowth += facts.growth
         }
@@ -62,6 +66,12 @@ package struct StepRequest: Sendable, Equatable {
     package var isRace = false
     /// The steps whose errors end the run.
     package var unhandled: [String] = []
+    /// The run follows the rules of strict apps. Needs format 6, and the rest needs this.
+    package var isStrict = false
+    /// The steps whose errors the handler had got before it began another step.
+    package var handled: [String] = []
+    /// Ends the claim without a failure, and holds the job for this reason.
+    package var hold: String?
 
     package init(_ claim: ClaimCredential, steps: [NewStep], childBoard: String? = nil, wait: StepWait? = nil) {
         (self.claim, self.steps, self.childBoard, self.wait) = (claim, steps, childBoard == claim.board ? nil : childBoard, wait)
@@ -78,6 +88,8 @@ package struct StepRequest: Sendable, Equatable {
             case .value(let json): want.steps[offset].action = .value(values(json))
             case .error(let json): want.steps[offset].action = .error(values(json))
             case .child(let job, let isDetached): want.steps[offset].action = .child(children(job), isDetached: isDetached)
+            case .attempt(let name, let json, let delay):
+                want.steps[offset].action = .attempt(of: name, error: values(json), delayMilliseconds: delay)
             case .unstored, .sleep, .signal: break
             }
         }
@@ -101,6 +113,8 @@ public struct NewStep: Sendable, Equatable {
         case signal(String, timeout: StepDeadline? = nil)
         /// Posts a job, and is settled when that ends. Trashing the caller cancels the child, unless it is detached.
         indirect case child(NewJob, isDetached: Bool = false)
+        /// The sleep after a failed attempt of another step, by default for the board's backoff. Only for strict workers.
+        indirect case attempt(of: String, error: [UInt8], delayMilliseconds: UInt64? = nil)
     }
 
     /// 1 to 255 bytes.
@@ -109,16 +123,19 @@ public struct NewStep: Sendable, Equatable {
     public var action: Action
     /// Is stored with the step, for a later run to recognise it by; 0 for nothing. It is dropped before format 5.
     public var digest: UInt64 = 0
+    /// How long its function ran; 0 for unknown.
+    package var runMilliseconds: UInt32 = 0
 
     /// Creates a step.
     public init(_ name: String, _ action: Action) { (self.name, self.action) = (name, action) }
 
     package var child: NewJob? { if case .child(let job, _) = action { job } else { nil } }
     package var signal: String? { if case .signal(let name, _) = action { name } else { nil } }
+    package var attemptOf: String? { if case .attempt(let name, _, _) = action { name } else { nil } }
 
     package var value: [UInt8] {
         switch action {
-        case .value(let json), .error(let json): json
+        case .value(let json), .error(let json), .attempt(_, let json, _): json
         case .unstored, .sleep, .signal, .child: []
         }
     }
@@ -127,6 +144,7 @@ public struct NewStep: Sendable, Equatable {
         switch action {
         case .sleep(let end): end
         case .signal(_, let timeout): timeout
+        case .attempt(_, _, let delay): .after(milliseconds: delay ?? 0)
         case .value, .error, .unstored, .child: nil
         }
     }

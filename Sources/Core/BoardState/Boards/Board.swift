@@ -8,6 +8,8 @@ struct Board: Sendable {
         var dependent = 0
         /// Unclaimed jobs that wait for their steps, and those that wait for a worker that can see them.
         var (suspended, setAside) = (0, 0)
+        /// Jobs that strict workers couldn't go on with.
+        var held = 0
     }
 
     /// The size of the unclaimed and claimed jobs. Snapshots leave it out, since it follows from the jobs.

@@ -44,6 +44,7 @@ extension BoardMachine {
         (summary.flow.groups, summary.flow.schedules) = (UInt64(flow.groups), UInt64(flow.schedules))
         (summary.flow.limited, summary.flow.dependent) = (UInt64(min(flow.limited, ready)), UInt64(flow.dependent))
         summary.flow.suspended = UInt64(flow.suspended)
+        summary.flow.held = UInt64(flow.held)
         guard ready > 0 else { return summary }
         for priority in JobPriority.allCases {
             var left = Self.maxExaminedForAge

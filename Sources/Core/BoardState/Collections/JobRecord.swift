@@ -14,6 +14,7 @@ struct JobRecord: Sendable {
         static var ownerSeesRaces: Marks { Marks(rawValue: 16) }
         static var hasLargeDetails: Marks { Marks(rawValue: 32) }
         static var lacksDetails: Marks { Marks(rawValue: 64) }
+        static var ownerKnowsStrict: Marks { Marks(rawValue: 128) }
 
         subscript(mark: Marks) -> Bool {
             get { contains(mark) }
@@ -63,6 +64,7 @@ struct JobRecord: Sendable {
         (state, claimCount, failureCount) = (job.state, job.claimCount, job.failureCount)
         if let end = job.claimEnd { setClaimEnd(end) }
         ownerSeesRaces = job.ownerSeesRaces
+        ownerKnowsStrict = job.ownerKnowsStrict
         hasLargeDetails = job.referencedBytes > 0
     }
 
@@ -78,6 +80,7 @@ struct JobRecord: Sendable {
             state: state, lastModified: lastModified, owner: owner, fence: fence, claims: claimCount, failures: failureCount,
             rare: rare)
         (job.claimEnd, job.ownerSeesRaces) = (claimEnd, ownerSeesRaces)
+        job.ownerKnowsStrict = ownerKnowsStrict
         if hasLargeDetails { job.referencedBytes = details.withUnsafeBytes { DetailsReference(bytes: $0).length } }
         return job
     }
@@ -127,6 +130,11 @@ struct JobRecord: Sendable {
         set { marks[.ownerSeesRaces] = newValue }
     }
 
+    var ownerKnowsStrict: Bool {
+        get { marks[.ownerKnowsStrict] }
+        set { marks[.ownerKnowsStrict] = newValue }
+    }
+
     var hasOwner: Bool { ownerNumber >= 0 }
     var fence: UInt64? { hasOwner ? storedFence : nil }
 
@@ -164,12 +172,14 @@ struct JobRecord: Sendable {
         self.state = state
         lastModified = now
         ownerNumber = -1
-        ownerSeesRaces = false
+        marks.subtract([.ownerSeesRaces, .ownerKnowsStrict])
     }
 
     /// Ends the claim by which the job was consumed. Owner and fence stay, so that a repeated consume is recognised.
     mutating func complete(at now: JobTimestamp) {
-        (state, lastModified, ownerSeesRaces) = (.complete, now, false)
+        state = .complete
+        lastModified = now
+        marks.subtract([.ownerSeesRaces, .ownerKnowsStrict])
     }
 }
 

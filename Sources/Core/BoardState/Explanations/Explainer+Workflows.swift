@@ -10,8 +10,9 @@ extension Explainer {
         if slots[slot].has(.isSetAside) { return [WaitReason(.needsNewerWorker)] }
         guard let values = slots[slot].workflow?.values, let suspension = values.suspension else { return [] }
         let awaited = suspension.awaited.map { values.steps[$0] }
-        var reasons = awaited.filter(\.isOpen).prefix(Self.maxStepReasons).map {
-            WaitReason($0.kind == .sleep ? .sleep : .signal, until: $0.until, text: $0.signal ?? $0.name)
+        var reasons = awaited.filter(\.isOpen).prefix(Self.maxStepReasons).map { step in
+            WaitReason(attempt: step, among: values.steps)
+                ?? WaitReason(step.kind == .sleep ? .sleep : .signal, until: step.until, text: step.signal ?? step.name)
         }
         let children = awaited.compactMap(\.child)
         if !children.isEmpty {
@@ -31,16 +32,15 @@ extension Explainer {
         while let next = queue.popFirst(), stepsLeft > 0 {
             stepsLeft -= slots[next].steps.count
             for child in machine.pendingChildren(of: next) where seen.insert(child).inserted {
-                if slots[child].isFailing { failing.append(child) }
+                if slots[child].trouble != nil { failing.append(child) }
                 queue.append(child)
             }
         }
-        return failing.prefix(Self.maxFailing).map { child in
+        return failing.prefix(Self.maxFailing).compactMap { child in
             let job = slots[child]
-            let text = job.recent.failures > 0 ? job.lastFailure : "its worker lost the claim"
-            let next = job.state == .unclaimed && !job.isReady ? job.notBefore : nil
-            let count = Int(job.recent.failures) + Int(job.recent.lostClaims)
-            var reason = WaitReason(.descendantFailing, until: next, failures: count, text: text, jobs: failing.count)
+            guard let own = job.trouble else { return nil }
+            var reason = WaitReason(
+                .descendantFailing, until: own.until, failures: own.failures, text: own.text, jobs: failing.count)
             (reason.waitsFor, reason.board, reason.name) = ([job.id], machine.boardName(of: child), slots.name(of: child))
             return reason
         }
@@ -95,7 +95,7 @@ extension Explainer {
         let (steps, reopened, isPassed) = (values.steps, machine.stepsToReopen(of: slot), values.steps.passedErrors)
         if let again = reopened.filter({ steps[$0].kind == .child && steps[$0].hasFailed && isPassed(steps[$0]) }).min() {
             let text = "' calls its child again, although the job has recorded other steps since that child failed"
-            if machine.format.has(.sharedChildren) {
+            if machine.format.has(.sharedChildren), values.strictness == .off {
                 warnings.append(JobExplanation.stepWarningPrefix + steps[again].name + text)
             }
         }
@@ -141,5 +141,30 @@ extension JobRecord {
         return Setbacks(failures: failureCount - overcome.failures, lostClaims: lostClaimCount - overcome.lostClaims)
     }
 
-    fileprivate var isFailing: Bool { !isSuspended && recent != Setbacks() }
+    /// Why it keeps failing; nil if it doesn't.
+    fileprivate var trouble: WaitReason? {
+        let next = state == .unclaimed && !isReady ? notBefore : nil
+        if let hold = strictness.hold { return WaitReason(hold, until: next) }
+        if let values = workflow?.values, let wait = values.suspension {
+            return wait.awaited.lazy.compactMap { WaitReason(attempt: values.steps[$0], among: values.steps) }.first
+        }
+        guard recent != Setbacks() else { return nil }
+        let text = recent.failures > 0 ? lastFailure : "its worker lost the claim"
+        return WaitReason(.backoff, until: next, failures: Int(recent.failures) + Int(recent.lostClaims), text: text)
+    }
+}
+
+extension WaitReason {
+    init(_ hold: WorkflowHold, until: JobTimestamp?) {
+        self.init(.held, until: until, failures: Int(hold.count), text: hold.reason)
+        since = hold.since
+    }
+
+    /// Nil unless the step is the sleep after an attempt.
+    fileprivate init?(attempt step: JobStep, among steps: StepList) {
+        guard let failed = step.attemptOf else { return nil }
+        let error = String(decoding: step.value.prefix(1024), as: UTF8.self)
+        self.init(.stepBackoff, until: step.until, failures: steps.failedAttempts(of: failed), text: error)
+        name = failed
+    }
 }

@@ -25,7 +25,9 @@ package struct Explainer {
         case .unclaimed:
             explanation.reasons = dependencyReasons(of: slot) + workflowReasons(of: slot)
             if job.lacksDetails { explanation.reasons.insert(WaitReason(.detailsLost), at: 0) }
-            if !job.isReady, !job.isHeldBack || job.notBefore ?? machine.now > machine.now {
+            if let hold = job.strictness.hold {
+                explanation.reasons.append(WaitReason(hold, until: job.isReady ? nil : job.notBefore))
+            } else if !job.isReady, !job.isHeldBack || job.notBefore ?? machine.now > machine.now {
                 explanation.reasons.append(delay(of: slot))
             }
             explanation.reasons += pauses(of: slots.name(of: slot), on: index) + machine.groupReasons(of: slot)

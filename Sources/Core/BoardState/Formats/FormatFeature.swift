@@ -91,6 +91,10 @@ package enum FormatFeature {
     case fastChecksums
     /// The state has references in place of large details, and a job whose details are lost can be held.
     case detailsOnDisk
+    /// Attempts, holds and the other rules of strict apps.
+    case strictRules
+    /// Claims can be prolonged, so that they survive a jump of a test clock.
+    case testClock
 
     /// The first format with the feature. There is no `default`, so that a new feature must name its own.
     package var since: DataFormat {
@@ -107,7 +111,7 @@ package enum FormatFeature {
             .stepOrder, .races, .cancelledRuns, .ranks, .sharedChildren, .stepsForHooks, .limitsSinceProgress, .droppedOutcomes,
             .rateRefunds:
             .five
-        case .movedResults, .fastChecksums, .detailsOnDisk:
+        case .movedResults, .fastChecksums, .detailsOnDisk, .strictRules, .testClock:
             .six
         }
     }

@@ -16,6 +16,7 @@ extension InvariantChecker {
             try require(!values.inbox.contains { awaited.contains(Array($0.name.utf8)) }, "\(job.id) has missed a signal")
             try require(values.suspension == nil || job.state == .unclaimed && !job.isReady, "\(job.id) is suspended and active")
             try require(values.isSuspensionSound, "\(job.id) waits for steps that are not pending")
+            try require(job.isStrictnessSound, "\(job.id) has strict steps or a hold that don't fit its state")
         }
         try machine.calls.check(against: special, in: slots)
         try machine.ranked.check(against: special, in: slots)
@@ -31,7 +32,19 @@ extension StepList {
     }
 }
 
+extension JobRecord {
+    fileprivate var isStrictnessSound: Bool { workflow?.values.isStrictnessSound(in: state) ?? true }
+}
+
 extension JobWorkflow.Values {
+    func isStrictnessSound(in state: JobState) -> Bool {
+        let mayBeHeld = (state == .unclaimed || state == .claimed) && suspension == nil
+        let needsStrict = steps.contains { $0.attemptOf != nil || $0.kind == .value && $0.state == .reopened }
+        let hasLateChild = steps.contains { $0.isLate && $0.kind == .child }
+        return (strictness.hold == nil || mayBeHeld) && (!needsStrict || strictness.isRequired)
+            && (!hasLateChild || state == .trashed && strictness != .off) && (state != .complete || strictness == .off)
+    }
+
     var isSuspensionSound: Bool {
         guard let suspension else { return true }
         let awaited = suspension.awaited
@@ -64,6 +77,12 @@ extension Mixer {
         let marks = UInt64(values.lostSignals) << 16 | UInt64(values.rank) << 1 | (values.needsRaces ? 1 : 0)
         if marks != 0 { combine(marks) }
         if values.overcome != Setbacks() { combine(UInt64(values.overcome.failures) << 32 | UInt64(values.overcome.lostClaims)) }
+        if values.strictness != .off { combine((values.strictness.isRequired ? 2 : 1) as UInt64) }
+        if let hold = values.strictness.hold {
+            combine(hold.reason)
+            combine(hold.since)
+            combine(UInt64(hold.count))
+        }
         if let undone = values.undone { combine(UInt64(undone.count)) }
         for step in values.undone ?? [] { combine(step) }
         guard let run = values.cancelledRun else { return }
@@ -81,6 +100,8 @@ extension Mixer {
         if let child = step.child { combine(child) }
         let marks = UInt64(step.order) << 32 | (step.isLate ? 1 << 31 : 0) | UInt64(step.race) << 1 | (step.isUnhandled ? 1 : 0)
         if marks != 0 || step.digest != 0 { for number in [marks, step.digest] { combine(number) } }
+        if step.runMilliseconds > 0 || step.isHandled { combine(UInt64(step.runMilliseconds) << 1 | (step.isHandled ? 1 : 0)) }
+        if let name = step.attemptOf { combine(name) }
     }
 
     private mutating func combine(_ link: JobLink) {

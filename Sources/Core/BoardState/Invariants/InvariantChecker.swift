@@ -71,6 +71,8 @@ package struct InvariantChecker {
             let hasOwner = isClaimed || (job.state == .complete && (job.hasOwner || !machine.format.has(.ownerlessResults)))
             try require(job.hasOwner == hasOwner, "\(job.id): owner and state differ")
             try require(!job.ownerSeesRaces || isClaimed && machine.format.has(.races), "\(job.id) has an impossible owner")
+            try require(
+                !job.ownerKnowsStrict || job.ownerSeesRaces && machine.format.has(.strictRules), "\(job.id) has a strict owner")
             try require(job.progress == nil || isClaimed, "\(job.id) is not claimed and has the progress of an owner")
             try require((job.claimEnd != nil) == isClaimed, "\(job.id): lease and state differ")
             try require(

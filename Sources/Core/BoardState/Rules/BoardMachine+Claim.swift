@@ -60,7 +60,8 @@ extension BoardMachine {
             slots.claim(slot, by: who, fence: lastFence, until: .lease(until: until), at: now)
             timers.insert(timer(.lease, until, of: slot))
         }
-        if stepSupport == .races { slots[slot].ownerSeesRaces = true }
+        if stepSupport >= .races { slots[slot].ownerSeesRaces = true }
+        if stepSupport == .strict { slots[slot].ownerKnowsStrict = true }
         if slots[slot].extras != nil { beginRun(slot) }
         slots.bytes += who.utf8.count
         boards[slots[slot].board].lastClaim = now

@@ -70,6 +70,7 @@ extension BoardMachine {
         if slots[slot].extras != nil { note(.complete, of: slot) }
         lanes[lane].complete.insert(ordered(slot))
         if calls.hasPending { settleCalls(of: slot, into: &events) }
+        if let poster = work?.values.parents?.poster { wakeHeldCaller(of: poster.id, compensatedBy: slot) }
         // Insert the follow-ups before old jobs are forgotten, so that the board is not dropped in between.
         for index in steps.indices where steps[index].hasEffect {
             if steps[index].isNew {

@@ -149,9 +149,9 @@ extension Command {
     /// A claim searches once more for each job that it gets.
     fileprivate var searchCost: Int {
         if case .claimNext(let want) = self { return 6 * want.namesEffort }
-        if case .workflow(.continueWith(_, _, let unread)) = self { return 64 * unread.count }
+        if case .workflow(.continueWith(_, _, let unread, _)) = self { return 64 * unread.count }
         guard case .workflow(.record(let want)) = self else { return 0 }
-        return 64 * (want.steps.count + (want.wait?.names.count ?? 0) + want.unhandled.count)
+        return 64 * (want.steps.count + (want.wait?.names.count ?? 0) + want.unhandled.count + want.handled.count)
     }
 }
 

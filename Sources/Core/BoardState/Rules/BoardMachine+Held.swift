@@ -59,6 +59,7 @@ extension BoardMachine {
             if delayMilliseconds ?? 0 == 0, slots[slot].steps.isEmpty { refundClaim(of: slot) }
         }
         let (owner, fence) = (slots.owner(of: slot), slots[slot].fence)
+        liftHold(of: slot)
         var delay = delayMilliseconds
         if let failure {
             if slots[slot].failureCount < .max { slots[slot].failureCount += 1 }

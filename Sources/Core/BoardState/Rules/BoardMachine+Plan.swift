@@ -15,6 +15,7 @@ extension BoardMachine {
             let session = try sessionToOwn(key)
             let slot = try claimable(id, on: board)
             if misreads(slot, with: stepSupport) {
+                guard !slots[slot].strictness.isRequired else { throw StoredRefusal(.needsStrict, ["\(id)"]).error }
                 throw StoredRefusal(stepSupport == .steps ? .needsRaces : .hidesSteps, ["\(id)"]).error
             }
             return .claim(slot, who: who, leaseMilliseconds: lease, session, stepSupport)
@@ -73,6 +74,7 @@ extension BoardMachine {
         case .stepStoredPurge(let step): return operation(of: step).map { .stepStoredPurge($0, step) } ?? .noOp(.done)
         case .moveResults(let jobs): return .moveResults(jobs)
         case .holdJobs(let holds): return .holdJobs(holds)
+        case .prolongClaims(let milliseconds): return .prolongClaims(milliseconds: Int64(milliseconds))
         case .flow(let board, let command): return try plan(command, on: board)
         case .workflow(let command): return try plan(command)
         case .stepSchedule(let step): return schedule(of: step).map { .stepSchedule($0, step) } ?? .noOp(.done)
@@ -138,6 +140,7 @@ extension BoardMachine {
         case .planArchive(let part, let plan): adopt(plan, for: part)
         case .moveResults(let jobs): moveResults(of: jobs)
         case .holdJobs(let holds): carryOut(holds, into: &events)
+        case .prolongClaims(let milliseconds): prolongClaims(by: milliseconds)
         case .set(let slot, let changes): return .changed(change(slot, changes, into: &events))
         case .release(let slot, let reason, let toTrash):
             return .changed(release(slot, because: reason, toTrash: toTrash, into: &events))
@@ -146,9 +149,11 @@ extension BoardMachine {
         case .signal(let slot, let signal, let wait): return .changed(deliver(signal, to: slot, wait: wait, into: &events))
         case .restoreSteps(let slot, let reset, let revives):
             return .changed(restore(slot, reset, revives: revives, into: &events))
-        case .continueWith(let slot, let details, let unread):
-            return .changed(continueJob(slot, with: details, unread: unread, into: &events))
-        case .windUp(let slot, let steps, let hasEnded): return .changed(windUp(slot, steps, hasEnded: hasEnded, into: &events))
+        case .continueWith(let slot, let details, let unread, let isStrict):
+            return .changed(continueJob(slot, with: details, unread: unread, isStrict: isStrict, into: &events))
+        case .windUp(let slot, let steps, let hasEnded, let result):
+            if let result { passLate(result, toCallerOf: slot) }
+            return .changed(windUp(slot, steps, hasEnded: hasEnded, into: &events))
         case .pause(let want): pause(want, into: &events)
         case .resume(let board, let pause, let flow): resume(board, pause, flow, into: &events)
         case .configure(let board, let settings): configure(board, settings, into: &events)

@@ -85,6 +85,7 @@ extension BoardMachine {
         if !hasReset, let hook = slots[slot].workflow?.values.hookJob {
             throw StoredRefusal(.hookHasFired, ["\(id)", "\(hook)"]).error
         }
+        if !hasReset, let step = handledFailure(of: slot) { throw StoredRefusal(.handledFailure, ["\(id)", step.name]).error }
         guard let holder = holderOfLostKey(slot) else { return slot }
         let other = if case .job(let slot) = holder { slots[slot].id.description } else { "that is gone" }
         throw JobboardError(.duplicate, "job \(other) has the same key by now")

@@ -25,6 +25,7 @@ enum Plan {
     indirect case planArchive(ArchivePart, ArchivePlan)
     case moveResults([JobLink])
     case holdJobs([JobHold])
+    case prolongClaims(milliseconds: Int64)
     case set(Slot, JobChanges)
     case release(Slot, reason: String, toTrash: Bool)
 
@@ -32,8 +33,8 @@ enum Plan {
     indirect case record(BoardMachine.Recording)
     indirect case signal(Slot, JobSignal, wait: Int?)
     case restoreSteps(Slot, StepReset, revives: Bool)
-    case continueWith(Slot, details: [UInt8], unread: [String])
-    case windUp(Slot, [NewStep], hasEnded: Bool)
+    case continueWith(Slot, details: [UInt8], unread: [String], isStrict: Bool)
+    case windUp(Slot, [NewStep], hasEnded: Bool, result: [UInt8]?)
 
     // Boards
     indirect case pause(PauseRequest)

@@ -21,6 +21,9 @@ extension BoardRestorer {
         try require(Set(values.steps.map { Array($0.name.utf8) }).count == values.steps.count, "\(job.id) has a step twice")
         for step in values.steps { try require(isPossible(step), "\(job.id) has an impossible step") }
         try checkFormatFive(of: job, values)
+        let isKnown = values.strictness == .off || machine.format.has(.strictRules)
+        let fits = values.strictness.hold?.reason.utf8.count ?? 0 <= limits.failureBytes
+        try require(isKnown && fits && values.isStrictnessSound(in: job.state), "\(job.id) has an impossible hold or attempt")
         if let caller = values.caller {
             let isEarlier = caller.link.position >= 1 && caller.link.position < job.position
             try require(isEarlier && caller.lead <= JobCaller.longestLead, "\(job.id) has an impossible caller")
@@ -38,7 +41,7 @@ extension BoardRestorer {
         let copyFits = undone.count <= limits.steps && values.undoneBytes <= limits.undoBytes && undone.allSatisfy(isPossible)
         try require(racesFit && copyFits, "\(job.id) has an impossible race, or impossible steps to undo")
         let isIdle = job.state == .unclaimed || job.state == .trashed
-        let late = values.steps.drop { !$0.isLate }
+        let late = values.steps.drop { !$0.isLate || $0.kind == .child }
         try require(
             late.isEmpty || isIdle && machine.format.has(.cancelledRuns) && late.allSatisfy { $0.isLate && $0.kind == .value },
             "\(job.id) has an impossible late step")
@@ -50,10 +53,10 @@ extension BoardRestorer {
     private func isPossible(_ step: JobStep) -> Bool {
         let states: [JobStep.State] =
             switch step.kind {
-            case .value: [.done, .failed, .unstored]
+            case .value: [.done, .failed, .unstored, .reopened]
             case .sleep: step.until == nil ? [] : [.pending, .done]
             case .signal: [.pending, .done, .timedOut]
-            case .child: [.pending, .done, .failed, .reopened]
+            case .child: step.isLate ? [.done, .unstored] : [.pending, .done, .failed, .reopened]
             }
         // A race that was won at once has posted no children.
         let isOpenedLater = machine.format.has(.races) && step.kind != .value && [.withdrawn, .reopened].contains(step.state)
@@ -61,7 +64,7 @@ extension BoardRestorer {
         return (states.contains(step.state) || isOpenedLater) && (step.signal != nil) == (step.kind == .signal)
             && hasChild && (!step.isReferenced || step.kind == .child && step.state == .done)
             && step.child.map { $0.position >= 1 && $0.position <= machine.lastPosition } ?? true
-            && step.until?.milliseconds ?? 0 < .max
+            && step.until?.milliseconds ?? 0 < .max && (step.attemptOf == nil || step.kind == .sleep)
     }
 }
 
@@ -72,6 +75,10 @@ extension TimeRewind {
             for index in values.inbox.indices { values.inbox[index].sentOn = moved(values.inbox[index].sentOn) }
             values.undone = values.undone?.map(moved)
             if let run = values.cancelledRun { values.cancelledRun?.until = moved(run.until) }
+            if var hold = values.strictness.hold {
+                hold.since = moved(hold.since)
+                values.strictness = .held(hold)
+            }
             guard let old = values.suspension else { return }
             values.suspension = JobSuspension(for: old.awaited, of: values.steps, needsAll: old.needsAll, since: moved(old.since))
         }

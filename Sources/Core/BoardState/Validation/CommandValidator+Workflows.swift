@@ -11,11 +11,13 @@ extension CommandValidator {
         case .restore(let board, _, let reset, _):
             try check(board: board)
             if case .fromStep(let name) = reset { try check(name, "a step's name") }
-        case .continueWith(let claim, let details, let unread):
+        case .continueWith(let claim, let details, let unread, _):
             try check(claim)
             try check(json: details, "the details")
             try check(stepNames: unread, "unread")
-        case .windUp(let claim, let steps, let hasEnded):
+        case .windUp(let claim, let steps, let hasEnded, let result):
+            try Self.demand(result == nil || hasEnded, "a run that has a result has ended")
+            if let result { try check(json: result, "the result") }
             try Self.demand(!steps.isEmpty || hasEnded, "give at least one step, or say that the run has ended")
             try Self.demand(steps.allSatisfy { $0.kind == .value }, "a cancelled run can only record results and errors")
             if steps.isEmpty { try check(claim) } else { try check(StepRequest(claim, steps: steps)) }
@@ -30,7 +32,8 @@ extension CommandValidator {
     private func check(_ want: StepRequest) throws(JobboardError) {
         try check(want.claim)
         if let board = want.childBoard { try check(board: board) }
-        try Self.demand(!want.steps.isEmpty || want.wait != nil || !want.unhandled.isEmpty, "give at least one step")
+        try Self.demand(!want.steps.isEmpty || want.wait != nil || want.hasMarks, "give at least one step")
+        if want.hasStrictFields { try checkStrictFields(of: want) }
         let areWaits = !want.isRace || !want.steps.isEmpty && want.steps.allSatisfy { $0.kind != .value }
         try Self.demand(areWaits, "first needs at least one step, and takes only sleeps, signals and children")
         try check(stepNames: want.unhandled, "unhandled")
@@ -45,6 +48,18 @@ extension CommandValidator {
         try Self.demand(
             (1...limits.stepsAtOnce).contains(wait.names.count), "a job must wait for 1 to \(limits.stepsAtOnce) steps")
         for name in wait.names { try check(name, "a step's name") }
+    }
+
+    private func checkStrictFields(of want: StepRequest) throws(JobboardError) {
+        try Self.demand(want.isStrict, "attempts, durations, handled and hold need strict")
+        try check(stepNames: want.handled, "handled")
+        for name in want.steps.compactMap(\.attemptOf) {
+            try check(name, "a step's name")
+            try Self.demand(!want.isRace, "an attempt can't be in a race")
+        }
+        guard let reason = want.hold else { return }
+        try Self.demand(!reason.isEmpty && want.wait == nil, "a hold needs a reason, and can't be combined with suspend")
+        try check(text: reason, "the reason")
     }
 
     private func check(_ step: NewStep) throws(JobboardError) {

@@ -36,6 +36,7 @@ package struct CommandValidator: Sendable {
 
     /// Throws `invalid_argument` or `too_large`.
     func check(_ command: Command) throws(JobboardError) {
+        if !format.has(.strictRules), command.isStrict || command.stepSupport == .strict { throw .strictNeedsFormatSix }
         if !format.has(.commandHints), let refusal = command.refusalBeforeFormatFive { throw refusal }
         if !format.has(.commandHints), command.hasHints { throw .needsFormatFive("this request") }
         if !format.has(.workflows), command.needsFormatFour { throw BoardMachine.needsFormatFour }
@@ -53,6 +54,9 @@ package struct CommandValidator: Sendable {
             guard format.has(.movedResults) else { throw JobboardError(.unsupported, "moving results needs format 6") }
         case .holdJobs:
             guard format.has(.detailsOnDisk) else { throw JobboardError(.unsupported, "holding jobs needs format 6") }
+        case .prolongClaims(let milliseconds):
+            guard format.has(.testClock) else { throw JobboardError(.unsupported, "a test clock needs format 6") }
+            try check(delay: milliseconds, "a jump of the clock")
         // Each operation is checked in its turn, so that a bad one refuses only itself.
         case .exchange(let operations):
             guard (1...limits.exchangeOperations).contains(operations.count) else {
@@ -213,7 +217,7 @@ package struct CommandValidator: Sendable {
         if let tags = changes.tags { try check(tags: tags) }
     }
 
-    private func check(text: String, _ what: String) throws(JobboardError) {
+    func check(text: String, _ what: String) throws(JobboardError) {
         guard text.utf8.count <= limits.failureBytes else {
             throw JobboardError(.tooLarge, "\(what) has at most \(limits.failureBytes) bytes")
         }

@@ -61,17 +61,24 @@ extension BoardMachine {
         return slots[hook].notBefore == slots[hook].createdOn.adding(milliseconds: limits.windUpMilliseconds) ? hook : nil
     }
 
-    func planWindUp(of claim: ClaimCredential, _ steps: [NewStep], hasEnded: Bool) throws(JobboardError) -> Plan {
+    /// The job that waits for this run to end.
+    func cancelledJob(of claim: ClaimCredential) throws(JobboardError) -> Slot {
         let slot = try find(claim.job, on: claim.board)
         guard let run = unendedRun(of: slot), run.owner == claim.who, claim.fence ?? run.fence == run.fence else {
             throw StoredRefusal(.noCancelledRun, ["\(claim.job)"]).error
         }
-        guard !run.isReset else { return .windUp(slot, steps, hasEnded: hasEnded) }
+        return slot
+    }
+
+    /// Those of a cancelled run's steps that its job lacks.
+    func lateSteps(_ steps: [NewStep], of claim: ClaimCredential) throws(JobboardError) -> [NewStep] {
+        let slot = try cancelledJob(of: claim)
+        guard slots[slot].cancelledRun?.isReset == false else { return steps }
         let old = slots[slot].workflow?.values ?? JobWorkflow.Values()
         var recording = Recording(slot: slot, want: StepRequest(claim, steps: steps))
         recording.steps = steps.filter { old.steps.offset(of: $0.name) == nil }.map { ($0, nil) }
         _ = try checkRoom(for: recording, in: old)
-        return .windUp(slot, recording.steps.map(\.new), hasEnded: hasEnded)
+        return recording.steps.map(\.new)
     }
 
     mutating func windUp(_ slot: Slot, _ new: [NewStep], hasEnded: Bool, into events: inout [JobEvent]) -> Job {
@@ -121,7 +128,7 @@ extension BoardMachine {
         if moment != slots[hook].notBefore { reschedule(hook, to: moment) }
     }
 
-    private mutating func reschedule(_ slot: Slot, to moment: JobTimestamp?) {
+    mutating func reschedule(_ slot: Slot, to moment: JobTimestamp?) {
         leavePlace(slot)
         takePlace(slot, from: moment)
     }
@@ -135,6 +142,7 @@ extension Job {
         job.fence = nil
         job.claimEnd = nil
         job.ownerSeesRaces = false
+        job.ownerKnowsStrict = false
         return job
     }
 }

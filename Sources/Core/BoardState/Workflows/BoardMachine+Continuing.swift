@@ -1,6 +1,15 @@
 /// The two ways in which a run is done with the job's steps: it starts the job again, or consumes it.
 extension BoardMachine {
-    mutating func continueJob(_ slot: Slot, with details: [UInt8], unread: [String], into events: inout [JobEvent]) -> Job {
+    func continuable(_ claim: ClaimCredential, isStrict: Bool) throws(JobboardError) -> Slot {
+        let slot = try held(claim)
+        // The next round couldn't tell any more.
+        if isStrict { try checkCompensated(childrenOf: slot) }
+        return slot
+    }
+
+    mutating func continueJob(
+        _ slot: Slot, with details: [UInt8], unread: [String], isStrict: Bool, into events: inout [JobEvent]
+    ) -> Job {
         let (owner, fence, steps) = (slots.owner(of: slot), slots[slot].fence, slots[slot].steps)
         let taken = Set(unread.compactMap(steps.offset(of:))).filter { steps[$0].state == .done }
         let signals = taken.sorted { (steps[$0].order, $0) < (steps[$1].order, $1) }.map { steps[$0] }.compactMap { step in
@@ -10,10 +19,15 @@ extension BoardMachine {
         forgetCalls(of: slot, from: 0)
         endAttemptEarly(slot)
         replaceDetails(of: slot, with: details)
+        if isStrict {
+            slots[slot].failureCount = 0
+            changeRare(of: slot) { ($0.lastFailure, $0.lostClaims) = (nil, 0) }
+        }
         let overcome = Setbacks(failures: slots[slot].failureCount, lostClaims: slots[slot].lostClaimCount)
         changeWorkflow(of: slot) { values in
             (values.steps, values.inbox, values.overcome) = (StepList(), signals + values.inbox, overcome)
             (values.hasWaited, values.needsRaces) = (true, true)
+            values.strictness = isStrict ? .begun : .off
         }
         // It lines up like a new job, so that a loop without a wait doesn't keep a worker for itself.
         changeExtras(of: slot) { [turn = lastPosition + 1] in ($0.checkpoint, $0.turn) = (nil, turn) }

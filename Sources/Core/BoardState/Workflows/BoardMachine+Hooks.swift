@@ -4,6 +4,7 @@ extension BoardMachine {
     mutating func finishTrashing(_ slot: Slot, into events: inout [JobEvent]) {
         if calls.hasPending { settleCalls(of: slot, into: &events) }
         guard let values = slots[slot].workflow?.values else { return }
+        liftHold(of: slot)
         scheduleCancelOfChildren(of: slot)
         if let hook = values.hook, values.hookJob == nil { fire(hook, of: slot, into: &events) }
     }

@@ -1,7 +1,8 @@
 /// A ready job that a claim has skipped, since its worker can't see the job's steps.
 struct SetAsideJob: Sendable, Comparable {
     let board: BoardIndex
-    let needsRaces: Bool
+    /// What a claim must understand to get it: at least steps.
+    let needs: StepSupport
     let priority: JobPriority
     var name = ""
     var position: UInt64 = 0
@@ -9,7 +10,7 @@ struct SetAsideJob: Sendable, Comparable {
 
     static func < (left: SetAsideJob, right: SetAsideJob) -> Bool {
         if left.board != right.board { return left.board < right.board }
-        if left.needsRaces != right.needsRaces { return right.needsRaces }
+        if left.needs != right.needs { return left.needs < right.needs }
         return left.isBefore(right)
     }
 
@@ -29,13 +30,14 @@ extension BoardMachine {
     static var maxSetAside: Int { 256 }
 
     func misreads(_ slot: Slot, with stepSupport: StepSupport) -> Bool {
-        guard stepSupport < .races, let extras = slots[slot].extras else { return false }
-        return slots[slot].needsRaces || stepSupport == .checkpoint && extras.hidesSteps(most: limits.checkpointBytes)
+        guard stepSupport < .strict, let extras = slots[slot].extras else { return false }
+        guard stepSupport >= slots[slot].leastSupport else { return true }
+        return stepSupport == .checkpoint && extras.hidesSteps(most: limits.checkpointBytes)
     }
 
     func entryAside(_ slot: Slot) -> SetAsideJob {
         SetAsideJob(
-            board: slots[slot].board, needsRaces: slots[slot].needsRaces, priority: slots[slot].priority,
+            board: slots[slot].board, needs: max(.steps, slots[slot].leastSupport), priority: slots[slot].priority,
             name: slots.name(of: slot), position: slots[slot].position, slot: slot)
     }
 
@@ -73,18 +75,18 @@ extension BoardMachine {
         guard want.stepSupport > .checkpoint, boards[board].flow.setAside > 0 else { return nil }
         var found: [SetAsideJob] = []
         for name in want.queues {
-            for needsRaces in want.stepSupport == .races ? [false, true] : [false] {
-                if let job = firstAside(named: name, needsRaces: needsRaces, for: want, on: board) { found.append(job) }
+            for needs in [StepSupport.steps, .races, .strict] where needs <= want.stepSupport {
+                if let job = firstAside(named: name, needs: needs, for: want, on: board) { found.append(job) }
             }
         }
         return found.min { $0.isBefore($1) }?.slot
     }
 
-    private func firstAside(named name: String?, needsRaces: Bool, for want: ClaimNext, on board: BoardIndex) -> SetAsideJob? {
+    private func firstAside(named name: String?, needs: StepSupport, for want: ClaimNext, on board: BoardIndex) -> SetAsideJob? {
         for priority in JobPriority.allCases where want.includes(priority) {
-            let least = SetAsideJob(board: board, needsRaces: needsRaces, priority: priority, name: name ?? "")
+            let least = SetAsideJob(board: board, needs: needs, priority: priority, name: name ?? "")
             var location = setAside.location(after: least)
-            guard let job = setAside.element(from: &location), job.board == board, job.needsRaces == needsRaces else { continue }
+            guard let job = setAside.element(from: &location), job.board == board, job.needs == needs else { continue }
             if job.priority == priority, name.map(job.name.hasSameBytes) ?? true { return job }
         }
         return nil
@@ -105,4 +107,8 @@ extension BoardMachine {
         Job.answerBytes(texts: boardName(of: slot).utf8.count + slots.textBytes(of: slot), rare: slots[slot].rare)
             + (slots[slot].extras?.shownBytes(most: limits.checkpointBytes) ?? 0)
     }
+}
+
+extension JobRecord {
+    fileprivate var leastSupport: StepSupport { strictness.isRequired ? .strict : needsRaces ? .races : .checkpoint }
 }

@@ -5,6 +5,7 @@ extension BoardMachine {
         if case .fromStep(let name) = reset, !stepNames(of: slot).contains(Array(name.utf8)) {
             throw StoredRefusal(.noStep, ["\(id)", name]).error
         }
+        if reset != .keepSteps, slots[slot].strictness != .off { try checkCompensated(childrenOf: slot) }
         return .restoreSteps(slot, reset, revives: revives)
     }
 
@@ -52,13 +53,13 @@ extension BoardMachine {
     /// Signals that no wait has taken stay.
     mutating func forgetSteps(of slot: Slot) {
         forgetCalls(of: slot, from: 0)
-        changeWorkflow(of: slot) { ($0.steps, $0.hasWaited) = (StepList(), false) }
+        changeWorkflow(of: slot) { ($0.steps, $0.hasWaited, $0.strictness) = (StepList(), false, .off) }
     }
 
     /// The job is back on its board: its hook can fire again, and its next run tries again what it had not handled.
     mutating func restoreWorkflow(of slot: Slot) {
         let (steps, again) = (slots[slot].steps, stepsToReopen(of: slot))
-        changeWorkflow(of: slot) { values in
+        changeWorkflow(of: slot) { [now] values in
             (values.hookJob, values.overcome) = (nil, Setbacks())
             guard !steps.arePlain else { return }
             values.steps = StepList(
@@ -66,6 +67,8 @@ extension BoardMachine {
                     var step = step
                     step.isUnhandled = false
                     if again.contains(offset) { (step.state, step.order) = (.reopened, 0) }
+                    if step.kind == .child { step.isLate = false }
+                    if step.isRepeatedAttempt(among: steps, reopened: again) { step.withdrawAttempt(at: now) }
                     return step
                 })
         }
@@ -82,6 +85,7 @@ extension BoardMachine {
         let isPassed = steps.passedErrors
         let failed = steps.indices.filter { offset in
             let step = steps[offset]
+            if slots[slot].strictness != .off { return step.isReopenedIfStrict }
             guard step.hasFailed, step.kind != .value else { return false }
             return step.isUnhandled || step.kind == .child && (!format.has(.sharedChildren) || !isPassed(step))
         }

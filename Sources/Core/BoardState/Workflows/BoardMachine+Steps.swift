@@ -21,8 +21,10 @@ extension BoardMachine {
         case .signal(let board, let target, let name, let value):
             try plan(JobSignal(name, value: value, sentOn: now), to: target, on: board)
         case .restore(let board, let id, let reset, let revives): try planRestore(of: id, on: board, reset, revives: revives)
-        case .continueWith(let claim, let details, let unread): .continueWith(try held(claim), details: details, unread: unread)
-        case .windUp(let claim, let steps, let hasEnded): try planWindUp(of: claim, steps, hasEnded: hasEnded)
+        case .continueWith(let claim, let details, let unread, let isStrict):
+            .continueWith(try continuable(claim, isStrict: isStrict), details: details, unread: unread, isStrict: isStrict)
+        case .windUp(let claim, let steps, let hasEnded, let result):
+            .windUp(try cancelledJob(of: claim), try lateSteps(steps, of: claim), hasEnded: hasEnded, result: result)
         }
     }
 
@@ -39,12 +41,13 @@ extension BoardMachine {
                 if let offset = old.steps.offset(of: name), old.steps[offset].state != .reopened { continue }
                 throw StoredRefusal(.noStep, ["\(want.claim.job)", name]).error
             }
-        } else if recording.steps.isEmpty, want.unhandled.isEmpty {
+        } else if recording.steps.isEmpty, !want.hasMarks {
             return .noOp(.changed(job(in: recording.slot).withoutBody))
         }
         recording.bytes = try checkRoom(for: recording, in: old)
         if want.isRace { recording.winner = immediateWinner(among: recording.steps.map(\.new), inbox: old.inbox) }
         if recording.winner == nil { recording.calls = try planCalls(of: recording) }
+        if want.isStrict, !recording.calls.all.isEmpty { try checkCompensated(childrenOf: recording.slot) }
         return .record(recording)
     }
 
@@ -52,7 +55,7 @@ extension BoardMachine {
         var (count, bytes, open) = (old.entryCount, old.entryBytes, old.steps.open.count)
         for (new, offset) in recording.steps {
             if let offset { bytes -= old.steps[offset].byteCount } else { count += 1 }
-            bytes += StateCost.step + new.name.utf8.count + new.value.count + (new.signal?.utf8.count ?? 0)
+            bytes += StateCost.step + new.name.utf8.count + new.value.count + ((new.signal ?? new.attemptOf)?.utf8.count ?? 0)
             if new.child != nil { bytes += recording.want.boardOfChildren.utf8.count }
             if new.signal != nil || new.deadline != nil { open += 1 }
         }
@@ -68,6 +71,7 @@ extension BoardMachine {
         let (slot, want) = (recording.slot, recording.want)
         let children = carryOut(recording.calls, of: slot, on: want.boardOfChildren, into: &events)
         var values = slots[slot].workflow?.values ?? JobWorkflow.Values()
+        if format.has(.strictRules) { values.noteStrictness(of: want) }
         var made = steps(of: recording, calling: children[...], inbox: &values.inbox)
         if want.isRace { race(&made, from: recording.steps.compactMap(\.offset).min() ?? values.steps.count) }
         for (step, reopened) in zip(made, recording.steps.map(\.offset)) {
@@ -86,6 +90,8 @@ extension BoardMachine {
         if !made.isEmpty, slots[slot].rank == 0 { setRank(1, of: slot) }
         if let wait = want.wait {
             suspend(slot, for: wait, into: &events)
+        } else if let reason = want.hold {
+            hold(slot, because: reason, into: &events)
         } else {
             slots[slot].lastModified = now
             let names = summary(of: made.map(\.name))
@@ -99,6 +105,7 @@ extension BoardMachine {
         var (children, bytes) = (children, recording.bytes + excessOfUndoneSteps(of: recording.slot))
         return recording.steps.enumerated().map { index, entry in
             var step = JobStep(entry.new, at: now)
+            if case .attempt(let name, _, nil) = entry.new.action { step.until = endOfBackoff(of: name, in: recording.slot) }
             guard recording.winner ?? index == index else { return step }
             if let name = step.signal, let oldest = inbox.firstIndex(where: { $0.name.hasSameBytes(as: name) }) {
                 step.settle(as: .done, value: inbox.remove(at: oldest).value, at: now)
@@ -205,8 +212,10 @@ extension BoardMachine {
     /// Keeps the job's timer and its board's count up to date, but not `calls`.
     mutating func changeWorkflow(of slot: Slot, _ change: (inout JobWorkflow.Values) -> Void) {
         let (old, wasSuspended) = (slots[slot].stepDeadline, slots[slot].isSuspended)
+        let wasHeld = slots[slot].strictness.hold != nil
         changeExtras(of: slot) { $0.workflow = JobWorkflow.changing($0.workflow, change) }
         boards[slots[slot].board].flow.suspended += (slots[slot].isSuspended ? 1 : 0) - (wasSuspended ? 1 : 0)
+        boards[slots[slot].board].flow.held += (slots[slot].strictness.hold != nil ? 1 : 0) - (wasHeld ? 1 : 0)
         let new = slots[slot].stepDeadline
         guard new != old, slots[slot].isOnBoard else { return }
         if let old { timers.remove(timer(.step, old, of: slot)) }
@@ -223,6 +232,7 @@ extension BoardMachine {
         }
         if old == nil {
             if slots[slot].isSuspended { boards[slots[slot].board].flow.suspended += 1 }
+            if slots[slot].strictness.hold != nil { boards[slots[slot].board].flow.held += 1 }
         } else if new == nil || new == .complete {
             forgetCalls(of: slot, from: 0)
         }
@@ -236,6 +246,7 @@ extension JobRecord {
     /// Whether it counts as running although it may be unclaimed.
     var hasWaited: Bool { workflow?.values.hasWaited ?? false }
     var needsRaces: Bool { workflow?.values.needsRaces ?? false }
+    var strictness: Strictness { workflow?.values.strictness ?? .off }
     var cancelledRun: CancelledRun? { workflow?.values.cancelledRun }
     /// A job on a board has a timer for it.
     var stepDeadline: JobTimestamp? { workflow?.values.steps.firstDeadline }

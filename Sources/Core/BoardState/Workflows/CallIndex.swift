@@ -117,11 +117,11 @@ struct CallIndex: Sendable {
 
     /// Adds the edge of a job's step, or removes it. Most steps have none.
     private mutating func list(_ step: JobStep, at offset: Int, of job: JobRecord, in slot: Slot, _ isListed: Bool) {
-        guard let child = step.child, step.state != .done || step.isReferenced else { return }
+        guard let child = step.child, step.state != .done || step.isReferenced || step.isLate else { return }
         let edge = Edge(from: child.position, to: job.position, step: offset, slot: slot)
         switch step.state {
         case .pending: Self.set(edge, isListed, in: &pending)
-        case .done: Self.set(edge, isListed, in: &references)
+        case .done where !step.isLate: Self.set(edge, isListed, in: &references)
         default: Self.set(edge, isListed, in: &retries)
         }
     }

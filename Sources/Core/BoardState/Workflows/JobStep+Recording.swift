@@ -3,11 +3,13 @@ extension JobStep {
     init(_ new: NewStep, at now: JobTimestamp) {
         self.init(new.name, new.kind, startedOn: now)
         (until, digest) = (new.deadline?.moment(at: now), new.digest)
+        runMilliseconds = new.runMilliseconds
         switch new.action {
         case .value(let json): settle(as: .done, value: json, at: now)
         case .error(let json): settle(as: .failed, value: json, at: now)
         case .unstored: settle(as: .unstored, at: now)
         case .signal(let name, _): subject = .signal(name)
+        case .attempt(let name, let error, _): (subject, value) = (.attempt(name), error)
         case .sleep, .child: break
         }
     }
@@ -19,7 +21,7 @@ extension JobStep {
 
     mutating func settleIfDue(at now: JobTimestamp) -> Bool {
         guard state == .pending, let until, until <= now else { return false }
-        settle(as: kind == .sleep ? .done : .timedOut, at: now)
+        settle(as: kind == .sleep ? .done : .timedOut, value: value, at: now)
         return true
     }
 }
@@ -28,7 +30,7 @@ extension NewStep {
     var kind: JobStep.Kind {
         switch action {
         case .value, .error, .unstored: .value
-        case .sleep: .sleep
+        case .sleep, .attempt: .sleep
         case .signal: .signal
         case .child: .child
         }
@@ -42,4 +44,9 @@ extension StepDeadline {
         case .at(let time): time
         }
     }
+}
+
+extension StepRequest {
+    /// Whether it changes the job even without a new step or a wait.
+    var hasMarks: Bool { !unhandled.isEmpty || !handled.isEmpty || hold != nil }
 }

@@ -36,6 +36,9 @@ extension Replica {
         clock.jump(to: configuration.isVoter(id) ? min(wall, clock.earliest(after: log.lastTime, at: now.monotonic)) : wall)
     }
 
+    /// Takes a jump of the wall clock at once. Only for a test clock, whose node has no peers.
+    package mutating func jumpClock(to wall: UInt64) { clock.jump(to: wall) }
+
     private func lastClockOffset(of node: NodeID) -> Int64? {
         guard case .leader(let leadership) = role, let slot = members.offset(of: node) else { return nil }
         let toLeader: Int64? = node == id ? 0 : leadership.followers[slot].clockOffset

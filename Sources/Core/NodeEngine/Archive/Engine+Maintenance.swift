@@ -28,6 +28,7 @@ extension Engine {
             archive.declareLost(!isDone, now: turn.now.monotonic)
             return .ready(isDone)
         case .acknowledgeLoss(let part, let positions): return acknowledge(positions, of: part)
+        case .advanceClock(let target): return advanceClock(toward: target)
         }
     }
 

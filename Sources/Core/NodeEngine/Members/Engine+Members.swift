@@ -18,6 +18,7 @@ extension Engine {
     /// The configuration to append; nil if the cluster has these voters or is on its way to them.
     private func configuration(for change: MemberChange) throws(JobboardError) -> Configuration? {
         let (current, wanted) = (replica.configuration, Set(change.voters).sorted().map { NodeID($0) })
+        guard !settings.hasTestClock else { throw JobboardError(.unsupported, "a node with a test clock stays on its own") }
         guard current.format.has(.memberChanges) else { throw MemberChange.needsFormatTwo }
         guard wanted != current.finalVoters else { return nil }
         if current.phase == .catchingUp, wanted == current.voters, change.seen == current.index { return current.cancelled }

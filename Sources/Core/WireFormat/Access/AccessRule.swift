@@ -80,6 +80,7 @@ extension Query {
         case .backup: AccessRule("take backups", .admin, .cluster)
         case .maintenance(.declareLost): AccessRule("declare parts of the archive lost", .admin, .cluster)
         case .maintenance(.acknowledgeLoss): AccessRule("acknowledge a loss in the archive", .admin, .cluster)
+        case .maintenance(.advanceClock): AccessRule("use the test clock", .admin, .cluster)
         case .maintenance: AccessRule("erase purged jobs", .admin, .cluster)
         case .status, .digest: AccessRule("read the cluster's status", .read, .cluster)
         }
@@ -119,7 +120,7 @@ extension Command {
         case .cancelBulk: AccessRule("cancel bulk operations", .admin, .callersBoards)
         case .flow(let board, let command): AccessRule(command.action, command.roles, .board(board))
         case .workflow(let command): command.accessRule
-        case .stepBulk, .stepSchedule, .expireSession, .planArchive, .stepStoredPurge, .moveResults, .holdJobs:
+        case .stepBulk, .stepSchedule, .expireSession, .planArchive, .stepStoredPurge, .moveResults, .holdJobs, .prolongClaims:
             AccessRule("send internal commands", .admin, .cluster)
         }
     }
@@ -132,7 +133,7 @@ extension WorkflowCommand {
             var rule = AccessRule("work on jobs", .work, .board(want.claim.board), who: want.claim.who)
             rule.childBoard = want.childBoard
             return rule
-        case .continueWith(let claim, _, _), .windUp(let claim, _, _):
+        case .continueWith(let claim, _, _, _), .windUp(let claim, _, _, _):
             return AccessRule("work on jobs", .work, .board(claim.board), who: claim.who)
         case .signal(let board, _, _, _): return AccessRule("send signals", .signal, .board(board))
         case .restore(let board, _, _, _): return AccessRule("restore jobs", .admin, .board(board))

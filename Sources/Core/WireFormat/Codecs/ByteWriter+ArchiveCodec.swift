@@ -74,6 +74,9 @@ extension ByteWriter {
             u8(MaintenanceTag.acknowledgeLoss.rawValue)
             u8(part.rawValue)
             positions(lost)
+        case .advanceClock(let time):
+            u8(MaintenanceTag.advanceClock.rawValue)
+            varint(time)
         }
     }
 
@@ -173,6 +176,7 @@ extension ByteReader {
         case .snapshot: .snapshot
         case .declareLost: .declareLost
         case .acknowledgeLoss: .acknowledgeLoss(try archivePart(), try positions(maxRanges: ArchivePlan.maxLosses))
+        case .advanceClock: .advanceClock(toward: try varint())
         }
     }
 
@@ -190,4 +194,5 @@ private enum MaintenanceTag: UInt8 {
     case snapshot = 3
     case declareLost = 4
     case acknowledgeLoss = 5
+    case advanceClock = 6
 }

@@ -17,7 +17,9 @@ extension ByteWriter {
     }
 
     private mutating func board(_ board: BoardsPage.Board) {
-        varint(flag(board.readySince != nil, 0) | UInt64(board.stopped.rawValue) << 1 | flag(board.pausedNames > 0, 3))
+        let flags = flag(board.readySince != nil, 0) | UInt64(board.stopped.rawValue) << 1 | flag(board.pausedNames > 0, 3)
+        // Older clients ignore unknown flags. In a status, they would take a further field for the limit in bytes.
+        varint(flags | board.flow.held << 16)
         string(board.name)
         varint(board.unclaimed)
         varint(board.ready)
@@ -84,14 +86,15 @@ extension ByteReader {
         for _ in 0..<(try count(minimumSize: Self.smallestBoard, maximum: AnswerBounds.boards)) {
             page.boards.append(try board())
         }
-        if flags.has(1) { for index in page.boards.indices { page.boards[index].flow = try flowCounts() } }
+        if flags.has(1) { for index in page.boards.indices { try flowCounts(into: &page.boards[index].flow) } }
         if flags.has(2) { for index in page.boards.indices { page.boards[index].flow.suspended = try varint() } }
         return page
     }
 
     private mutating func board() throws(WireError) -> BoardsPage.Board {
-        let flags = try self.flags(known: 0b1111)
+        let flags = try self.flags(known: 0b1111 | .max << 16)
         var board = BoardsPage.Board(name: try string())
+        board.flow.held = flags >> 16
         board.unclaimed = try varint()
         board.ready = try varint()
         board.claimed = try varint()
@@ -107,7 +110,7 @@ extension ByteReader {
         var summary = try board()
         let pauses = try self.pauses()
         var settings = try self.settings()
-        if remaining > 0 { summary.flow = try flowCounts() }
+        if remaining > 0 { try flowCounts(into: &summary.flow) }
         if remaining > 0 { summary.flow.suspended = try varint() }
         guard remaining > 0 else { return BoardStatus(summary: summary, pauses: pauses, settings: settings) }
         settings.maxBytes = Int(try signedVarint())

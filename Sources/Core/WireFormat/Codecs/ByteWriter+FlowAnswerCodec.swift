@@ -198,11 +198,9 @@ extension ByteReader {
         return status
     }
 
-    mutating func flowCounts() throws(WireError) -> BoardsPage.FlowCounts {
-        var counts = BoardsPage.FlowCounts()
+    mutating func flowCounts(into counts: inout BoardsPage.FlowCounts) throws(WireError) {
         (counts.groups, counts.limited, counts.dependent, counts.schedules) = (
             try varint(), try varint(), try varint(), try varint()
         )
-        return counts
     }
 }

@@ -131,7 +131,7 @@ extension ByteWriter {
         let flags =
             flag(job.owner != nil, 0) | flag(job.fence != nil, 1) | flag(job.leaseUntil != nil, 2) | flag(job.isPartial, 11)
             | flag(job.session != nil, Self.sessionFlag) | flag(job.isGone, 21) | flag(job.mayBeOutdated, 23)
-            | flag(job.ownerSeesRaces, 25)
+            | flag(job.ownerSeesRaces, 25) | flag(job.ownerKnowsStrict, 26)
         guard let rare = job.rare?.values else { return flags }
         return flags | flag(rare.book != nil, 3) | flag(rare.key != nil, 4) | flag(rare.notBefore != nil, 5)
             | flag(rare.expiresOn != nil, 6) | flag(rare.leaseMilliseconds != nil, 7) | flag(rare.maxFailures != nil, 8)
@@ -261,7 +261,7 @@ extension ByteReader {
 
     /// `known`: the board, if the bytes don't contain it.
     package mutating func job(on known: String? = nil) throws(WireError) -> Job {
-        let flags = try flags(known: 0x37f_ffff)
+        let flags = try flags(known: 0x77f_ffff)
         let state: JobState = try tag("job state")
         let priority = try priority()
         let id = try jobID()
@@ -287,6 +287,7 @@ extension ByteReader {
         (job.isPartial, job.isGone, job.mayBeOutdated) = (flags.has(11), flags.has(21), flags.has(23))
         guard job.isPartial || !job.isGone else { throw WireError("a whole job that is gone") }
         job.ownerSeesRaces = flags.has(25)
+        job.ownerKnowsStrict = flags.has(26)
         if let session { job.claimEnd = .session(session) }
         return job
     }

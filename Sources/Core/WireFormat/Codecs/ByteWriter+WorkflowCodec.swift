@@ -10,7 +10,7 @@ extension ByteWriter {
                 | flag(!values.inbox.isEmpty, 3) | flag(values.suspension != nil, 4) | flag(values.caller != nil, 5)
                 | flag(values.hasWaited, 6) | flag(values.omitted > 0, 7) | flag(values.rank > 0, 8)
                 | flag(values.needsRaces, 9) | flag(values.overcome != Setbacks(), 10) | flag(values.cancelledRun != nil, 11)
-                | flag(values.lostSignals > 0, 12) | flag(values.undone != nil, 13))
+                | flag(values.lostSignals > 0, 12) | flag(values.undone != nil, 13) | values.strictness.flags)
         if let hook = values.hook { newJob(hook) }
         if let id = values.hookJob { jobID(id) }
         if !values.steps.isEmpty { varint(UInt64(values.steps.count)) }
@@ -36,10 +36,23 @@ extension ByteWriter {
         }
         if let run = values.cancelledRun { cancelledRun(run) }
         if values.lostSignals > 0 { varint(UInt64(values.lostSignals)) }
-        guard let undone = values.undone else { return }
-        varint(UInt64(undone.count))
-        for value in undone { step(value) }
-        for value in undone { rest(of: value) }
+        if let undone = values.undone {
+            varint(UInt64(undone.count))
+            for value in undone { step(value) }
+            for value in undone { rest(of: value) }
+        }
+        // Likewise for format 6.
+        for value in values.steps { strictRest(of: value) }
+        for value in values.undone ?? [] { strictRest(of: value) }
+        guard let hold = values.strictness.hold else { return }
+        string(hold.reason)
+        timestamp(hold.since)
+        varint(UInt64(hold.count))
+    }
+
+    private mutating func strictRest(of step: JobStep) {
+        if step.runMilliseconds != 0 { varint(UInt64(step.runMilliseconds)) }
+        if let name = step.attemptOf { string(name) }
     }
 
     private mutating func cancelledRun(_ run: CancelledRun) {
@@ -60,7 +73,8 @@ extension ByteWriter {
         varint(
             flag(step.endedOn != nil, 0) | flag(step.until != nil, 1) | flag(step.signal != nil, 2) | flag(step.child != nil, 3)
                 | flag(step.isReferenced, 4) | flag(step.state == .withdrawn, 5) | flag(step.isUnhandled, 6)
-                | flag(step.order != 0, 7) | flag(step.digest != 0, 8) | flag(step.race != 0, 9) | flag(step.isLate, 10))
+                | flag(step.order != 0, 7) | flag(step.digest != 0, 8) | flag(step.race != 0, 9) | flag(step.isLate, 10)
+                | step.strictFlags)
         u8(step.kind.rawValue)
         // Older clients refuse a state that they don't know.
         u8((step.state == .withdrawn ? .timedOut : step.state).rawValue)
@@ -90,11 +104,11 @@ extension ByteWriter {
 extension ByteReader {
     /// `isPosted`: it belongs to a post, which can only have a hook.
     mutating func workflow(isPosted: Bool) throws(WireError) -> JobWorkflow? {
-        let flags = try flags(known: isPosted ? 0b11 : 0b11_1111_1111_1111)
+        let flags = try flags(known: isPosted ? 0b11 : 0x1_ffff)
         var values = JobWorkflow.Values()
         if flags.has(0) { values.hook = try newJob(mayHaveHook: false) }
         if flags.has(1) { values.hookJob = try jobID() }
-        let begun = flags.has(2) ? try steps() : []
+        var steps = flags.has(2) ? try self.steps() : []
         for _ in 0..<(flags.has(3) ? try count(minimumSize: 3, maximum: AnswerBounds.steps) : 0) {
             values.inbox.append(JobSignal(try name(), value: try byteString(), sentOn: try timestamp()))
         }
@@ -102,8 +116,13 @@ extension ByteReader {
         if flags.has(5) { values.caller = JobCaller(try link(), isDetached: try bool(), lead: try u8()) }
         values.hasWaited = flags.has(6)
         if flags.has(7) { values.omitted = try number() }
-        values.steps = StepList(try completed(begun))
+        try readRests(of: &steps)
         try fieldsOfFormatFive(flags, &values)
+        var undone = flags.has(13) ? try self.steps() : []
+        try readRests(of: &undone)
+        values.steps = StepList(try withStrictRests(steps))
+        if flags.has(13) { values.undone = try withStrictRests(undone) }
+        values.strictness = try strictness(flags)
         guard flags != 0, flags.has(2) != values.steps.isEmpty, flags.has(3) != values.inbox.isEmpty,
             flags.has(7) == (values.omitted > 0)
         else {
@@ -118,10 +137,19 @@ extension ByteReader {
         if flags.has(10) { values.overcome = Setbacks(failures: try varint32(), lostClaims: try varint32()) }
         if flags.has(11) { values.cancelledRun = try cancelledRun() }
         if flags.has(12) { values.lostSignals = try varint32() }
-        if flags.has(13) { values.undone = try completed(steps()) }
         guard flags.has(8) == (values.rank > 0), flags.has(10) == (values.overcome != Setbacks()),
             flags.has(12) == (values.lostSignals > 0)
         else { throw WireError("a field for no rank, no failures or no lost signals") }
+    }
+
+    private mutating func strictness(_ flags: UInt64) throws(WireError) -> Strictness {
+        switch flags >> 14 & 0b111 {
+        case 0: .off
+        case 0b001: .begun
+        case 0b011: .required
+        case 0b111: .held(WorkflowHold(reason: try string(), since: try timestamp(), count: try varint32()))
+        default: throw WireError("a job that is held but not strict")
+        }
     }
 
     private mutating func cancelledRun() throws(WireError) -> CancelledRun {
@@ -131,25 +159,39 @@ extension ByteReader {
         return run
     }
 
-    /// With their flags, which say what `completed` must read.
+    /// With their flags, which say what their rests have.
     private mutating func steps() throws(WireError) -> [(step: JobStep, flags: UInt64)] {
         var steps: [(step: JobStep, flags: UInt64)] = []
         for _ in 0..<(try count(minimumSize: 6, maximum: AnswerBounds.steps)) {
-            let flags = try flags(known: 0b111_1111_1111)
+            let flags = try flags(known: 0x3fff)
             steps.append((try step(flags), flags))
         }
         return steps
     }
 
-    private mutating func completed(_ steps: [(step: JobStep, flags: UInt64)]) throws(WireError) -> [JobStep] {
-        try steps.map { step, flags throws(WireError) in
-            var step = step
+    private mutating func readRests(of steps: inout [(step: JobStep, flags: UInt64)]) throws(WireError) {
+        for index in steps.indices {
+            var step = steps[index].step
+            let flags = steps[index].flags
             if flags.has(7) { step.order = try varint32() }
             if flags.has(8) { step.digest = try u64() }
             if flags.has(9) { step.race = try u16() }
             guard flags.has(7) == (step.order != 0), flags.has(8) == (step.digest != 0), flags.has(9) == (step.race != 0) else {
                 throw WireError("a field for no order, no digest or no race")
             }
+            steps[index].step = step
+        }
+    }
+
+    private mutating func withStrictRests(_ steps: [(step: JobStep, flags: UInt64)]) throws(WireError) -> [JobStep] {
+        try steps.map { step, flags throws(WireError) in
+            var step = step
+            step.isHandled = flags.has(11)
+            if flags.has(12) { step.runMilliseconds = try varint32() }
+            guard flags.has(12) == (step.runMilliseconds != 0), !flags.has(13) || step.subject == nil else {
+                throw WireError("a field for no duration, or an attempt with a signal or a child")
+            }
+            if flags.has(13) { step.subject = .attempt(try name()) }
             return step
         }
     }
@@ -182,4 +224,12 @@ extension ByteReader {
     mutating func link() throws(WireError) -> JobLink {
         JobLink(board: try name(), id: try jobID(), position: try varint())
     }
+}
+
+extension Strictness {
+    fileprivate var flags: UInt64 { flag(self != .off, 14) | flag(isRequired, 15) | flag(hold != nil, 16) }
+}
+
+extension JobStep {
+    fileprivate var strictFlags: UInt64 { flag(isHandled, 11) | flag(runMilliseconds != 0, 12) | flag(attemptOf != nil, 13) }
 }

@@ -17,19 +17,22 @@ extension CommandCodec {
             fence: try flags.has(0) ? reader.varint() : nil)
     }
 
-    static func supportFlags(_ stepSupport: StepSupport, _ steps: UInt64, _ races: UInt64) -> UInt64 {
-        flag(stepSupport >= .steps, steps) | flag(stepSupport == .races, races)
+    static func supportFlags(_ stepSupport: StepSupport, _ steps: UInt64, _ races: UInt64, _ strict: UInt64) -> UInt64 {
+        flag(stepSupport >= .steps, steps) | flag(stepSupport >= .races, races) | flag(stepSupport == .strict, strict)
     }
 
-    static func stepSupport(in flags: UInt64, _ steps: UInt64, _ races: UInt64) throws(WireError) -> StepSupport {
+    static func stepSupport(in flags: UInt64, _ steps: UInt64, _ races: UInt64, _ strict: UInt64) throws(WireError)
+        -> StepSupport
+    {
         guard flags.has(steps) || !flags.has(races) else { throw WireError("a claim that sees races but no steps") }
-        return flags.has(races) ? .races : flags.has(steps) ? .steps : .checkpoint
+        guard flags.has(races) || !flags.has(strict) else { throw WireError("a strict claim that sees no races") }
+        return flags.has(strict) ? .strict : flags.has(races) ? .races : flags.has(steps) ? .steps : .checkpoint
     }
 
     static func append(_ claim: ClaimNext, to writer: inout ByteWriter) {
         writer.varint(
             flag(claim.leaseMilliseconds != nil, 0) | flag(!claim.priorities.isEmpty, 1) | flag(claim.name != nil, 2)
-                | flag(claim.session != nil, 3) | supportFlags(claim.stepSupport, 4, 6) | flag(!claim.names.isEmpty, 5)
+                | flag(claim.session != nil, 3) | supportFlags(claim.stepSupport, 4, 6, 10) | flag(!claim.names.isEmpty, 5)
                 | UInt64(claim.minRank & 3) << 7 | flag(claim.prefersRanks, 9))
         writer.string(claim.board)
         writer.string(claim.who)
@@ -44,7 +47,7 @@ extension CommandCodec {
     }
 
     static func decodeClaimNext(_ reader: inout ByteReader) throws(WireError) -> ClaimNext {
-        let flags = try reader.flags(known: 0b11_1111_1111)
+        let flags = try reader.flags(known: 0b111_1111_1111)
         var claim = ClaimNext(board: try reader.name(), who: try reader.name(), count: try reader.varint32())
         if flags.has(0) { claim.leaseMilliseconds = try reader.varint32() }
         if flags.has(1) {
@@ -53,7 +56,7 @@ extension CommandCodec {
         }
         if flags.has(2) { claim.name = try reader.name() }
         if flags.has(3) { claim.session = try reader.sessionKey() }
-        (claim.stepSupport, claim.minRank) = (try stepSupport(in: flags, 4, 6), UInt8(flags >> 7 & 3))
+        (claim.stepSupport, claim.minRank) = (try stepSupport(in: flags, 4, 6, 10), UInt8(flags >> 7 & 3))
         claim.prefersRanks = flags.has(9)
         guard flags.has(5) else { return claim }
         for _ in 0..<(try reader.count(minimumSize: 1, maximum: RequestBounds.claimNames)) {

@@ -9,6 +9,7 @@ extension CommandCodec {
         case sleep = 3
         case signal = 4
         case child = 5
+        case attempt = 6
     }
 
     static func tag(_ command: WorkflowCommand) -> Tag {
@@ -25,22 +26,29 @@ extension CommandCodec {
         switch command {
         case .record(let want):
             let hasDigests = want.steps.contains { $0.digest != 0 }
+            let hasDurations = want.steps.contains { $0.runMilliseconds != 0 }
+            let strictFlags =
+                flag(want.isStrict, 7) | flag(hasDurations, 8) | flag(!want.handled.isEmpty, 9) | flag(want.hold != nil, 10)
             let flags =
                 flag(want.childBoard != nil, 1) | flag(want.wait != nil, 2) | flag(want.wait?.needsAll == true, 3)
                 | flag(want.isRace, 4) | flag(hasDigests, 5) | flag(!want.unhandled.isEmpty, 6)
-            append(want.claim, flags, to: &writer)
+            append(want.claim, flags | strictFlags, to: &writer)
             if let board = want.childBoard { writer.string(board) }
             append(want.steps, to: &writer)
             if let wait = want.wait { append(names: wait.names, to: &writer) }
             if hasDigests { for step in want.steps { writer.varint(step.digest) } }
             if !want.unhandled.isEmpty { append(names: want.unhandled, to: &writer) }
-        case .continueWith(let claim, let details, let unread):
-            append(claim, 0, to: &writer)
+            if hasDurations { for step in want.steps { writer.varint(UInt64(step.runMilliseconds)) } }
+            if !want.handled.isEmpty { append(names: want.handled, to: &writer) }
+            if let reason = want.hold { writer.string(reason) }
+        case .continueWith(let claim, let details, let unread, let isStrict):
+            append(claim, flag(isStrict, 1), to: &writer)
             writer.byteString(details)
             append(names: unread, to: &writer)
-        case .windUp(let claim, let steps, let hasEnded):
-            append(claim, flag(hasEnded, 1), to: &writer)
+        case .windUp(let claim, let steps, let hasEnded, let result):
+            append(claim, flag(hasEnded, 1) | flag(result != nil, 2), to: &writer)
             append(steps, to: &writer)
+            if let result { writer.byteString(result) }
         case .signal(let board, let target, let name, let value):
             if case .key = target { writer.varint(1) } else { writer.varint(0) }
             writer.string(board)
@@ -91,6 +99,12 @@ extension CommandCodec {
             writer.u8(ActionTag.child.rawValue)
             writer.newJob(job)
             writer.bool(isDetached)
+        case .attempt(let name, let error, let delay):
+            writer.u8(ActionTag.attempt.rawValue)
+            writer.string(name)
+            writer.byteString(error)
+            writer.bool(delay != nil)
+            if let delay { writer.varint(delay) }
         }
     }
 
@@ -106,7 +120,7 @@ extension CommandCodec {
     }
 
     static func decodeRecord(_ reader: inout ByteReader) throws(WireError) -> WorkflowCommand {
-        let flags = try reader.flags(known: 0b111_1111)
+        let flags = try reader.flags(known: 0b111_1111_1111)
         let claim = try decodeCredential(flags, &reader)
         var want = StepRequest(claim, steps: [], childBoard: try flags.has(1) ? reader.name() : nil)
         guard flags.has(1) == (want.childBoard != nil), flags.has(2) || !flags.has(3) else {
@@ -119,17 +133,27 @@ extension CommandCodec {
         guard flags.has(5) == want.steps.contains(where: { $0.digest != 0 }), flags.has(6) != want.unhandled.isEmpty else {
             throw WireError("a field for no digests, or for no unhandled steps")
         }
+        want.isStrict = flags.has(7)
+        for offset in want.steps.indices where flags.has(8) { want.steps[offset].runMilliseconds = try reader.varint32() }
+        if flags.has(9) { want.handled = try decodeNames(&reader) }
+        if flags.has(10) { want.hold = try reader.string() }
+        guard flags.has(8) == want.steps.contains(where: { $0.runMilliseconds != 0 }), flags.has(9) != want.handled.isEmpty else {
+            throw WireError("a field for no durations, or for no handled steps")
+        }
         return .record(want)
     }
 
     static func decodeContinue(_ reader: inout ByteReader) throws(WireError) -> WorkflowCommand {
-        let claim = try decodeCredential(reader.flags(known: 0b1), &reader)
-        return .continueWith(claim, details: try reader.byteString(), unread: try decodeNames(&reader))
+        let flags = try reader.flags(known: 0b11)
+        let claim = try decodeCredential(flags, &reader)
+        return .continueWith(claim, details: try reader.byteString(), unread: try decodeNames(&reader), isStrict: flags.has(1))
     }
 
     static func decodeWindUp(_ reader: inout ByteReader) throws(WireError) -> WorkflowCommand {
-        let flags = try reader.flags(known: 0b11)
-        return .windUp(try decodeCredential(flags, &reader), steps: try decodeSteps(&reader), hasEnded: flags.has(1))
+        let flags = try reader.flags(known: 0b111)
+        return .windUp(
+            try decodeCredential(flags, &reader), steps: try decodeSteps(&reader), hasEnded: flags.has(1),
+            result: try flags.has(2) ? reader.byteString() : nil)
     }
 
     private static func decodeSteps(_ reader: inout ByteReader) throws(WireError) -> [NewStep] {
@@ -154,6 +178,10 @@ extension CommandCodec {
         case .sleep: .sleep(try decodeDeadline(&reader))
         case .signal: .signal(try reader.name(), timeout: try reader.bool() ? decodeDeadline(&reader) : nil)
         case .child: .child(try reader.newJob(), isDetached: try reader.bool())
+        case .attempt:
+            .attempt(
+                of: try reader.name(), error: try reader.byteString(),
+                delayMilliseconds: try reader.bool() ? reader.varint() : nil)
         }
     }
 

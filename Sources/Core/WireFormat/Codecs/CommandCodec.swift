@@ -47,6 +47,7 @@ package enum CommandCodec {
         case stepStoredPurgeWithEarlierRuns = 146
         case moveResults = 147
         case holdJobs = 148
+        case prolongClaims = 149
     }
 
     /// The size of the smallest command in bytes: its tag, the flags and the three session numbers.
@@ -99,7 +100,7 @@ package enum CommandCodec {
             writer.string(board)
             writer.newJobs(jobs)
         case .claim(let board, let job, let who, let leaseMilliseconds, let session, let stepSupport):
-            writer.varint(flag(leaseMilliseconds != nil, 0) | flag(session != nil, 1) | supportFlags(stepSupport, 2, 3))
+            writer.varint(flag(leaseMilliseconds != nil, 0) | flag(session != nil, 1) | supportFlags(stepSupport, 2, 3, 4))
             writer.string(board)
             writer.jobID(job)
             writer.string(who)
@@ -185,6 +186,7 @@ package enum CommandCodec {
         case .stepStoredPurge(let step): writer.storedPurgeStep(step)
         case .moveResults(let jobs): writer.movedResults(jobs)
         case .holdJobs(let holds): writer.holds(holds)
+        case .prolongClaims(let milliseconds): writer.varint(milliseconds)
         }
     }
 
@@ -237,6 +239,7 @@ package enum CommandCodec {
         case .stepStoredPurge(let step): step.earlierRuns.isEmpty ? .stepStoredPurge : .stepStoredPurgeWithEarlierRuns
         case .moveResults: .moveResults
         case .holdJobs: .holdJobs
+        case .prolongClaims: .prolongClaims
         }
     }
 
@@ -251,11 +254,11 @@ package enum CommandCodec {
         case .post:
             return .post(board: try reader.name(), jobs: try reader.newJobs())
         case .claim:
-            let flags = try reader.flags(known: 0b1111)
+            let flags = try reader.flags(known: 0b1_1111)
             return .claim(
                 board: try reader.name(), job: try reader.jobID(), who: try reader.name(),
                 leaseMilliseconds: try flags.has(0) ? reader.varint32() : nil,
-                session: try flags.has(1) ? reader.sessionKey() : nil, stepSupport: try stepSupport(in: flags, 2, 3))
+                session: try flags.has(1) ? reader.sessionKey() : nil, stepSupport: try stepSupport(in: flags, 2, 3, 4))
         case .claimNext:
             return .claimNext(try decodeClaimNext(&reader))
         case .extend:
@@ -329,6 +332,7 @@ package enum CommandCodec {
         case .stepStoredPurgeWithEarlierRuns: return .stepStoredPurge(try reader.storedPurgeStepWithEarlierRuns())
         case .moveResults: return .moveResults(try reader.movedResults())
         case .holdJobs: return .holdJobs(try reader.holds())
+        case .prolongClaims: return .prolongClaims(milliseconds: try reader.varint())
         }
     }
 }

@@ -74,8 +74,8 @@ extension JobField {
             get: .ifTrue { $0.isMaxFailuresDefault }, set: .flag { $0.isMaxFailuresDefault = $1 },
             posted: { .flag($0.isMaxFailuresDefault) }),
         JobField(
-            "steps_version", .number, "2 while a claim with that Jobboard-Steps-Version holds the job, in format 5.",
-            get: .ifSet { $0.ownerSeesRaces ? .number(2) : nil }),
+            "steps_version", .number, "While the job is claimed: its claim's Jobboard-Steps-Version, as far as the format goes.",
+            get: .ifSet { $0.ownerSeesRaces ? .number($0.ownerKnowsStrict ? 3 : 2) : nil }),
         JobField(
             "group", .group, "Groups take turns, and a policy can limit them. Omitted unless set, like the next fields.",
             get: .inExtras { $0.group.map { .text($0) } }, set: .text { $0.group = $1 }, posted: { .text($0.group) }),
@@ -141,6 +141,12 @@ extension JobField {
         JobField(
             "lost_signals", .number, "The signals that were still in the inbox when the job was consumed.",
             get: .inExtras { $0.lostSignals > 0 ? .number(UInt64($0.lostSignals)) : nil }),
+        JobField(
+            "strict", .text, "begun if strict workers have recorded its steps; required if only those can get it.",
+            get: .inExtras { $0.strictness == .off ? nil : .text($0.needsStrictWorker ? "required" : "begun") }),
+        JobField(
+            "held", .object(WorkflowHold.jsonSchema), "Why a strict worker couldn't go on. The job is offered again later.",
+            get: .inExtras { $0.hold.map { .json($0.jsonText) } }),
         JobField(
             "warnings", .object([String].jsonSchema), "In the response to a restore or purge: what it means for the workflow.",
             get: .inExtras { _ in nil }),

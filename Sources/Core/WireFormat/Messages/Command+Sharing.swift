@@ -20,7 +20,7 @@ extension Command {
         case .abandonUnstarted(let claim, _): sharedBytes(names: claim.nameBytes, body: 0)
         case .workflow(.record) where refusalBeforeFormatFive != nil: nil
         case .workflow(.record(let want)) where want.steps.count + (want.wait?.names.count ?? 0) <= Self.maxSharedJobs:
-            sharedBytes(names: facts.longestName, body: facts.jsonBytes, want.children)
+            sharedBytes(names: facts.longestName, body: facts.jsonBytes + (want.hold?.utf8.count ?? 0), want.children)
         case .workflow(.signal(_, _, _, let value)): sharedBytes(names: facts.longestName, body: value.count)
         default: nil
         }

@@ -1,7 +1,7 @@
 package import BoardRules
 package import Primitives
 
-/// An operator's request about the nodes' files. It is answered with `.ready`, and repeated until that is true.
+/// An operator's request about the nodes' files or clock. It is answered with `.ready`, and repeated until that is true.
 package enum MaintenanceStep: Sendable, Equatable {
     /// Asks one node to remove the entries up to this one from its files. That takes two more snapshots.
     case eraseLog(through: LogIndex)
@@ -13,6 +13,9 @@ package enum MaintenanceStep: Sendable, Equatable {
     case declareLost
     /// Tells the leader that an operator has seen the loss of these positions.
     case acknowledgeLoss(ArchivePart, RangeSet<UInt64>)
+    /// Moves a test clock to this time in milliseconds, but no further than the next timer. Its last answer is the clock's time,
+    /// as a `.count`.
+    case advanceClock(toward: UInt64)
 
     /// The code of refusals that an operator has to resolve.
     package static let refused = JobboardError.Code(rawValue: "erasure_refused")

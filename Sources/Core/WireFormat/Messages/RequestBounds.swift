@@ -182,9 +182,9 @@ extension Request {
 extension WorkflowCommand {
     fileprivate var longestList: Int {
         switch self {
-        case .record(let want): max(want.steps.count, want.wait?.names.count ?? 0, want.unhandled.count)
-        case .continueWith(_, _, let unread): unread.count
-        case .windUp(_, let steps, _): steps.count
+        case .record(let want): max(want.steps.count, want.wait?.names.count ?? 0, want.unhandled.count, want.handled.count)
+        case .continueWith(_, _, let unread, _): unread.count
+        case .windUp(_, let steps, _, _): steps.count
         case .signal, .restore: 0
         }
     }

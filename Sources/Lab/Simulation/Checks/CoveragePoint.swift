@@ -193,6 +193,8 @@ package enum CoveragePoint: String, Sendable, CaseIterable {
     case hooksFired = "hooks_fired"
     case stepsReset = "steps_reset"
     case racesWon = "races_won"
+    case attemptsRepeated = "attempts_repeated"
+    case workflowsHeld = "workflows_held"
     case jobsContinued = "jobs_continued"
     case stepsRecordedLate = "steps_recorded_late"
     case hooksHeldBack = "hooks_held_back"

@@ -14,6 +14,8 @@ struct WorkflowCheck {
         var wasRestored = false
         /// Its inbox has signals, and no event since has accounted for them.
         var hasUnread = false
+        /// It is strict, and has gone on after a failure.
+        var hasHandledFailure = false
     }
 
     // The order of the dictionary and the sets is never used.
@@ -31,7 +33,12 @@ struct WorkflowCheck {
     mutating func take(_ command: Command, _ outcome: Outcome, _ coverage: inout Coverage) throws(Violation) {
         guard command.facts.board == SimulatedWorkflows.board else { return }
         for job in command.facts.newJobs where job.onTrash != nil { jobs[job.id, default: Known()].hasHook = true }
+        if command.stepSupport < .strict, let job = outcome.claimedJobs.first(where: \.hasStrictSteps) {
+            throw Violation("a worker that isn't strict gets job \(job.id), which has an attempt or a hold")
+        }
         switch (command, outcome) {
+        case (.restore(_, let id), .changed) where jobs[id]?.hasHandledFailure == true:
+            throw Violation("job \(id) is restored without a reset, although it has gone on after a failure")
         case (.workflow(.signal(_, _, _, let value)), .changed(let job)):
             guard signals.insert(value).inserted else { throw Violation("a signal to job \(job.id) is applied twice") }
             jobs[job.id, default: Known()].signals.insert(value)
@@ -41,8 +48,9 @@ struct WorkflowCheck {
             drop(stepsOf: id, keeping: kept)
             coverage.add(.stepsReset)
         // With its waits named, it keeps every signal.
-        case (.workflow(.continueWith(let claim, _, let unread)), .changed):
+        case (.workflow(.continueWith(let claim, _, let unread, _)), .changed):
             if unread.isEmpty { drop(stepsOf: claim.job, keeping: []) } else { jobs[claim.job]?.steps = [] }
+            jobs[claim.job]?.hasHandledFailure = false
             coverage.add(.jobsContinued)
         case (_, .claimed(let claimed)) where command.stepSupport == .steps:
             guard let job = claimed.first(where: { $0.steps.contains { $0.race != 0 } }) else { break }
@@ -62,6 +70,7 @@ struct WorkflowCheck {
     private mutating func drop(stepsOf id: JobID, keeping kept: [JobStep]) {
         jobs[id]?.steps = kept
         jobs[id]?.wasReset = true
+        jobs[id]?.hasHandledFailure = false
     }
 
     mutating func take(_ event: JobEvent, in format: DataFormat, _ coverage: inout Coverage) throws(Violation) {
@@ -74,7 +83,7 @@ struct WorkflowCheck {
         case .suspended, .extended, .signalsLost:
             jobs[id]?.hasUnread = false
             if event.kind != .extended { coverage.add(event.kind == .signalsLost ? .signalsMissed : .suspensions) }
-        case .claimed: jobs[id]?.steps.removeAll(where: \.isLate)
+        case .claimed: jobs[id]?.steps.removeAll { $0.isLate && $0.kind == .value }
         case .recordedLate: coverage.add(.stepsRecordedLate)
         case .consumed:
             guard jobs[id]?.hasUnread != true || format < .five else {
@@ -111,6 +120,8 @@ struct WorkflowCheck {
             progress += job.steps.count - known.steps.count
             (known.steps, known.signals, known.wasReset) = (job.steps, Set(found), false)
             (known.wasRestored, known.hasUnread) = (false, !job.signals.isEmpty)
+            known.hasHandledFailure = job.needsStrictWorker && job.steps.contains { $0.state == .failed && $0.isHandled }
+            if job.hold != nil { coverage.add(.workflowsHeld) }
             jobs[id] = known
         }
         changed = []
@@ -134,11 +145,19 @@ struct WorkflowCheck {
         guard Set(orders).count == orders.count else { throw Violation("two steps of job \(id) have the same order") }
         for var (old, new) in zip(known.steps, steps) where old != new {
             (old.isUnhandled, new.isUnhandled) = (false, false)
-            let mayReopen = known.wasRestored && old.kind != .value && old.state != .done
-            guard old == new || old.state == .pending || old.state == .reopened || mayReopen, old.name == new.name else {
+            old.isHandled = old.isHandled || new.isHandled && new.state == old.state
+            let isOpenToRestores = old.state != .done || old.isLate || old.attemptOf != nil
+            let mayReopen = known.wasRestored && isOpenToRestores && (old.kind != .value || old.state == .failed)
+            let hasEndedLate = old.state == .failed && new.kind == .child && new.isLate
+            let mayChange = old.state == .pending || old.state == .reopened || mayReopen || hasEndedLate
+            guard old == new || mayChange, old.name == new.name else {
                 throw Violation("a step of job \(id) has changed from \(old) to \(new)")
             }
             guard old != new, new.state != .reopened else { continue }
+            if new.attemptOf != nil {
+                coverage.add(.attemptsRepeated)
+                continue
+            }
             if new.state == .withdrawn {
                 coverage.add(.racesWon)
                 continue
@@ -153,4 +172,8 @@ struct WorkflowCheck {
         guard case .workflow(.signal(_, _, _, let value)) = command, case .changed(let job) = outcome else { return }
         guard signals.contains(value) else { throw Violation("a signal to job \(job.id) is acknowledged, but not in the log") }
     }
+}
+
+extension Job {
+    fileprivate var hasStrictSteps: Bool { hold != nil || steps.contains { $0.attemptOf != nil } }
 }

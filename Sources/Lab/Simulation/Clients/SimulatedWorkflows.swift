@@ -19,10 +19,14 @@ struct SimulatedWorkflows {
     private var cancelled: ClaimCredential?
     private var hasConfigured = false
     private var isSupported = false
+    private var knowsStrict = false
 
     init(seed: UInt64, isOld: Bool) { (random, self.isOld) = (SplitMix64(seed: seed), isOld) }
 
-    mutating func learn(_ format: DataFormat) { isSupported = format >= .four }
+    mutating func learn(_ format: DataFormat) {
+        isSupported = format >= .four
+        knowsStrict = format >= .six
+    }
 
     /// Nil if the client is to work on another board. Older formats get only a few of the requests that they must refuse.
     mutating func command(as who: String) -> Command? {
@@ -62,7 +66,9 @@ struct SimulatedWorkflows {
 
     private func name(_ who: String) -> String { isOld ? Self.oldPrefix + who : who }
 
-    private mutating func stepSupport() -> StepSupport { isOld ? .checkpoint : random.below(5) == 0 ? .steps : .races }
+    private mutating func stepSupport() -> StepSupport {
+        isOld ? .checkpoint : [.steps, .races, .races, .strict, .strict][Int(random.below(5))]
+    }
 
     private mutating func claimNext(as who: String) -> Command {
         var want = ClaimNext(board: Self.board, who: name(who), count: isOld ? 1 : 2, leaseMilliseconds: 1500)
@@ -99,11 +105,13 @@ struct SimulatedWorkflows {
 
     /// Sometimes ends a run early. An old worker mostly does, so that it leaves jobs to the others.
     private mutating func giveUp() -> Command? {
-        guard random.below(8) < (isOld ? 7 : 1), let claim = runs.popLast()?.claim else { return nil }
+        guard random.below(8) < (isOld ? 7 : 1), let run = runs.popLast() else { return nil }
+        let claim = run.claim
         let dice = random.below(isOld ? 20 : 6)
         if !isOld, dice >= 4 {
             cancelled = claim
-            return .cancel(board: Self.board, job: claim.job)
+            // A child is cancelled with its caller.
+            return .cancel(board: Self.board, job: run.caller.flatMap { dice == 4 ? $0 : nil } ?? claim.job)
         }
         return dice == 0 ? .trash(claim, reason: nil) : .abandon(claim, delayMilliseconds: nil, failure: dice == 1 ? "no" : nil)
     }
@@ -112,7 +120,8 @@ struct SimulatedWorkflows {
         let hasEnded = random.below(3) > 0
         if !hasEnded, random.below(2) == 0 { cancelled = claim }
         let steps = hasEnded && random.below(3) == 0 ? [] : [NewStep("late \(random.below(3))", .value([]))]
-        return .workflow(.windUp(claim, steps: steps, hasEnded: hasEnded))
+        let result: [UInt8]? = hasEnded && knowsStrict && random.below(2) == 0 ? Array("1".utf8) : nil
+        return .workflow(.windUp(claim, steps: steps, hasEnded: hasEnded, result: result))
     }
 
     private mutating func work() -> Command? {

@@ -25,9 +25,13 @@ struct WorkflowRun {
     }
 
     let claim: ClaimCredential
+    let caller: JobID?
     /// The stages that are left, with their numbers as indices.
     private var stages: ArraySlice<Stage>
     private let knowsRaces: Bool
+    private let isStrict: Bool
+    /// The steps whose errors the run has got.
+    private var failed: [String]
     /// If the job is to start again instead of ending: its waits for signals.
     private var waitsToContinueWith: [String]?
     /// The last command has ended the claim.
@@ -41,6 +45,9 @@ struct WorkflowRun {
         let all = [Stage.value] + (0..<dice.below(most)).map { _ in Stage.allCases[Int(dice.below(kinds))] }
         stages = all[(all.indices.first { !all[$0].isOver(at: $0, in: job) } ?? all.count)...]
         knowsRaces = job.ownerSeesRaces
+        caller = job.calledBy?.id
+        isStrict = job.ownerKnowsStrict
+        failed = job.steps.filter { $0.state == .failed }.map(\.name)
         guard knowsRaces, job.details.isEmpty, job.name != Self.hook, dice.below(3) == 0 else { return }
         waitsToContinueWith = all.indices.flatMap { all[$0].names(at: $0) }
     }
@@ -60,11 +67,15 @@ struct WorkflowRun {
         guard let stage = stages.first else {
             isOver = true
             if let waits = waitsToContinueWith {
-                return .workflow(.continueWith(claim, details: Array("1".utf8), unread: random.below(3) == 0 ? [] : waits))
+                let unread: [String] = random.below(3) == 0 ? [] : waits
+                return .workflow(.continueWith(claim, details: Array("1".utf8), unread: unread, isStrict: isStrict))
             }
             return .consume(claim, result: Array("\(random.below(2000))".utf8), followUps: [])
         }
         let names = stage.names(at: stages.startIndex)
+        if isStrict, random.below(4) == 0, let setback = setback(in: stage, named: names[0], &random) {
+            return .workflow(.record(setback))
+        }
         var steps = names.indices.map { NewStep(names[$0], Self.action($0, of: stage, &random)) }
         let isRace = knowsRaces && !stage.needsAll
         // A second value for a name must be left out.
@@ -76,7 +87,28 @@ struct WorkflowRun {
         isOver = stage != .value && random.below(3) > 0
         var want = StepRequest(claim, steps: steps, wait: isOver ? StepWait(names, needsAll: stage.needsAll) : nil)
         want.isRace = isRace
+        want.isStrict = isStrict
+        want.handled = isStrict ? failed : []
         return .workflow(.record(want))
+    }
+
+    /// A hold, a failed attempt of a step, or its last error.
+    private mutating func setback(in stage: Stage, named name: String, _ random: inout SplitMix64) -> StepRequest? {
+        var want = StepRequest(claim, steps: [])
+        want.isStrict = true
+        switch random.below(4) {
+        case 0: want.hold = "the code has changed"
+        case 1 where stage == .value:
+            want.steps = [NewStep(name, .error([]))]
+            failed.append(name)
+            stages.removeFirst()
+        case _ where stage == .value:
+            let pause = NewStep("$attempt:\(name):\(claim.fence ?? 0)", .attempt(of: name, error: Array("0".utf8)))
+            (want.steps, want.wait) = ([pause], StepWait([pause.name]))
+        default: return nil
+        }
+        isOver = want.hold != nil || want.wait != nil
+        return want
     }
 
     private static func action(_ offset: Int, of stage: Stage, _ random: inout SplitMix64) -> NewStep.Action {

@@ -59,6 +59,10 @@ struct ReferenceBoard {
             {
                 throw Violation("entry \(entry.index) has a command that nodes before format 5 can't decode")
             }
+            if state.machine.format < .six, call.command.operations.contains(where: { $0.isStrict || $0.stepSupport == .strict })
+            {
+                throw Violation("entry \(entry.index) has a command that nodes before format 6 can't decode")
+            }
             if case .moveResults = call.command {
                 guard state.machine.format >= .six else { throw Violation("entry \(entry.index) moves results before format 6") }
                 coverage.add(.resultsMoved)

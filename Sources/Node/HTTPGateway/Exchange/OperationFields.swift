@@ -16,10 +16,16 @@ struct OperationFields {
         var isRace = false
         /// The unhandled steps of a record, or the unread ones of a continue.
         var names: [String] = []
+        var isStrict = false
+        var handled: [String] = []
+        var hold: String?
 
         func command(for claim: ClaimCredential) -> WorkflowCommand {
             var want = StepRequest(claim, steps: steps, childBoard: childBoard, wait: wait)
             (want.isRace, want.unhandled) = (isRace, names)
+            want.isStrict = isStrict
+            want.handled = handled
+            want.hold = hold
             return .record(want)
         }
     }
@@ -88,7 +94,8 @@ struct OperationFields {
             return .abandonUnstarted(claim, delayMilliseconds: delayMilliseconds)
         case .trash: return .trash(claim, reason: text)
         case .record: return .workflow(recording.command(for: claim))
-        case .continue: return .workflow(.continueWith(claim, details: json ?? [], unread: recording.names))
+        case .continue:
+            return .workflow(.continueWith(claim, details: json ?? [], unread: recording.names, isStrict: recording.isStrict))
         case .signal:
             let target = key.map { SignalTarget.key($0) } ?? .job(job)
             return .workflow(.signal(board: want.board, to: target, name: want.name ?? "", value: json ?? []))

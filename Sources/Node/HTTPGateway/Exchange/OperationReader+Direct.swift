@@ -22,7 +22,7 @@ extension OperationReader {
         case unstarted, progress, checkpoint, `return`
         case lease = "lease_ms"
         case delay = "delay_ms"
-        case steps, suspend, value, key, names, first, unhandled, details, unread
+        case steps, suspend, value, key, names, first, unhandled, details, unread, strict, handled, hold
         case childBoard = "child_board"
 
         static let all = allCases
@@ -85,6 +85,9 @@ extension OperationReader {
         case .boards: fields.boards = try cursor.array(Schemas.claimedBoards, Self.weightedBoard)
         case .return: fields.returnsJob = try cursor.word(Self.returnWords) == 0
         case .steps: fields.recording.steps = try steps(&cursor)
+        case .strict: fields.recording.isStrict = try cursor.flag()
+        case .handled: fields.recording.handled = try cursor.array(Schemas.newSteps) { try $0.text(Schemas.name) }
+        case .hold: fields.recording.hold = try cursor.text(Schemas.reason)
         case .first: fields.recording.isRace = try cursor.flag()
         case .unhandled, .unread: fields.recording.names = try cursor.array(Schemas.newSteps) { try $0.text(Schemas.name) }
         case .details: fields.json = try cursor.json(atMost: Schemas.limits.jsonBytes)

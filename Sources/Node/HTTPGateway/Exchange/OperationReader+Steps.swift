@@ -8,6 +8,9 @@ extension OperationReader {
     func recording(in item: RequestJSON) throws -> OperationFields.Recording {
         var recording = OperationFields.Recording(childBoard: item.string("child_board"))
         (recording.isRace, recording.names) = (item.flag("first") ?? false, item.strings("unhandled"))
+        recording.isStrict = item.flag("strict") ?? false
+        recording.handled = item.strings("handled")
+        recording.hold = item.string("hold")
         for (index, value) in (item.items("steps") ?? []).enumerated() {
             recording.steps.append(try step(RequestJSON(text: item.text, value: value)).step(at: index))
         }
@@ -27,6 +30,8 @@ extension OperationReader {
         fields.until = item.string("until").flatMap { RFC3339.parse($0) }
         (fields.signal, fields.isDetached) = (item.string("signal"), item.flag("detach"))
         fields.digest = item.string("digest")
+        fields.duration = item.number("duration_ms")
+        fields.attemptOf = item.string("attempt_of")
         fields.job = try item.object("job").flatMap { try newJobs($0).first }
         return fields
     }
@@ -37,6 +42,8 @@ extension OperationReader {
         case name, value, kind, job, detach, signal, until, digest
         case delay = "delay_ms"
         case timeout = "timeout_ms"
+        case duration = "duration_ms"
+        case attemptOf = "attempt_of"
 
         static let all = allCases
         static let words = Vocabulary(all.map(\.rawValue))
@@ -74,6 +81,8 @@ extension OperationReader {
             case .digest: fields.digest = try cursor.text(Schemas.stepDigest)
             case .until: fields.until = RFC3339.parse(try cursor.text(Schemas.moment))
             case .delay: fields.delay = try cursor.number(Schemas.delay)
+            case .duration: fields.duration = try cursor.number(Schemas.delay)
+            case .attemptOf: fields.attemptOf = try cursor.text(Schemas.name)
             case .timeout: fields.timeout = try cursor.number(Schemas.delay)
             }
         }

@@ -4,7 +4,7 @@ import WireFormat
 /// The keys of one step to record, checked separately. Both readers fill it, so that the rules between keys exist once.
 struct StepFields {
     enum Kind: String, CaseIterable {
-        case value, error, unstored, sleep, signal, child
+        case value, error, unstored, sleep, signal, child, attempt
     }
 
     var name = ""
@@ -17,11 +17,14 @@ struct StepFields {
     var job: NewJob?
     var isDetached: Bool?
     var digest: String?
+    var duration: UInt64?
+    var attemptOf: String?
 
     /// `index`: its place in the request, for refusals.
     func step(at index: Int) throws(Problem) -> NewStep {
         var step = try stepWithoutDigest(at: index)
         step.digest = digest.flatMap { UInt64($0, radix: 16) } ?? 0
+        step.runMilliseconds = UInt32(clamping: duration ?? 0)
         return step
     }
 
@@ -45,17 +48,22 @@ struct StepFields {
         case .child:
             guard let job else { throw .missing(path("job")) }
             return NewStep(name, .child(job, isDetached: isDetached ?? false))
+        case .attempt:
+            guard let attemptOf else { throw .missing(path("attempt_of")) }
+            return NewStep(name, .attempt(of: attemptOf, error: value ?? [], delayMilliseconds: delay))
         }
     }
 
     /// A key that belongs to another kind.
     private var strayKey: String? {
-        if value != nil, kind != .value, kind != .error { return "value" }
-        if delay != nil, kind != .sleep { return "delay_ms" }
+        if value != nil, kind != .value, kind != .error, kind != .attempt { return "value" }
+        if delay != nil, kind != .sleep, kind != .attempt { return "delay_ms" }
         if timeout != nil, kind != .signal { return "timeout_ms" }
         if until != nil, kind != .sleep, kind != .signal { return "until" }
         if signal != nil, kind != .signal { return "signal" }
         if digest != nil, ![.sleep, .signal, .child].contains(kind) { return "digest" }
+        if duration != nil, [.sleep, .signal, .child].contains(kind) { return "duration_ms" }
+        if attemptOf != nil, kind != .attempt { return "attempt_of" }
         if job != nil, kind != .child { return "job" }
         return isDetached != nil && kind != .child ? "detach" : nil
     }

@@ -35,6 +35,7 @@ enum BoardMetrics {
             ("board_limited", "Ready jobs that their groups hold back, by board.", \.limited),
             ("board_dependent", "Jobs that wait for other jobs, by board.", \.dependent),
             ("board_suspended", "Jobs that wait for a time, a signal or their children, by board.", \.suspended),
+            ("board_held", "Jobs that strict workers couldn't go on with, by board.", \.held),
             ("board_schedules", "Schedules by board.", \.schedules),
         ]
         for (name, help, value) in flow {
@@ -67,6 +68,7 @@ enum BoardMetrics {
             rest.flow.limited += board.flow.limited
             rest.flow.dependent += board.flow.dependent
             rest.flow.suspended += board.flow.suspended
+            rest.flow.held += board.flow.held
             rest.flow.schedules += board.flow.schedules
             if let since = board.readySince { rest.readySince = min(rest.readySince ?? since, since) }
         }

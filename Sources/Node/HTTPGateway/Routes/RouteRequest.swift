@@ -38,7 +38,8 @@ final class RouteRequest: Sendable {
     /// Whether the worker that claims knows steps.
     var stepSupport: StepSupport {
         guard head[.steps].flatMap({ Spelling.wholeNumber($0) }) == 1 else { return .checkpoint }
-        return head[.stepsVersion].flatMap { Spelling.wholeNumber($0) } ?? 1 >= 2 ? .races : .steps
+        let version = head[.stepsVersion].flatMap { Spelling.wholeNumber($0) } ?? 1
+        return version >= 3 ? .strict : version == 2 ? .races : .steps
     }
 
     /// Quotes around a header field's value, as in a structured field, don't belong to it.

@@ -14,7 +14,7 @@ extension RouteTable {
             method: .POST, path: "/v1/boards/{board}/jobs/{id}/record", operation: "recordSteps", access: .node,
             summary: "Adds steps to a claimed job, and optionally suspends it until they are settled.", body: Schemas.record,
             answers: [.json(withoutSteps + orMinimal, Schemas.job)],
-            refusals: holding + ["duplicate", "paused", "too_large", "quota_exceeded", "unsupported", "read_only"]
+            refusals: holding + ["duplicate", "paused", "unclaimable", "too_large", "quota_exceeded", "unsupported", "read_only"]
         ) { request, services in
             let recording = try request.reader(services).recording(in: request.body)
             return request.response(try await services.client.leading.perform(recording.command(for: request.claim)))
@@ -23,10 +23,11 @@ extension RouteTable {
             method: .POST, path: "/v1/boards/{board}/jobs/{id}/continue", operation: "continueJob", access: .node,
             summary: "Starts a claimed job again, with other details and without its steps.", body: Schemas.continueWith,
             answers: [.json(withoutSteps + orMinimal, Schemas.job)],
-            refusals: holding + ["too_large", "unsupported", "read_only"]
+            refusals: holding + ["unclaimable", "too_large", "unsupported", "read_only"]
         ) { request, services in
             let (details, unread) = (request.body.json("details") ?? [], request.body.strings("unread"))
-            let command = WorkflowCommand.continueWith(request.claim, details: details, unread: unread)
+            let isStrict = request.body.flag("strict") ?? false
+            let command = WorkflowCommand.continueWith(request.claim, details: details, unread: unread, isStrict: isStrict)
             return request.response(try await services.client.leading.perform(command))
         },
         Route(
@@ -36,7 +37,8 @@ extension RouteTable {
             refusals: ["not_found", "not_claimed", "too_large", "unsupported", "read_only", "unavailable"]
         ) { request, services in
             let steps = try request.reader(services).recording(in: request.body).steps
-            let command = WorkflowCommand.windUp(request.claim, steps: steps, hasEnded: request.body.flag("ended") ?? false)
+            let command = WorkflowCommand.windUp(
+                request.claim, steps: steps, hasEnded: request.body.flag("ended") ?? false, result: request.body.json("result"))
             return request.response(try await services.client.leading.perform(command))
         },
         Route(
@@ -74,7 +76,7 @@ extension RouteTable {
             method: .POST, path: "/v1/boards/{board}/jobs/{id}/restore-steps", operation: "restoreSteps", access: .node,
             summary: "Restores a trashed job with all, some or none of its steps.", body: Schemas.restoreSteps,
             answers: [.json("The job.", Schemas.job)],
-            refusals: ["not_found", "not_trashed", "duplicate", "unsupported", "unavailable"]
+            refusals: ["not_found", "not_trashed", "duplicate", "unclaimable", "unsupported", "unavailable"]
         ) { request, services in
             let (client, reset) = (services.client.leading, try stepReset(request.body))
             let warnings = await client.warnings(beforeRestoring: request.job, reset, board: request.board)

@@ -4,6 +4,8 @@ import WireFormat
 enum RouteTable {
     static let all: [Route] = ofJobs + ofBoards + bulk + ofWorkers + events + health + node + access + console
 
+    static func served(with settings: GatewaySettings) -> [Route] { settings.local.hasTestClock ? all + testClock : all }
+
     static let freshness = Parameter(
         "fresh", .bool, "If true (the default), reflects every acknowledged write. If false, allows a stale read from this node.")
 
@@ -25,7 +27,8 @@ enum RouteTable {
             "1 if the worker reads a job's steps. Otherwise it only gets jobs whose steps are all in the checkpoint."),
         Parameter(
             "Jobboard-Steps-Version", .number(1...1000),
-            "2 if the worker also knows races, versions and continuing, and winds up cancelled runs. Default: 1."),
+            "2 if the worker also knows races, versions and continuing, and winds up cancelled runs; "
+                + "3 if it also knows the rules of strict apps. Default: 1."),
     ]
 
     static let idempotencyKey = Parameter(

@@ -12,15 +12,18 @@ extension Schemas {
             .required("name", name, "Unique in the job. A step whose name the job already has is skipped."),
             .optional(
                 "kind", .word(StepFields.Kind.allCases.map(\.rawValue)),
-                "Default: value. unstored marks work that was done, but whose result can't be stored."),
-            .optional("value", json, "For value and error."),
-            .optional("delay_ms", delay, "How long a sleep lasts."),
+                "Default: value. unstored marks work that was done, but whose result can't be stored. "
+                    + "attempt is the sleep after a failed attempt of another step."),
+            .optional("value", json, "For value, error and attempt."),
+            .optional("delay_ms", delay, "How long a sleep lasts. An attempt's default is the board's backoff."),
             .optional("timeout_ms", delay, "How long to wait for a signal. Default: without end."),
             .optional("until", moment, "Instead of delay_ms or timeout_ms."),
             .optional("signal", name, "The name of the signal to wait for. Default: the step's name."),
             .optional("job", newJob, "The child to post."),
             .optional("detach", .bool, "The child goes on when this job is trashed."),
             .optional("digest", stepDigest, "Stored with a sleep, a wait or a call, for later runs to recognise it by."),
+            .optional("attempt_of", name, "The step whose attempt has failed."),
+            .optional("duration_ms", delay, "How long the step's function ran."),
         ]))
     private static let suspend = Schema.object([
         .optional("all", .array(name, count: awaitedSteps), "Until all of these steps are settled."),
@@ -33,12 +36,16 @@ extension Schemas {
         .optional("suspend", suspend, "Also ends the claim, without a failure, to wait for steps."),
         .optional("first", .bool, "The steps race: the first one to be settled withdraws the others."),
         .optional("unhandled", stepNames, "The steps whose errors end this run. A restore reopens them."),
+        .optional("strict", .bool, "The run follows the rules of strict apps. Attempts, durations, handled and hold need this."),
+        .optional("handled", stepNames, "The steps whose errors the handler had got before it began another step."),
+        .optional("hold", reason, "Instead of suspend: ends the claim without a failure, and holds the job for this reason."),
     ]
     private static let stepNames = Schema.array(name, count: newSteps)
 
     static let continuing: [Schema.Field] = [
         .optional("details", json, "The job's details from now on."),
         .optional("unread", stepNames, "Waits whose signals the run has not used. Those go back to the inbox."),
+        .optional("strict", .bool, "The run follows the rules of strict apps, so failures and lost claims count from 0 again."),
     ]
     static let continueWith = Schema.object(credential + continuing)
 
@@ -46,6 +53,7 @@ extension Schemas {
         credential + [
             .optional("steps", .array(newStep, count: newSteps), "Results and errors of the steps that the run had begun."),
             .optional("ended", .bool, "The run has ended, so the job's on_trash can start."),
+            .optional("result", json, "With ended: what the handler has returned after all, for a strict caller's on_trash."),
         ])
     static let record = Schema.object(credential + recording)
 

@@ -22,7 +22,7 @@ final class GatewayLoop: @unchecked Sendable {
     init(_ executor: EventLoopTaskExecutor, _ services: Services, _ balancer: LoopBalancer) {
         let limits = services.settings.limits
         (self.executor, self.services, self.balancer, eventLoop) = (executor, services, balancer, executor.loop)
-        responder = Responder(RouteTable.all, services: services)
+        responder = Responder(RouteTable.served(with: services.settings), services: services)
         times = (TimeAmount(limits.requestTime), TimeAmount(limits.readTime), TimeAmount(limits.idleTime))
         pacer = HandshakePacer(loop: eventLoop)
     }

@@ -72,6 +72,8 @@ package struct ClusterConfiguration: Sendable, Equatable {
     package var journal = Journal()
 
     package var room = Room()
+    /// Not from the file: `jobboard serve --test-clock` sets it.
+    package var hasTestClock = false
 
     package init(cluster: String, nodes: [Node]) {
         self.cluster = cluster
@@ -135,6 +137,7 @@ package struct ClusterConfiguration: Sendable, Equatable {
         // An operator who lowers it wants frequent snapshots, also of a backlog.
         if snapshotBytes < settings.snapshotBytes { settings.backlog.bytes = .max }
         settings.snapshotBytes = snapshotBytes
+        settings.hasTestClock = hasTestClock
         let zones =
             ProcessInfo.processInfo.environment["TZDIR"].flatMap { $0.isEmpty ? nil : $0 } ?? SchedulePlanner.timeZoneFolder
         settings.timeZoneFile = { FileManager.default.contents(atPath: zones + "/" + $0).map(Array.init) }

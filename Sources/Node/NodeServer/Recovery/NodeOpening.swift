@@ -30,6 +30,7 @@ enum NodeOpening {
     ) throws(NodeError) -> NodeRecovery.Found? {
         do {
             try RestoreMarker.refuse(on: disk)
+            try TestClockMarker.check(disk, folder: folder, hasTestClock: configuration.hasTestClock)
             let journal = try configuration.journalOptions.map {
                 try JournalService(
                     on: try PosixDisk(path: folder, access: .journal), cluster: configuration.cluster, options: $0,
@@ -55,6 +56,8 @@ enum NodeOpening {
                 "can't open the data folder: out of file descriptors or memory; retrying",
                 metadata: [LogKey.folder: "\(folder)", LogKey.reason: "\(error)"])
             return nil
+        } catch let error as NodeError {
+            throw error
         } catch let error as DiskError {
             throw NodeError(.usage, "data folder: \(error.description)")
         } catch let error as EventLogError where error.code == .damaged {

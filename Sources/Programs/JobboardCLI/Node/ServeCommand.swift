@@ -77,6 +77,11 @@ struct ServeCommand: AsyncParsableCommand {
         ))
     var check = false
 
+    @Flag(
+        help: ArgumentHelp(
+            "Run a single node for tests, whose clock 'jobboard clock advance' moves ahead. It needs a data folder of its own."))
+    var testClock = false
+
     @Option(
         help: ArgumentHelp(
             "The least severe level to log. Default: the cluster file's setting, or info.",
@@ -99,7 +104,7 @@ struct ServeCommand: AsyncParsableCommand {
         if check, let config, let node { return try await checkFiles(config, node) }
         LogFormat.current = log.logFormat
         let logs = Console.queueNotes()
-        let configuration = try config.map { try ClusterConfiguration.load(file: $0) } ?? .singleNode()
+        let configuration = try loadConfiguration()
         let level = NIOLockedValueBox(logLevel?.level ?? configuration.logLevel ?? Self.defaultLogLevel)
         var logger = Logger(label: "jobboard", factory: { _ in LineLogHandler(level: level) })
         let own = try await (node ?? .id(1)).waitForNode(in: configuration, logger: logger)
@@ -143,6 +148,15 @@ struct ServeCommand: AsyncParsableCommand {
         ).run()
     }
 
+    private func loadConfiguration() throws -> ClusterConfiguration {
+        var configuration = try config.map { try ClusterConfiguration.load(file: $0) } ?? .singleNode()
+        guard !testClock || configuration.nodes.count == 1 else {
+            throw CommandFailure.usage("--test-clock is for a single node, but the cluster file has \(configuration.nodes.count)")
+        }
+        configuration.hasTestClock = testClock
+        return configuration
+    }
+
     /// Two nodes that are to be added to a single one would otherwise be a majority of their file, and found a second cluster.
     private func mayBootstrap(_ configuration: ClusterConfiguration, _ node: UInt64, _ logger: Logger) async throws -> Bool {
         guard bootstrap else { return false }
@@ -161,6 +175,7 @@ struct ServeCommand: AsyncParsableCommand {
         var settings = GatewaySettings(
             host: own.listenHost, port: port, nodes: configuration.clientAddresses, own: own.clientAddress)
         settings.local.address = own.localAddress(port: own.clientPort)
+        settings.local.hasTestClock = testClock
         settings.local.isListening = { phases.isListening }
         settings.cluster = configuration.cluster
         settings.hosts = configuration.httpHosts + hosts + [own.host]
@@ -204,9 +219,9 @@ struct ServeCommand: AsyncParsableCommand {
     private func reload(_ level: NIOLockedValueBox<Logger.Level>, _ nodes: ListedNodes, _ server: NodeServer, _ logger: Logger)
         async
     {
-        guard let config else { return logger.notice("SIGHUP: no cluster file to reload") }
+        guard config != nil else { return logger.notice("SIGHUP: no cluster file to reload") }
         do {
-            let file = try ClusterConfiguration.load(file: config)
+            let file = try loadConfiguration()
             let new = file.logLevel ?? logLevel?.level ?? Self.defaultLogLevel
             // The line is written under whichever level shows it.
             if new <= .notice { level.withLockedValue { $0 = new } }

@@ -69,6 +69,10 @@ enum ExplanationText {
             let subject = reason.jobs == nil ? "its details" : "the details of \(jobs) of the board's jobs"
             return "details_lost: no reachable node has \(subject); "
                 + "start the nodes that are down, or cancel and purge what is held"
+        case .held: return "held: \(name); it is offered again" + (until.isEmpty ? " now" : " after a pause" + until)
+        case .stepBackoff:
+            return "step_backoff: attempt \(reason.failures ?? 0) of step \(reason.name ?? "") has failed with \(name); it waits"
+                + until
         case .descendantFailing: return failing(reason, now)
         case .cancelledRun: return "cancelled_run: it waits for a cancelled run to end, at most" + until
         case .memory: return "memory: there is little left, so the workflows that have begun go first"

@@ -1,0 +1,32 @@
+/// What strict apps add to commands. Older nodes can't even decode it, so it must never reach their log.
+extension Command {
+    /// Whether the command, which is no exchange, can't do without format 6.
+    package var isStrict: Bool {
+        switch self {
+        case .workflow(.record(let want)): want.isStrict || want.hasStrictFields
+        case .workflow(.continueWith(_, _, _, let isStrict)): isStrict
+        case .workflow(.windUp(_, let steps, _, let result)): result != nil || steps.contains { $0.attemptOf != nil }
+        default: false
+        }
+    }
+
+    /// For an older cluster. The answer to such a claim tells its worker that the cluster lacks the rules.
+    package var withoutStrictClaims: Command {
+        guard stepSupport == .strict else { return self }
+        if case .exchange(let operations) = self { return .exchange(operations.map(\.withoutStrictClaims)) }
+        var claim = self
+        claim.stepSupport = .races
+        return claim
+    }
+}
+
+extension StepRequest {
+    package var hasStrictFields: Bool {
+        hold != nil || !handled.isEmpty || steps.contains { $0.attemptOf != nil || $0.runMilliseconds > 0 }
+    }
+}
+
+extension JobboardError {
+    package static let strictNeedsFormatSix = JobboardError(
+        .unsupported, "strict needs format 6; upgrade all nodes and run 'jobboard upgrade finalize'")
+}
