@@ -3,9 +3,8 @@ import { useEffect } from './preact-10.27.2-htm-3.1.1.min.js';
 import { boardLink, boardPath, caller, getExactly, linkTo, now, useData, useRecent } from './data.js';
 import { clock, count, html, plural, precise, rate, span, words } from './format.js';
 import { Age, Copy, Empty, Facts, Failure, JSONText, JobLink, JobName, Loaded, Outdated, State } from './ui.js';
-import { countedFailures, isFinished, isOvercome, withState } from './states.js';
+import { countedFailures, isEnvelope, isFinished, isOvercome, ownCheckpoint, withState } from './states.js';
 import { Workflow } from './workflow.js';
-import { Inbox, Steps, ownCheckpoint } from './steps.js';
 import { EventText, Kind } from './events.js';
 import { useNews } from './live.js';
 import { actions, openAction, openPost } from './actions.js';
@@ -170,6 +169,14 @@ function Family({ job, reasons = [] }) {
     : error && html`<p class="late small">Reload the page to see the job's family.</p>`;
 }
 
+/** Loaded on demand too. */
+function StepsAndInbox({ job, changed }) {
+  const hasAny = job.steps ?? job.signals ?? isEnvelope(job.checkpoint);
+  const { data, error } = useData(hasAny && 'steps.js', null, () => import('./steps.js'));
+  return data ? html`<${data.Steps} job=${job} changed=${changed} /><${data.Inbox} signals=${job.signals} />`
+    : error && html`<p class="late small">Reload the page to see the job's steps.</p>`;
+}
+
 /** Workers count crashes in the progress. */
 const ownProgress = (value) => (typeof value?.$crashes === 'number' ? value.progress : value);
 
@@ -235,8 +242,7 @@ export function Job({ board, id }) {
           <${Document} title="Arguments" value=${job.details} />
           ${lack && html`<section class="panel"><h2>Arguments</h2><p class="muted">${lack}</p></section>`}
           <${Document} title="Result" value=${job.result} />
-          <${Steps} job=${job} changed=${reload} key=${job.uuid} />
-          <${Inbox} signals=${job.signals} />
+          <${StepsAndInbox} job=${job} changed=${reload} key=${job.uuid} />
           <${Document} title="Checkpoint" value=${ownCheckpoint(job)} />
           <${Document} title="Progress" value=${ownProgress(job.progress)} />
           ${history.data && html`<${Timeline} events=${history.data.events} isWhole=${history.data.complete} mayBeOutdated=${history.data.may_be_outdated} />`}

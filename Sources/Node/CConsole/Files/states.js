@@ -30,6 +30,12 @@ export const isOvercome = (job) => job.state === 'COMPLETE'
 /** @type {(job: Job) => number} The failures that count towards its limit. */
 export const countedFailures = (job) => job.failures - ((job.max_failures_is_default && job.overcome_failures) || 0);
 
+/** @type {(checkpoint: any) => boolean} */
+export const isEnvelope = (checkpoint) => checkpoint?.$steps?.constructor === Object;
+
+/** @type {(job: Job) => any} Without the steps that older workers keep in it. */
+export const ownCheckpoint = ({ checkpoint }) => (isEnvelope(checkpoint) ? checkpoint.$checkpoint : checkpoint);
+
 /** @type {(group: object) => number} How many of a group's jobs workers could claim now, as the board counts them. */
 export function readyIn({ ready, claimed, limited_by: reason, policy }) {
   if (reason || !policy) return reason ? 0 : ready;

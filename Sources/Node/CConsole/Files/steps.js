@@ -2,7 +2,7 @@
 import { useState } from './preact-10.27.2-htm-3.1.1.min.js';
 import { clock, count, html, span } from './format.js';
 import { Age, Copy, JSONText, JobLink, Sign, brief } from './ui.js';
-import { isFinished } from './states.js';
+import { isEnvelope, isFinished } from './states.js';
 import { openAction, restoreFrom } from './actions.js';
 
 /**
@@ -13,11 +13,6 @@ import { openAction, restoreFrom } from './actions.js';
 const pageLength = 50;
 /** A value with a longer line than this opens to all of it. */
 const longestLine = 80;
-
-const isEnvelope = (checkpoint) => checkpoint?.$steps?.constructor === Object;
-
-/** @type {(job: Job) => any} Without the steps that older workers keep in it. */
-export const ownCheckpoint = ({ checkpoint }) => (isEnvelope(checkpoint) ? checkpoint.$checkpoint : checkpoint);
 
 /** @type {(job: Job) => Step[]} Those in the checkpoint come first, as for a restore from a step. */
 function stepsOf({ steps = [], checkpoint }) {
