@@ -566,3 +566,17 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: c, peer: "2", reason: slow_disk, severity: warning}
             exp_annotations: {summary: "Node 2 is sick (slow_disk); see jobboard status."}
+  # Board a has held jobs until a rollback, and b only during a deployment.
+  - interval: 1m
+    input_series:
+      - {series: 'jobboard_board_held{cluster="c", node="1", board="a"}', values: "0 2x20 0x10"}
+      - {series: 'jobboard_board_held{cluster="c", node="2", board="a"}', values: "0 2x20 0x10"}
+      - {series: 'jobboard_board_held{cluster="c", node="1", board="b"}', values: "0x10 1x9 0x10"}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: JobboardWorkflowsHeld, exp_alerts: []}
+      - eval_time: 20m
+        alertname: JobboardWorkflowsHeld
+        exp_alerts:
+          - exp_labels: {cluster: c, board: a, severity: warning}
+            exp_annotations: {summary: "Strict workers can't go on with jobs of board a; 'jobboard explain' says why."}
+      - {eval_time: 25m, alertname: JobboardWorkflowsHeld, exp_alerts: []}

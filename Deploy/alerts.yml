@@ -229,6 +229,12 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations: {summary: "Board {{ $labels.board }} has been paused for an hour."}
+      - alert: JobboardWorkflowsHeld
+        # A rolling deployment, or a child's on_trash job, may hold a job for a short time.
+        expr: max by (cluster, board) (jobboard_board_held) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations: {summary: "Strict workers can't go on with jobs of board {{ $labels.board }}; 'jobboard explain' says why."}
       - alert: JobboardTrashGrows
         expr: max by (cluster, board) (increase(jobboard_events_total{event="TRASHED"}[1h])) > 100
         labels: {severity: warning}
