@@ -15,6 +15,7 @@ class WorkflowCase(ConsoleCase):
     """A job is given by its `BOARD/UUID`."""
 
     settings: ClassVar = {"nodes": 1}
+    steps_version = "2"
 
     def start(self, board: str, name: str = "order", **fields) -> str:
         return f"{board}/{self.post(board, name=name, **fields)}"
@@ -31,7 +32,7 @@ class WorkflowCase(ConsoleCase):
     def run_once(self, job: str, verb: str, **body) -> dict:
         """Sends a request as the job's owner, after claiming it if necessary."""
         if self.read(job)["state"] != "CLAIMED":
-            headers = {"Content-Type": "application/json", "Jobboard-Steps": "1", "Jobboard-Steps-Version": "2"}
+            headers = {"Content-Type": "application/json", "Jobboard-Steps": "1", "Jobboard-Steps-Version": self.steps_version}
             if hasattr(self.cluster, "admin"):
                 headers["Authorization"] = f"Bearer {self.cluster.admin}"
             claim = json.dumps({"who": "w", "lease_ms": 3_600_000}).encode()

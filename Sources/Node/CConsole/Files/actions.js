@@ -1,9 +1,10 @@
 // What people can do from here. Each action is one request that a program could send as well, and one command.
 import { useEffect, useRef, useState } from './preact-10.27.2-htm-3.1.1.min.js';
-import { address, boardPath, caller, exactly, known, now, post, settings, useData } from './data.js';
+import { address, boardPath, caller, exactly, get, go, known, now, post, settings, useData } from './data.js';
 import { commandLine, count, duration, escaped, html, milliseconds, plural, wholeNumber, words } from './format.js';
 import { Command, Field, Lost, Problem, lossesOf, note, openDialog, options } from './ui.js';
 import { hookFields, hookOf, hookWarning } from './hook.js';
+import { handledFailure } from './states.js';
 import { Notices, tally, useWarnings, warningsOf } from './warnings.js';
 
 // MARK: What is wrong with the text of a field, if anything
@@ -90,8 +91,11 @@ const typing = (word) => ({
 
 const it = (jobs, one, many) => (jobs.length === 1 ? one : many);
 
-/** Once its on_trash job has run, a job's steps may no longer hold, so a restore must say what becomes of them. */
-const isRestorable = (job) => job.state === 'TRASHED' && !job.on_trash_job;
+/** After its on_trash job, or a handled failure, a job's steps may no longer hold, so a restore must say what becomes of them. */
+const mayBeUndone = (job) => Boolean(job.on_trash_job || handledFailure(job));
+const isRestorable = (job) => job.state === 'TRASHED' && !mayBeUndone(job);
+/** A list doesn't show whether a strict job has handled a failure. */
+const isUnsure = (job) => Boolean(job.strict && job.omitted_steps);
 
 const isCancelled = (job) => job.state === 'TRASHED' && job.last_failure === 'cancelled';
 
@@ -190,8 +194,10 @@ export const actions = [
     effect: (jobs) => `${it(jobs, 'It goes', 'They go')} back to the board, and so do the jobs that were trashed because of ${it(jobs, 'it', 'them')}.`,
     body: () => undefined, options: () => ({ 'with-dependants': true }),
   },
-  restoring('Restore with its steps', ['keep_steps', true], (job) => Boolean(job.on_trash_job),
-    () => 'Finished steps will not run again, although the on_trash job may have undone them.'),
+  restoring('Restore with its steps', ['keep_steps', true], (job) => mayBeUndone(job) || isUnsure(job),
+    (jobs) => `Finished steps will not run again${
+      jobs.some((job) => job.on_trash_job) ? ', although the on_trash job may have undone them' : ''}.${
+      jobs.some((job) => job.strict) ? ' A step whose failure was handled stays failed.' : ''}`),
   restoring('Restore afresh', ['afresh', true], (job) => Boolean(job.on_trash_job ?? job.steps ?? job.omitted_steps ?? job.checkpoint),
     () => 'The steps, the checkpoint and the last progress are dropped, so all work is done again.', () => ["step '"]),
   {
@@ -232,9 +238,13 @@ export const retrying = () => (known.nodes.some((node) => node.status?.format < 
 
 /** One click and no question: it only lets a job that has failed run again. For a cancelled job, or with a warning, it asks. */
 export function Retry({ job, changed }) {
-  const action = [retrying(), job.failures + job.lost_claims > 0 && runNow].find((one) => one && one.fits(job));
+  const action = [retrying(), (job.held || job.failures + job.lost_claims > 0) && runNow].find((one) => one && one.fits(job));
   const mustAsk = () => isCancelled(job) || (action !== runNow && warningsOf(action, job).then((all) => all.length, () => true));
-  const retry = async () => (await mustAsk() ? openAction(action, [job], changed)
+  // The job's page has the choices.
+  const mustChoose = () => action !== runNow && isUnsure(job)
+    && get(`${boardPath(job.board)}/jobs/${job.uuid}`).then(handledFailure, () => false);
+  const retry = async () => (await mustChoose() ? go(['jobs', job.board, job.uuid])
+    : await mustAsk() ? openAction(action, [job], changed)
     : run(action, [job]).catch((error) => note(error.message, { isBad: true })).then(changed));
   return action && html`<button class="quiet" aria-label="Retry ${job.uuid.slice(0, 8)}" onClick=${retry}>Retry</button>`;
 }

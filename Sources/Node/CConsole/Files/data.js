@@ -255,9 +255,11 @@ export const boardLink = (board, filter, only) => linkTo(['jobs'], { board, filt
 /** The condition that selects suspended jobs. */
 export const isSuspended = 'waits_for=*';
 
-/** The list of the jobs that are ready, waiting, suspended, claimed, trashed or complete. */
+/** The list of the jobs that are ready, waiting, suspended, held, claimed, trashed or complete. */
 export function stateLink(board, state, filter = '') {
   if (state === 'suspended') return boardLink(board, `state=unclaimed ${isSuspended} ${filter}`.trim());
+  // A job stays held while a worker tries it again.
+  if (state === 'held') return boardLink(board, filter, state);
   const only = ['ready', 'waiting'].includes(state) && state;
   return boardLink(board, `${state ? `state=${only ? 'unclaimed' : state}` : ''} ${filter}`.trim(), only || null);
 }

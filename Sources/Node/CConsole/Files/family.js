@@ -4,7 +4,7 @@ import { linkTo, now, useData } from './data.js';
 import { clock, count, escaped, html, words } from './format.js';
 import { Failure, State } from './ui.js';
 import { isFinished, isOvercome } from './states.js';
-import { stepSigns } from './steps.js';
+import { attemptsInWords, stepSigns } from './steps.js';
 import { axisOf, length } from './axis.js';
 import { readFamily } from './relatives.js';
 
@@ -15,8 +15,16 @@ function marksOf({ steps, job, owner }, time) {
   const endOf = (one) => (isFinished(one) ? Date.parse(one.last_modified) : time);
   const mark = (look, from, to) => ({ look: look.toLowerCase(), from, to: Math.max(from, to) });
   if (!steps.length) return job.state ? [mark(`child ${job.shown}`, Date.parse(job.created_on), endOf(job))] : [];
-  return steps.map((step) => mark(`${step.kind} ${stepSigns[step.state]} is-${step.state}`, Date.parse(step.started_on),
-    step.ended_on ? Date.parse(step.ended_on) : endOf(owner)));
+  const lookOf = ({ kind, state }) => `${kind} ${stepSigns[state]} is-${state}`;
+  const startOf = (step) => Date.parse(step.started_on);
+  const stopOf = (step) => (step.ended_on ? Date.parse(step.ended_on) : endOf(owner));
+  // A function has run before its step was recorded.
+  const ranFrom = (step) => startOf(step) - (step.duration_ms ?? 0);
+  return steps.flatMap((step) => [
+    ...(step.attempts ?? []).flatMap((one) =>
+      [mark(lookOf(one), startOf(one), stopOf(one)), mark('value trashed is-failed', ranFrom(one), startOf(one))]),
+    ...(step.isRetrying ? [] : [mark(lookOf(step), ranFrom(step), stopOf(step))]),
+  ]);
 }
 
 /** @type {(row: Row) => string} Says in words what the marks show. */
@@ -31,6 +39,7 @@ function remark({ steps, job, owner }) {
     step.signal && step.signal !== step.name ? `signal ${step.signal}` : /^(sleep|signal)$/.test(step.kind) && step.kind,
     step.race && race,
     step.state !== 'done' && !(job?.state && /^(pending|failed)$/.test(step.state)) && words(step.state),
+    step.attempts && attemptsInWords(step),
   ].filter(Boolean).join(', ');
 }
 
@@ -59,7 +68,7 @@ function Label({ row, own, toggle }) {
       ${job?.state && html`<${State} state=${job.shown} />`}
       <span class="muted short">${[remark(row), job && job.board !== (row.owner ?? own).board && `on ${job.board}`, job?.lack,
         job && indent > 8 && `level ${level}`].filter(Boolean).join(', ')}</span>
-      ${job && job !== own && !isOvercome(job) && html`<${Failure} text=${job.last_failure} />`}
+      ${job && job !== own && html`<${Failure} text=${job.held?.reason ?? (!isOvercome(job) && job.last_failure)} />`}
     </div>`;
 }
 

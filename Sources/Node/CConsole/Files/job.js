@@ -3,7 +3,7 @@ import { useEffect } from './preact-10.27.2-htm-3.1.1.min.js';
 import { boardLink, boardPath, caller, getExactly, linkTo, now, useData, useRecent } from './data.js';
 import { clock, count, html, plural, precise, rate, span, words } from './format.js';
 import { Age, Copy, Empty, Facts, Failure, JSONText, JobLink, JobName, Loaded, Outdated, State } from './ui.js';
-import { countedFailures, isEnvelope, isFinished, isOvercome, ownCheckpoint, withState } from './states.js';
+import { countedFailures, handledFailure, isEnvelope, isFinished, isOvercome, ownCheckpoint, withState } from './states.js';
 import { Workflow } from './workflow.js';
 import { EventText, Kind } from './events.js';
 import { useNews } from './live.js';
@@ -31,6 +31,8 @@ function inWords({ reason, until, failures, text, jobs, waits_for: uuids, board:
       return text ? html`It waits for group ${group}, which has ${jobs ? `${plural(jobs, 'job')} left` : 'jobs in the trash'}${others}.`
         : html`It waits for jobs that are not complete${others}.`;
     case 'sleep': return html`It sleeps in step <b>${text}</b> until ${wait}.`;
+    case 'step_backoff':
+      return html`Step <b>${name}</b> has failed ${plural(failures, 'time')}. Its next attempt is at ${wait}.`;
     case 'signal': return html`It waits for the signal <b>${text}</b>${wait && html`, at most until ${wait}`}.`;
     case 'children': return html`It waits for ${plural(jobs, 'child', 'children')}${others}.`;
     case 'needs_newer_worker': return 'A worker has skipped it, since it is too old to see the steps. It needs a worker with a newer library.';
@@ -49,6 +51,12 @@ function inWords({ reason, until, failures, text, jobs, waits_for: uuids, board:
   }
 }
 
+/** The error behind a `step_backoff`. The reason has it as JSON, which may be cut off. */
+function lastError({ name, text }, { steps }) {
+  const error = steps?.findLast((step) => step.attempt_of === name)?.value;
+  return typeof error?.type === 'string' && typeof error.message === 'string' ? `${error.type}: ${error.message}` : text;
+}
+
 /** Reasons that lie further down in the workflow, and hold for a running job too. */
 const isObstacle = ({ reason }) => reason === 'descendant_failing' || reason === 'cycle';
 
@@ -64,14 +72,25 @@ const Suspension = ({ since, count: number, all }) => html`
   <p>It has been suspended since ${clock(since)}, for <${Age} at=${since} />, and holds no worker.${
     number > 1 && ` It wakes when ${all ? `all of ${count(number)} steps have` : `one of ${count(number)} steps has`} ended.`}</p>`;
 
+/** The explanation's reason `held` says the same, but needs the leader. */
+const Hold = ({ job: { held, state, isDelayed, not_before: until } }) => html`
+  <p>It has been held since ${clock(held.since)}, for <${Age} at=${held.since} />, because a strict worker couldn't go on${
+    held.count > 1 && `, ${count(held.count)} times in a row`}:</p>
+  <pre class="failure">${held.reason}</pre>
+  <p>${state === 'CLAIMED' ? 'A worker is trying again.'
+    : isDelayed ? html`It is offered again at ${clock(until)}, in <${Age} at=${until} ahead />.`
+    : 'It is offered again now.'}</p>`;
+
 /** Why a job that no worker has isn't running, as the leader explains it. */
 function Waiting({ from, job, consumed }) {
   if (!from.data) return html`<p class="muted">${from.error ? `Can't reach the leader: ${from.error.message}` : 'Asking the leader…'}</p>`;
   const { reasons, ahead, ahead_is_exact: isExact, last_claim: last } = from.data;
   // Its place in line says nothing while something else holds it back.
-  const isHeld = job.suspended || reasons.some(({ reason }) => /^(after$|group_|needs_newer_worker$|details_lost$|memory$|cancelled_run$)/.test(reason));
+  const isHeld = job.suspended || job.shown === 'HELD'
+    || reasons.some(({ reason }) => /^(after$|group_|needs_newer_worker$|details_lost$|memory$|cancelled_run$)/.test(reason));
   return html`
-    ${reasons.filter((one) => !isObstacle(one)).map((reason) => html`<p>${inWords(reason, job)}</p>`)}
+    ${reasons.filter((one) => !isObstacle(one) && one.reason !== 'held').map((reason) => html`
+      <p>${inWords(reason, job)}</p>${reason.reason === 'step_backoff' && html`<${Failure} text=${lastError(reason, job)} />`}`)}
     <p>
       ${isHeld ? '' : ahead ? `${isExact ? '' : 'At least '}${plural(ahead, 'job')} on this board ${ahead === 1 ? 'is' : 'are'} ahead of it. ` : 'It is first in line. '}
       ${!isHeld && ahead > 0 && consumed > 0.05 && `The cluster finishes ${rate(consumed)} jobs per second. `}
@@ -90,8 +109,12 @@ function summary(job) {
     case 'TRASHED':
       if (job.last_failure === 'dependency failed') return 'A job that it waited for was trashed. To retry both, restore that job with its dependants.';
       if (job.last_failure === 'cancelled') return 'It was cancelled.';
-      return job.max_failures && countedFailures(job) >= job.max_failures
-        ? `It failed ${plural(countedFailures(job), 'time')}, which is its limit.` : `It expired${job.schedule ? ', gave way to a later run,' : ''} or was trashed manually.`;
+      if (job.max_failures && countedFailures(job) >= job.max_failures) {
+        return `It failed ${plural(countedFailures(job), 'time')}, which is its limit.`;
+      }
+      return job.strict && job.steps?.some((step) => step.state === 'failed' && !step.handled)
+        ? 'A step failed, or it was trashed manually.'
+        : `It expired${job.schedule ? ', gave way to a later run,' : ''} or was trashed manually.`;
     default:
       return `Finished at ${clock(job.last_modified)}, ${span(at(job.last_modified) - at(job.created_on))} after it was posted`
         + `${job.claims > 1 ? `, with claim number ${job.claims}` : ''}.`;
@@ -151,7 +174,9 @@ const facts = (job) => [
   job.key && ['Key', job.key],
   job.tags?.length > 0 && ['Tags', job.tags.join(', ')],
   job.book && ['Book', `${job.book.name} (${job.book.uuid})`],
-  ['Claims', count(job.claims)],
+  // Nodes don't count a claim that ends in a wait or a hold, so 0 doesn't mean that the job has never run.
+  job.claims > 0 && ['Claims', count(job.claims)
+    + (job.steps?.some(({ kind }) => kind !== 'value') ? ', plus any that ended in a wait' : '')],
   ['Failures', `${countedFailures(job)}${job.max_failures ? ` of ${job.max_failures}` : ''}`],
   job.overcome_failures && ['Failures overcome', count(job.overcome_failures)],
   job.lost_claims > 0 && ['Lost claims', `${job.lost_claims}${job.max_lost_claims ? ` of ${job.max_lost_claims}` : ''}`],
@@ -228,9 +253,13 @@ export function Job({ board, id }) {
       <section class="panel why ${job.shown.toLowerCase()}">
         <h2>${headings[job.state] ?? 'Why is it not running?'}</h2>
         ${!isFinished(job) && html`<${Obstacles} reasons=${explanation.data?.reasons} job=${job} />`}
+        ${job.held && html`<${Hold} job=${job} />`}
         ${job.shown === 'SUSPENDED' && html`<${Suspension} ...${job.suspended} />`}
         ${job.state === 'UNCLAIMED' ? html`<${Waiting} from=${explanation} job=${job} consumed=${recent.consumed?.at(-1)} />` : html`<p>${summary(job)}</p>`}
         ${job.on_trash_job && html`<p>Its on_trash job was posted: ${jobLinks(board, [job.on_trash_job])}.</p>`}
+        ${job.state === 'TRASHED' && handledFailure(job) && html`
+          <p>It went on after step <b>${handledFailure(job).name}</b> failed, and may have made up for that.
+            ${' '}Restore it with its steps, afresh, or from a step below.</p>`}
         ${job.lost_signals && html`<p class="late">It never received ${plural(job.lost_signals, 'signal')} in its inbox.</p>`}
         ${job.last_failure && job.last_failure !== 'cancelled' && (isPast ? html`<${Failure} text=${job.last_failure} isPast />`
           : html`<p class="muted">Last failure:</p><pre class="failure">${job.last_failure}</pre>`)}

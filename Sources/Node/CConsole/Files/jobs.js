@@ -3,7 +3,9 @@ import { useEffect, useRef, useState } from './preact-10.27.2-htm-3.1.1.min.js';
 import { address, allBoards, boardLink, boardPath, caller, everyState, get, getBoards, getExactly, go, isPaused, isSuspended, linkTo, settings, stateLink, useBoards, useCell, useData } from './data.js';
 import { clock, count, escaped, html, plural, words } from './format.js';
 import { Age, BoardHeading, Empty, Failure, FilterBar, JobName, Loaded, Lost, Outdated, State, Table, brief, lossesOf, short } from './ui.js';
-import { countedFailures, holdsOf, isOvercome, readyOf, suspendedOf, waitingOf, withState, withStates } from './states.js';
+import {
+  countedFailures, holdsOf, isOvercome, readyOf, suspendedOf, waitingOf, withState, withStates, withoutAttempts,
+} from './states.js';
 import { Operations, Retry, actions, openAction, openBulk, openPause, openPost, openResume, retrying, runNow } from './actions.js';
 
 const pageLength = 100;
@@ -22,17 +24,19 @@ export const isNewestFirst = (filter) => /TRASHED|COMPLETE/.test(stateOf(filter)
 /** How many jobs a board has in one of the states of the tabs. */
 const sizeOf = (board, state) => ({
   '': board.unclaimed + board.claimed, ready: readyOf(board), waiting: waitingOf(board), suspended: suspendedOf(board),
+  held: board.held ?? 0,
   [everyState]: board.unclaimed + board.claimed + board.trashed + board.complete,
 }[state] ?? board[state]);
 const statesOf = ({ only, filter }) => (only ?? (terms(filter).includes(isSuspended) ? 'suspended' : stateOf(filter)) ?? '').toLowerCase();
 
-const tabs = ['On the board', 'Ready', 'Waiting', 'Suspended', 'Claimed', 'Trashed', 'Complete', 'All'];
+const tabs = ['On the board', 'Ready', 'Waiting', 'Suspended', 'Held', 'Claimed', 'Trashed', 'Complete', 'All'];
 
 const Tabs = ({ query, boards, children }) => html`
   <nav class="tabs" aria-label="State">
     ${tabs.map((label, index) => {
       const state = label === 'All' ? everyState : index ? label.toLowerCase() : '';
-      if (state === 'suspended' && state !== statesOf(query) && !boards?.some(suspendedOf)) return null;
+      const isRare = state === 'suspended' || state === 'held';
+      if (isRare && state !== statesOf(query) && !boards?.some((board) => sizeOf(board, state))) return null;
       return html`
         <a href=${stateLink(query.board, state, withoutState(query.filter))} aria-current=${state === statesOf(query) && !query.stored ? 'true' : undefined}>
           ${label} <span class="muted">${boards && !withoutState(query.filter) && count(boards.reduce((sum, board) => sum + sizeOf(board, state), 0))}</span></a>`;
@@ -49,11 +53,14 @@ const searchTime = 10000;
 const fillTime = 1000;
 const mostBoards = 30;
 
+const isOnTab = (job, only) => (only === 'held' ? job.held : !job.suspended && (job.shown === 'READY') === (only === 'ready'));
+
 async function searchBoard(board, { filter, only, cursor, stored }, signal) {
   const start = Date.now();
   const holds = await holdsOf(board, signal);
   const { status } = holds;
-  // Nodes don't select ready or waiting jobs, but they count them, so the search ends with the last one. Paused names and limited groups upset that count.
+  // Nodes don't select ready, waiting or held jobs, but they count them, so the search ends with the last one.
+  // Paused names and limited groups upset that count.
   const expected = only && status && !status.limited && !status.pauses.some((pause) => pause.name) ? sizeOf(status, only) : Infinity;
   const path = address(`${boardPath(board)}/jobs`, { filter, stored, order: isNewestFirst(filter) ? 'newest' : null, fresh: false });
   const jobs = [];
@@ -61,7 +68,7 @@ async function searchBoard(board, { filter, only, cursor, stored }, signal) {
   do {
     page = await getExactly(address(path, { cursor: page.cursor, limit }), signal);
     lost = lossesOf({ lost_ranges: lost }, page);
-    jobs.push(...(await withStates(page.jobs, holds, signal)).filter((job) => !only || (!job.suspended && (job.shown === 'READY') === (only === 'ready'))));
+    jobs.push(...(await withStates(page.jobs, holds, signal)).filter((job) => !only || isOnTab(job, only)));
     if (jobs.length >= expected && jobs.length < pageLength) page.cursor = null;
     if (only && !jobs.length) limit = 1000;
   } while (page.cursor && jobs.length < pageLength && Date.now() - start < (jobs.length ? fillTime : searchTime));
@@ -108,13 +115,23 @@ const oneLine = (text) => text && html`<code title=${escaped(text)}>${text}</cod
 /** What a suspended job waits for, in a few words. */
 function awaited({ step, count: number }) {
   if (number > 1) return html`<span class="awaited muted">for ${plural(number, 'step')}</span>`;
+  const retry = step.kind === 'sleep' && withoutAttempts(step.name, 'retries ');
+  if (retry && retry !== step.name) {
+    return html`<span class="awaited muted">${short(retry)} in <${Age} at=${step.until} ahead /></span>`;
+  }
   return html`<span class="awaited muted">${step.kind === 'sleep' ? html`wakes in <${Age} at=${step.until} ahead />`
     : short(step.signal ? `for signal ${step.signal}` : `for child ${step.name}`)}</span>`;
 }
 
+/** Since when a job is held, and when it is offered again. */
+const holdTimes = ({ held, isDelayed, not_before: until, state }) => html`
+  <span class="awaited muted">held for <${Age} at=${held.since} />${state === 'UNCLAIMED' && html`,
+    ${' '}offered again ${isDelayed ? html`in <${Age} at=${until} ahead />` : 'now'}`}</span>`;
+
 const columns = [
   ['Job', (job) => html`<${JobName} job=${job} />`, 'name'],
-  ['State', (job) => html`<${State} state=${job.shown} />${job.shown === 'SUSPENDED' && awaited(job.suspended)}${job.isDelayed && html`
+  ['State', (job) => html`<${State} state=${job.shown} />${job.shown === 'SUSPENDED' && awaited(job.suspended)}${
+    job.held ? holdTimes(job) : job.isDelayed && html`
     <span class="next muted"> ${job.claims ? 'retry' : 'starts'} in <${Age} at=${job.not_before} ahead /></span>`}`],
   // Lists have the results of complete jobs, but not their arguments.
   ['Arguments', (job) => oneLine(job.state === 'COMPLETE' ? brief(job.result).replace(/^(?=.)/, '→ ') : brief(job.details)), 'text arguments'],
@@ -124,7 +141,8 @@ const columns = [
   ['Age', (job) => html`<${Age} at=${job.created_on} />`, 'number'],
   ['Failures', (job) => countedFailures(job) > 0 && html`
     <span class=${isOvercome(job) ? 'muted' : 'late'}>${countedFailures(job)}${job.max_failures && `/${job.max_failures}`}</span>`, 'number'],
-  ['Last failure', (job) => html`<${Failure} text=${job.last_failure} isPast=${isOvercome(job)} />`, 'text'],
+  ['Last failure', (job) => (job.held ? html`<${Failure} text=${`Held: ${job.held.reason}`} />`
+    : html`<${Failure} text=${job.last_failure} isPast=${isOvercome(job)} />`), 'text'],
 ];
 
 const boardColumn = ['Board', (job) => html`<a href=${boardLink(job.board)}>${short(job.board)}</a>`, 'wraps'];
@@ -244,8 +262,9 @@ export function Jobs({ query }) {
   const recount = (isAll ? boards : status).reload;
   function change(changes) {
     const next = { ...query, cursor: null, ...changes };
+    const keepsTab = stateOf(next.filter) === (next.only === 'held' ? undefined : 'UNCLAIMED');
     if (next.job?.length === 36 && !caller.boards) go(['jobs', isAll ? 'default' : board, next.job]);
-    else go(['jobs'], { ...next, only: stateOf(next.filter) === 'UNCLAIMED' ? next.only : null });
+    else go(['jobs'], { ...next, only: keepsTab ? next.only : null });
   }
   return html`
     <${BoardHeading} title="Jobs" board=${board}>

@@ -25,7 +25,9 @@ const columnsFor = (boards) => [
   ['Board', (board) => html`
     <a href=${boardLink(board.board)}>${board.board}</a>
     ${board.paused && html` <span class="state paused"><${Sign} state="PAUSED" /> ${pauseText(board)}</span>`}
-    ${board.paused_names > 0 && html` <a class="state paused" href=${boardLink(board.board)}><${Sign} state="PAUSED" /> ${plural(board.paused_names, 'name')} paused</a>`}`, 'name'],
+    ${board.paused_names > 0 && html` <a class="state paused" href=${boardLink(board.board)}><${Sign} state="PAUSED" /> ${plural(board.paused_names, 'name')} paused</a>`}
+    ${board.held > 0 && html` <a class="state held" href=${stateLink(board.board, 'held')}>
+      <${Sign} state="HELD" /> ${count(board.held)} held</a>`}`, 'name'],
   number('Ready', readyOf),
   number('Waiting', waitingOf),
   ...(boards.some(suspendedOf) ? [number('Suspended', suspendedOf)] : []),
@@ -76,6 +78,9 @@ function findings(boards, nodes, state, recent, schedules) {
   }
   for (const board of boards.filter((one) => one.paused).slice(0, 5)) {
     add(`${board.board}: ${pauseText(board)}`, `${plural(board.unclaimed, 'job')} unclaimed`, boardLink(board.board));
+  }
+  for (const { board, held } of boards.filter((one) => one.held).slice(0, 5)) {
+    add(`${board}: ${plural(held, 'job')} held`, "strict workers can't go on", stateLink(board, 'held'));
   }
   for (const board of boards.filter((one) => waitOf(one) > longWait).sort((one, other) => waitOf(other) - waitOf(one)).slice(0, 5)) {
     add(`${board.board}: a job has been ready for ${span(waitOf(board))}`,

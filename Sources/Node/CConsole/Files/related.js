@@ -163,7 +163,8 @@ class Search {
   async count(box) {
     if (box.total > box.members.length) box.isWhole = false;
     if (box.isWhole || !box.group) {
-      const states = Map.groupBy(box.members, (job) => (['PAUSED', 'LIMITED', 'SUSPENDED'].includes(job.shown) ? 'WAITING' : job.shown));
+      const states = Map.groupBy(box.members, (job) =>
+        (['PAUSED', 'LIMITED', 'SUSPENDED', 'HELD'].includes(job.shown) ? 'WAITING' : job.shown));
       box.counts = Object.fromEntries([...states].map(([state, jobs]) => [state, jobs.length]));
       box.total = box.isWhole ? box.members.length : null;
       return;

@@ -1,6 +1,7 @@
 // Reads a job's family as the rows of a tree: from the first caller down through steps, children and on_trash jobs.
 import { ask, boardPath, caller } from './data.js';
 import { withState } from './states.js';
+import { foldAttempts } from './steps.js';
 
 /**
  * @typedef {{board: string, uuid: string}} Link
@@ -94,7 +95,7 @@ export async function readFamily(own, { choices, jobs, seconds, failing }, signa
       (leadsOn(step) ? 4 : failing.includes(step.child?.uuid) ? 3 : { pending: 2, failed: 1 }[step.state] ?? 0);
     const isDistant = job && next && line.length - place > 3;
     const shared = { level: level + (job ? 1 : 0), indent: indent + 1, owner: parent };
-    const rows = fold(job ? job.steps ?? [] : steps, salience, isDistant ? 1 : maxSingles).map((part) => ({
+    const rows = fold(job ? foldAttempts(job.steps ?? []) : steps, salience, isDistant ? 1 : maxSingles).map((part) => ({
       ...shared, id: `${parent.uuid} ${indent} ${part[0].name}`, steps: part, job: part.length === 1 && part[0].child,
     }));
     const hook = job?.on_trash_job && { board: job.board, uuid: job.on_trash_job };

@@ -1,4 +1,4 @@
-// What people call the state of a job. An unclaimed job that no worker can claim is suspended, waiting, paused or limited.
+// What people call the state of a job. An unclaimed job that no worker can claim is suspended, held, waiting, paused or limited.
 import { address, boardPath, get, now } from './data.js';
 
 /**
@@ -16,7 +16,8 @@ export function withState(job, pauses = [], isLimited = false) {
   // A job has `after_failed` only while it waits for others, and is `partial` while its details are lost.
   const isWaiting = isDelayed || job.after_failed || job.partial;
   const isPaused = pauses.some((pause) => pause.out && [null, job.name].includes(pause.name));
-  const unclaimed = job.suspended ? 'SUSPENDED' : isWaiting ? 'WAITING' : isPaused ? 'PAUSED' : isLimited ? 'LIMITED' : 'READY';
+  const unclaimed = job.suspended ? 'SUSPENDED' : job.held && isDelayed ? 'HELD'
+    : isWaiting ? 'WAITING' : isPaused ? 'PAUSED' : isLimited ? 'LIMITED' : 'READY';
   return { ...job, isDelayed, shown: job.state === 'UNCLAIMED' ? unclaimed : job.state };
 }
 
@@ -29,6 +30,16 @@ export const isOvercome = (job) => job.state === 'COMPLETE'
 
 /** @type {(job: Job) => number} The failures that count towards its limit. */
 export const countedFailures = (job) => job.failures - ((job.max_failures_is_default && job.overcome_failures) || 0);
+
+/** @type {(job: Job) => ?object} A failed step that a strict job may have made up for. Jobs in lists lack their steps. */
+export const handledFailure = (job) => job.strict && job.steps?.findLast((step) => step.state === 'failed' && step.handled);
+
+/**
+ * Events and suspensions have only the name of the sleep after a failed attempt, and events join several names.
+ * @type {(names: string, prefix: string) => string} Each such name becomes the prefix and the name of its step.
+ */
+export const withoutAttempts = (names, prefix) =>
+  names.replace(/(?<=^|, )\$attempt:(.*?):\d+(?=$|, | and \d+ more$)/gs, (_, step) => prefix + step);
 
 /** @type {(checkpoint: any) => boolean} */
 export const isEnvelope = (checkpoint) => checkpoint?.$steps?.constructor === Object;

@@ -1,6 +1,7 @@
 // A job's steps in order, and the signals that no wait has taken yet.
 import { useState } from './preact-10.27.2-htm-3.1.1.min.js';
-import { clock, count, html, span } from './format.js';
+import { clock, count, html, plural } from './format.js';
+import { length } from './axis.js';
 import { Age, Copy, JSONText, JobLink, Sign, brief } from './ui.js';
 import { isEnvelope, isFinished } from './states.js';
 import { openAction, restoreFrom } from './actions.js';
@@ -8,6 +9,8 @@ import { openAction, restoreFrom } from './actions.js';
 /**
  * @typedef {object} Job as in `openapi.json`
  * @typedef {object} Step as in `openapi.json`; one from a checkpoint has no times
+ * @property {Step[]} [attempts] the sleeps after its failed attempts, once they are folded into it
+ * @property {boolean} [isRetrying] it has attempts, but no outcome yet
  */
 
 const pageLength = 50;
@@ -22,6 +25,38 @@ function stepsOf({ steps = [], checkpoint }) {
   return [...all.values()];
 }
 
+/** @type {(attempt: Step) => boolean} A restore withdraws attempts, so that they are counted from 0 again. */
+const isCounted = ({ state }) => state !== 'withdrawn';
+
+/** @type {(name: string, attempts: Step[]) => Step} Stands for a step that has only attempts so far. */
+function retrying(name, attempts) {
+  const last = attempts.at(-1);
+  return {
+    name, attempts, isRetrying: true, kind: 'value', state: isCounted(last) ? 'pending' : 'reopened', value: last.value,
+    started_on: (attempts.find(isCounted) ?? last).started_on, until: last.state === 'pending' ? last.until : undefined,
+  };
+}
+
+/** @type {(steps: Step[]) => Step[]} Each step keeps its place, which decides what a restore from it drops. */
+export function foldAttempts(steps) {
+  const attemptsOf = Map.groupBy(steps.filter((step) => step.attempt_of), (step) => step.attempt_of);
+  const recorded = new Set(steps.map(({ name }) => name));
+  return steps.flatMap((step) => {
+    const name = step.attempt_of ?? step.name, attempts = attemptsOf.get(name);
+    if (!attempts) return step;
+    if (step.attempt_of) return step === attempts.at(-1) && !recorded.has(name) ? retrying(name, attempts) : [];
+    return step.state === 'reopened' && attempts.some(isCounted) ? retrying(name, attempts) : { ...step, attempts };
+  });
+}
+
+/** @type {(step: Step) => string} The last error is recorded in the step itself. */
+export function attemptsInWords({ attempts, state }) {
+  const counted = attempts.filter(isCounted).length, withdrawn = attempts.length - counted;
+  const kind = state === 'failed' ? 'earlier attempt' : 'failed attempt';
+  if (!counted) return `${plural(withdrawn, kind)} before a restore`;
+  return `${plural(counted, kind)}${withdrawn ? `, and ${count(withdrawn)} before a restore` : ''}`;
+}
+
 /** @param {{value: any}} properties A value may have a megabyte, so all of it is drawn only on demand. */
 function Value({ value }) {
   const [isOpen, setOpen] = useState(false);
@@ -32,17 +67,36 @@ function Value({ value }) {
       <summary><code>${line}</code></summary>${isOpen && html`<${JSONText} value=${value} />`}</details>`;
 }
 
+/** @param {{step: Step}} properties */
+function Attempts({ step }) {
+  const [isOpen, setOpen] = useState(false);
+  return html`
+    <details class="attempts" onToggle=${(event) => setOpen(event.target.open)}>
+      <summary>${attemptsInWords(step)}</summary>
+      ${isOpen && step.attempts.map((one) => html`
+        <div class="attempt" key=${one.name}>
+          <p class="muted">failed at ${clock(one.started_on)}${one.duration_ms && `, after ${length(one.duration_ms)}`}${
+            !isCounted(one) && ', before a restore'}</p>
+          <${Value} value=${one.value} />
+        </div>`)}
+    </details>`;
+}
+
 export const stepSigns = {
   pending: 'SUSPENDED', done: 'COMPLETE', failed: 'TRASHED', timed_out: 'WAITING', unstored: 'TRASHED', reopened: 'READY',
   withdrawn: 'WAITING',
 };
 
 /** @type {(step: Step, job: Job) => any} What the sign and the value leave unsaid. */
-function remark({ kind, state, until, signal, child, referenced }, job) {
+function remark({ kind, state, until, signal, child, referenced, handled, isRetrying }, job) {
   const isPending = state === 'pending';
   const end = isPending ? isFinished(job) && 'was pending when the job ended'
     : { withdrawn: 'lost its race, and was withdrawn', reopened: child ? 'will be called again' : 'will run again' }[state];
   if (end) return html`${child && html`child <${JobLink} to=${child} /> `}${end}`;
+  if (isRetrying) {
+    return until ? html`next attempt at ${clock(until)}, in <${Age} at=${until} ahead />` : 'next attempt is due or running';
+  }
+  if (job.strict && kind === 'value' && state === 'failed') return handled ? 'failed, and the job went on' : 'failed';
   switch (kind) {
     case 'sleep': return `${isPending ? 'sleeps' : 'slept'} until ${clock(until)}`;
     case 'signal':
@@ -56,11 +110,12 @@ function remark({ kind, state, until, signal, child, referenced }, job) {
 }
 
 /** @type {(step: Step, job: Job) => any} */
-function times({ kind, started_on: start, ended_on: end }, job) {
+function times({ kind, started_on: start, ended_on: end, duration_ms: ran }, job) {
   if (!start) return null;
   const soFar = !isFinished(job) && html`<${Age} at=${start} /> so far`;
-  const length = kind !== 'value' && (end ? span(Date.parse(end) - Date.parse(start)) : soFar);
-  return html`<time datetime=${start} title=${clock(start, { milliseconds: true })}>${clock(start)}</time>${length && html`, ${length}`}`;
+  const took = kind === 'value' ? ran && length(ran) : end ? length(Date.parse(end) - Date.parse(start)) : soFar;
+  return html`
+    <time datetime=${start} title=${clock(start, { milliseconds: true })}>${clock(start)}</time>${took && html`, ${took}`}`;
 }
 
 /**
@@ -82,15 +137,17 @@ function Pages({ items, first = 0, children }) {
 
 /** @param {{job: Job, changed: () => void}} properties Opens at the first step that is pending. */
 export function Steps({ job, changed }) {
-  const steps = stepsOf(job);
-  const restore = ({ name }) => html`
+  const steps = foldAttempts(stepsOf(job));
+  // Nodes know a step only once it has an outcome, and every restore repeats one that has none.
+  const restore = ({ name, isRetrying }) => !isRetrying && html`
     <button class="quiet" onClick=${() => openAction(restoreFrom(name), [job], changed)}>Restore from here…</button>`;
   return steps.length > 0 && html`
     <section class="panel steps">
-      <h2>Steps <${Copy} text=${() => JSON.stringify(steps)} what="steps" /></h2>
+      <h2>Steps <${Copy} text=${() => JSON.stringify(stepsOf(job))} what="steps" /></h2>
       <${Pages} items=${steps} first=${Math.max(0, steps.findIndex(({ state }) => state === 'pending'))}>${(step) => html`
         <span><${Sign} state=${stepSigns[step.state] ?? 'WAITING'} /> ${step.name}</span>
-        <div><p>${remark(step, job)}</p><${Value} value=${step.value} /></div>
+        <div><p>${remark(step, job)}</p><${Value} value=${step.value} />
+          ${step.attempts && html`<${Attempts} step=${step} />`}</div>
         <div class="when muted"><p>${times(step, job)}</p>${restoreFrom(step.name).fits(job) && restore(step)}</div>`}<//>
     </section>`;
 }

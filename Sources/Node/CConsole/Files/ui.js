@@ -6,7 +6,7 @@ import { clock, count, escaped, html, span, uuidStart } from './format.js';
 /** Each state with its sign, so that colour is never all that tells them apart. */
 const states = {
   READY: ['○', 'Ready'], WAITING: ['◔', 'Waiting'], PAUSED: ['‖', 'Paused'], LIMITED: ['◑', 'Limited'], CLAIMED: ['●', 'Claimed'],
-  SUSPENDED: ['◇', 'Suspended'], COMPLETE: ['✓', 'Complete'], TRASHED: ['✕', 'Trashed'],
+  SUSPENDED: ['◇', 'Suspended'], HELD: ['△', 'Held'], COMPLETE: ['✓', 'Complete'], TRASHED: ['✕', 'Trashed'],
 };
 
 export const Sign = ({ state }) => html`<span class="sign ${state.toLowerCase()}" aria-hidden="true">${states[state][0]}</span>`;

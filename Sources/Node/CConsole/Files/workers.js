@@ -39,7 +39,7 @@ const columns = [
   ['Boards', ({ name, boards }) => boards.map((board, index) => html`
     ${index > 0 && ', '}<a href=${boardLink(board, `owner=${JSON.stringify(name)}`)}>${board}</a>`), 'wraps'],
   ['Jobs', ({ jobs }) => html`
-    ${jobs.slice(0, shownJobs).map((job) => html`<span class="held"><${JobName} job=${job} /></span>`)}
+    ${jobs.slice(0, shownJobs).map((job) => html`<span class="owned"><${JobName} job=${job} /></span>`)}
     ${jobs.length > shownJobs && html`<span class="muted">and ${count(jobs.length - shownJobs)} more</span>`}`, 'wraps'],
   ['Last seen', ({ heard }) => html`<${Age} at=${heard} />`, 'number'],
   ['Lease ends in', ({ lease, jobs }) => (lease ? html`<${Age} at=${lease} ahead />` : jobs.length > 0 && 'with its session'), 'number'],
