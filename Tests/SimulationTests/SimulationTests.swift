@@ -46,7 +46,7 @@ import Testing
         let coverage = Self.sweep(nodes: 3, seeds: seeds.prefix(8)).coverage
         let points: [CoveragePoint] = [
             .suspensions, .signalsReceived, .childrenEnded, .hooksFired, .stepsReset, .jobsSetAside, .racesWon, .jobsContinued,
-            .stepsRecordedLate, .hooksHeldBack, .signalsMissed,
+            .stepsRecordedLate, .hooksHeldBack, .signalsMissed, .attemptsRepeated, .workflowsHeld,
         ]
         var missing = points.filter { coverage[$0] == 0 }
         // Any change of the code changes what a seed meets.

@@ -103,6 +103,7 @@ extension GoldenSamples {
             "holdJobs", .holdJobs([JobHold(JobLink(board: "d", id: id, position: 9), key: 11, isHeld: true, fence: 12)]),
             "9400ac02050101016400112233445546778899aabbccddeeff090b010c"
         ),
+        ("prolongClaims", .prolongClaims(milliseconds: 300), "9500ac020501ac02"),
     ]
 
     private static var archivePlan: ArchivePlan {

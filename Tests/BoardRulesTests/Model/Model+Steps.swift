@@ -94,7 +94,7 @@ extension Model {
         case .value: entry.state = .done
         case .error: entry.state = .failed
         case .unstored: entry.state = .unstored
-        case .sleep: entry.kind = .sleep
+        case .sleep, .attempt: entry.kind = .sleep
         case .signal(let name, _): (entry.kind, entry.signal) = (.signal, name)
         case .child: (entry.kind, entry.child, entry.childBoard) = (.child, child, board)
         }

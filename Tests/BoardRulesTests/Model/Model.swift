@@ -107,9 +107,9 @@ final class Model {
             want.stepSupport = stepSupport
             return [try claim(id, want)]
         case .workflow(.record(let want)): try record(want)
-        case .workflow(.continueWith(let claim, let details, let unread)):
+        case .workflow(.continueWith(let claim, let details, let unread, _)):
             continueJob(try held(claim), with: details, unread: unread)
-        case .workflow(.windUp(let claim, let steps, let hasEnded)): try windUp(claim, steps, hasEnded: hasEnded)
+        case .workflow(.windUp(let claim, let steps, let hasEnded, _)): try windUp(claim, steps, hasEnded: hasEnded)
         case .workflow(.signal(let name, let target, let signal, let value)): try send(signal, value, to: target, on: name)
         case .workflow(.restore(let name, let id, let reset, let revives)):
             let item = try restorable(id, on: name, hasReset: true)
@@ -156,7 +156,7 @@ final class Model {
             restore(item)
             reviveDependants(of: [item], order: jobs(.restored))
         case .cancel(let name, let id): try cancel(try find(id, on: name))
-        case .purgeFinished, .planArchive, .stepStoredPurge, .moveResults, .holdJobs:
+        case .purgeFinished, .planArchive, .stepStoredPurge, .moveResults, .holdJobs, .prolongClaims:
             preconditionFailure("the model has no disks")
         case .flow(let name, .setSchedule(let schedule)): setSchedule(schedule, on: board(name))
         case .flow(let name, .deleteSchedule(let schedule)): try deleteSchedule(schedule, on: board(name))

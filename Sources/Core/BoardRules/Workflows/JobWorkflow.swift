@@ -41,7 +41,8 @@ package final class JobWorkflow: Sendable, Equatable {
             guard let suspension else { return false }
             return name == "*"
                 || suspension.awaited.prefix(64).contains { offset in
-                    steps[offset].name.hasSameBytes(as: name) || steps[offset].signal?.hasSameBytes(as: name) == true
+                    let step = steps[offset]
+                    return step.name.hasSameBytes(as: name) || (step.signal ?? step.attemptOf)?.hasSameBytes(as: name) == true
                 }
         }
 

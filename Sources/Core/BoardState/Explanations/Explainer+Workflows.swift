@@ -144,7 +144,9 @@ extension JobRecord {
     /// Why it keeps failing; nil if it doesn't.
     fileprivate var trouble: WaitReason? {
         let next = state == .unclaimed && !isReady ? notBefore : nil
-        if let hold = strictness.hold { return WaitReason(hold, until: next) }
+        if let hold = strictness.hold {
+            return WaitReason(.held, until: next, failures: Int(hold.count), text: "it is held: \(hold.reason)")
+        }
         if let values = workflow?.values, let wait = values.suspension {
             return wait.awaited.lazy.compactMap { WaitReason(attempt: values.steps[$0], among: values.steps) }.first
         }
@@ -155,15 +157,12 @@ extension JobRecord {
 }
 
 extension WaitReason {
-    init(_ hold: WorkflowHold, until: JobTimestamp?) {
-        self.init(.held, until: until, failures: Int(hold.count), text: hold.reason)
-        since = hold.since
-    }
-
     /// Nil unless the step is the sleep after an attempt.
     fileprivate init?(attempt step: JobStep, among steps: StepList) {
         guard let failed = step.attemptOf else { return nil }
-        let error = String(decoding: step.value.prefix(1024), as: UTF8.self)
+        // The libraries record an object with a message.
+        let message = JSONMember.all(in: step.value)?.first { $0.name.elementsEqual("message".utf8) }?.value
+        let error = String(decoding: (message ?? step.value).prefix(1024), as: UTF8.self)
         self.init(.stepBackoff, until: step.until, failures: steps.failedAttempts(of: failed), text: error)
         name = failed
     }

@@ -26,7 +26,10 @@ package struct Explainer {
             explanation.reasons = dependencyReasons(of: slot) + workflowReasons(of: slot)
             if job.lacksDetails { explanation.reasons.insert(WaitReason(.detailsLost), at: 0) }
             if let hold = job.strictness.hold {
-                explanation.reasons.append(WaitReason(hold, until: job.isReady ? nil : job.notBefore))
+                var held = WaitReason(
+                    .held, until: job.isReady ? nil : job.notBefore, failures: Int(hold.count), text: hold.reason)
+                held.since = hold.since
+                explanation.reasons.append(held)
             } else if !job.isReady, !job.isHeldBack || job.notBefore ?? machine.now > machine.now {
                 explanation.reasons.append(delay(of: slot))
             }
