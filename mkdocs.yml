@@ -78,6 +78,7 @@ nav:
       - Budgets.md
       - Glossary.md
       - Compatibility.md
+      - Without strict: [Compatibility/*.md]
       - ../CHANGELOG.md
   - Internals:
       - ../ARCHITECTURE.md
