@@ -181,7 +181,8 @@ extension JobboardClient {
 
     @inline(__always)
     func outcome(of command: Command, timeout: Duration?) async throws(JobboardError) -> Outcome {
-        try await ask(.write(command), timeout: timeout).outcome()
+        try command.checkAgainstHandler()
+        return try await ask(.write(command), timeout: timeout).outcome()
     }
 
     static func lease(_ lease: Duration?) -> UInt32? {

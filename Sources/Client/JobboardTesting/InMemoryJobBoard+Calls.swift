@@ -120,8 +120,11 @@ extension InMemoryJobBoard {
 
     /// The jobs on the board, by priority and then posting order.
     public func jobs(unclaimedOnly: Bool, ensureFresh: Bool) -> JobSequence {
-        let query = JobsQuery(board: name, states: unclaimedOnly ? [.unclaimed] : [])
-        return JobSequence(query) { [self] query throws(JobboardError) in
+        jobs(matching: JobsQuery(board: name, states: unclaimedOnly ? [.unclaimed] : []))
+    }
+
+    func jobs(matching query: JobsQuery) -> JobSequence {
+        JobSequence(query) { [self] query throws(JobboardError) in
             try state.withLock { state throws(JobboardError) in
                 try state.read { machine throws(JobboardError) in try machine.jobs(query) }
             }
@@ -157,7 +160,8 @@ extension InMemoryJobBoard {
     }
 
     func run(_ command: Command) throws(JobboardError) -> Outcome {
-        try change { $0.run(command) }.get()
+        try command.checkAgainstHandler()
+        return try change { $0.run(command) }.get()
     }
 
     func change(_ command: Command) throws(JobboardError) -> Job {

@@ -14,7 +14,8 @@ extension InMemoryJobBoard: TrashingJobBoard {
     }
 }
 
-extension InMemoryJobBoard: ReadableJobBoard {
+extension InMemoryJobBoard: ListingJobBoard {
+    package func unfinishedJobs(on board: String) -> JobSequence { jobs(matching: JobsQuery(board: board)) }
     package func current(_ job: Job) async -> Job? { try? await self.job(job.id, board: job.board) }
     package func group(of job: Job) async -> GroupStatus? { await flowControl(board: job.board).group(of: job) }
 }

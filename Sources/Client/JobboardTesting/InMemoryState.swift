@@ -27,6 +27,7 @@ struct InMemoryState: Sendable {
     private struct OpenSession: Sendable {
         var number: UInt64
         var key: SessionKey
+        var worker: String
         var ttl: Duration
         var deadline: Duration
     }
@@ -64,6 +65,25 @@ struct InMemoryState: Sendable {
     mutating func skip(_ duration: Duration) {
         skipped += .milliseconds(min(duration.clampedMilliseconds, BoardLimits().delayMilliseconds))
         move(to: now)
+    }
+
+    var date: JobTimestamp { timestamp(now) }
+
+    /// Moves the date to the next timer before the target, if the workers have no jobs and all their claims wait. Returns whether
+    /// they are idle at the target.
+    mutating func jumpIfIdle(_ claims: [(worker: String, count: Int)], toward target: JobTimestamp) -> Bool {
+        guard claims.allSatisfy({ isIdle($0.worker, claims: $0.count) }) else { return false }
+        guard date < target else { return true }
+        let leap = UInt64(max(1, min(target, machine.nextWake ?? target).milliseconds - date.milliseconds))
+        if machine.format.has(.testClock) { _ = apply(.prolongClaims(milliseconds: leap)) }
+        skip(.milliseconds(leap))
+        return false
+    }
+
+    private func isIdle(_ worker: String, claims: Int) -> Bool {
+        let open = waiting.count { if case .claim(let want) = $0.query { want.who == worker } else { false } }
+        let slots = owningSessions.filter { $0.worker == worker }.compactMap { machine.owningSessionSlot(of: $0.key) }
+        return open >= claims && slots.allSatisfy { machine.fences(ofSessionIn: $0).isEmpty }
     }
 
     mutating func takeDecided() -> [@Sendable () -> Void] {
@@ -123,7 +143,7 @@ struct InMemoryState: Sendable {
             key, who: worker, ttlMilliseconds: UInt32(clamping: ttl.clampedMilliseconds))
         return run(command).map { outcome in
             guard case .sessionOpened(let number) = outcome else { preconditionFailure("\(outcome) for a new session") }
-            owningSessions.append(OpenSession(number: number, key: key, ttl: ttl, deadline: now + ttl))
+            owningSessions.append(OpenSession(number: number, key: key, worker: worker, ttl: ttl, deadline: now + ttl))
             return number
         }
     }

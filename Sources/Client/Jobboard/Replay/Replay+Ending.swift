@@ -7,6 +7,7 @@ extension Replay {
         case suspend(SuspensionPlan)
         /// `unread`: the waits whose signals go back to the inbox.
         case continueWith(details: [UInt8], unread: [String])
+        case ending(Ending)
     }
 
     /// Whether other branches may be on their way to a step, so that the run should not unwind at once.
@@ -23,8 +24,10 @@ extension Replay {
 
     /// Nil unless the run has unwound.
     var interruption: Interruption? {
+        if let ending = strict?.ending { return .ending(ending) }
         guard let halts = gate.finalHalts else { return nil }
         for case .continuing(let details) in halts { return .continueWith(details: details, unread: unreadWaits) }
+        if let reason = skippedWait { return .ending(.hold(reason)) }
         return .suspend(plan(for: halts.compactMap(\.wait)))
     }
 
@@ -45,7 +48,7 @@ extension Replay {
     /// For a run that trashes its job: a failed child that a restore won't call again, since the job has waited or called since.
     /// The job may only have reported that failure. Nil if the run ends with the error of a step.
     var childThatStaysFailed: String? {
-        guard claim.hasRaces, !thrown.hasUnhandled else { return nil }
+        guard claim.hasRaces, !isStrict, !thrown.hasUnhandled else { return nil }
         guard let last = claim.steps.last(where: { $0.kind != .value }) else { return nil }
         return claim.steps.first { (step: JobStep) -> Bool in
             guard step.kind == .child, step.state == .failed, !step.isUnhandled, let end = step.endedOn else { return false }

@@ -13,7 +13,12 @@ extension Replay {
 
     /// The handler asks for a step. After `run` comes `beginWork`, or `abandon(step:)` if the outcome could not be stored.
     mutating func step(_ name: String, in branch: Branches.ID, checkpoint: StepEnvelope) throws(Refusal) -> StepAnswer {
+        let failed = branch == branches.root && !isStrict ? branches.failedStep : nil
+        if let failed, failed != name, thrown.groups[failed] == nil, claim[name] == nil, checkpoint.result(of: name) == nil {
+            hint = "a step has begun after another step's error was caught, and a later run may take the other path too"
+        }
         branches.note(branch, running: name, recordedAt: claim.offset(of: name))
+        try checkForm(of: name, hasMembers: false)
         let earlier = try take(name, for: .value, checkpoint: checkpoint)
         // The Python worker keeps a result in the checkpoint if an error or a mark has taken the name.
         if earlier?.state != .done, let stored = checkpoint.result(of: name) { return .replay(stored) }
@@ -28,7 +33,7 @@ extension Replay {
     /// - Parameter isMarked: the checkpoint says that the result could not be stored.
     private static func answer(to name: String, recorded: JobStep?, isMarked: Bool) throws(Refusal) -> StepAnswer {
         if recorded.map({ $0.state == .unstored }) ?? isMarked { throw .unstored(step: name) }
-        guard let recorded else { return .run }
+        guard let recorded, recorded.state != .reopened else { return .run }
         return recorded.state == .failed ? .failed(recorded) : .replay(recorded.value)
     }
 
@@ -66,7 +71,15 @@ extension Replay {
     mutating func ended(step name: String, in branch: Branches.ID, error: (any Error)?, isKept: Bool) {
         gate.failures[name] = error
         if error != nil { branches.note(branch, failing: name) }
-        if isKept { thrown.groups[name] = [name] }
+        guard isKept else { return }
+        thrown.groups[name] = [name]
+        raise([name])
+    }
+
+    /// The handler posts or signals. That is a repeat if earlier runs have got further.
+    mutating func noteWriteOutsideStep() {
+        guard claim.steps.hasUnasked(besides: names, reached: branches.reached) else { return }
+        hint = "a handler posts or signals between steps, which it repeats whenever its job resumes"
     }
 
     // MARK: Versions
@@ -92,8 +105,10 @@ extension Replay {
     /// - Parameter replayed: how many of the claim's steps the run had asked for at the last call; nil at the first.
     /// - Returns: the step to store; nil if other branches may yet ask for the job's steps, and should get time to.
     mutating func choosePath(_ step: String, in branch: Branches.ID, checkpoint: StepEnvelope, replayed: inout Int?) -> NewStep? {
+        // A strict run doesn't tell its other branches apart.
+        let own: [Int] = isStrict && branch != branches.root ? [] : branches.offsets[branch] ?? []
         let hasPassed =
-            claim.steps.hasPassed(besides: names, own: branches.offsets[branch] ?? [], isConcurrent: branches.isConcurrent)
+            claim.steps.hasPassed(besides: names, own: own, isConcurrent: branches.isConcurrent)
             || checkpoint.stepNames.contains { !JobStep.isInternal(name: $0) && !names.contains(Array($0.utf8)) }
         let count = claim.steps.count { names.contains(Array($0.name.utf8)) }
         if hasPassed, count != replayed {

@@ -13,11 +13,11 @@ extension Replay {
 
     struct WaitRequest: Sendable {
         enum Kind: Sendable {
-            /// A sleep, or a wait for a signal.
-            case single(WaitNames.Choice)
-            case calls
+            /// A sleep, or a wait for a signal. A strict run has no choice.
+            case single(WaitNames.Choice?)
+            case calls(list: String?)
             /// The members that the handler now lists, which may differ from the recorded ones.
-            case race(members: [String])
+            case race(members: [NewStep])
         }
 
         let kind: Kind
@@ -25,6 +25,8 @@ extension Replay {
         /// The board of the children.
         let board: String?
         let branch: Branches.ID
+        /// The name that the handler has given to a sleep, wait or race.
+        var family = ""
 
         var isRace: Bool { if case .race = kind { true } else { false } }
     }
@@ -41,6 +43,7 @@ extension Replay {
     /// Whether the wait would be the first of its name to take a step that has another signal. That is right after a deployment
     /// has renamed the signal, but not if the step is another branch's, so other branches should get time to ask first.
     mutating func shouldYield(before wait: NewStep, in branch: Branches.ID) -> Bool {
+        guard !isStrict else { return false }
         let names = waitNames ?? WaitNames(claim.steps)
         waitNames = names
         return branch == branches.root && names.isRenamed(wait.name, marked(wait, in: branch))
@@ -49,6 +52,13 @@ extension Replay {
 
     /// The handler asks for a sleep, or waits for a signal.
     mutating func request(_ wait: NewStep, from origin: Origin) throws(Refusal) -> WaitRequest {
+        if isStrict {
+            branches.note(origin.branch)
+            let new = wait.named(try number(wait.name, isRace: false))
+            try checkForm(of: new.name, hasMembers: false)
+            try checkSignal(of: new)
+            return try Self.request(.single(nil), [new], on: nil, from: origin, family: wait.name)
+        }
         let wait = marked(wait, in: origin.branch)
         let (choice, digest) = choose(wait.name, for: [wait], isRace: false, in: origin.branch)
         if choice.ground == .renamed { warn(.renamed, wait.warningOfRenamedSignal) }
@@ -61,9 +71,10 @@ extension Replay {
     /// - Parameter list: the name of a `callAll`; nil for a single call, which has its step's name.
     mutating func request(calls: [NewStep], list: String?, on board: String, from origin: Origin) throws(Refusal) -> WaitRequest {
         branches.note(origin.branch)
+        if let list { try checkList(list, of: calls) } else { try checkForm(of: calls[0].name, hasMembers: false) }
         let calls = list.map { claim.steps.placing(calls, under: $0) } ?? calls
         if let mismatch = claim.steps.mismatch(among: calls) { warn(.otherChild, mismatch) }
-        return try Self.request(.calls, calls, on: board, from: origin)
+        return try Self.request(.calls(list: list), calls, on: board, from: origin)
     }
 
     /// The handler races waits. Once a race is recorded, its recorded members count, until a restore reopens them all.
@@ -74,25 +85,29 @@ extension Replay {
             throw .invalid("first '\(name)' needs 1 to \(Self.limits.stepsAtOnce) waits, not \(waits.count)")
         }
         guard claim.hasRaces else { throw .unsupported(request: "first '\(name)'") }
-        let (choice, digest) = choose(name, for: waits, isRace: true, in: origin.branch)
-        var members = waits.indices.map { waits[$0].named("\(choice.name)[\($0)]") }
-        for index in members.indices where members[index].child == nil { members[index].digest = digest }
-        let recorded = claim.steps.members(of: choice.name)
+        branches.note(origin.branch)
+        let chosen = isStrict ? nil : choose(name, for: waits, isRace: true, in: origin.branch)
+        let stem: String = if let chosen { chosen.0.name } else { try number(name, isRace: true) }
+        var members = waits.indices.map { waits[$0].named("\(stem)[\($0)]") }
+        for index in members.indices where members[index].child == nil { members[index].digest = chosen?.digest ?? 0 }
+        let recorded = claim.steps.members(of: stem)
         if recorded.contains(where: { $0.race == 0 }) {
-            throw .changed("step '\(recorded[0].name)' was not recorded by first; rename it")
+            throw mismatch("step '\(recorded[0].name)' was not recorded by first; rename it")
         }
-        if let mismatch = claim.steps.mismatch(among: members) { warn(.otherChild, mismatch) }
+        try checkForm(of: stem, hasMembers: true)
+        try checkRace(stem, recorded, against: members)
+        if let stranger = claim.steps.mismatch(among: members) { warn(.otherChild, stranger) }
         let steps = recorded.allSatisfy { $0.state == .reopened } ? members : recorded.map(NewStep.init(placeholderFor:))
-        return try Self.request(.race(members: members.map(\.name)), steps, on: board, from: origin)
+        return try Self.request(.race(members: members), steps, on: board, from: origin, family: name)
     }
 
     private static func request(
-        _ kind: WaitRequest.Kind, _ steps: [NewStep], on board: String?, from origin: Origin
+        _ kind: WaitRequest.Kind, _ steps: [NewStep], on board: String?, from origin: Origin, family: String = ""
     ) throws(Refusal) -> WaitRequest {
         if origin.isInsideStep, let first = steps.first {
             throw .invalid("'\(first.name)' can't wait inside another step, whose work would be repeated")
         }
-        return WaitRequest(kind: kind, steps: steps, board: board, branch: origin.branch)
+        return WaitRequest(kind: kind, steps: steps, board: board, branch: origin.branch, family: family)
     }
 
     private func marked(_ wait: NewStep, in branch: Branches.ID) -> NewStep {
@@ -109,8 +124,10 @@ extension Replay {
         var digest = branches.takeDigest(of: branch)
         var names = waitNames.take() ?? WaitNames(claim.steps)
         let choice = names.take(
-            name, for: wanted, isRace: isRace, branch: digest, isConcurrent: branches.isConcurrent, mayTakeRenamed: isOfRoot)
+            name, for: wanted, isRace: isRace, branch: digest, isConcurrent: branches.isConcurrent,
+            mayTakeRenamed: isRace ? !branches.isConcurrent : isOfRoot)
         waitNames = names
+        if isRace, branch == branches.root, names.renamed.contains(Array(name.utf8)) { digest = WaitNames.digestAfterRenaming }
         if isOfRoot {
             let isAfterRenaming = wanted[0].signal != nil && names.renamed.contains(Array(name.utf8))
             digest = isAfterRenaming ? WaitNames.digestAfterRenaming : wanted[0].digest
@@ -129,6 +146,12 @@ extension Replay {
             let earlier = try take(new.name, for: new.stepKind, checkpoint: checkpoint)
             if earlier?.isSettled != true || request.isRace { wait.names.append(new.name) }
             if earlier == nil || earlier?.state == .reopened { wait.new.append(new) }
+        }
+        if let strict, !wait.new.isEmpty {
+            wait.handled = strict.raised
+            if case .calls(let list?) = request.kind, claim[SuspensionPlan.mark(ofParts: list)] == nil {
+                wait.partsMark = NewStep(SuspensionPlan.mark(ofParts: list), .value(Array("\(request.steps.count)".utf8)))
+            }
         }
         let offsets: [Int] = request.steps.compactMap { claim.offset(of: $0.name) }
         let starts: [JobTimestamp] = offsets.map { claim.steps[$0].startedOn }
@@ -166,30 +189,30 @@ extension Replay {
     /// The request's task was cancelled.
     /// - Parameter wait: nil unless the request had halted.
     mutating func cancelled(_ request: WaitRequest, haltedFor wait: SuspensionPlan.Wait?) {
+        strict?.waiting.remove(Array(request.family.utf8))
         cancelledWaits += wait?.names.prefix(1) ?? []
         guard case .single(let choice) = request.kind, request.steps[0].signal != nil, request.steps[0].deadline == nil else {
             return
         }
         // The step may be recorded, and would then take the signal that the next wait is for.
-        abandon(step: choice.name)
-        waitNames?.putBack(choice)
+        abandon(step: request.steps[0].name)
+        if let choice { waitNames?.putBack(choice) } else { putBack(request.family) }
     }
 
     /// For a request whose wait is settled.
     mutating func outcome(of request: WaitRequest) throws(Refusal) -> WaitOutcome {
+        strict?.waiting.remove(Array(request.family.utf8))
         for new in request.steps { unread.remove(Array(new.name.utf8)) }
         var outcome = WaitOutcome(steps: request.steps.compactMap { step(named: $0.name) }.filter(\.isSettled))
         switch request.kind {
         case .single:
             guard let step = outcome.steps.first, step.state == .timedOut else { return outcome }
             thrown.groups[step.name] = [step.name]
+            raise([step.name])
             return WaitOutcome(steps: [step], failed: step)
         case .race(let members):
             let winner = outcome.steps[0]
-            guard let index = members.firstIndex(where: { $0.hasSameBytes(as: winner.name) }) else {
-                throw .changed("step '\(winner.name)' has won, but first now has only \(members.count) waits")
-            }
-            outcome = WaitOutcome(steps: [winner], index: index)
+            outcome = WaitOutcome(steps: [winner], index: try position(of: winner, among: members))
         case .calls: break
         }
         // The handler gets the same child's error in whatever order it lists them.
@@ -199,6 +222,7 @@ extension Replay {
         guard let first = failed.first, first.child != nil else { return outcome }
         thrown.groups[first.name] = failed.map(\.name)
         thrown.children += failed
+        raise(failed.map(\.name))
         outcome.failed = first
         return outcome
     }

@@ -4,7 +4,10 @@ import BoardRules
 /// hour. So the waits beside working steps are recorded at once, and go on when the run learns that they are settled.
 extension Replay {
     /// The waits to record and to poll now.
-    var watchedWaits: [SuspensionPlan.Wait] { working.isEmpty ? [] : gate.waits }
+    var watchedWaits: [SuspensionPlan.Wait] {
+        if case .hold = strict?.ending { return gate.waits.filter { !working.isEmpty && $0.new.isEmpty } }
+        return working.isEmpty ? [] : gate.waits
+    }
 
     /// The plan for the waits, without the steps that this run has recorded.
     func plan(for waits: [SuspensionPlan.Wait]) -> SuspensionPlan {
@@ -18,6 +21,7 @@ extension Replay {
         let (count, bytes) = size(of: request.steps, on: request.childBoard)
         space.add(count: count, bytes: bytes)
         hasProgressed = true
+        reported(handled: request.handled)
         for new in request.steps { news.learn(JobStep(pending: new, at: now)) }
     }
 
@@ -48,7 +52,7 @@ extension Replay {
 }
 
 extension JobStep {
-    fileprivate init(pending new: NewStep, at now: JobTimestamp) {
+    init(pending new: NewStep, at now: JobTimestamp) {
         self.init(new.name, new.stepKind, startedOn: now)
         if case .after(let length) = new.deadline { until = now.adding(milliseconds: Int64(clamping: length)) }
         if case .at(let time) = new.deadline { until = time }

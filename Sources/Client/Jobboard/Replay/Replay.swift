@@ -14,10 +14,13 @@ struct Replay: Sendable {
         let hasRaces: Bool
         /// The names of the versions whose new path the job has taken.
         let trueVersions: [[UInt8]]
+        /// Whether strict runs have recorded steps of the job.
+        let isBegunStrictly: Bool
         private var offsets: [[UInt8]: Int] = [:]
 
-        init(_ steps: StepList, hasRaces: Bool) {
-            self.steps = steps
+        init(_ values: JobWorkflow.Values, hasRaces: Bool) {
+            steps = values.steps
+            isBegunStrictly = values.strictness != .off
             self.hasRaces = hasRaces
             trueVersions = steps.filter(\.isTrueVersion).map { Array($0.name.utf8) }
             for (offset, step) in steps.enumerated() { offsets[Array(step.name.utf8)] = offset }
@@ -84,10 +87,15 @@ struct Replay: Sendable {
     var cancelledWaits: [String] = []
     var thrown = ThrownErrors()
     var versions: [[UInt8]: (answer: Bool, isStored: Bool)] = [:]
+    /// Nil unless the run follows the rules of strict apps.
+    var strict: Strict?
+    /// A fault of this run that strict would have prevented, until it is logged.
+    var hint: String?
     private var warnings: (untaken: [Warning], texts: Set<String>) = ([], [])
 
-    init(_ values: JobWorkflow.Values, hasRaces: Bool) {
-        claim = Claim(values.steps, hasRaces: hasRaces)
+    init(_ values: JobWorkflow.Values, hasRaces: Bool, isStrict: Bool = false) {
+        claim = Claim(values, hasRaces: hasRaces)
+        strict = isStrict ? Strict(values.steps) : nil
         news = StepNews(values)
         space = StepSpace(count: values.entryCount, bytes: values.entryBytes)
     }
@@ -113,7 +121,7 @@ struct Replay: Sendable {
         let step: JobStep? = step(named: name)
         let found: JobStep.Kind = step?.kind ?? (checkpoint.result(of: name) == nil ? kind : .value)
         guard found == kind else {
-            throw .changed(
+            throw mismatch(
                 "step '\(name)' was recorded as a \(found.name), but the handler now asks for a \(kind.name); rename it")
         }
         return step

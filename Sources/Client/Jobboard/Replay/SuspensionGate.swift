@@ -8,6 +8,8 @@ struct SuspensionGate: Sendable {
     enum Halt: Sendable {
         case wait(SuspensionPlan.Wait)
         case continuing(details: [UInt8])
+        /// See `Replay.Ending`.
+        case ending
 
         var wait: SuspensionPlan.Wait? { if case .wait(let wait) = self { wait } else { nil } }
     }

@@ -11,6 +11,10 @@ struct SuspensionPlan: Sendable {
         /// The board of the children.
         var board: String?
         var isRace = false
+        /// In a strict run, the errors that the handler had got before it asked for the new steps.
+        var handled: [String] = []
+        /// In a strict run, the step that says how many children a `callAll` has. It is recorded if they are called in parts.
+        var partsMark: NewStep?
     }
 
     struct Request: Sendable {
@@ -18,6 +22,7 @@ struct SuspensionPlan: Sendable {
         /// Nil while the request has no children.
         var childBoard: String?
         var isRace = false
+        var handled: [String] = []
         fileprivate var bytes = 0
     }
 
@@ -28,7 +33,7 @@ struct SuspensionPlan: Sendable {
     /// For steps that are recorded already.
     init(_ wait: StepWait) { self.wait = wait }
 
-    init(_ waits: [Wait]) {
+    init(_ waits: [Wait], isPartial: Bool = false) {
         let limits = BoardLimits()
         // The next run waits for whatever is left out. Of several waits, each may be the first that can go on, and none but a
         // race can before its last step is settled.
@@ -45,7 +50,14 @@ struct SuspensionPlan: Sendable {
                 for step in wait.new { add(step, on: wait.board, limits) }
             }
         }
+        let new = waits.filter { !$0.new.isEmpty }
+        let marks = isPartial || requests.count > 1 ? new.compactMap(\.partsMark) : []
+        if !marks.isEmpty { requests.insert(Request(steps: marks), at: 0) }
+        requests[0].handled = Array(Set(new.flatMap(\.handled)).sorted().prefix(limits.stepsAtOnce))
     }
+
+    /// The name of a list's `partsMark`. Every release takes it for an internal step.
+    static func mark(ofParts list: String) -> String { "$retry#parts:\(Branches.digest(after: list))" }
 
     var children: [NewJob] { requests.flatMap { $0.steps.compactMap(\.child) } }
 
@@ -56,11 +68,12 @@ struct SuspensionPlan: Sendable {
         guard names.count > 1 else { return nil }
         let later = Set(names[(names.count / 2)...])
         let parts = waits.map { (wait: Wait) -> Wait in
-            Wait(
-                names: wait.names.filter { !later.contains($0) }, new: wait.new.filter { !later.contains($0.name) },
-                board: wait.board, isRace: wait.isRace)
+            var part = wait
+            part.names.removeAll(where: later.contains)
+            part.new.removeAll { later.contains($0.name) }
+            return part
         }
-        return SuspensionPlan(parts.filter { !$0.names.isEmpty })
+        return SuspensionPlan(parts.filter { !$0.names.isEmpty }, isPartial: true)
     }
 
     private mutating func add(_ step: NewStep, on board: String?, _ limits: BoardLimits) {

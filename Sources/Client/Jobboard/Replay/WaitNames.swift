@@ -33,15 +33,14 @@ package struct WaitNames: Sendable {
         let number: Int
         let isRace: Bool
         var steps: [JobStep]
-        /// The entry is a wait for a signal, and the job has gone on from there.
+        /// The entry is a wait for a signal or a race, and the job has gone on from there.
         var isPassed = false
 
         var branch: UInt64 { steps.first { $0.kind != .child }?.digest ?? 0 }
 
         /// A deployment may have added or removed a race's last members.
         func fits(_ wanted: [NewStep], isRace: Bool) -> Bool {
-            isRace == self.isRace
-                && zip(steps, wanted).allSatisfy { $0.kind == $1.stepKind && ($0.signal ?? "").hasSameBytes(as: $1.signal ?? "") }
+            isRace == self.isRace && zip(steps, wanted).allSatisfy { $1.isLike($0) }
         }
 
         func isSame(as wanted: [NewStep]) -> Bool {
@@ -91,8 +90,9 @@ package struct WaitNames: Sendable {
         }
         var entries: [[UInt8]: [Entry]] = [:]
         let passedWaits = steps.passedWaits
+        let all = steps
         for (group, steps) in groups {
-            let isPassed = !group.isRace && passedWaits.contains(group.name)
+            let isPassed = group.isRace ? steps.contains(where: all.hasPassed) : passedWaits.contains(group.name)
             entries[group.name, default: []].append(Entry(number: 1, isRace: group.isRace, steps: steps, isPassed: isPassed))
             guard let (stem, number) = Self.split(group.name) else { continue }
             entries[stem, default: []].append(Entry(number: number, isRace: group.isRace, steps: steps, isPassed: isPassed))
@@ -115,6 +115,15 @@ package struct WaitNames: Sendable {
         return first.isPassed && own.branch == Self.digestAfterRenaming && first.precedes(own)
     }
 
+    /// The same for a race whose members have changed, and that still has one like its winner.
+    private func isChanged(race name: String, _ wanted: [NewStep]) -> Bool {
+        guard let unused = families[Array(name.utf8)]?.unused, let first = unused.first, first.isRace, first.isPassed,
+            first.branch == 0 || first.branch == Self.digestAfterRenaming, !first.fits(wanted, isRace: true),
+            let winner = first.steps.first(where: \.isSettled), wanted.contains(where: { $0.isLike(winner) })
+        else { return false }
+        return unused.first { $0.fits(wanted, isRace: true) }.map { $0.branch == Self.digestAfterRenaming } ?? true
+    }
+
     /// - Parameters:
     ///   - wanted: one sleep or wait, or the members of a race. Their names don't matter.
     ///   - branch: the digest of the branch that asks; 0 if it has none.
@@ -129,7 +138,9 @@ package struct WaitNames: Sendable {
         if let (stem, number) = Self.split(key), let index = families[stem]?.unused.firstIndex(where: { $0.number == number }) {
             families[stem]?.unused.remove(at: index)
         }
-        if mayTakeRenamed, isRenamed(name, wanted[0]), let entry = families[key]?.unused.popFirst() {
+        if mayTakeRenamed, isRace ? isChanged(race: name, wanted) : isRenamed(name, wanted[0]),
+            let entry = families[key]?.unused.popFirst()
+        {
             renamed.insert(key)
             return Choice(name: Self.numbered(name, entry.number), ground: .renamed, key: key, entry: entry)
         }
@@ -191,7 +202,7 @@ package struct WaitNames: Sendable {
         return (Array(name[..<mark]), number)
     }
 
-    private static func numbered(_ name: String, _ number: Int) -> String { number == 1 ? name : "\(name)#\(number)" }
+    static func numbered(_ name: String, _ number: Int) -> String { number == 1 ? name : "\(name)#\(number)" }
 }
 
 extension NewStep {

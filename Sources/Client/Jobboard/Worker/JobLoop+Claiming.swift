@@ -124,6 +124,7 @@ extension JobLoop {
     }
 
     private func stop(_ group: inout ThrowingTaskGroup<Step, any Error>) {
+        isStopping.withLockedValue { $0 = true }
         switch configuration.shutdown {
         case .cancel:
             group.cancelAll()

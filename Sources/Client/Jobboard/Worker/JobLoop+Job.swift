@@ -29,11 +29,18 @@ extension JobLoop {
     func handle(_ job: Job, _ session: HeldSession) async -> Step {
         let claim = JobboardWorker.Context(job, loop: self)
         var hasEndedClaim = false
+        var result: [UInt8]?
         let step = await withTaskGroup(of: Part.self, returning: Step.self) { group in
             group.addTask { await runHandler(claim) }
             group.addTask { await awaitEnd(ofClaimOn: job, session) }
             if let timeout = options.timeout {
                 group.addTask { await awaitGrace(after: timeout, claim) }
+            }
+            if let overdue = claim.steps.overdue?.stream {
+                group.addTask {
+                    for await reason in overdue { return .suspended(.held(reason)) }
+                    return .released
+                }
             }
             var trouble: JobboardWorker.CannotRun?
             var lost: (end: HeldSession.End, job: Job?)?
@@ -43,6 +50,7 @@ extension JobLoop {
             while let part = await group.next() {
                 // Once the claim is lost or the job has failed without the handler, its verdict is ignored.
                 let isOpen = lost == nil && !isDeciding
+                if case .answered(.consume(let json, _)) = part { result = json ?? [] }
                 switch part {
                 // No other worker can get the job, so the handler may finish.
                 case .consumed(let complete):
@@ -88,7 +96,7 @@ extension JobLoop {
             }
             return blocked.map { .blocked($0, job, session) } ?? .handled(trouble)
         }
-        if case .handled = step, !hasEndedClaim { await claim.steps.reportEnd() }
+        if case .handled = step, !hasEndedClaim { await claim.steps.reportEnd(result: result) }
         return step
     }
 
@@ -114,7 +122,8 @@ extension JobLoop {
     }
 
     private func awaitGrace(after timeout: Duration, _ claim: JobboardWorker.Context) async -> Part {
-        let part = await wait(timeout + Self.grace, then: .overdue(timeout))
+        if claim.isStrict, await !claim.steps.outlast(timeout) { return .released }
+        let part = await wait(claim.isStrict ? Self.grace : timeout + Self.grace, then: .overdue(timeout))
         guard case .overdue = part else { return part }
         // Reading the callers may be slow, and must not extend the wait.
         return await withTaskGroup(of: Part?.self, returning: Part.self) { group in
@@ -150,7 +159,11 @@ extension JobLoop {
         guard let timeout = options.timeout else { return await callHandler(claim) }
         return await withTaskGroup(of: Part.self, returning: Part.self) { group in
             group.addTask { await callHandler(claim) }
-            group.addTask { await wait(timeout, then: .answered(Self.verdict(exceeding: timeout))) }
+            group.addTask {
+                let late = Part.answered(Self.verdict(exceeding: timeout))
+                guard claim.isStrict else { return await wait(timeout, then: late) }
+                return await claim.steps.outlast(timeout) ? late : .released
+            }
             while let part = await group.next() {
                 if case .released = part { continue }
                 group.cancelAll()
@@ -175,6 +188,7 @@ extension JobLoop {
         do { part = .answered(try await handler(claim)) } catch { part = .threw(error) }
         await claim.steps.stopWatching()
         // Whatever middleware has made of the error.
+        if case .failure(let error) = claim.steps.withReplay({ $0.strict?.ending }) { return .threw(error) }
         if let report = claim.steps.interruption {
             // A kept error is not lost.
             for (step, error) in claim.steps.withReplay({ $0.gate.failures }) where !(error is JobboardWorker.StepFailed) {
@@ -200,7 +214,11 @@ extension JobLoop {
         .abandon(failure: "ran longer than the handler's timeout of \(timeout)")
     }
 
-    private static func report(of error: any Error) -> Report {
+    static func report(of error: any Error) -> Report {
+        if let retry = error as? JobboardWorker.Retry { return .verdict(.abandon(delay: retry.after)) }
+        if let error = error as? JobboardError, let fault = error.underlying as? StrictFault {
+            return fault == .misfit ? .held(error.message) : .trash(error.message)
+        }
         if let reject = error as? JobboardWorker.Reject { return .trash(reject.reason) }
         // Each retry would find the same outcome of the step.
         if error is any StepError { return .trash("\(error)") }

@@ -10,6 +10,8 @@ extension JobLoop {
         case suspend(SuspensionPlan)
         /// `unread`: the waits whose signals go back to the inbox.
         case continueWith(details: [UInt8], unread: [String])
+        /// A strict run can't go on, for this reason. The job is offered again, without a failure.
+        case held(String)
         /// The job must not run again, for this reason.
         case trash(String)
         /// The job has failed, since its outcome is refused for now. The outcome is saved for the next attempt.
@@ -39,12 +41,22 @@ extension JobLoop {
         var report = report
         var pauses = Self.backoff(shortest: 200, longest: 2000)
         var fullSince: Duration?
+        var isCompensating = false
         while true {
             do throws(JobboardError) {
                 try await send(report, job)
+                if case .held(let reason) = report, !isCompensating, !configuration.runsScripts {
+                    logger.warning("job held", metadata: ["jobboard.job": "\(job.id)", "jobboard.reason": "\(reason)"])
+                }
                 return .done
             } catch {
                 let details: Logger.Metadata = ["jobboard.job": "\(job.id)", "jobboard.error": "\(error)"]
+                if error.reason == .compensating, !isCompensating {
+                    isCompensating = true
+                    logger.info("the job waits for the on_trash job of a child", metadata: details)
+                    report = .held(error.message)
+                    continue
+                }
                 if error.code == .quotaExceeded, case .suspend(let plan) = report, let half = plan.halved {
                     report = .suspend(half)
                     continue
@@ -119,7 +131,7 @@ extension JobLoop {
         case .trash(let reason):
             guard error.code == .unsupported else { return nil }
             return Report.verdict(.abandon(failure: reason))
-        case .verdict(.abandon), .unstarted: return nil
+        case .verdict(.abandon), .unstarted, .held: return nil
         }
     }
 
@@ -197,7 +209,13 @@ extension JobLoop {
             }
         case .continueWith(let details, let unread):
             let names = Array(unread.prefix(BoardLimits().stepsAtOnce))
-            if let refusal = await attempt(.continueWith(credential(of: job), details: details, unread: names)) { throw refusal }
+            let command = WorkflowCommand.continueWith(
+                credential(of: job), details: details, unread: names, isStrict: isStrict(job))
+            if let refusal = await attempt(command) { throw refusal }
+        case .held(let reason):
+            var request = request([], of: job)
+            request.hold = Self.shortened(reason)
+            if let refusal = await attempt(.record(request)) { throw refusal }
         case .postpone(let outcome, let checkpoints, let refusal):
             try await save(outcome.json, of: job, in: checkpoints)
             try await perform(.verdict(.abandon(failure: "\(refusal); the outcome is saved for the next attempt")), job)
@@ -225,8 +243,7 @@ extension JobLoop {
     }
 
     /// The board refuses a longer text, and the failure would not be counted.
-    static func shortened(_ text: String) -> String {
-        let most = BoardLimits().failureBytes
+    static func shortened(_ text: String, to most: Int = BoardLimits().failureBytes) -> String {
         guard text.utf8.count > most else { return text }
         // The ellipsis takes three bytes, and so does the replacement of a character that is cut in two.
         return String(decoding: text.utf8.prefix(most - 6), as: UTF8.self) + "…"

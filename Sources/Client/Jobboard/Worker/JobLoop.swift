@@ -18,11 +18,18 @@ struct JobLoop: Sendable {
     let handler: JobboardWorker.Handler
     /// What the claims say that the worker knows.
     let support: StepSupport
+    /// The loop only replays jobs, to find those that it would hold.
+    var isChecking = false
     /// Whether the board is known to store checkpoints, which steps need unless it records them.
     let hasCheckpoints = NIOLockedValueBox<Bool>(false)
     let records = NIOLockedValueBox<Records>(.unknown)
     let lastWarningOfRoom = NIOLockedValueBox<Duration?>(nil)
     let hasWarnedOfFormat = NIOLockedValueBox<Bool>(false)
+    let isStopping = NIOLockedValueBox<Bool>(false)
+    /// The `Replay.hint`s that are logged.
+    let hints = NIOLockedValueBox<Set<String>>([])
+
+    func handles(_ job: Job) -> Bool { jobNames.isEmpty || jobNames.contains(job.name) }
 
     /// Whether a run of the job follows the rules of strict apps.
     func isStrict(_ job: Job) -> Bool { options.strict ?? configuration.strict || job.needsStrictWorker }

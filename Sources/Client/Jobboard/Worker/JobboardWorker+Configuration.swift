@@ -43,6 +43,9 @@ extension JobboardWorker {
         /// The defaults.
         public init() {}
 
+        /// The defaults, apart from `strict`.
+        public init(strict: Bool) { self.strict = strict }
+
         package static func defaultGrace(_ environment: [String: String]) -> Duration {
             .milliseconds(environment["JOBBOARD_WORK_DRAIN"].flatMap { Spelling.milliseconds($0) } ?? 30_000)
         }

@@ -40,19 +40,24 @@ extension JobboardWorker {
         /// Stores a checkpoint that is given as JSON text; empty removes it. The results of steps stay.
         public func saveCheckpoint(json: [UInt8]) async throws(JobboardError) {
             guard !steps.isUnwinding else { throw JobboardError(.notClaimed, "job \(job.id) is being suspended") }
-            try await checkpoints.save(json)
+            if !steps.loop.isChecking { try await checkpoints.save(json) }
+        }
+
+        /// Once the job has steps, other code has been able to read the details.
+        func details<Input: Decodable>(of job: Job, as type: Input.Type) throws(JobboardError) -> Input {
+            try StrictFault.marking(isStrict && steps.hasRecord) { () throws(JobboardError) -> Input in try job.details(as: type)
+            }
         }
 
         /// Calls a handler, and throws `Suspend` if the job must wait, even if the handler has caught that.
         func run(_ handler: Handler) async throws -> Verdict {
-            steps.withReplay { [branch = steps.guesses.currentBranch] in $0.branches.root = branch }
             do {
-                let verdict = try await handler(self)
+                let verdict = try await steps.call(handler, with: self)
                 guard steps.isUnwinding else { return verdict }
             } catch {
                 guard steps.isUnwinding, !(error is Suspend) else { throw error }
                 // The step that failed may be the one that asks for what the job would wait for.
-                if steps.withReplay({ $0.gate.dropHaltsIfStepFailed() }) { throw error }
+                if !isStrict || error is any StepError, steps.withReplay({ $0.gate.dropHaltsIfStepFailed() }) { throw error }
             }
             logger.warning("the handler caught Suspend; the job is suspended all the same")
             throw Suspend()

@@ -14,6 +14,8 @@ extension JobboardWorker {
         /// A task can't be killed. If the handler still runs five seconds later, the job fails without waiting for it, and the
         /// handler counts towards `Configuration.concurrency` until it returns. A failure that would start the job's `onTrash`
         /// waits up to a minute.
+        ///
+        /// In a strict handler it limits each stretch of code between steps, and is the default of `StepOptions.timeout`.
         public var timeout: Duration?
         /// The delay after a failure, unless the handler's verdict has one; nil for the board's backoff.
         public var backoff: Backoff?
@@ -32,16 +34,16 @@ extension JobboardWorker {
             self.strict = strict
         }
 
-        func validate() throws(JobboardError) {
+        func validate(of owner: String = "handler") throws(JobboardError) {
             if let timeout, timeout <= .zero {
-                throw JobboardError(.invalidArgument, "a handler's timeout must be greater than 0")
+                throw JobboardError(.invalidArgument, "a \(owner)'s timeout must be greater than 0")
             }
             guard let backoff else { return }
             guard backoff.first >= .zero, backoff.first <= backoff.longest else {
-                throw JobboardError(.invalidArgument, "a handler's first backoff must be from 0 to its longest backoff")
+                throw JobboardError(.invalidArgument, "a \(owner)'s first backoff must be from 0 to its longest backoff")
             }
             guard backoff.longest.clampedMilliseconds <= BoardLimits().delayMilliseconds else {
-                throw JobboardError(.invalidArgument, "a handler's longest backoff must be at most 100 years")
+                throw JobboardError(.invalidArgument, "a \(owner)'s longest backoff must be at most 100 years")
             }
         }
     }

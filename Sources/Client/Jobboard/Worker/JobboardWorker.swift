@@ -32,9 +32,9 @@ public final class JobboardWorker: Service, Sendable {
         var handler: Handler
     }
 
-    private let board: any JobBoard
+    let board: any JobBoard
     private let name: String
-    private let configuration: Configuration
+    let configuration: Configuration
     private let middleware: [any Middleware]
     private let clock: WorkerClock
     private let logger: Logger
@@ -76,7 +76,7 @@ public final class JobboardWorker: Service, Sendable {
         handler: @escaping @Sendable (Input, Context) async throws -> Void
     ) {
         register(names: [name], options: options) { context in
-            try await handler(try context.job.details(as: input), context)
+            try await handler(try context.details(of: context.job, as: input), context)
             return .consume()
         }
     }
@@ -95,7 +95,7 @@ public final class JobboardWorker: Service, Sendable {
         handler: @escaping @Sendable (Input, Context) async throws -> Output
     ) {
         register(names: [name], options: options) { context in
-            let output = try await handler(try context.job.details(as: input), context)
+            let output = try await handler(try context.details(of: context.job, as: input), context)
             return .consume(resultJSON: try JobboardWorker.encodeResult(output, what: "the result"))
         }
     }
@@ -133,22 +133,9 @@ public final class JobboardWorker: Service, Sendable {
     /// - Throws: `JobboardError` if a claim fails with an error that a retry can't fix; `invalid_argument` if no handler is
     ///   registered or a handler's options are out of range; `CannotRun` if a handler threw it with `isPassing` false.
     public func run() async throws {
-        let registered = registered.withLockedValue { $0 }
-        for entry in registered { try entry.options.validate() }
-        let sessions = SessionKeeper(
-            board: board, ttl: configuration.lease, checksClaims: configuration.checksClaims,
-            entity: entity(names: registered.flatMap(\.names)), clock: clock,
-            logger: logger)
+        let loops = try makeLoops(isChecking: false)
+        let sessions = loops[0].sessions
         keeper.withLockedValue { $0 = sessions }
-        let isStrict = registered.contains { $0.options.strict ?? configuration.strict }
-        let loops = registered.map { registered in
-            JobLoop(
-                board: board, worker: name, jobNames: registered.names, configuration: configuration, sessions: sessions,
-                clock: clock, logger: logger, options: registered.options,
-                handler: wrapped(registered.handler), support: isStrict ? .strict : .races)
-        }
-        guard !loops.isEmpty else { throw JobboardError(.invalidArgument, "no handler is registered") }
-        guard !isStrict || board is any RacingJobBoard else { throw loops[0].lackOfRaces("strict") }
         do {
             try await run(loops, keeping: sessions)
         } catch {
@@ -156,6 +143,33 @@ public final class JobboardWorker: Service, Sendable {
             throw error
         }
         await sessions.close()
+    }
+
+    /// At least one.
+    func makeLoops(isChecking: Bool) throws(JobboardError) -> [JobLoop] {
+        let registered = registered.withLockedValue { $0 }
+        for entry in registered { try entry.options.validate() }
+        let sessions = SessionKeeper(
+            board: board, ttl: configuration.lease, checksClaims: configuration.checksClaims,
+            entity: entity(names: registered.flatMap(\.names)), clock: clock,
+            logger: logger)
+        let isStrict = registered.contains { $0.options.strict ?? configuration.strict }
+        let loops = registered.map { registered in
+            JobLoop(
+                board: board, worker: name, jobNames: registered.names, configuration: configuration, sessions: sessions,
+                clock: clock, logger: logger, options: registered.options,
+                handler: isChecking ? registered.handler : wrapped(registered.handler), support: isStrict ? .strict : .races,
+                isChecking: isChecking)
+        }
+        guard !loops.isEmpty else { throw JobboardError(.invalidArgument, "no handler is registered") }
+        guard !isStrict || board is any RacingJobBoard else { throw loops[0].lackOfRaces("strict") }
+        return loops
+    }
+
+    /// How many claims wait at the board while the worker has nothing to do.
+    package var claimsWhenIdle: (worker: String, count: Int) {
+        let names = registered.withLockedValue { $0.reduce(0) { $0 + max(1, $1.names.count) } }
+        return (name, names * (1 + configuration.otherBoards.count))
     }
 
     private func wrapped(_ handler: @escaping Handler) -> Handler {

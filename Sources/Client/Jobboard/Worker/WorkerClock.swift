@@ -2,11 +2,13 @@
 struct WorkerClock: Sendable {
     private let elapsed: @Sendable () -> Duration
     private let pause: @Sendable (Duration) async throws -> Void
+    private let pauseUntil: @Sendable (Duration) async throws -> Void
 
     init<Source: Clock<Duration>>(_ clock: Source) {
         let start = clock.now
         elapsed = { start.duration(to: clock.now) }
         pause = { try await clock.sleep(for: $0) }
+        pauseUntil = { try await clock.sleep(until: start.advanced(by: $0), tolerance: nil) }
     }
 
     var now: Duration { elapsed() }
@@ -15,4 +17,6 @@ struct WorkerClock: Sendable {
     func sleep(for duration: Duration) async throws {
         try await pause(duration)
     }
+
+    func sleep(until time: Duration) async throws { try await pauseUntil(time) }
 }

@@ -18,6 +18,7 @@ extension JobLoop {
     /// Finds out before any work is done. A record without steps is always refused, and the kind of refusal is the answer.
     /// - Parameter mayRemember: whether a recent no will do.
     func recordsSteps(of job: Job, mayRemember: Bool) async throws -> Bool {
+        guard !isStrict(job) else { return true }
         switch records.withLockedValue({ $0 }) {
         case .supported: return true
         case .refused(let time) where mayRemember && clock.now - time < Self.timeToRemember: return false
@@ -34,6 +35,10 @@ extension JobLoop {
     /// Returns the refusal, if there is one.
     func record(_ steps: [NewStep], of job: Job) async -> JobboardError? {
         do throws(JobboardError) {
+            if isStrict(job) {
+                if let refusal = await attempt(.record(request(steps, of: job))) { throw refusal }
+                return nil
+            }
             _ = try await board.record(
                 steps, of: job.id, worker: worker, fence: job.fence ?? 0, childBoard: nil, suspendingFor: nil, board: job.board,
                 timeout: nil)
@@ -47,15 +52,22 @@ extension JobLoop {
     }
 
     func record(_ request: SuspensionPlan.Request, of job: Job, suspendingFor wait: StepWait?) async throws(JobboardError) {
-        guard request.isRace else {
+        guard request.isRace || isStrict(job) else {
             _ = try await board.record(
                 request.steps, of: job.id, worker: worker, fence: job.fence ?? 0, childBoard: request.childBoard,
                 suspendingFor: wait, board: job.board, timeout: nil)
             return
         }
-        var race = StepRequest(credential(of: job), steps: request.steps, childBoard: request.childBoard, wait: wait)
-        race.isRace = true
-        if let refusal = await attempt(.record(race)) { throw refusal }
+        var want = self.request(request.steps, of: job, childBoard: request.childBoard, wait: wait)
+        want.isRace = request.isRace
+        want.handled = request.handled
+        if let refusal = await attempt(.record(want)) { throw refusal }
+    }
+
+    func request(_ steps: [NewStep], of job: Job, childBoard: String? = nil, wait: StepWait? = nil) -> StepRequest {
+        var request = StepRequest(credential(of: job), steps: steps, childBoard: childBoard, wait: wait)
+        request.isStrict = isStrict(job)
+        return request
     }
 
     func credential(of job: Job) -> ClaimCredential {
@@ -74,8 +86,8 @@ extension JobLoop {
     }
 
     /// In a task of its own, since the run's is usually cancelled.
-    func windUp(_ job: Job, with steps: [NewStep], hasEnded: Bool) async -> JobboardError? {
-        await Task { await attempt(.windUp(credential(of: job), steps: steps, hasEnded: hasEnded)) }.value
+    func windUp(_ job: Job, with steps: [NewStep], hasEnded: Bool, result: [UInt8]? = nil) async -> JobboardError? {
+        await Task { await attempt(.windUp(credential(of: job), steps: steps, hasEnded: hasEnded, result: result)) }.value
     }
 
     /// Why a job without `ownerSeesRaces` can't do this.

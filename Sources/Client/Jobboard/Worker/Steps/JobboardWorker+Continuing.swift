@@ -13,7 +13,7 @@ extension JobboardWorker.Context {
     /// - Throws: `Suspend`, once the steps of other tasks have ended; `Reject` inside a step, or if the details can't be
     ///   encoded; `JobboardError` with `unsupported` before format 5; `CancellationError`.
     public func continueWith(_ details: some Encodable) async throws -> Never {
-        throw try await loggingRejection(of: "continueWith") { () async throws -> JobboardWorker.Suspend in
+        throw try await request("continueWith") { () async throws -> JobboardWorker.Suspend in
             try await steps.continueJob(with: try JobboardWorker.encodeResult(details, what: "the details to continue with"))
             return JobboardWorker.Suspend()
         }
@@ -30,6 +30,6 @@ extension JobboardWorker.Context {
     /// The answer is the step `$version:NAME`, and a run may ask for it repeatedly.
     /// - Throws: the errors of `step`.
     public func version(_ name: String) async throws -> Bool {
-        try await loggingRejection(of: name) { try await steps.version(name) }
+        try await request(name) { try await steps.version(name) }
     }
 }

@@ -29,7 +29,7 @@ extension JobboardWorker {
             guard !parent.isGone, parent.state != .complete else {
                 throw Reject("the trashed job \(parent.id) has been purged or consumed since")
             }
-            try await handler(try parent.details(as: input), parent, context)
+            try await handler(try context.details(of: parent, as: input), parent, context)
             return .consume()
         }
     }

@@ -25,10 +25,13 @@ extension JobboardWorker {
         /// Its position among the waits, from 0.
         public let index: Int
         let step: JobStep
+        let isStrict: Bool
 
         /// The signal's value or the child's result, decoded from JSON. A sleep has `null`.
         /// - Throws: `invalid_argument` if it doesn't match the type.
-        public func value<Value: Decodable>(as type: Value.Type) throws(JobboardError) -> Value { try step.value(as: type) }
+        public func value<Value: Decodable>(as type: Value.Type) throws(JobboardError) -> Value {
+            try step.value(as: type, isStrict: isStrict)
+        }
     }
 }
 
@@ -53,13 +56,13 @@ extension JobboardWorker.Context {
     /// Waits for the first of 1 to 1,000 waits; see the other `first`.
     public func first(_ name: String, _ waits: [JobboardWorker.Wait], board: String? = nil) async throws -> JobboardWorker.Winner
     {
-        let outcome = try await loggingRejection(of: name) {
+        let outcome = try await request(name) {
             try await steps.settle(race: name, of: waits.map(\.step.withFreshID), on: board ?? job.board)
         }
         try throwFailure(of: outcome)
         var step = outcome.steps[0]
         step.value = try await steps.results(of: [step])[0]
         step.isReferenced = false
-        return JobboardWorker.Winner(index: outcome.index, step: step)
+        return JobboardWorker.Winner(index: outcome.index, step: step, isStrict: isStrict)
     }
 }

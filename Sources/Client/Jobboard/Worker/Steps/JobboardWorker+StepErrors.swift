@@ -1,4 +1,5 @@
 public import BoardRules
+import WireFormat
 
 extension JobboardWorker {
     /// Unwinds a handler whose job must wait, or start again. Let it pass. All later steps throw it too. The job is suspended
@@ -13,6 +14,8 @@ extension JobboardWorker {
 
         /// For children that are refused for now. The job comes back after the delay, and the claim doesn't count.
         package init(delay: Duration) { report = .unstarted(delay: delay) }
+
+        package init(holding reason: String) { report = .held(reason) }
 
         package init(continuingWith details: [UInt8], unread: [String]) {
             report = .continueWith(details: details, unread: unread)
@@ -47,7 +50,7 @@ extension JobboardWorker {
         public var description: String { "child '\(step)' (job \(child.id)) was trashed" + (failure.map { ": \($0)" } ?? "") }
     }
 
-    /// The error that a step has kept. Every later run gets this too, so the job is trashed if its handler throws it. Branch on
+    /// The last error of a strict step, or the error that a step has kept. Every later run gets this too, so the job is trashed if its handler throws it. Branch on
     /// its `type` and `message`, which are the same in each run.
     public struct StepFailed: Error, Sendable, Equatable, CustomStringConvertible {
         /// The name of the step.
@@ -56,6 +59,8 @@ extension JobboardWorker {
         public let type: String
         /// The error's text.
         public let message: String
+        var detailsJSON: [UInt8]?
+        var isStrict = false
 
         /// What happened.
         public var description: String { "step '\(step)' failed with \(type): \(message)" }
@@ -82,19 +87,32 @@ extension JobboardWorker.StepFailed: StepError {
         error is JobboardWorker.Reject || error is JobboardWorker.CannotRun || error is CancellationError || Task.isCancelled
     }
 
-    init(keeping error: any Error, of step: String) {
-        self.init(step: step, type: "\(Swift.type(of: error))", message: JobLoop.shortened("\(error)"))
+    init(keeping error: any Error, of step: String, isStrict: Bool) {
+        self.init(step: step, type: "\(Swift.type(of: error))", message: JobLoop.shortened("\(error)"), isStrict: isStrict)
+        guard isStrict, let detailed = error as? any JobboardWorker.DetailedError else { return }
+        let json = try? JSONCoding.encode(detailed.details, what: "the details")
+        if json?.elementsEqual("null".utf8) == false { detailsJSON = json }
+    }
+
+    init(exceeding timeout: Duration, in step: String) {
+        self.init(step: step, type: "Timeout", message: "ran longer than its timeout of \(timeout)", isStrict: true)
     }
 
     /// Other clients can keep any JSON.
-    init(_ step: JobStep) {
+    init(_ step: JobStep, isStrict: Bool) {
         let stored = try? JSONCoding.decode(Stored.self, from: step.value, what: "the error")
         self.init(
             step: step.name, type: stored?.type ?? "Error",
-            message: stored?.message ?? String(decoding: step.value, as: UTF8.self))
+            message: stored?.message ?? String(decoding: step.value, as: UTF8.self), isStrict: isStrict)
+        let details = (try? JSONReader.read(step.value))?.members?.first { $0.name == "details" && !$0.value.isNull }
+        detailsJSON = details.map { Array(step.value[$0.value.range]) }
     }
 
-    func json() throws -> [UInt8] {
-        try JobboardWorker.encodeResult(Stored(type: type, message: message), what: "the error of step '\(step)'")
+    /// - Parameter isBrief: for an attempt, of which a job may have many.
+    func json(isBrief: Bool = false) throws -> [UInt8] {
+        let stored = Stored(type: type, message: isBrief ? JobLoop.shortened(message, to: 1024) : message)
+        let json = try JobboardWorker.encodeResult(stored, what: "the error of step '\(step)'")
+        guard let detailsJSON else { return json }
+        return Array(json.dropLast()) + Array(#","details":"#.utf8) + detailsJSON + [UInt8(ascii: "}")]
     }
 }

@@ -9,9 +9,12 @@ extension JobboardWorker.Context {
     /// try await context.step("mail") { try await sendReceipt(for: payment) }
     /// ```
     ///
-    /// A step that is cut off before its result is stored runs again, and one that threw may be tried again under its name. While
-    /// the cluster is unavailable, storing is retried for as long as the claim lasts. A step whose result can't be stored does
-    /// not run again when the job is restored, unless it is renamed or dropped.
+    /// In a strict handler, a step that throws is retried as `StepOptions` says, and its last error is recorded and thrown as
+    /// `StepFailed`. Otherwise the handler gets the error itself, and may try the step again under its name.
+    ///
+    /// A step that is cut off before its result is stored runs again. While the cluster is unavailable, storing is retried for as
+    /// long as the claim lasts. A step whose result can't be stored does not run again when the job is restored, unless it is
+    /// renamed or dropped.
     ///
     /// A result has at most 1 MiB, and a job has at most 10,000 steps with 3 MiB. Before format 4, all results share the 64 KiB
     /// of the job's checkpoint. So do those of steps whose name is empty, longer than 255 bytes or has control characters.
@@ -34,35 +37,71 @@ extension JobboardWorker.Context {
     ///   after a cancellation are never kept. Needs format 4.
     @discardableResult
     public func step<Value: Codable>(_ name: String, keepsError: Bool, _ body: () async throws -> Value) async throws -> Value {
+        try await step(name, keepsError: keepsError, options: nil, body)
+    }
+
+    /// Runs a step that has no result, and whose error may be stored.
+    public func step(_ name: String, keepsError: Bool, _ body: () async throws -> Void) async throws {
+        try await run(name, keepsError: keepsError, options: nil, body)
+    }
+
+    /// Runs a step of a strict handler with attempts, a backoff or a timeout of its own.
+    /// - Throws: `StepFailed` after the last attempt; `invalid_argument` without strict, or inside another step.
+    @discardableResult
+    public func step<Value: Codable>(
+        _ name: String, options: JobboardWorker.StepOptions, _ body: () async throws -> Value
+    ) async throws -> Value {
+        try await step(name, keepsError: false, options: options, body)
+    }
+
+    /// Runs a step that has no result, with options of its own.
+    public func step(_ name: String, options: JobboardWorker.StepOptions, _ body: () async throws -> Void) async throws {
+        try await run(name, keepsError: false, options: options, body)
+    }
+
+    private func step<Value: Codable>(
+        _ name: String, keepsError: Bool, options: JobboardWorker.StepOptions?, _ body: () async throws -> Value
+    ) async throws -> Value {
         let what = "the result of step '\(name)'"
-        return try await loggingRejection(of: name) { () async throws -> Value in
-            let stored = try await steps.run(name, keepsError: keepsError, body: body) { (value: Value) throws -> [UInt8] in
-                try JobboardWorker.encodeResult(value, what: what)
+        return try await request(name) { () async throws -> Value in
+            let stored = try await steps.run(name, keepsError: keepsError, options: options, body: body) {
+                (value: Value) throws -> [UInt8] in try JobboardWorker.encodeResult(value, what: what)
             }
             do throws(JobboardError) {
                 return try JSONCoding.decode(Value.self, orNullFrom: stored.json, what: what)
             } catch {
                 // Another version of the program may have stored it, and may get the next attempt.
-                if stored.isEarlier { throw error }
+                if stored.isEarlier { throw misfit(error) }
                 throw JobboardWorker.Reject(error.message)
             }
         }
     }
 
-    /// Runs a step that has no result, and whose error may be stored.
-    public func step(_ name: String, keepsError: Bool, _ body: () async throws -> Void) async throws {
-        try await loggingRejection(of: name) { () async throws -> Void in
-            _ = try await steps.run(name, keepsError: keepsError, body: body) { (_: Void) -> [UInt8] in Array("null".utf8) }
+    private func run(
+        _ name: String, keepsError: Bool, options: JobboardWorker.StepOptions?, _ body: () async throws -> Void
+    ) async throws {
+        try await request(name) { () async throws -> Void in
+            _ = try await steps.run(name, keepsError: keepsError, options: options, body: body) { (_: Void) -> [UInt8] in
+                Array("null".utf8)
+            }
         }
     }
 
-    /// A handler that catches all errors would otherwise skip work unnoticed.
-    func loggingRejection<Value>(of name: String, _ step: () async throws -> Value) async throws -> Value {
+    /// What a request throws if a recorded result doesn't fit its type.
+    func misfit(_ error: JobboardError) -> any Error {
+        guard isStrict else { return error }
+        return steps.halt(.hold(error.message))
+    }
+
+    /// Logs a rejection, since a handler that catches all errors would otherwise skip work unnoticed.
+    func request<Value>(_ name: String, _ step: () async throws -> Value) async throws -> Value {
         do {
             return try await step()
         } catch let reject as JobboardWorker.Reject {
             logger.warning("step rejected", metadata: ["jobboard.step": "\(name)", "jobboard.reason": "\(reject)"])
             throw reject
+        } catch is StepStore.Halted {
+            throw await steps.unwind()
         }
     }
 }

@@ -26,11 +26,11 @@ extension JobboardWorker.Context {
     /// In a loop, the further steps of one name are `NAME#2`, `NAME#3` and so on, and each takes the next signal.
     /// - Parameter signal: the signal's name; nil for `name`.
     /// - Throws: `SignalTimedOut`; `JobboardError` with `invalid_argument` if the value can't be decoded, and the signal is taken
-    ///   all the same, so catch it and wait again; the errors of `sleep`.
+    ///   all the same, so catch it and wait again, or a strict job is held; the errors of `sleep`.
     public func waitFor<Value: Decodable>(
         _ name: String, as type: Value.Type, signal: String? = nil, timeout: Duration? = nil
     ) async throws -> Value {
-        try await receive(name, signal ?? name, timeout.map { StepDeadline.after($0) }).value(as: type)
+        try await receive(name, signal ?? name, timeout.map { StepDeadline.after($0) }).value(as: type, isStrict: isStrict)
     }
 
     /// Waits for a signal and ignores its value; see the other `waitFor`.
@@ -42,7 +42,7 @@ extension JobboardWorker.Context {
     public func waitFor<Value: Decodable>(
         _ name: String, as type: Value.Type, signal: String? = nil, until time: JobTimestamp
     ) async throws -> Value {
-        try await receive(name, signal ?? name, StepDeadline.at(time)).value(as: type)
+        try await receive(name, signal ?? name, StepDeadline.at(time)).value(as: type, isStrict: isStrict)
     }
 
     /// Waits for a signal until a time at most, and ignores its value.
@@ -92,7 +92,7 @@ extension JobboardWorker.Context {
         -> [JobStep]
     {
         let calls = children.map { NewStep(name, calling: $0, isDetached: detach).withFreshID }
-        let outcome = try await loggingRejection(of: name) {
+        let outcome = try await request(name) {
             try await steps.settle(calls: calls, list: isList ? name : nil, on: board ?? job.board)
         }
         try throwFailure(of: outcome)
@@ -107,13 +107,26 @@ extension JobboardWorker.Context {
     private func results<Output: Decodable>(of children: [JobStep], as type: Output.Type) async throws -> [Output] {
         var results: [Output] = []
         for (child, json) in zip(children, try await steps.results(of: children)) {
-            results.append(try JSONCoding.decode(type, orNullFrom: json, what: "the result of child '\(child.name)'"))
+            let what = "the result of child '\(child.name)'"
+            let result = try await request(child.name) { () async throws -> Output in
+                do throws(JobboardError) { return try JSONCoding.decode(type, orNullFrom: json, what: what) } catch {
+                    throw misfit(error)
+                }
+            }
+            results.append(result)
         }
         return results
     }
 
     private func settle(_ wait: NewStep) async throws -> Replay.WaitOutcome {
-        try await loggingRejection(of: wait.name) { try await steps.settle(wait) }
+        try await request(wait.name) { try await steps.settle(wait) }
+    }
+}
+
+extension JobStep {
+    /// A sender may have got a signal's type wrong, so even a strict handler can catch that.
+    func value<Value: Decodable>(as type: Value.Type, isStrict: Bool) throws(JobboardError) -> Value {
+        try StrictFault.marking(isStrict) { () throws(JobboardError) -> Value in try value(as: type) }
     }
 }
 

@@ -16,6 +16,9 @@ extension StepStore {
         switch withReplay({ $0.interruption }) {
         case .suspend(let plan): .suspend(plan)
         case .continueWith(let details, let unread): .continueWith(details: details, unread: unread)
+        case .ending(.hold(let reason)): .held(reason)
+        case .ending(.stop): .unstarted(delay: nil)
+        case .ending(.failure(let error)): JobLoop.report(of: error)
         case nil: nil
         }
     }
@@ -58,6 +61,7 @@ extension StepStore {
     /// The steps that a run has not got over if it ends with this error; nil for a failure in its verdict.
     private func unhandled(by error: (any Error)?) -> [String] {
         let (thrown, stepErrors) = withReplay { ($0.thrown, Array($0.gate.failures.values)) }
+        if isStrict { return thrown.failures(behind: (error as? any StepError).map { [$0.step] } ?? []) }
         if let error, !thrown.groups.isEmpty {
             let causes = (error as? any StepError).map { [$0] } ?? guesses.causes((any StepError).self, of: error)
             let failed = thrown.failures(behind: causes.map(\.step))
@@ -73,7 +77,7 @@ extension StepStore {
     func report(unhandled steps: [String]) async {
         guard job.ownerSeesRaces, !steps.isEmpty else { return }
         withReplay { $0.thrown.hasUnhandled = true }
-        var request = StepRequest(loop.credential(of: job), steps: [])
+        var request = loop.request([], of: job)
         request.unhandled = Array(steps.prefix(Replay.limits.stepsAtOnce))
         _ = try? await loop.persist { [request] in await loop.attempt(.record(request)) }
     }
@@ -90,7 +94,8 @@ extension StepStore {
 
     /// For a run that has ended without ending its claim. If its job was trashed, a restore waits for this, and so does the
     /// `onTrash` of the job or of its callers.
-    func reportEnd() async {
+    /// - Parameter result: what the handler has returned all the same.
+    func reportEnd(result: [UInt8]? = nil) async {
         guard job.ownerSeesRaces, job.onTrash != nil || job.calledBy != nil || hasSteps else { return }
         let end = loop.clock.now + .milliseconds(Replay.limits.windUpMilliseconds)
         await withTaskGroup(of: Void.self) { group in
@@ -102,17 +107,23 @@ extension StepStore {
         }
         guard withReplay({ $0.gate.running == 0 }) else { return }
         for step in state.withLockedValue({ $0.late }) { await send(before: end, [step], hasEnded: false) }
-        await send(before: end, [], hasEnded: true)
+        let isWanted = isStrict && job.calledBy != nil && result?.count ?? 0 <= Replay.limits.jsonBytes
+        await send(before: end, [], hasEnded: true, result: isWanted ? result : nil)
     }
 
-    private func send(before end: Duration, _ steps: [NewStep], hasEnded: Bool) async {
-        _ = try? await loop.persist { loop.clock.now < end ? await loop.windUp(job, with: steps, hasEnded: hasEnded) : nil }
+    private func send(before end: Duration, _ steps: [NewStep], hasEnded: Bool, result: [UInt8]? = nil) async {
+        _ = try? await loop.persist {
+            loop.clock.now < end ? await loop.windUp(job, with: steps, hasEnded: hasEnded, result: result) : nil
+        }
     }
 
     private var hasSteps: Bool { withReplay { $0.hasSteps } }
 }
 
 extension JobboardWorker.Context {
+    /// Whether this run follows the rules of strict apps.
+    public var isStrict: Bool { steps.isStrict }
+
     /// For a handler that records its steps in another way.
     package func noteSteps() { steps.withReplay { $0.hasBegunSteps = true } }
 

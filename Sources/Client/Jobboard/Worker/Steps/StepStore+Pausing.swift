@@ -10,7 +10,18 @@ extension StepStore {
         guard withReplay({ $0.gate.enter() }) else { throw JobboardWorker.Suspend() }
     }
 
-    func leave() { changeGate { $0.leave() } }
+    func leave() {
+        if isStrict, loop.options.timeout != nil { state.withLockedValue { [now = loop.clock.now] in $0.startOfStretch = now } }
+        changeGate { $0.leave() }
+    }
+
+    /// Gives other tasks time to reach their next requests, since Swift can't tell whether there are any. A strict run has fixed
+    /// times for that.
+    /// - Parameter isFinal: more is at stake than a suspension that comes too early.
+    func waitForBranches(isFinal: Bool) async throws {
+        guard isStrict else { return try await guesses.waitForBranches(isFinal: isFinal) }
+        try await Task.sleep(for: .milliseconds(isFinal ? 250 : 20))
+    }
 
     /// Halts a running request. Returns when its wait is released, and throws once the other requests have ended.
     /// - Throws: `Suspend`, `CancellationError`.
@@ -23,8 +34,8 @@ extension StepStore {
             if !isReleased {
                 // Tasks that were started together with this one get a chance to begin.
                 for _ in 0..<4 { await Task.yield() }
-                if withReplay({ !$0.gate.isUnwinding && $0.mayHaveBranches }) {
-                    try? await guesses.waitForBranches(isFinal: false)
+                if withReplay({ !$0.gate.isUnwinding && $0.strict?.ending == nil && $0.mayHaveBranches }) {
+                    try? await waitForBranches(isFinal: withReplay { $0.skippedWait != nil })
                 }
             }
             switch withReplay({ $0.gate.exit(ticket, quietSince: activity, isCancelled: Task.isCancelled) }) {

@@ -1,4 +1,5 @@
 import BoardRules
+import NIOConcurrencyHelpers
 
 /// The steps that the cluster settles: sleeps, waits for signals, children and races. Each method returns once its steps are
 /// settled, and otherwise unwinds the handler.
@@ -46,7 +47,11 @@ extension StepStore {
     private func isSettledAtOnce(_ wait: SuspensionPlan.Wait) async throws -> Bool {
         if withReplay({ $0.isSettled(wait) }) { return true }
         if let first = wait.new.first { try await requireRecords(for: first.name) }
-        guard try ask({ try $0.admit(wait) }) else { return false }
+        if isStrict, !wait.new.isEmpty {
+            if let error = state.withLockedValue({ $0.lossOfClaim }) { throw halt(.failure(error)) }
+            if withReplay({ $0.strict?.ending != nil }) { throw Halted() }
+        }
+        guard try ask({ try $0.admit(wait) }), !loop.isChecking else { return false }
         await record([wait])
         await readNews()
         return withReplay { $0.isSettled(wait) }
@@ -86,6 +91,7 @@ extension StepStore {
             }
         }
         guard let refusal else { return steps }
+        state.withLockedValue { $0.failedRead = refusal }
         guard refusal.reason == .forgotten else { throw refusal }
         throw JobboardWorker.Reject("can't read the result of child '\(name)': \(refusal)")
     }

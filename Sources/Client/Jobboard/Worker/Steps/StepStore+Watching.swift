@@ -52,7 +52,7 @@ extension StepStore {
     }
 
     /// The cluster's clock, as far as the claim tells it.
-    private var now: JobTimestamp {
+    var now: JobTimestamp {
         job.lastModified.adding(milliseconds: Int64((ContinuousClock.now - claimedAt).clampedMilliseconds))
     }
 

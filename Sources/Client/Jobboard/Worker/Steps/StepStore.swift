@@ -12,33 +12,67 @@ final class StepStore: Sendable {
         var watcher: Watcher?
         /// Work that is done, and could not be recorded yet after the claim was lost.
         var late: [NewStep] = []
+        /// In a strict run: the task that has called the handler, and why an outcome could not be recorded.
+        var rootTask: Int?
+        var lossOfClaim: (any Error)?
+        /// In a strict run with a timeout: when the last request ended, and whether the code after it has run for too long.
+        var startOfStretch = Duration.zero
+        var hasTimedOut = false
+        /// Why the result of a child could not be read.
+        var failedRead: JobboardError?
     }
 
     /// The store whose step the current task is running.
     static let enclosing = TaskLocal<ObjectIdentifier?>(wrappedValue: nil)
+    /// The store whose handler the current task is running. Nil if its writes need no check.
+    static let handling = TaskLocal<StepStore?>(wrappedValue: nil)
 
     let job: Job
     let loop: JobLoop
     let checkpoints: CheckpointStore
     let state: NIOLockedValueBox<State>
     let claimedAt = ContinuousClock.now
-    /// The handler's timeout or the job's `maxRun`, whichever is shorter, on the worker's clock.
+    let isStrict: Bool
+    /// In a strict run, the reasons for holding the job without waiting for its handler.
+    let overdue: (stream: AsyncStream<String>, continuation: AsyncStream<String>.Continuation)?
+    /// The handler's timeout or the job's `maxRun`, whichever is shorter, on the worker's clock. In a strict run, only the latter.
     let timeLimit: (start: Duration, length: Duration)?
 
     init(_ job: Job, loop: JobLoop) {
-        let replay = Replay(job.workflow?.values ?? JobWorkflow.Values(), hasRaces: job.ownerSeesRaces)
+        let isStrict = loop.isStrict(job)
+        let replay = Replay(job.workflow?.values ?? JobWorkflow.Values(), hasRaces: job.ownerSeesRaces, isStrict: isStrict)
+        self.isStrict = isStrict
+        overdue = isStrict ? AsyncStream.makeStream(of: String.self) : nil
         self.job = job
         self.loop = loop
-        let limit = loop.options.timeout.map { min($0, job.maxRun ?? $0) } ?? job.maxRun
+        let limit = (isStrict ? nil : loop.options.timeout).map { min($0, job.maxRun ?? $0) } ?? job.maxRun
         timeLimit = limit.map { (loop.clock.now, $0) }
         checkpoints = CheckpointStore(job, loop: loop) { replay.claim[$0]?.state == .done }
-        state = NIOLockedValueBox(State(replay: replay))
+        state = NIOLockedValueBox(State(replay: replay, startOfStretch: isStrict ? loop.clock.now : .zero))
     }
 
     var guesses: any Guesses { loop.configuration.guesses }
 
     var origin: Replay.Origin {
-        Replay.Origin(branch: guesses.currentBranch, isInsideStep: Self.enclosing.get() == ObjectIdentifier(self))
+        Replay.Origin(branch: currentBranch, isInsideStep: Self.enclosing.get() == ObjectIdentifier(self))
+    }
+
+    /// A strict run only tells the handler's own task from all others. That is certain, since that task outlives the run.
+    private var currentBranch: Branches.ID {
+        guard isStrict else { return guesses.currentBranch }
+        return state.withLockedValue { $0.rootTask } == withUnsafeCurrentTask { $0?.hashValue } ? 0 : 1
+    }
+
+    /// Whether earlier runs have recorded steps.
+    var hasRecord: Bool { withReplay { !$0.claim.steps.isEmpty } || !checkpoints.envelope.stepNames.isEmpty }
+
+    var failedRead: JobboardError? { state.withLockedValue { $0.failedRead } }
+
+    func call(_ handler: JobboardWorker.Handler, with context: JobboardWorker.Context) async throws -> JobboardWorker.Verdict {
+        if isStrict { state.withLockedValue { $0.rootTask = withUnsafeCurrentTask { $0?.hashValue } } }
+        withReplay { [branch = currentBranch] in $0.branches.root = branch }
+        guard isStrict || job.workflow != nil else { return try await handler(context) }
+        return try await Self.handling.withValue(self) { try await handler(context) }
     }
 
     /// A `SavedOutcome` that didn't fit into the checkpoint.
@@ -48,8 +82,11 @@ final class StepStore: Sendable {
 
     /// Calls the replay under the lock, and logs its warnings.
     func withReplay<Answer>(_ body: (inout Replay) -> Answer) -> Answer {
-        let (answer, warnings) = state.withLockedValue { (body(&$0.replay), $0.replay.takeWarnings()) }
+        let (answer, warnings, hint) = state.withLockedValue {
+            (body(&$0.replay), $0.replay.takeWarnings(), $0.replay.hint.take())
+        }
         for warning in warnings { warn(warning.text) }
+        if let hint, loop.hints.withLockedValue({ $0.insert(hint).inserted }) { warn("\(hint); strict prevents that") }
         return answer
     }
 
@@ -65,6 +102,7 @@ final class StepStore: Sendable {
     private func error(for refusal: Replay.Refusal) -> any Error {
         switch refusal {
         case .usedTwice(let name): return JobboardWorker.Reject("the step name '\(name)' is used twice in one run")
+        case .changed where isStrict: return Halted()
         case .changed(let reason), .invalid(let reason): return JobboardWorker.Reject(reason)
         case .unstored(let name): return JobboardWorker.Reject(unstored: name, of: job.id, on: job.board)
         case .unsupported(let request): return loop.lackOfRaces(request)
@@ -76,22 +114,34 @@ final class StepStore: Sendable {
 
     /// The result of a step as JSON: the stored one, or else what `body` returns, once that is stored.
     func run<Value>(
-        _ name: String, keepsError: Bool, body: () async throws -> Value, encode: (Value) throws -> [UInt8]
+        _ name: String, keepsError: Bool, options: JobboardWorker.StepOptions?, body: () async throws -> Value,
+        encode: (Value) throws -> [UInt8]
     ) async throws -> (json: [UInt8], isEarlier: Bool) {
+        let origin = origin
+        let branch = origin.branch
+        // A step inside another is retried with that one.
+        let hasAttempts = isStrict && !origin.isInsideStep
+        try options?.validate()
+        guard options == nil || hasAttempts else {
+            throw JobboardError(.invalidArgument, "the options of step '\(name)' need strict, and a step outside any other")
+        }
         try enter()
         defer { leave() }
-        let branch = guesses.currentBranch
         let checkpoint = checkpoints.envelope
         var failure: (any Error)?
         // Before the step leaves, and so before the run can unwind.
         defer { withReplay { $0.ended(step: name, in: branch, error: failure, isKept: failure is JobboardWorker.StepFailed) } }
         do {
-            if let json = try ask({ try $0.step(name, in: branch, checkpoint: checkpoint) }).storedResult() {
+            if let json = try ask({ try $0.step(name, in: branch, checkpoint: checkpoint) }).storedResult(isStrict: isStrict) {
                 return (json, true)
             }
-            return (try await perform(name, in: branch, keepsError: keepsError, body: body, encode: encode), false)
+            guard hasAttempts else {
+                return (try await perform(name, in: branch, keepsError: keepsError, body: body, encode: encode), false)
+            }
+            let options = options ?? JobboardWorker.StepOptions(attempts: keepsError ? 1 : nil)
+            return (try await attempt(name, options: options, in: branch, body: body, encode: encode), false)
         } catch {
-            failure = error
+            if !isStrict || error is JobboardWorker.StepFailed { failure = error }
             throw error
         }
     }
@@ -118,7 +168,7 @@ final class StepStore: Sendable {
             let isAboutRun = JobboardWorker.StepFailed.isAboutRun(error)
             let isKept = withReplay { $0.raised(in: name, keepsError: keepsError, isAboutRun: isAboutRun, hasMark: isRecorded) }
             guard isKept else { throw error }
-            let failure = JobboardWorker.StepFailed(keeping: error, of: name)
+            let failure = JobboardWorker.StepFailed(keeping: error, of: name, isStrict: isStrict)
             try await store(name, isRecorded: true) { NewStep(name, .error(try failure.json())) }
             throw failure
         }
@@ -129,13 +179,16 @@ final class StepStore: Sendable {
         let step = try ask { _ in try Replay.step(ofVersion: name) }
         try enter()
         defer { leave() }
-        let branch = guesses.currentBranch
+        let branch = currentBranch
         let checkpoint = checkpoints.envelope
         // A true step would keep the job from the claims of any other board.
         let mayRecord = loop.board is any RacingJobBoard
-        let stored = try ask { try $0.version(step, in: branch, checkpoint: checkpoint, mayRecord: mayRecord) }.storedResult()
+        let stored = try ask { try $0.version(step, in: branch, checkpoint: checkpoint, mayRecord: mayRecord) }
+            .storedResult(isStrict: isStrict)
         if let stored { return stored.elementsEqual("true".utf8) }
         let chosen = try await choosePath(step, in: branch)
+        guard !loop.isChecking else { return chosen.value.elementsEqual("true".utf8) }
+        if withReplay({ $0.strict?.ending != nil }) { throw Halted() }
         if !mayRecord { try await checkpoints.prepare(step) }
         let isRecorded = mayRecord ? try await prepare(step, keepsError: false) : false
         try await store(step, isRecorded: isRecorded) { chosen }
@@ -149,7 +202,7 @@ final class StepStore: Sendable {
             let checkpoint = checkpoints.envelope
             let chosen = withReplay { $0.choosePath(step, in: branch, checkpoint: checkpoint, replayed: &replayed) }
             if let chosen { return chosen }
-            try await guesses.waitForBranches(isFinal: true)
+            try await waitForBranches(isFinal: true)
         }
     }
 
@@ -170,7 +223,7 @@ final class StepStore: Sendable {
 
     /// Stores the outcome of work that is done, or else a mark that keeps it from being repeated. Returns the step's value.
     @discardableResult
-    private func store(_ name: String, isRecorded: Bool, _ make: () throws -> NewStep) async throws -> [UInt8] {
+    func store(_ name: String, isRecorded: Bool, _ make: () throws -> NewStep) async throws -> [UInt8] {
         do {
             let step = try make()
             if isRecorded { try await record(step) } else { try await checkpoints.add(step.value, of: name) }
@@ -211,10 +264,10 @@ final class StepStore: Sendable {
 extension Replay.StepAnswer {
     /// Nil if the work must be done.
     /// - Throws: the step's kept error.
-    fileprivate func storedResult() throws -> [UInt8]? {
+    fileprivate func storedResult(isStrict: Bool) throws -> [UInt8]? {
         switch self {
         case .replay(let json): json
-        case .failed(let step): throw JobboardWorker.StepFailed(step)
+        case .failed(let step): throw JobboardWorker.StepFailed(step, isStrict: isStrict)
         case .run: nil
         }
     }

@@ -1,0 +1,146 @@
+import BoardRules
+import NIOConcurrencyHelpers
+
+/// Runs the function of a strict step until it has an outcome to record.
+extension StepStore {
+    /// Thrown by a request that can't go on in this run. `Context.request` catches it, so no handler sees it.
+    struct Halted: Error {}
+
+    private static let defaultAttempts = 20
+
+    /// - Throws: the recorded error as `StepFailed`; `Halted`, `Suspend`, `CancellationError`; `Reject` if nothing can be stored.
+    func attempt<Value>(
+        _ name: String, options: JobboardWorker.StepOptions, in branch: Branches.ID, body: () async throws -> Value,
+        encode: (Value) throws -> [UInt8]
+    ) async throws -> [UInt8] {
+        try ask { _ in try Replay.check(name, "a step's name") }
+        try ask { try $0.space.reserve(count: 1, bytes: StepSpace.bytes(ofMark: name), for: name) }
+        while true {
+            do {
+                if let backoff = withReplay({ $0.backoff(of: name) }) { try await pause(for: .wait(backoff)) }
+                try await passBorder(before: name)
+            } catch {
+                withReplay { _ = $0.raised(in: name, keepsError: false, isAboutRun: true, hasMark: true) }
+                throw error
+            }
+            if let json = try await runOnce(name, options: options, in: branch, body: body, encode: encode) { return json }
+        }
+    }
+
+    private func passBorder(before name: String) async throws {
+        try Task.checkCancellation()
+        try haltIfEnding()
+        let handled = withReplay { $0.beginAttempt(of: name) }
+        guard !loop.isChecking else { throw Halted() }
+        for start in stride(from: 0, to: handled.count, by: Replay.limits.stepsAtOnce) {
+            var request = loop.request([], of: job)
+            request.handled = Array(handled[start...].prefix(Replay.limits.stepsAtOnce))
+            if let refusal = try await loop.persist({ await loop.attempt(.record(request)) }) { throw halt(.failure(refusal)) }
+            withReplay { $0.reported(handled: request.handled) }
+            try haltIfEnding()
+        }
+    }
+
+    private func haltIfEnding() throws {
+        if let error = state.withLockedValue({ $0.lossOfClaim }) { throw halt(.failure(error)) }
+        if loop.isStopping.withLockedValue({ $0 }) { throw halt(.stop) }
+        if withReplay({ $0.strict?.ending != nil }) { throw Halted() }
+    }
+
+    func halt(_ ending: Replay.Ending) -> Halted {
+        withReplay { $0.end(with: ending) }
+        return Halted()
+    }
+
+    /// Nil after an attempt that has failed, and is not the last.
+    private func runOnce<Value>(
+        _ name: String, options: JobboardWorker.StepOptions, in branch: Branches.ID, body: () async throws -> Value,
+        encode: (Value) throws -> [UInt8]
+    ) async throws -> [UInt8]? {
+        withReplay { $0.beginWork(in: branch) }
+        defer { withReplay { $0.endWork(in: branch) } }
+        watch()
+        let start = loop.clock.now
+        var outcome: Result<Value, any Error> = .failure(CancellationError())
+        let timeout = await limit(step: name, to: options.timeout ?? loop.options.timeout) {
+            do {
+                outcome = .success(try await Self.enclosing.withValue(ObjectIdentifier(self)) { try await body() })
+            } catch {
+                outcome = .failure(error)
+            }
+        }
+        let length = UInt32(clamping: max(1, (loop.clock.now - start).clampedMilliseconds))
+        switch outcome {
+        case .success(let value):
+            return try await storeOutcome(name, length) { .value(try encode(value)) }
+        case .failure(let error):
+            if let interruption = interruption(by: error) {
+                withReplay { _ = $0.raised(in: name, keepsError: false, isAboutRun: true, hasMark: true) }
+                throw interruption
+            }
+            var failure = JobboardWorker.StepFailed(keeping: error, of: name, isStrict: true)
+            if let timeout, error is CancellationError { failure = .init(exceeding: timeout, in: name) }
+            if try await recordAttempt(failure, of: error, length, options) { return nil }
+            _ = try await storeOutcome(name, length) { .error(try failure.json()) }
+            throw failure
+        }
+    }
+
+    /// What the step throws if its error says nothing about its work.
+    private func interruption(by error: any Error) -> (any Error)? {
+        if Task.isCancelled { return CancellationError() }
+        if error is JobboardWorker.CannotRun { return halt(.failure(error)) }
+        // From a step inside this one.
+        return error is JobboardWorker.Suspend && withReplay({ $0.strict?.ending != nil }) ? Halted() : nil
+    }
+
+    /// Returns false if the attempt was the last.
+    private func recordAttempt(
+        _ failure: JobboardWorker.StepFailed, of error: any Error, _ length: UInt32, _ options: JobboardWorker.StepOptions
+    ) async throws -> Bool {
+        let name = failure.step
+        let earlier = withReplay { $0.failedAttempts(of: name) }
+        let isFinal = error is JobboardWorker.Reject || error is any StepError || options.rejectOn(error)
+        guard !isFinal, earlier + 1 < options.attempts ?? job.maxFailures ?? Self.defaultAttempts else { return false }
+        let backoff = options.backoff ?? loop.options.backoff
+        let delay: Duration? = (error as? JobboardWorker.Retry)?.after ?? backoff?.delay(afterFailures: earlier)
+        let milliseconds: UInt64? = delay.map { min($0.clampedMilliseconds, Replay.limits.delayMilliseconds) }
+        let json = try failure.json(isBrief: true)
+        guard var step = withReplay({ $0.attempt(of: name, error: json, delayMilliseconds: milliseconds) }) else { return false }
+        step.runMilliseconds = length
+        // At once, since the run may end without a suspension.
+        if let refusal = try await loop.persist({ await loop.record([step], of: job) }) {
+            guard refusal.code == .tooLarge else { throw halt(.failure(refusal)) }
+            return false
+        }
+        withReplay { [now] in $0.recorded(attempt: step, of: name, at: now) }
+        warn("step '\(name)' failed, and will be tried again: \(failure.message)")
+        return true
+    }
+
+    private func storeOutcome(_ name: String, _ length: UInt32, _ action: () throws -> NewStep.Action) async throws -> [UInt8] {
+        var made: NewStep?
+        do {
+            return try await store(name, isRecorded: true) {
+                var step = NewStep(name, try action())
+                step.runMilliseconds = length
+                made = step
+                return step
+            }
+        } catch let error where !(error is JobboardWorker.Reject) {
+            state.withLockedValue { $0.lossOfClaim = error }
+            // A child that needs no further step can still finish, and its caller's `onTrash` then sees its result.
+            guard job.calledBy != nil, case .value(let json) = made?.action else { throw halt(.failure(error)) }
+            return json
+        }
+    }
+
+    /// For a request that has thrown `Halted`. Waits until the open steps have ended.
+    func unwind() async -> any Error {
+        // The step around it is one of those.
+        guard !origin.isInsideStep, (try? enter()) != nil else { return JobboardWorker.Suspend() }
+        defer { leave() }
+        do { try await pause(for: .ending) } catch { return error }
+        return JobboardWorker.Suspend()
+    }
+}
