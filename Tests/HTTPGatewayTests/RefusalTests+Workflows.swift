@@ -29,4 +29,25 @@ extension RefusalTests {
         }
         return cases
     }
+
+    /// Makes two strict jobs, a claimed and a trashed one, whose children have not been compensated yet.
+    static func compensationCases(post: (String, String) async throws -> Void) async throws -> [(String, Case)] {
+        let (claimed, trashed) = (id.replacing("0192", with: "a192"), id.replacing("0192", with: "b192"))
+        for caller in [claimed, trashed] {
+            let child = caller.replacing("192", with: "777")
+            let job = #"{"name":"a","uuid":"\#(child)","on_trash":{"name":"undo"}}"#
+            try await post("jobs", #"{"name":"a","uuid":"\#(caller)"}"#)
+            try await post("jobs/\(caller)/claim", #"{"who":"w1","lease_ms":3600000}"#)
+            let steps = #"[{"name":"a","kind":"child","job":\#(job)}]"#
+            try await post("jobs/\(caller)/record", #"{"who":"w1","strict":true,"steps":\#(steps)}"#)
+            try await post("jobs/\(child)/cancel", "{}")
+        }
+        try await post("jobs/\(trashed)/cancel", "{}")
+        let again = #"{"who":"w1","strict":true,"steps":[{"name":"b","kind":"child","job":{"name":"a"}}]}"#
+        return [
+            (claimed, Case("recordSteps", again, 409, "unclaimable")),
+            (claimed, Case("continueJob", #"{"who":"w1","strict":true}"#, 409, "unclaimable")),
+            (trashed, Case("restoreSteps", #"{"afresh":true}"#, 409, "unclaimable")),
+        ]
+    }
 }

@@ -222,6 +222,7 @@ import WireFormat
             for _ in 0..<16 { _ = try await gateway.post("/v1/boards/b/signal", #"{"key":"k",\#(signal)}"#) }
             for _ in 0..<16 { _ = try await gateway.post("/v1/boards/b/jobs/\(free)/signal", "{\(signal)}") }
             cases += Self.workflowCases(free: free, held: held, unknown: unknown, done: done, trashed: trashed, signal: signal)
+            cases += try await Self.compensationCases { _ = try await gateway.post("/v1/boards/b/" + $0, $1) }
             for operation in ["extendClaim", "abandonJob", "consumeJob", "trashJob", "recordSteps", "continueJob"] {
                 let who = operation == "recordSteps" ? #""steps":[{"name":"a"}],"who""# : #""who""#
                 cases += [

@@ -151,6 +151,14 @@ import Testing
         try board.restart()
     }
 
+    @Test mutating func `a restore waits for a strict run that was cancelled in its first step`() {
+        board.start(1, stepSupport: .strict)
+        _ = board.runAndCheck(.cancel(board: "default", job: jobID(1)))
+        #expect(board.restore(1, nil).error == nil && claims(with: .strict).isEmpty)
+        #expect(board.runAndCheck(.workflow(.windUp(board.owner(1), steps: [], hasEnded: true))).error == nil)
+        #expect(claims(with: .strict) == [1])
+    }
+
     @Test mutating func `prolonged claims survive a jump to the next timer`() {
         board.post(newJob(2) { $0.maxRunMilliseconds = 5000 })
         board.start(2)

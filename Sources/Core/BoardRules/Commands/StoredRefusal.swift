@@ -112,7 +112,8 @@ package final class StoredRefusal: Sendable {
                     .unclaimable,
                     values.count < 2
                         ? "child \(value(0)) is being cancelled, and its on_trash job must end first"
-                        : "job \(value(1)), the on_trash of child \(value(0)), must end first; if it is trashed, restore or purge it",
+                        : "job \(value(1)), the on_trash of child \(value(0)), must end first; "
+                            + "if it is trashed, restore or purge it",
                     reason: .compensating)
             case .overMaxBytes: JobboardError(.quotaExceeded, "board \(value(0)) would exceed its max_bytes of \(value(1))")
             case .overAllowance:

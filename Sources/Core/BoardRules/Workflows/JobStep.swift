@@ -45,6 +45,13 @@ public struct JobStep: Sendable, Equatable {
         case attempt(String)
     }
 
+    private struct Marks: Sendable, Equatable {
+        var isReferenced = false
+        var isUnhandled = false
+        var isLate = false
+        var isHandled = false
+    }
+
     /// Unique in its job. Names are compared by their bytes.
     public let name: String
     /// JSON text; empty for none.
@@ -66,14 +73,28 @@ public struct JobStep: Sendable, Equatable {
     public let kind: Kind
     /// How the step stands.
     public package(set) var state = State.pending
+    private var marks = Marks()
+
     /// The child's result is too large to be copied into `value`. Reading the job's steps gives it.
-    public package(set) var isReferenced = false
+    public package(set) var isReferenced: Bool {
+        get { marks.isReferenced }
+        set { marks.isReferenced = newValue }
+    }
     /// The job is known not to have handled the step's error.
-    public package(set) var isUnhandled = false
+    public package(set) var isUnhandled: Bool {
+        get { marks.isUnhandled }
+        set { marks.isUnhandled = newValue }
+    }
     /// It was recorded after its run was cancelled, so it may have stopped early. The job's next claim drops it.
-    public package(set) var isLate = false
+    public package(set) var isLate: Bool {
+        get { marks.isLate }
+        set { marks.isLate = newValue }
+    }
     /// A strict job has begun another step after it got this one's error, so a restore doesn't reopen it.
-    public package(set) var isHandled = false
+    public package(set) var isHandled: Bool {
+        get { marks.isHandled }
+        set { marks.isHandled = newValue }
+    }
 
     package init(_ name: String, _ kind: Kind, startedOn: JobTimestamp) {
         (self.name, self.kind, self.startedOn) = (name, kind, startedOn)

@@ -5,6 +5,8 @@ extension BoardMachine {
         guard slots[slot].ownerSeesRaces, let owner = slots.owner(of: slot), let fence = slots[slot].fence else { return }
         var run = CancelledRun(owner: owner, fence: fence, until: now.adding(milliseconds: limits.windUpMilliseconds))
         run.holdsRestore = !slots[slot].steps.isEmpty || slots[slot].workflow?.values.hook != nil
+        // A strict worker reports the end of every run, so not even a first step is repeated beside itself.
+        if slots[slot].ownerKnowsStrict { run.holdsRestore = true }
         changeWorkflow(of: slot) { $0.cancelledRun = run }
     }
 

@@ -19,6 +19,8 @@ package struct ClusterConfiguration: Sendable, Equatable {
         package var peerPort: Int
         package var clientPort: Int
         package var httpPort: Int?
+        /// Not from the file: `jobboard serve --test-clock` sets it.
+        package var hasTestClock = false
 
         package init(id: UInt64, host: String, peerPort: Int, clientPort: Int, httpPort: Int? = nil) {
             self.id = id
@@ -72,8 +74,8 @@ package struct ClusterConfiguration: Sendable, Equatable {
     package var journal = Journal()
 
     package var room = Room()
-    /// Not from the file: `jobboard serve --test-clock` sets it.
-    package var hasTestClock = false
+
+    package var hasTestClock: Bool { nodes.contains(where: \.hasTestClock) }
 
     package init(cluster: String, nodes: [Node]) {
         self.cluster = cluster

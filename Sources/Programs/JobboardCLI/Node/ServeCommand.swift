@@ -153,7 +153,7 @@ struct ServeCommand: AsyncParsableCommand {
         guard !testClock || configuration.nodes.count == 1 else {
             throw CommandFailure.usage("--test-clock is for a single node, but the cluster file has \(configuration.nodes.count)")
         }
-        configuration.hasTestClock = testClock
+        if testClock { configuration.nodes[0].hasTestClock = true }
         return configuration
     }
 
