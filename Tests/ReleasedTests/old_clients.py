@@ -24,8 +24,12 @@ REPORTER = Path(__file__).resolve().parent / "Injected/report_outcomes.mjs"
 UNFINISHED = "unfinished"
 BAD = {"failed", UNFINISHED}
 GO_ACTIONS = {"run": UNFINISHED, "pass": "passed", "fail": "failed", "skip": "skipped"}
-#: The fields of answers that 0.4.0 lacks.
-NEWER_FIELDS: set[str] = {
+#: The fields of answers that 0.5.0 lacks.
+STRICT_FIELDS: set[str] = {
+    "Job.strict", "Job.held", "Step.handled", "Step.duration_ms", "Step.attempt_of", "Hold.reason", "Hold.since", "Hold.count",
+}
+#: Likewise for 0.4.0.
+NEWER_FIELDS: set[str] = STRICT_FIELDS | {
     "Job.max_failures_is_default", "Job.steps_version", "Job.overcome_failures", "Job.lost_signals", "Job.warnings",
     "Job.may_be_outdated", "Step.order", "Step.digest", "Step.race", "Step.unhandled", "Step.late", "Event.step",
 }
@@ -54,7 +58,11 @@ MOVED_IN_TYPESCRIPT = {
     # This test of the worker's purity reads the source. The outcomes' part of that file has stayed with the worker.
     f"{TYPESCRIPT}/test/layers.test.ts": {r"worker/checkpoint\.ts": "worker/kept-outcomes.ts"},
 }
-SUBSTITUTIONS = {commit_of("0.4.0"): SUBSTITUTIONS_0_4 | MOVED_IN_TYPESCRIPT, commit_of("0.5.0"): MOVED_IN_TYPESCRIPT}
+SUBSTITUTIONS_0_5 = {"Tests/Conformance/test_fields.py": {r"(?m)^(    fields = .*)": rf"\1 - {STRICT_FIELDS}"}}
+SUBSTITUTIONS = {
+    commit_of("0.4.0"): SUBSTITUTIONS_0_4 | MOVED_IN_TYPESCRIPT,
+    commit_of("0.5.0"): SUBSTITUTIONS_0_5 | MOVED_IN_TYPESCRIPT,
+}
 
 
 def unpack_adapted(tree: Path, commit: str, *paths: str) -> None:
