@@ -1,9 +1,11 @@
+import type { CheckOptions, Finding } from "./check.js";
 import { JobHandle } from "./handle.js";
 import { Settings } from "./job-settings.js";
 import { Link } from "./link.js";
 import type { CountQuery, GroupOptions, GroupPolicy, PauseOptions, ResumeOptions } from "./management.js";
 import { groupBody, pauseBody, resumeBody } from "./management.js";
-import { type BoardEvent, type Job, modelOf, type Schedule, type Stored } from "./models.js";
+import { modelOf } from "./model-of.js";
+import type { BoardEvent, Job, Schedule, Stored } from "./models.js";
 import { WAIT_SLICE } from "./net/cluster.js";
 import type { Answers, WireSchedule } from "./net/wire.js";
 import { checkedJob, NewJob } from "./new-job.js";
@@ -30,6 +32,7 @@ import { invalid, withFinalErrors } from "./values/error.js";
 import { members } from "./values/json.js";
 import { checkedName, checkKeys, shown, uuidText } from "./values/text.js";
 import { abortable } from "./values/waiting.js";
+import { check } from "./worker/dry-run.js";
 import { Worker } from "./worker/worker.js";
 
 /** A handle for each of some jobs, in order. */
@@ -49,7 +52,7 @@ export class App {
 
   /** Makes an app without tasks. Its files and the environment are first read at its first call. */
   constructor(options: AppOptions = {}) {
-    checkKeys(options, ["url", "board", "timeout", "tlsCa", "tokenFile", "token", "logger", "traceparent"]);
+    checkKeys(options, ["url", "board", "timeout", "tlsCa", "tokenFile", "token", "logger", "traceparent", "strict"]);
     // Not enumerable, so that logging an app doesn't show its token.
     this.options = { ...options };
     Object.defineProperty(this, "options", { enumerable: false });
@@ -91,7 +94,7 @@ export class App {
   task(name: string, second: TaskOptions | Rules["handler"] = {}, third?: Rules["handler"]): Task<never> {
     if (typeof second === "function" && third !== undefined) throw invalid("a task's options come before its handler");
     const [options, handler]: [TaskOptions, Rules["handler"]] = typeof second === "function" ? [{}, second] : [second, third];
-    const rules = rulesOf(options, handler);
+    const rules = rulesOf(options, handler, this.options.strict);
     const task = new Task(this, name, options, rules);
     if (handler && this.tasks.has(name)) throw invalid(`the task ${shown(name)} is defined twice`);
     if (handler) this.tasks.set(name, rules);
@@ -108,6 +111,14 @@ export class App {
   /** Runs the app's tasks until `signal` is aborted. Rejects if the worker can't go on, as when its token is refused. */
   async work(options: WorkOptions = {}): Promise<void> {
     await new Worker(this, options).run();
+  }
+
+  /**
+   * Replays the unfinished jobs of its strict tasks, and returns those that this code would hold. It needs only the role `read`.
+   * No step's function runs and the library writes nothing, but the code between steps does run.
+   */
+  async check(options: CheckOptions = {}): Promise<Finding[]> {
+    return await check(this, options);
   }
 
   /** Makes the job that `post` would post. */

@@ -1,6 +1,7 @@
 import type { Link } from "./link.js";
 import { type RestoreOptions, restoration } from "./management.js";
-import { type Job, modelOf, type Step } from "./models.js";
+import { modelOf } from "./model-of.js";
+import type { Job, Step } from "./models.js";
 import type { WireJob } from "./net/wire.js";
 import type { CallOptions, RepeatOptions } from "./options.js";
 import { type Duration, toMilliseconds } from "./values/durations.js";

@@ -1,4 +1,5 @@
 export { App, type HandlesOf } from "./app.js";
+export type { CheckOptions, Finding } from "./check.js";
 export { type ErrorCode, JobboardError, type Outcome, Reject, Retry, Suspended } from "./errors.js";
 export type { JobHandle } from "./handle.js";
 export type { CountQuery, GroupOptions, GroupPolicy, PauseOptions, Rate, RestoreOptions, ResumeOptions } from "./management.js";

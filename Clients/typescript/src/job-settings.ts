@@ -85,8 +85,10 @@ export class Settings implements JobSettings {
       if (field && value !== undefined) this.fields[field[0]] = value === null ? null : field[1](value as never, option);
     }
     if (options.maxFailures !== undefined) this.fields[MARK_KEY] = undefined;
-    const { board: _board, uuid: _uuid, traceparent: _trace, on_trash: _hook, [MARK_KEY]: isDefault, ...plain } = this.fields;
+    const { board: _board, uuid: _uuid, traceparent: _trace, on_trash: _hook, [MARK_KEY]: mark, ...plain } = this.fields;
     for (const key in plain) plain[key] ??= undefined;
-    this.text = `"name":${JSON.stringify(name)}${members(plain)}${isDefault ? MARK : ""}`;
+    // Only nodes that know the key can serve a strict task, so it never has to be taken out again.
+    if (mark === "always") plain[MARK_KEY] = true;
+    this.text = `"name":${JSON.stringify(name)}${members(plain)}${mark === "if known" ? MARK : ""}`;
   }
 }

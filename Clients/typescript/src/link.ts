@@ -1,4 +1,5 @@
-import { type LostRange, modelOf } from "./models.js";
+import { modelOf } from "./model-of.js";
+import type { LostRange } from "./models.js";
 import { automaticKey, Cluster, type Request, WAIT_SLICE } from "./net/cluster.js";
 import { Exchange } from "./net/exchange.js";
 import { Repeat } from "./net/operation.js";
@@ -12,6 +13,7 @@ import { encode, members } from "./values/json.js";
 import { boardName, checkedName, describe } from "./values/text.js";
 import { now } from "./values/time.js";
 import { Semaphore } from "./values/waiting.js";
+import { announce } from "./writes.js";
 
 const SIGNAL_BYTES = 64 << 10;
 // Bun queues all requests beyond 256 in a process, and heartbeats must not be among them.
@@ -126,6 +128,7 @@ export class Link {
   }
 
   async signal(board: string, job: { uuid: string } | { key: string }, name: string, value: unknown, options: RepeatOptions) {
+    announce("signal");
     checkedName(name, "a signal's name");
     const fields = `"name":${JSON.stringify(name)},"value":${encode(value, "the value", SIGNAL_BYTES)}`;
     if (options.idempotencyKey === undefined) {
@@ -144,6 +147,7 @@ export class Link {
     body: string,
     { signal, idempotencyKey: key = automaticKey() }: RepeatOptions,
   ): Promise<Answer> {
+    announce("other");
     if (typeof key !== "string" || !/^[!-~]{1,128}$/.test(key)) {
       throw invalid("an idempotency key must have 1 to 128 visible ASCII characters");
     }

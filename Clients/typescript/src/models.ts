@@ -1,7 +1,5 @@
 // What the cluster returns. The fields are those of HTTP in camel case, with dates for times. Unset ones are missing.
 
-import { shownCheckpoint } from "./values/envelope.js";
-
 /** Which jobs are claimed first. */
 export type Priority = "VERY_HIGH" | "HIGH" | "NORMAL" | "LOW" | "VERY_LOW";
 
@@ -72,6 +70,12 @@ export interface Step {
   unhandled?: boolean;
   /** It ended after its run was cancelled. The next run repeats it. */
   late?: boolean;
+  /** A strict job has begun another step after it got this one's error. */
+  handled?: boolean;
+  /** How long its function ran, if a strict run has recorded it. */
+  durationMs?: number;
+  /** In the sleep after a failed attempt: the step that has failed. `value` is the error. */
+  attemptOf?: string;
 }
 
 /** A job that the cluster will post: for a schedule, or when another is trashed. `JobOptions` describes the fields. */
@@ -143,7 +147,7 @@ export interface Job<Result = unknown> {
   fence?: number;
   /** The session that owns the claim, which then has no lease. */
   session?: number;
-  /** 2 while its worker knows `first`, `continueWith` and `version`, and the cluster has format 5. */
+  /** While it is claimed: 2 if its worker and the cluster know `first`, and 3 if they know `strict`. */
   stepsVersion?: number;
   /** The lease of claims that name none. */
   leaseMs?: number;
@@ -213,6 +217,10 @@ export interface Job<Result = unknown> {
   signals?: { name: string; value: unknown; sentOn: Date }[];
   /** How many signals were still in its inbox when it became complete. */
   lostSignals?: number;
+  /** `begun` if strict runs have recorded its steps, and `required` if only those can go on with it. */
+  strict?: "begun" | "required";
+  /** Why a strict worker couldn't go on with it, and how often in a row. It is offered again later. */
+  held?: { reason: string; since: Date; count: number };
   /** A lost part of the archive may have had a later run of the job, or its purge. */
   mayBeOutdated?: boolean;
 }
@@ -323,22 +331,4 @@ export interface Schedule {
   problem?: string;
   /** From `setSchedule`: the expression may not mean what its author thinks. */
   warning?: string;
-}
-
-/** Users' values, which stay as they are. */
-const OPAQUE = new Set(["details", "result", "progress", "last_progress", "checkpoint", "value"]);
-const TIME = /_(on|until)$|^(at|last_(modified|run|success)|next|not_before|scheduled_for|since|time|until)$/;
-
-/** @internal */
-export function modelOf<Model>(wire: unknown): Model {
-  if (typeof wire !== "object" || wire === null) return wire as Model;
-  if (Array.isArray(wire)) return wire.map(modelOf) as Model;
-  const model: Record<string, unknown> = {};
-  for (const [key, value] of Object.entries(wire)) {
-    const name = key.replace(/_(.)/g, (_, letter: string) => letter.toUpperCase());
-    if (OPAQUE.has(key)) model[name] = key === "checkpoint" ? shownCheckpoint(value) : value;
-    else if (TIME.test(key) && typeof value === "string" && /^\d/.test(value)) model[name] = new Date(value);
-    else if (value !== null) model[name] = modelOf(value);
-  }
-  return model as Model;
 }

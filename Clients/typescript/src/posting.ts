@@ -7,6 +7,7 @@ import type { NewJob } from "./new-job.js";
 import type { RepeatOptions } from "./options.js";
 import { invalid } from "./values/error.js";
 import { abortable } from "./values/waiting.js";
+import { announce } from "./writes.js";
 
 /** The outcome of a post that has succeeded. */
 type Posted = { posted: [WirePostedJob, ...WirePostedJob[]] };
@@ -19,6 +20,7 @@ function repeatOf({ fields }: NewJob): Repeat {
 /** Like `postAll` for one job, at less cost. */
 export function post<Result>(link: Link, job: NewJob<Result>, signal: AbortSignal | undefined): Promise<JobHandle<Result>> {
   if (job.check) return postAll(link, [job], { signal }).then(([handle]) => handle as JobHandle<Result>);
+  announce("post");
   const board = link.boardOf(job);
   const uuid = randomUUID();
   const text = `{"action":"post",${link.boardMember(board)}"job":${job.encode(uuid, link.trace())}}`;
@@ -33,6 +35,7 @@ export async function postAll(
   jobs: readonly NewJob[],
   { signal, idempotencyKey }: RepeatOptions,
 ): Promise<JobHandle[]> {
+  announce("post");
   const [board, other] = new Set(jobs.map((job) => link.boardOf(job)));
   if (board === undefined) return [];
   if (other) throw invalid(`the jobs of one post must be on one board, not on ${board} and ${other}`);

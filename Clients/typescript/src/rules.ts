@@ -7,6 +7,7 @@ import { checkKeys, shown } from "./values/text.js";
 
 /** What a worker needs to know of a task. */
 export interface Rules extends Pick<TaskOptions, "schemaOutput" | "waitForNewerWorker"> {
+  readonly strict: boolean;
   readonly handler: Handler<unknown, unknown> | undefined;
   readonly schema: StandardSchema | undefined;
   readonly board: string | undefined;
@@ -16,7 +17,7 @@ export interface Rules extends Pick<TaskOptions, "schemaOutput" | "waitForNewerW
   delay(failures: number): number | undefined;
 }
 
-function delays(backoff: TaskOptions["backoff"]): Rules["delay"] {
+export function delays(backoff: TaskOptions["backoff"]): Rules["delay"] {
   if (typeof backoff !== "object") {
     const fixed = backoff === undefined ? undefined : toMilliseconds(backoff, "backoff");
     return () => fixed;
@@ -28,21 +29,32 @@ function delays(backoff: TaskOptions["backoff"]): Rules["delay"] {
   return (failures) => Math.round(Math.min(first * 2 ** Math.min(failures, 64), longest) * (1 - Math.random() / 4));
 }
 
-export function rulesOf(options: TaskOptions & { schema?: StandardSchema }, handler: Rules["handler"]): Rules {
-  const { schema, retryIf, schemaOutput, waitForNewerWorker } = options;
-  const timeout = options.timeout === undefined ? undefined : toMilliseconds(options.timeout, "timeout");
+export function timeLimit(given: TaskOptions["timeout"]): number | undefined {
+  const timeout = given === undefined ? undefined : toMilliseconds(given, "timeout");
   if (timeout === 0) throw invalid("timeout must be above 0; omit it for no limit");
+  return timeout;
+}
+
+export function rulesOf(
+  options: TaskOptions & { schema?: StandardSchema },
+  handler: Rules["handler"],
+  isAppStrict = false,
+): Rules {
+  const { schema, retryIf, schemaOutput, waitForNewerWorker, strict = isAppStrict } = options;
+  const timeout = timeLimit(options.timeout);
   if (schema !== undefined && typeof schema?.["~standard"]?.validate !== "function") {
     throw invalid(`schema must be a Standard Schema; got ${shown(schema)}`);
   }
   if (schemaOutput !== undefined && schemaOutput !== "fresh" && schemaOutput !== "stored")
     throw invalid(`schemaOutput must be "fresh" or "stored"; got ${shown(schemaOutput)}`);
-  if (waitForNewerWorker !== undefined && typeof waitForNewerWorker !== "boolean")
-    throw invalid(`waitForNewerWorker must be true or false; got ${shown(waitForNewerWorker)}`);
+  for (const [what, given] of Object.entries({ waitForNewerWorker, strict })) {
+    if (given !== undefined && typeof given !== "boolean") throw invalid(`${what} must be true or false; got ${shown(given)}`);
+  }
   for (const [what, given] of Object.entries({ "the handler": handler, retryIf })) {
     if (given !== undefined && typeof given !== "function") throw invalid(`${what} must be a function; got ${shown(given)}`);
   }
   return {
+    strict,
     handler,
     schema,
     board: options.board,

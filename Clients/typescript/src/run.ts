@@ -1,6 +1,6 @@
 import type { Job, Stored } from "./models.js";
 import type { NewJob } from "./new-job.js";
-import type { JobOptions } from "./options.js";
+import type { JobOptions, TaskOptions } from "./options.js";
 import type { Task } from "./task.js";
 import type { Duration } from "./values/durations.js";
 import type { ChildOptions, Wait, Winner } from "./wait.js";
@@ -14,16 +14,19 @@ export type Handler<Details, Result, Input = unknown> = (details: Details, run: 
 /** Wraps every run. `next` calls the handler, and rejects with its error, or with `Suspended` if it waits or continues. */
 export type Middleware = (run: Run, next: () => Promise<void>) => unknown;
 
-/** The options of `Run.step`. */
+/** The options of `Run.step`. The first four need `strict`. */
 export interface StepOptions {
-  /**
-   * Whether to store an error. This run and all later ones then get `step_failed`. By default, a retry repeats the step.
-   *
-   * Branch on that error's `details.type` and `details.message`. Its `cause` is the original only in the first run; later, it is
-   * a plain `Error` with that name and message, and the original's numbers, booleans and `code`.
-   */
+  /** How often the step is tried. Then its error is recorded, and thrown as `step_failed`. Default: `maxFailures`, or 20. */
+  attempts?: number | undefined;
+  /** The delay after a failed attempt, in which the job holds no worker. Default: the task's. */
+  backoff?: TaskOptions["backoff"];
+  /** How long an attempt may take. Then `run.signal`, if read inside the step, is aborted. Default: the task's. */
+  timeout?: Duration | undefined;
+  /** Whether an error is worth another attempt. Default: the task's. */
+  retryIf?: ((error: unknown) => boolean) | undefined;
+  /** Whether to record an error at once. This run and all later ones then get `step_failed`. Without `strict`, no other is. */
   keepIf?: ((error: unknown) => boolean) | undefined;
-  /** Whether a kept error has a `cause` in later runs too. Default: true. */
+  /** Without `strict`: whether a kept error has a `cause` in later runs too, which stands in for the original. Default: true. */
   replayCause?: boolean | undefined;
 }
 
@@ -56,7 +59,10 @@ export interface Run<Input = unknown> {
   readonly fence: number;
   /** The job's W3C trace context. Its follow-ups and children inherit it. */
   readonly traceparent: string | undefined;
-  /** Tells the handler to end. The reason is `Suspended`, or has the code `timeout`, `claim_lost` or `worker_stopped`. */
+  /**
+   * Tells the handler to end. The reason is `Suspended`, or has the code `timeout`, `claim_lost` or `worker_stopped`. Read inside
+   * a strict task's step, it is also aborted at that step's timeout.
+   */
   readonly signal: AbortSignal;
   /** What this or an earlier run has saved last, or undefined. */
   readonly checkpoint: unknown;

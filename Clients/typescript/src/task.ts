@@ -14,7 +14,7 @@ import { checkedName } from "./values/text.js";
 const LONGEST_RUN = 3e12;
 
 /** The options of a task that aren't sent with its jobs. */
-const WORKER_OPTIONS = ["schema", "timeout", "backoff", "retryIf", "schemaOutput", "waitForNewerWorker"];
+const WORKER_OPTIONS = ["schema", "timeout", "backoff", "retryIf", "schemaOutput", "waitForNewerWorker", "strict"];
 
 /** What a task needs of its app. */
 interface Home {
@@ -24,6 +24,7 @@ interface Home {
 
 /** Those of a task's rules that concern its posts. */
 interface PostRules {
+  readonly strict: boolean;
   readonly schema: StandardSchema | undefined;
   readonly timeout: number | undefined;
 }
@@ -38,10 +39,11 @@ export class Task<Details = unknown, Result = unknown> {
 
   /** @internal */
   constructor(app: Home, name: string, options: TaskOptions, rules: PostRules) {
-    const { timeout } = rules;
+    const { timeout, strict } = rules;
     // The worker's limit comes first. The cluster's ends the claim of a handler that blocks forever.
-    const maxRun = timeout && Math.min(Math.round(1.05 * timeout) + 15_000, LONGEST_RUN);
-    const defaults = { max_failures: 20, [MARK_KEY]: true, max_run_ms: maxRun };
+    // A strict task's timeout isn't that of a whole run, and must follow the code.
+    const maxRun = timeout && !strict ? Math.min(Math.round(1.05 * timeout) + 15_000, LONGEST_RUN) : undefined;
+    const defaults = { max_failures: 20, [MARK_KEY]: strict ? "always" : "if known", max_run_ms: maxRun };
     this.name = checkedName(name, "a task's name");
     this.#settings = new Settings(name, options, WORKER_OPTIONS, defaults);
     this.#rules = rules;

@@ -12,6 +12,7 @@ import { Link } from "./link.js";
 import { Connections } from "./net/http.js";
 import { Progress } from "./net/progress.js";
 import type { WorkOptions } from "./options.js";
+import { type Duration, toMilliseconds } from "./values/durations.js";
 import { variable } from "./values/environment.js";
 import { invalid, JobboardError } from "./values/error.js";
 import { checkKeys } from "./values/text.js";
@@ -38,6 +39,18 @@ export interface TestBoard {
   readonly name: string;
   /** Runs jobs, follow-ups and children until none is ready. By default, it runs one at a time. */
   runUntilIdle(options?: IdleOptions): Promise<void>;
+  /** Moves the node's clock on, and runs the jobs that become ready at each timer on the way. Needs `testClock`. */
+  advance(duration: Duration, options?: Pick<IdleOptions, "concurrency" | "signal">): Promise<void>;
+  /** The node's time, which also passes by itself. Needs `testClock`. */
+  now(): Promise<Date>;
+}
+
+/** The options of `TestNode.start`. */
+export interface NodeOptions {
+  /** Default: `JOBBOARD_PROGRAM`, `JOBBOARD`, or `jobboard` on the PATH. */
+  program?: string | undefined;
+  /** Gives the node a clock that `TestBoard.advance` moves, for all its boards. */
+  testClock?: boolean | undefined;
 }
 
 async function freePorts(count: number): Promise<number[]> {
@@ -58,10 +71,11 @@ export class TestNode {
   readonly #process: ChildProcess;
   readonly #exited: Promise<void>;
   readonly #links = new Map<App, Link>();
+  readonly #hasTestClock: boolean;
   #log = "";
   #hasExited = false;
 
-  private constructor(program: string, [peer, client, http]: number[]) {
+  private constructor(program: string, [peer, client, http]: number[], hasTestClock: boolean) {
     const node = { id: 1, host: "127.0.0.1", peer_port: peer, client_port: client, http_port: http };
     // Small segments, since a node allocates two in advance.
     writeFileSync(
@@ -71,6 +85,8 @@ export class TestNode {
     );
     const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith("JOBBOARD_")));
     const command = ["serve", "--config", "cluster.json", "--node", "1", "--data", "data"];
+    if (hasTestClock) command.push("--test-clock");
+    this.#hasTestClock = hasTestClock;
     this.url = `http://127.0.0.1:${http}`;
     this.#process = spawn(program, command, { cwd: this.#folder, env, stdio: ["ignore", "ignore", "pipe"] });
     const note = (text: unknown) => {
@@ -86,12 +102,16 @@ export class TestNode {
     process.on("exit", this.#remove);
   }
 
-  /** Starts a node and waits until it serves. `program` defaults to `JOBBOARD_PROGRAM`, `JOBBOARD`, or `jobboard` on the PATH. */
-  static async start(options: { program?: string | undefined } = {}): Promise<TestNode> {
+  /** Starts a node and waits until it serves. */
+  static async start(options: NodeOptions = {}): Promise<TestNode> {
     const program = options.program ?? variable("JOBBOARD_PROGRAM") ?? variable("JOBBOARD") ?? "jobboard";
     // Another process may take a port before the node does.
     for (let tries = 1; ; tries++) {
-      const node = new TestNode(program.includes("/") ? resolve(program) : program, await freePorts(3));
+      const node = new TestNode(
+        program.includes("/") ? resolve(program) : program,
+        await freePorts(3),
+        options.testClock === true,
+      );
       if (await node.#becomesReady()) return node;
       const mayPass = node.#hasExited && tries < 3;
       await node.stop();
@@ -127,7 +147,19 @@ export class TestNode {
         await new Worker(app, options, { sleeps: skipSleeps, timeouts: skipTimeouts }).run();
       }
     };
-    return { name: link.board(undefined), runUntilIdle };
+    const advance: TestBoard["advance"] = async (duration, options = {}) => {
+      checkKeys(options, ["concurrency", "signal"]);
+      let target: object = { by_ms: toMilliseconds(duration) };
+      for (let isReached = false; !isReached; ) {
+        await runUntilIdle(options);
+        const answer = await this.#askClock<{ target: string; reached: boolean }>(link, target, options.signal);
+        target = { to: answer.target };
+        isReached = answer.reached;
+      }
+      await runUntilIdle(options);
+    };
+    const time = async () => new Date((await this.#askClock<{ now: string }>(link)).now);
+    return { name: link.board(undefined), runUntilIdle, advance, now: time };
   }
 
   /** Ends the node, deletes its data, and points the apps back to their own cluster. */
@@ -141,6 +173,13 @@ export class TestNode {
     await this.#exited;
     process.off("exit", this.#remove);
     this.#remove();
+  }
+
+  /** With a target, it moves the clock towards that. */
+  #askClock<Answer>(link: Link, target?: object, signal?: AbortSignal): Promise<Answer> {
+    if (!this.#hasTestClock) throw invalid("the node has no test clock; start it with TestNode.start({ testClock: true })");
+    if (!target) return link.send({ method: "GET", path: "/v1/clock" });
+    return link.send({ method: "POST", path: "/v1/clock/advance", body: JSON.stringify(target), signal });
   }
 
   readonly #remove = (): void => {

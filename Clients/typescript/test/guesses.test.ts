@@ -10,7 +10,11 @@ import { schemaOf, setUp } from "./on-node.js";
 /** These only prepare a promise for a guess, or report that none was made. */
 const BOOKKEEPING = /^(<instance_members_initializer>|StepRaces|WaitRaces|watch|get|get hasOnlyLost)$/;
 
-async function guessesOf(options: object, handler: (details: unknown, run: Run) => unknown): Promise<string[]> {
+async function guessesOf(
+  options: object,
+  handler: (details: unknown, run: Run) => unknown,
+  ignored = BOOKKEEPING,
+): Promise<string[]> {
   const { app, board } = setUp();
   const session = new Session();
   session.connect();
@@ -28,7 +32,7 @@ async function guessesOf(options: object, handler: (details: unknown, run: Run) 
   );
   session.disconnect();
   const functions = result.filter(({ url }) => url.includes("/dist/guesses/")).flatMap((script) => script.functions);
-  return functions.flatMap(({ functionName: name, ranges }) => (ranges[0]?.count && !BOOKKEEPING.test(name) ? [name] : []));
+  return functions.flatMap(({ functionName: name, ranges }) => (ranges[0]?.count && !ignored.test(name) ? [name] : []));
 }
 
 async function explicit(_: unknown, run: Run): Promise<unknown> {
@@ -49,6 +53,16 @@ test("a race of promises and a schema's default do reach guesses", async () => {
     return await run.waitFor("packed");
   });
   assert.ok(guesses.includes("isRace") && guesses.includes("hasTimestamp"), String(guesses));
+});
+
+test("a strict task calls nothing in that folder, whatever its schema makes and its handler races", async () => {
+  const schema = schemaOf(({ id, at = Date.now() }: { id: number; at?: number }) => ({ id, at, tags: new (class Tags {})() }));
+  const handler = async (_: unknown, run: Run) => {
+    await Promise.race([run.step("id", () => randomUUID()), run.sleep("limit", "3d")]);
+    await Promise.race([run.waitFor("paid"), run.sleep("limit", "3d")]);
+    return await run.waitFor("packed");
+  };
+  assert.deepEqual(await guessesOf({ schema, strict: true }, handler, /(?!)/), []);
 });
 
 for (const schemaOutput of ["fresh", "stored"]) {

@@ -29,6 +29,11 @@ export function setUp(errors: string[] = []) {
   return { app, board: node.use(app), warnings, said };
 }
 
+/** Lets the app define its tasks again, as a deployment does. */
+export function forgetTasks(app: App): void {
+  (app as unknown as { tasks: Map<string, unknown> }).tasks.clear();
+}
+
 /** For what the library doesn't offer. The path follows `/v1/boards/`. Without fields, it reads. */
 export async function ask(path: string, fields?: object) {
   const request = { url: node.url, method: fields ? "POST" : "GET", target: `/v1/boards/${path}`, body: JSON.stringify(fields) };

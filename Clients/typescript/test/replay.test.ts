@@ -7,8 +7,10 @@ import { JobboardError } from "jobboard";
 import type { WireSignal, WireStep } from "#internal/net/wire.js";
 import { digestOfText } from "#internal/values/digest.js";
 import { called, type Member, timed } from "#internal/workflow/core/members.js";
+import { Mismatch } from "#internal/workflow/core/mismatches.js";
 import type { Plan } from "#internal/workflow/core/planner.js";
 import { Replay } from "#internal/workflow/core/replay.js";
+import { storedError } from "#internal/workflow/core/step-errors.js";
 import type { NewStep } from "#internal/workflow/core/steps.js";
 import type { Turn } from "#internal/workflow/core/turn-queue.js";
 
@@ -66,12 +68,14 @@ function replayOf(claim: Case): Replay {
       signal: kind === "signal" ? (options.signal ?? name.split("#")[0]) : null,
       digest: isOld ? null : (options.job ?? (options.after && digestOfText(options.after))),
       race: options.race ? Number(options.race) : null,
+      attempt_of: options.of,
+      handled: options.handled === "yes",
     });
   }
   const settled = isOld ? [] : steps.filter((step) => step.ended_on && step.state !== "withdrawn");
   settled.sort((a, b) => Date.parse(a.ended_on ?? "") - Date.parse(b.ended_on ?? ""));
   for (const [index, step] of settled.entries()) step.order = index + 1;
-  return new Replay({ uuid: "u", board: "b", steps, signals, steps_version: isOld ? 1 : 2 });
+  return new Replay({ uuid: "u", board: "b", steps, signals, steps_version: isOld ? 1 : 2 }, claim[0]?.event === "strict");
 }
 
 /** Stands in for the shell around a core, and notes what that answers. */
@@ -82,6 +86,7 @@ class Player {
   /** The name of each race, and the number of its members. */
   readonly #races = new Map<Plan, [string, number]>();
   readonly #noted: string[] = [];
+  #isStopping = false;
 
   constructor(replay: Replay) {
     this.#replay = replay;
@@ -93,8 +98,9 @@ class Player {
       this.#tell(...parsed(event));
       while (!turns.isEmpty) turns.next()?.();
     } catch (error) {
-      const [reason] = Object.entries(REFUSALS).find(([, pattern]) => pattern.test(String(error))) ?? assert.fail(error as Error);
-      this.#noted.push(`refuse ${reason}`);
+      const [reason] = Object.entries(REFUSALS).find(([, pattern]) => pattern.test(String(error))) ?? [];
+      if (error instanceof Mismatch) this.#replay.hold ??= error.message;
+      else this.#noted.push(`refuse ${reason ?? assert.fail(error as Error)}`);
     }
     return [...this.#noted.splice(0), ...warnings.splice(0).map(({ subject }) => `warn ${subject}`)].sort();
   }
@@ -105,13 +111,18 @@ class Player {
     const facts = { now: 0, hasOtherBranches: this.#running.size > 0 || replay.hasWaits, skipped: {} };
     replay.failedStep = undefined;
     if (verb === "step") this.#step(name, words);
-    else if (verb === "returned" || verb === "raised" || verb === "refused") this.#end(verb, name, valueIn(options));
+    else if (verb === "stop") this.#isStopping = true;
+    else if (verb === "attempt_failed") {
+      replay.attempts.fail(name, { error: storedError(new Error("own")), duration: 1, delay: undefined }, 0);
+      this.#running.delete(name);
+      this.#attempt(name);
+    } else if (verb === "returned" || verb === "raised" || verb === "refused") this.#end(verb, name, valueIn(options));
     else if (verb === "sleep" || verb === "wait_for") {
       const member = verb === "sleep" ? lasting(verb, options.ms) : lasting("signal", options.ms, options.signal ?? name);
       const ask = (hasYielded: boolean) => planner.single(name, member, facts, failedStep, hasYielded);
       this.#advance(ask(false) ?? (ask(true) as Plan));
     } else if (verb === "call") this.#advance(planner.call((at) => (at === 0 ? name : undefined), words.map(child), facts));
-    else if (verb === "call_all") this.#advance(planner.call((at) => `${name}[${at}]`, words.map(child), facts));
+    else if (verb === "call_all") this.#advance(planner.call((at) => `${name}[${at}]`, words.map(child), facts, name));
     else if (verb === "first") {
       replay.demand("first");
       const plan = planner.first(name, words.map(memberOf), facts);
@@ -135,10 +146,21 @@ class Player {
   #step(name: string, words: string[]): void {
     const answer = this.#replay.step(name, words.includes("late"));
     if (answer.kind === "replay") this.#give([name], answer.turn, () => [this.#replay.replayed(answer.step)]);
+    else if (this.#replay.journal.isStrict) this.#attempt(name);
     else {
       if (answer.kind === "run") this.#running.set(name, words.includes("keep"));
       this.#noted.push(`${answer.kind} ${name}`);
     }
+  }
+
+  #attempt(name: string): void {
+    const { attempts, journal } = this.#replay;
+    const pause = attempts.pause(name);
+    if (pause) this.#advance(pause);
+    if (pause || !this.#replay.mayBegin(this.#isStopping)) return;
+    if (journal.raised.size > 0 && attempts.count(name) === 0) this.#noted.push(`handled ${[...journal.raised].join(" ")}`);
+    this.#running.set(name, true);
+    this.#noted.push(`run ${name}`);
   }
 
   #end(verb: string, name: string, value: unknown): void {
@@ -183,7 +205,8 @@ class Player {
         if (kind === "signal") replay.journal.receipts.set(name, { hasOnlyLost: false });
         return value;
       });
-    this.#give(index === undefined ? plan.names : [plan.names[index] as string], replay.turnOf(plan).turn, values, index);
+    const winners = plan.names.filter((name) => replay.journal.recorded(name).state !== "withdrawn");
+    this.#give(index === undefined ? plan.names : winners, replay.turnOf(plan).turn, values, index);
   }
 
   #give(names: string[], turn: Turn | undefined, outcome: () => unknown[], index?: number): void {
@@ -208,13 +231,18 @@ class Player {
       const after = digest === digestOfText("charge") ? " after=charge" : "";
       this.#noted.push(`record ${name} ${kind}${kind === "value" ? ` value=${JSON.stringify(value)}` : after}`);
     }
+    for (const { name, handled } of steps) if (handled) this.#noted.push(`handled ${handled.join(" ")} with ${name}`);
     journal.add(steps);
     journal.number(steps);
     for (const plan of this.#replay.takeEnded()) this.#resume(plan);
   }
 
   #suspend(): void {
-    const { continuation } = this.#replay;
+    const { continuation, hold, isCutShort } = this.#replay;
+    if (hold || isCutShort) {
+      this.#noted.push(hold ? `hold ${hold}` : "abandon");
+      return;
+    }
     if (continuation) {
       this.#noted.push(["continue", ...(JSON.parse(`{${continuation.members.slice(1)}}`).unread ?? [])].join(" "));
       return;
@@ -230,7 +258,7 @@ class Player {
 
 const shared = casesIn(readdirSync(folder).filter((name) => name.endsWith(".txt")));
 const differences = casesIn(["typescript/differences.txt"]);
-const own = casesIn(["typescript/own.txt"]);
+const own = casesIn(["typescript/own.txt", "typescript/strict.txt"]);
 
 test("each difference replaces a shared case with another, and no case of our own does", () => {
   for (const [title, lines] of differences) assert.notDeepEqual(lines, shared.get(title) ?? lines, title);
@@ -239,7 +267,7 @@ test("each difference replaces a shared case with another, and no case of our ow
 
 for (const [title, lines] of new Map([...shared, ...differences, ...own])) {
   test(title, () => {
-    const start = lines.findIndex(({ event }) => !/^(format|has|inbox) /.test(event));
+    const start = lines.findIndex(({ event }) => !/^(strict$|(format|has|inbox) )/.test(event));
     const player = new Player(replayOf(lines.slice(0, start)));
     for (const { event, expected } of lines.slice(start)) assert.deepEqual([event, ...player.play(event)], [event, ...expected]);
   });

@@ -47,6 +47,8 @@ export interface Request {
   /** The caller can do without it, so it gets only one attempt. */
   isOptional?: boolean;
   claim?: ClaimRules;
+  /** It comes from a worker with a strict task. */
+  knowsStrict?: boolean | undefined;
   signal?: AbortSignal | undefined;
   /** Set by `send`: an attempt may have had an effect without an answer; and the last attempt's address and status. */
   wasRepeated?: boolean;
@@ -196,7 +198,8 @@ export class Cluster {
     const isCopy = kind === "copy";
     const { method, path, key, omitsExpect, signal } = request;
     const { token, caFile } = this.credentials;
-    const headers: Record<string, string> = { Accept: "application/json", "Jobboard-Steps": "1", "Jobboard-Steps-Version": "2" };
+    const headers: Record<string, string> = { Accept: "application/json", "Jobboard-Steps": "1" };
+    headers["Jobboard-Steps-Version"] = request.knowsStrict ? "3" : "2";
     if (token) headers.Authorization = `Bearer ${token}`;
     if (key !== undefined) headers["Idempotency-Key"] = key;
     if (request.keepsRefusals) headers["Jobboard-Keep-Refusals"] = "1";

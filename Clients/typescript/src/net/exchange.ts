@@ -23,6 +23,8 @@ const MAX_IN_FLIGHT = 8;
 
 /** Lets concurrent operations share requests. One that has no company is sent at once. */
 export class Exchange {
+  /** Its worker has a strict task. */
+  knowsStrict = false;
   readonly #cluster: Cluster;
   /** The members that are the same in each request. */
   readonly #defaults: string;
@@ -133,7 +135,7 @@ export class Exchange {
 
   async #send(batch: Operation[]): Promise<void> {
     const controller = new AbortController();
-    const request: Request = { method: "POST", path: PATH, signal: controller.signal };
+    const request: Request = { method: "POST", path: PATH, knowsStrict: this.knowsStrict, signal: controller.signal };
     const sent = performance.now();
     const end = this.#deadline(batch[0] as Operation);
     let callers = batch.length;
@@ -220,7 +222,7 @@ export class Exchange {
       }
       const error = errorOf(outcome.error);
       const hasTime = now() + 100 < this.#deadline(operation);
-      const isOfOlderNode = refusesMark(error) && operation.text.includes(MARK);
+      const isOfOlderNode = operation.text.includes(MARK) && refusesMark(error);
       if (isOfOlderNode) {
         this.#cluster.omitMark();
         operation.text = unmarked(operation.text);

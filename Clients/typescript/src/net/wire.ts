@@ -42,8 +42,9 @@ export interface WireJob {
   parents?: string[] | null; parent_group?: string | null; after_unknown_group?: boolean | null; posted_by?: string | null;
   on_trash?: WireTrashHook | null; on_trash_job?: string | null; called_by?: WireJobLink | null;
   suspended?: WireSuspension | null; steps?: WireStep[] | null; signals?: WireSignal[] | null; omitted_steps?: number | null;
-  overcome_failures?: number | null; lost_signals?: number | null; warnings?: string[] | null; duplicate?: boolean | null;
-  partial?: boolean | null; gone?: boolean | null; may_be_outdated?: boolean | null;
+  overcome_failures?: number | null; lost_signals?: number | null; strict?: string | null; held?: WireHold | null;
+  warnings?: string[] | null; duplicate?: boolean | null; partial?: boolean | null; gone?: boolean | null;
+  may_be_outdated?: boolean | null;
 }
 
 export interface WireOutcome {
@@ -79,6 +80,7 @@ export interface WireStep {
   state: "pending" | "done" | "failed" | "timed_out" | "unstored" | "reopened" | "withdrawn"; value: unknown; started_on: string;
   ended_on: string | null; until?: string | null; signal?: string | null; child?: WireJobLink | null; referenced?: boolean | null;
   order?: number | null; digest?: string | null; race?: number | null; unhandled?: boolean | null; late?: boolean | null;
+  handled?: boolean | null; duration_ms?: number | null; attempt_of?: string | null;
 }
 
 export interface WireEvent {
@@ -110,6 +112,10 @@ export interface WireSuspension {
 
 export interface WireSignal {
   name: string; value: unknown; sent_on: string;
+}
+
+export interface WireHold {
+  reason: string; since: string; count: number;
 }
 
 export type WirePostedJob = Pick<WireJob, "uuid"> & { [Key in keyof WireJob]?: WireJob[Key] | null };

@@ -15,16 +15,18 @@ import { misfitCount, storedStep } from "../workflow/core/checkpoint.js";
 import { type ClaimedJob, UNKNOWN_DELAY } from "../workflow/core/claimed-job.js";
 import { isInternal } from "../workflow/core/steps.js";
 import type { Host } from "../workflow/host.js";
+import type { Workflow } from "../workflow/workflow.js";
 import { addedMembers, watched, withAdded } from "./defaults.js";
-import { isDerived, type Note, noteOf, type Place, Restoration } from "./output.js";
+import { hasInstance, isDerived, type Note, noteOf, type Place, Restoration } from "./output.js";
 import { isCurrent, mayBeTime, varying } from "./variation.js";
 
 /** A job whose details don't fit is left to other workers for about an hour. */
 const MAX_DELAYS = 360;
 const STORED_ADVICE = 'The job has begun; to keep accepted details valid, give the task schemaOutput: "stored"';
 const PLAIN_POST_ADVICE = "fails for its details, as it was posted without a task; waitForNewerWorker would delay it instead";
+const NO_INSTANCES = 'a strict task can\'t store an instance of a class that its schema makes; use schemaOutput: "fresh"';
 
-type DetailsHost = Host & { readonly checkpoints: CheckpointWriter };
+type DetailsHost = Host & { readonly checkpoints: CheckpointWriter; readonly workflow: Workflow };
 
 /** A schema may change its argument. */
 function copied(value: unknown): unknown {
@@ -52,17 +54,24 @@ export async function checkedDetails(
     if (!hasCode(error, "invalid_argument")) throw error;
     const accepted = rules.schemaOutput === "stored" && acceptedOutput(host.claimed);
     if (accepted) return accepted.value;
+    const hasSteps = steps?.some((step) => step.attempt_of || !isInternal(step.name));
+    if (host.isStrict && hasSteps) return await host.workflow.hold(messageOf(error));
     throw await misfit(host, messageOf(error), rules);
   }
   const storesAll = rules.schemaOutput === "stored";
-  if (rules.schemaOutput === "fresh" || (!storesAll && !checkpoint && !steps && isDerived(output, details))) return output;
+  const isNew = !storesAll && !checkpoint && !steps;
+  if (rules.schemaOutput === "fresh" || (isNew && (host.isStrict || isDerived(output, details)))) return output;
   const step = stepFor(details);
+  if (host.isStrict && storesAll && hasInstance(output)) throw new Reject(NO_INSTANCES);
+  // A strict run stores nothing by default, but a job that began without `strict` keeps what it has.
+  if (host.isStrict && !storesAll && !findStep(host.claimed, isAsync ? `${step}:defaults` : step)) return output;
   const again = (input: unknown) => (async () => await validated(schema, input, name))().catch(ignore);
   if (storesAll) return await pinned(host, step, output, { input: details, twin: await again(copied(details)) }, "all");
   const sought = new Set<string>();
   if (!isAsync) {
     if (!findStep(host.claimed, step) && isDerived(output, details)) return output;
     const twin = await again(copied(details));
+    if (host.isStrict) return await pinned(host, step, output, { input: details, twin }, "nothing");
     // Only a default may be kept for its time. If there is one, other times may be derived from it, and must match it.
     if (mayBeTime(output, details, twin)) await again(watched(details, sought));
     const keepsTimes = details === null || mayBeTime(addedMembers(output, details, sought), {}, addedMembers(twin, details));
@@ -70,7 +79,8 @@ export async function checkedDetails(
   }
   if (Object.keys(addedMembers(output, details)).length === 0) return output;
   const twin = addedMembers(await again(watched(details, sought)), details, sought);
-  const defaults = await pinned(host, `${step}:defaults`, addedMembers(output, details, sought), { input: {}, twin }, "times");
+  const kept = host.isStrict ? "nothing" : "times";
+  const defaults = await pinned(host, `${step}:defaults`, addedMembers(output, details, sought), { input: {}, twin }, kept);
   return withAdded(output, details, defaults);
 }
 
@@ -90,7 +100,7 @@ function acceptedOutput(job: ClaimedJob): Restoration | undefined {
 }
 
 /** Which parts of an output are stored: its random values, also its times, or all. */
-type Kept = "random" | "times" | "all";
+type Kept = "nothing" | "random" | "times" | "all";
 
 /** Returns what the first run has got. It stores that before the handler can act on it. */
 async function pinned<Output>(host: DetailsHost, name: string, fresh: Output, place: Place, kept: Kept): Promise<Output> {
@@ -105,7 +115,7 @@ async function pinned<Output>(host: DetailsHost, name: string, fresh: Output, pl
       if (misses.length > 0) host.warn(`gets other values from its schema than an earlier run: ${misses.slice(0, 5).join(", ")}`);
       output = value as Output;
     }
-    if (isRecorded || (!stored && kept !== "all" && isDerived(output, input, twin))) return output;
+    if (isRecorded || kept === "nothing" || (!stored && kept !== "all" && isDerived(output, input, twin))) return output;
     const earlier = stored?.value as Note | undefined;
     const whole = noteOf(output, input, twin);
     const note = kept === "all" ? whole : varying([whole, noteOf(twin, input, fresh), earlier], output, input, kept === "times");
@@ -127,7 +137,7 @@ async function misfit(host: DetailsHost, problem: string, rules: Rules): Promise
     if (advice) host.warn(`has details that no longer fit${advice}`);
     return new Reject(problem);
   }
-  if (!rules.waitForNewerWorker && isPlainPost(uuid)) {
+  if (!rules.waitForNewerWorker && !host.isStrict && isPlainPost(uuid)) {
     if (failures === 0 || advice) host.warn(`${PLAIN_POST_ADVICE}${advice}`);
     return new Retry(Math.min(1000 * 2 ** failures, UNKNOWN_DELAY), { failure: true, cause: problem });
   }

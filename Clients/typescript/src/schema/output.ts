@@ -47,6 +47,15 @@ function isShared(value: unknown, twin: unknown): boolean {
   return typeof value === "function" || typeof value === "symbol" || (value === twin && kindOf(value) === "instance");
 }
 
+export function hasInstance(value: unknown, seen = new Set<unknown>()): boolean {
+  if (!isObject(value) || seen.has(value)) return false;
+  seen.add(value);
+  const kind = kindOf(value);
+  return (
+    kind === "instance" || (kind === "Object" ? Object.values(value) : itemsOf(value)).some((each) => hasInstance(each, seen))
+  );
+}
+
 function fingerprint(value: object): string {
   const shown = inspect(value, { showHidden: true, getters: true, depth: 4 });
   try {

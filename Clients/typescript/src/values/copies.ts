@@ -14,12 +14,12 @@ export function shareClass(shared: { prototype: object }, name: string): void {
   });
 }
 
-/** The same set in every copy. */
-export function sharedSet(name: string): WeakSet<object> {
-  const holder = globalThis as Record<symbol, WeakSet<object> | undefined>;
+/** The same value in every copy. */
+export function shared<Value>(name: string, make: () => Value): Value {
+  const holder = globalThis as Record<symbol, Value | undefined>;
   const key = Symbol.for(`jobboard.${name}`);
-  const set = holder[key] ?? new WeakSet();
+  const value = holder[key] ?? make();
   // If the global object is frozen, each copy has its own.
-  Reflect.defineProperty(holder, key, { value: set });
-  return set;
+  Reflect.defineProperty(holder, key, { value });
+  return value;
 }

@@ -1,5 +1,5 @@
 import { types } from "node:util";
-import { shareClass, sharedSet } from "./copies.js";
+import { shareClass, shared } from "./copies.js";
 
 /** Whether a failed request had an effect. After `unknown`, repeating it may apply it twice. */
 export type Outcome = "not_applied" | "applied" | "unknown";
@@ -30,7 +30,7 @@ export type ErrorCode =
   | "read_only"
   // The job whose result was awaited, or a child, is in the trash.
   | "job_failed"
-  // A step has thrown an error that it keeps.
+  // A step has failed for good, and its error is recorded.
   | "step_failed"
   // A wait for a result or a signal has run out, or a run has exceeded its time limit.
   | "timeout"
@@ -95,7 +95,7 @@ export function jobFailed(what: string, failure: unknown, details: object = {}):
   return new JobboardError("job_failed", `${what} ${fate}`, { details: { ...details, failure } });
 }
 
-const finals = sharedSet("finalErrors");
+const finals = shared("finalErrors", () => new WeakSet<object>());
 
 /** Marks an error that every run would meet. If the handler lets it pass, the job is trashed. */
 export function final<E>(error: E): E {

@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import { inspect } from "node:util";
+import { inspect, TextEncoder } from "node:util";
 import { invalid, isError } from "./error.js";
 
 const FAILURE_BYTES = 16 << 10;
@@ -8,6 +8,11 @@ const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 const UNFIT = /[\p{Cc}\p{Cs}]/u;
 
 export const byteLength = (text: string): number => Buffer.byteLength(text);
+
+/** As many whole characters as fit into that many bytes. */
+export function cut(text: string, bytes: number): string {
+  return text.slice(0, new TextEncoder().encodeInto(text, new Uint8Array(bytes)).read);
+}
 
 /** A user's value, for a message of one line. */
 export function shown(value: unknown): string {

@@ -2,6 +2,7 @@ import { type Receiver, Repeat } from "../net/operation.js";
 import type { WireOutcome } from "../net/wire.js";
 import type { Rules } from "../rules.js";
 import { hasCode, isLoss, JobboardError } from "../values/error.js";
+import { encode } from "../values/json.js";
 import { messageOf, shown } from "../values/text.js";
 import { type ClaimedJob, hasFormatFive } from "../workflow/core/claimed-job.js";
 import type { Journal } from "../workflow/core/journal.js";
@@ -19,12 +20,14 @@ import type { WindUps } from "./wind-ups.js";
 /** What an assignment needs of its worker. */
 export interface WorkerCallbacks extends Surroundings {
   readonly windUps: WindUps;
+  readonly tasks: ReadonlyMap<string, Rules>;
   /** Gives the core an event, and performs its actions. */
   tell(event: (core: WorkerCore<Assignment>, now: number) => Action<Assignment>[]): void;
 }
 
 /** The shell's side of one claim: its run, its reports and its entry in the ledger. */
 export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Receiver {
+  readonly isStrict: boolean;
   readonly #worker: WorkerCallbacks;
   readonly #ledger: Ledger;
   #execution: Execution | undefined;
@@ -32,11 +35,14 @@ export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Rec
   /** Why the job may have been cancelled without an ending of ours, and whether the cluster has been told of the run's end. */
   #doubt: "lost" | "stopped" | undefined;
   #isWoundUp = false;
+  /** What a strict child has returned, as a JSON member. If it was cancelled meanwhile, its caller must still learn of that. */
+  #result = "";
 
   constructor(worker: WorkerCallbacks, { ledger, isLive }: Session, job: ClaimedJob) {
     super(job, job.gone === true || !isLive || !ledger.admits(job.fence));
     const outcomeStart = startOfOutcomeStep(job);
     this.outcomeAge = outcomeStart === undefined ? undefined : Date.now() - Date.parse(outcomeStart);
+    this.isStrict = job.strict === "required" || worker.tasks.get(job.name)?.strict === true;
     this.#worker = worker;
     this.#ledger = ledger;
     if (!this.isVoid) ledger.claims.set(job.fence, this);
@@ -60,12 +66,12 @@ export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Rec
   }
 
   report(ending: Ending): void {
-    this.#worker.exchange.submit(operationOf(this.job, ending), Repeat.Fenced, this);
+    this.#worker.exchange.submit(operationOf(this.job, ending, this.isStrict), Repeat.Fenced, this);
   }
 
   keep(ending: Consume, isInStep: boolean): void {
     const request = isInStep
-      ? operation(this.job, "record", recordMembers([outcomeStep(ending)], this.job.board))
+      ? operation(this.job, "record", recordMembers([outcomeStep(ending)], this.job.board), this.isStrict)
       : operation(this.job, "extend", `,"checkpoint":${withOutcome(ending)}`);
     this.#worker.exchange.submit(request, Repeat.Fenced, {
       resolve: () => this.#worker.tell((core, now) => core.kept(this, undefined, now)),
@@ -112,7 +118,8 @@ export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Rec
     this.#worker.tell((core, now) => core.lacksRoom(this, error, now));
   }
 
-  finished(ending: Ending, journal?: Journal): void {
+  finished(ending: Ending, journal?: Journal, value?: unknown): void {
+    if (ending.action === "consume" && this.isStrict && this.job.called_by) this.#result = `,"result":${encode(value, "it")}`;
     this.#execution = undefined;
     this.#journal = journal;
     if (this.#doubt) this.#windUp(this.#doubt);
@@ -152,7 +159,7 @@ export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Rec
     if (this.#execution || this.#isWoundUp || !hasFormatFive(this.job)) return;
     this.#isWoundUp = true;
     const { on_trash: hook, called_by: caller, steps } = this.job;
-    if (hook || caller || steps?.length || this.#journal) this.#worker.windUps.ended(this.job, doubt === "stopped");
+    if (hook || caller || steps?.length || this.#journal) this.#worker.windUps.ended(this.job, doubt === "stopped", this.#result);
   }
 
   /** `reported`: how many the cluster has found in the inbox, which it says only in format 5. */

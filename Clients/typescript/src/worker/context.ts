@@ -1,4 +1,5 @@
-import { type Job, modelOf } from "../models.js";
+import { modelOf } from "../model-of.js";
+import type { Job } from "../models.js";
 import type { Answers } from "../net/wire.js";
 import { checkedJob, type NewJob } from "../new-job.js";
 import type { JobOptions } from "../options.js";
@@ -8,7 +9,6 @@ import type { Duration } from "../values/durations.js";
 import { invalid, withFinalErrors } from "../values/error.js";
 import { encode, parseJson } from "../values/json.js";
 import { checkedName, checkKeys, shown } from "../values/text.js";
-import { handled } from "../values/waiting.js";
 import type { ChildOptions, Wait, Winner } from "../wait.js";
 import type { Children } from "../workflow/arguments.js";
 import type { CheckpointWriter } from "../workflow/checkpoint-writer.js";
@@ -18,7 +18,8 @@ import type { Workflow } from "../workflow/workflow.js";
 const PROGRESS_BYTES = 1 << 10;
 
 interface ContextHost extends Host {
-  readonly signal: AbortSignal;
+  /** That of the calling step, if it has its own. */
+  readonly stepSignal: AbortSignal | undefined;
   /** The failures that count towards the job's limit. */
   readonly failures: number;
   readonly workflow: Workflow;
@@ -63,7 +64,7 @@ export class Context implements Run {
   }
 
   get signal(): AbortSignal {
-    return this.#execution.signal;
+    return this.#execution.stepSignal ?? this.#execution.signal;
   }
 
   get checkpoint(): unknown {
@@ -115,7 +116,7 @@ export class Context implements Run {
   }
 
   sleep(name: string, time: Duration | Date): Promise<void> {
-    return handled(this.#execution.workflow.sleep(name, time));
+    return this.#given(this.#execution.workflow.sleep(name, time));
   }
 
   waitFor<Value>(name: string, options: WaitOptions = {}): Promise<Value> {
@@ -129,7 +130,7 @@ export class Context implements Run {
       const job = what instanceof Task ? what.job(third, options) : checkedJob(what);
       return [(position) => (position === 0 ? name : undefined), [job], detach];
     };
-    return handled(this.#execution.workflow.call(plan).then(([result]) => result as Result));
+    return this.#given(this.#execution.workflow.call(plan).then(([result]) => result as Result));
   }
 
   callAll<Results>(name: string, jobs: readonly NewJob[], options: ChildOptions = {}): Promise<Results> {
@@ -137,20 +138,24 @@ export class Context implements Run {
       checkKeys(options, ["detach"]);
       checkedName(name, "a step's name");
       if (!Array.isArray(jobs)) throw invalid(`callAll takes an array of jobs; got ${shown(jobs)}`);
-      return [(position) => `${name}[${position}]`, Array.from(jobs, checkedJob), options.detach];
+      return [(position) => `${name}[${position}]`, Array.from(jobs, checkedJob), options.detach, name];
     };
-    return handled(this.#execution.workflow.call(plan)) as Promise<Results>;
+    return this.#given(this.#execution.workflow.call(plan)) as Promise<Results>;
   }
 
   first<Waits extends readonly Wait[]>(name: string, ...waits: Waits): Promise<Winner<Waits>> {
-    return handled(this.#execution.workflow.first(name, waits)) as Promise<Winner<Waits>>;
+    return this.#given(this.#execution.workflow.first(name, waits)) as Promise<Winner<Waits>>;
   }
 
   continueWith(details: unknown): Promise<never> {
-    return handled(this.#execution.workflow.continueWith(() => this.#execution.nextRound(details)));
+    return this.#given(this.#execution.workflow.continueWith(() => this.#execution.nextRound(details)));
   }
 
   version(name: string): Promise<boolean> {
     return this.#execution.workflow.version(name);
+  }
+
+  #given<T>(outcome: Promise<T>): Promise<T> {
+    return this.#execution.workflow.forHandler(outcome);
   }
 }

@@ -6,7 +6,7 @@ import type { Rules } from "../rules.js";
 import { hasCode, isFinal, type JobboardError } from "../values/error.js";
 import { encode, members } from "../values/json.js";
 import { describe, failureText, messageOf } from "../values/text.js";
-import { type Continue, isRace, MAX_AT_ONCE, recordMembers, type Suspend } from "../workflow/core/steps.js";
+import { type Continue, type Hold, isRace, MAX_AT_ONCE, recordMembers, type Suspend } from "../workflow/core/steps.js";
 import type { Fate } from "../workflow/host.js";
 import type { ClaimName } from "./ledger.js";
 
@@ -29,7 +29,12 @@ export interface Abandon {
   readonly unstarted?: boolean | undefined;
 }
 
-export type Ending = Consume | Abandon | Suspend | Continue | { readonly action: "trash"; readonly reason: string | undefined };
+export interface Trash {
+  readonly action: "trash";
+  readonly reason: string | undefined;
+}
+
+export type Ending = Consume | Abandon | Suspend | Continue | Hold | Trash;
 
 export function abandon(fields: Omit<Abandon, "action"> = {}): Abandon {
   return { ...fields, action: "abandon", failure: fields.failure && failureText(fields.failure) };
@@ -53,15 +58,24 @@ export function consume(
 }
 
 /** An operation on a claim. `rest`: its other members as JSON, each after a comma. */
-export function operation({ board, uuid, fence }: ClaimName, action: string, rest: string): string {
-  return `{"action":"${action}","board":"${board}","uuid":"${uuid}","fence":${fence}${rest}}`;
+export function operation({ board, uuid, fence }: ClaimName, action: string, rest: string, isStrict = false): string {
+  const mark = isStrict && (action === "record" || action === "continue") ? ',"strict":true' : "";
+  return `{"action":"${action}","board":"${board}","uuid":"${uuid}","fence":${fence}${mark}${rest}}`;
 }
 
-export function operationOf(claim: ClaimName, ending: Ending): string {
-  if (ending.action === "consume" || ending.action === "continue") return operation(claim, ending.action, ending.members);
+export function operationOf(claim: ClaimName, ending: Ending, isStrict = false): string {
+  if (ending.action === "consume" || ending.action === "continue")
+    return operation(claim, ending.action, ending.members, isStrict);
+  if (ending.action === "hold")
+    return operation(
+      claim,
+      "record",
+      recordMembers(ending.steps, claim.board) + members({ hold: failureText(ending.reason) }),
+      true,
+    );
   if (ending.action !== "record") return operation(claim, ending.action, members({ ...ending, action: undefined }));
   const suspend = { [ending.needsAll ? "all" : "any"]: ending.names };
-  return operation(claim, "record", recordMembers(ending.steps, claim.board) + members({ suspend }));
+  return operation(claim, "record", recordMembers(ending.steps, claim.board) + members({ suspend }), isStrict);
 }
 
 /** A follow-up, and its JSON. */
@@ -114,6 +128,10 @@ export function isPostponedBy(ending: Ending, error: JobboardError): boolean {
   );
 }
 
+/** The `onTrash` job of an earlier child must end before a strict job calls another, or continues. */
+export const isCompensating = (error: JobboardError): boolean =>
+  error.code === "unclaimable" && error.details.reason === "compensating";
+
 /** The ending's content is not acceptable, and the claim still stands. */
 export function isRefusedBy(ending: Ending, error: JobboardError): boolean {
   // A missing dependency has the same code as a missing job. If it was the job, the next request shows that.
@@ -122,7 +140,8 @@ export function isRefusedBy(ending: Ending, error: JobboardError): boolean {
   if (error.code === "forbidden") return ending.action === "consume" || childrenOf(ending).length > 0;
   return (
     hasCode(error, "invalid_argument", "too_large", "duplicate", "read_only", "quota_exceeded", "paused", "unsupported") ||
-    isPostponedBy(ending, error)
+    isPostponedBy(ending, error) ||
+    isCompensating(error)
   );
 }
 
@@ -143,6 +162,11 @@ export function instead(ending: Ending, refusal: JobboardError, jitter = 0): End
   if (ending.action === "consume") return trash(`the task has run, but ${failure}`);
   if (ending.action === "trash" || ending.action === "abandon")
     return ending.action === "trash" || ending.delay_ms !== undefined ? abandon({ failure }) : undefined;
+  if (ending.action === "hold") return abandon({ delay_ms: POSTPONEMENT, unstarted: true });
+  if (isCompensating(refusal)) {
+    const steps = ending.action === "record" ? ending.steps.filter(({ known }) => known.attempt_of) : [];
+    return { action: "hold", reason: refusal.message, steps };
+  }
   // The quota may never have room for all at once.
   if (ending.action === "record" && refusal.code === "quota_exceeded" && childrenOf(ending).length > 1 && !isRace(ending.steps))
     return halved(ending);

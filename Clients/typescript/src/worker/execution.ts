@@ -6,35 +6,39 @@ import { NewJob } from "../new-job.js";
 import type { Rules } from "../rules.js";
 import type { Run } from "../run.js";
 import { checkedDetails } from "../schema/details.js";
-import { final, hasCode, invalid, isLoss, isTransient, JobboardError } from "../values/error.js";
-import { messageOf, shown } from "../values/text.js";
-import { afterRealTime, backoff } from "../values/time.js";
-import { handled, ignore, pause } from "../values/waiting.js";
+import { final, invalid, JobboardError } from "../values/error.js";
+import { describe, messageOf, shown } from "../values/text.js";
+import { afterRealTime } from "../values/time.js";
+import { handled, ignore } from "../values/waiting.js";
 import { CheckpointWriter } from "../workflow/checkpoint-writer.js";
 import type { ClaimedJob } from "../workflow/core/claimed-job.js";
 import type { Skipped } from "../workflow/core/planner.js";
 import type { NewStep } from "../workflow/core/steps.js";
-import { encodedFor } from "../workflow/encoding.js";
 import type { Host } from "../workflow/host.js";
+import { TimeLimit } from "../workflow/time-limit.js";
 import { Workflow } from "../workflow/workflow.js";
+import { type Write, writeGuard } from "../writes.js";
 import { Context } from "./context.js";
 import { abandon, type Ending, endingFor, endingWith, type FollowUp, fateOf, operation, trash } from "./endings.js";
+import { followUpOf, NO_FOLLOW_UPS } from "./follow-ups.js";
+import { keepTrying } from "./keep-trying.js";
 import { throughMiddleware } from "./middleware.js";
 import type { Observer, Surroundings } from "./observer.js";
 import { mayBeCompensated } from "./wind-ups.js";
+import { checkWrite, needsAdvice } from "./write-rules.js";
 
-const MAX_FOLLOW_UPS = 4096;
 /** Open steps get this long after the handler has failed or raced them. They may be waiting for the part that has failed. */
 const STEP_GRACE = 60_000;
-const NO_FOLLOW_UPS = "a run that continues can't have follow-ups, since only a result posts them; post the job in a step";
 
 /** One run of a job's handler, up to the choice of its ending. Most jobs use little of it, so its parts are made on demand. */
 export class Execution implements Host {
   readonly claimed: ClaimedJob;
+  readonly rules: Rules;
+  readonly isStrict: boolean;
+  limit: TimeLimit | undefined;
   abortReason: Error | undefined;
   isPastHandler = false;
   readonly #around: Surroundings;
-  readonly #rules: Rules;
   readonly #observer: Observer;
   readonly #run: Run = new Context(this);
   #controller: AbortController | undefined;
@@ -47,19 +51,19 @@ export class Execution implements Host {
   #open = 0;
   #onIdle: (() => void) | undefined;
   #toMiddleware: ((hasSucceeded: boolean, value: unknown) => void) | undefined;
-  #cancelTimeout = ignore;
   #cancelGrace = ignore;
 
   constructor(around: Surroundings, claimed: ClaimedJob, rules: Rules, observer: Observer) {
     this.#around = around;
     this.claimed = claimed;
-    this.#rules = rules;
+    this.rules = rules;
+    this.isStrict = observer.isStrict;
     this.#observer = observer;
   }
 
   start(): void {
-    const { timeout } = this.#rules;
-    if (timeout) this.#cancelTimeout = afterRealTime(timeout, () => this.#timeOut(timeout));
+    const { timeout } = this.rules;
+    if (timeout) this.limit = new TimeLimit(timeout, () => this.#timeOut(timeout));
     if (this.#around.middleware.length === 0) this.#invoke();
     else {
       this.#throughMiddleware().then(
@@ -76,7 +80,7 @@ export class Execution implements Host {
   }
 
   cancelTimers(): void {
-    this.#cancelTimeout();
+    this.limit?.cancel();
     this.#cancelGrace();
     this.#steps?.cancelTimers();
   }
@@ -87,26 +91,21 @@ export class Execution implements Host {
     return this.#controller.signal;
   }
 
+  get stepSignal(): AbortSignal | undefined {
+    return this.#steps?.steps.enclosing?.signal;
+  }
+
   followUp(job: NewJob): void {
-    const step = this.#steps?.enclosingStep;
-    const { board } = this.claimed;
-    if (step !== undefined)
-      throw invalid(`a follow-up in the step ${shown(step)} would be lost when a run skips it; add it after`);
-    if (job.fields.board && this.link.boardOf(job) !== board) {
-      throw invalid(`a follow-up must be on the board ${board}, but ${job.name} is on ${job.fields.board}`);
-    }
-    if (this.#steps?.replay.next !== undefined) throw invalid(NO_FOLLOW_UPS);
+    const followUp = followUpOf(job, this.#followUps?.length ?? 0, this, this.#steps);
     this.#followUps ??= [];
-    this.#followUps.push({ job, text: encodedFor(this.claimed, job, undefined, this.trace()) });
-    if (this.#followUps.length === MAX_FOLLOW_UPS + 1)
-      this.warn(`has over ${MAX_FOLLOW_UPS} follow-ups, which the cluster will refuse after the run; post a batch instead`);
+    this.#followUps.push(followUp);
     if (job.check) void this.busy(() => job.check as Promise<unknown>).catch((error) => this.#refuse(error));
   }
 
   /** Checks the details of `continueWith` as a post would. */
   nextRound(details: unknown): NewJob {
     if (this.#followUps) throw invalid(NO_FOLLOW_UPS);
-    return new NewJob({ name: this.claimed.name, fields: {}, text: "" }, details, undefined, this.#rules.schema);
+    return new NewJob({ name: this.claimed.name, fields: {}, text: "" }, details, undefined, this.rules.schema);
   }
 
   get link(): Link {
@@ -115,6 +114,10 @@ export class Execution implements Host {
 
   get skipped(): Skipped {
     return this.#around.skipped;
+  }
+
+  get isStopping(): boolean {
+    return this.#around.isStopping;
   }
 
   get failures(): number {
@@ -136,14 +139,18 @@ export class Execution implements Host {
   }
 
   write(action: string, members: string, waitsForRoom = true): Promise<unknown> {
-    const text = operation(this.claimed, action, members);
-    return this.#keepTrying(() => this.#around.exchange.perform(text, Repeat.Fenced), waitsForRoom);
+    const text = operation(this.claimed, action, members, this.isStrict);
+    return keepTrying(() => this.#around.exchange.perform(text, Repeat.Fenced), this, this.#observer, waitsForRoom);
   }
 
   async read<Answer>(route: string, query: Record<string, unknown>): Promise<Answer> {
     const path = `/v1/boards/${this.claimed.board}/jobs/${this.claimed.uuid}/${route}`;
     try {
-      return await this.#keepTrying(() => this.link.send<Answer>({ method: "GET", path, query, signal: this.signal }));
+      return await keepTrying(
+        () => this.link.send<Answer>({ method: "GET", path, query, signal: this.signal }),
+        this,
+        this.#observer,
+      );
     } catch (error) {
       throw error instanceof JobboardError && error.details.reason === "forgotten" ? final(error) : error;
     }
@@ -158,7 +165,7 @@ export class Execution implements Host {
   }
 
   timeUntil(share: number): number {
-    const limit = Math.min(this.#rules.timeout ?? Infinity, this.claimed.max_run_ms || Infinity);
+    const limit = Math.min((!this.isStrict && this.rules.timeout) || Infinity, this.claimed.max_run_ms || Infinity);
     return this.#observer.claimedAt + share * limit - performance.now();
   }
 
@@ -168,6 +175,28 @@ export class Execution implements Host {
 
   warn(message: string): void {
     this.link.log.warn(`${this.claimed.name} ${this.claimed.uuid} ${message}`);
+  }
+
+  logFailure(message: string, error: unknown): void {
+    this.link.log.error(`${this.claimed.name} ${this.claimed.uuid} ${message}: ${describe(error)}`);
+  }
+
+  suggestStrict(problem: string): void {
+    if (needsAdvice(this.rules)) this.warn(`${problem}; the option strict prevents this`);
+  }
+
+  fail(error: unknown): void {
+    const verdict = abandon({ failure: describe(error), delay_ms: this.rules.delay(this.failures) });
+    this.#observer.timedOut(verdict, new JobboardError("claim_lost", `the run can't go on: ${messageOf(error)}`));
+  }
+
+  holdNow(reason: string): void {
+    this.#observer.timedOut({ action: "hold", reason, steps: [] }, new JobboardError("timeout", reason));
+  }
+
+  /** The handler is about to write through an app. */
+  protected checkWrite(write: Write): void {
+    checkWrite(write, this, this.#steps);
   }
 
   unawaited(what: string): void {
@@ -185,7 +214,7 @@ export class Execution implements Host {
     this.#cancelGrace();
     this.#cancelGrace = afterRealTime(STEP_GRACE, () => {
       // The race may belong to another branch, which still needs the step.
-      for (const { name, isRaced } of this.workflow.open)
+      for (const { name, isRaced } of this.workflow.steps.open)
         if (isRaced) this.warn(`can't be suspended while the step ${shown(name)} is open; a race doesn't end a step`);
     });
   }
@@ -206,26 +235,11 @@ export class Execution implements Host {
     return this.#checkpoints;
   }
 
-  /** Outlasts an outage for as long as the run does. */
-  async #keepTrying<T>(call: () => Promise<T>, waitsForRoom = true): Promise<T> {
-    for (;;) {
-      try {
-        return await call();
-      } catch (error) {
-        if (isLoss(error)) this.#observer.lose(messageOf(error));
-        if (hasCode(error, "read_only", "quota_exceeded")) this.#observer.lacksRoom(error as JobboardError);
-        if (!isTransient(error) && !(waitsForRoom && hasCode(error, "read_only"))) throw error;
-        if (this.abortReason) throw this.abortReason;
-        await pause(backoff(5));
-      }
-    }
-  }
-
   #timeOut(timeout: number): void {
     const reason = new JobboardError("timeout", `the task exceeded its timeout of ${timeout / 1000} s`);
-    const verdict = abandon({ failure: reason.message, delay_ms: this.#rules.delay(this.#observer.failures) });
+    const verdict = abandon({ failure: reason.message, delay_ms: this.rules.delay(this.#observer.failures) });
     this.#observer.timedOut(verdict, reason);
-    this.#observer.holdsUpCompensation(mayBeCompensated(this, Boolean(this.#steps?.open.size)));
+    this.#observer.holdsUpCompensation(mayBeCompensated(this, Boolean(this.#steps?.steps.open.size)));
   }
 
   /** An asynchronous schema has refused a follow-up. */
@@ -234,11 +248,13 @@ export class Execution implements Host {
   }
 
   #invoke(): void {
-    const { handler, schema } = this.#rules;
+    const { handler, schema } = this.rules;
+    // The guard slows down promises, so other runs go without it.
+    const guard = this.isStrict || this.claimed.steps?.length ? (write: Write) => this.checkWrite(write) : undefined;
+    const call = (details: unknown) =>
+      guard ? writeGuard.run(guard, () => handler?.(details, this.#run)) : handler?.(details, this.#run);
     try {
-      const result = schema
-        ? checkedDetails(this, schema, this.#rules).then((details) => handler?.(details, this.#run))
-        : handler?.(this.claimed.details, this.#run);
+      const result = schema ? checkedDetails(this, schema, this.rules).then(call) : call(this.claimed.details);
       if (typeof (result as PromiseLike<unknown> | undefined)?.then !== "function") this.#leaveHandler(true, result);
       else {
         Promise.resolve(result).then(
@@ -292,10 +308,11 @@ export class Execution implements Host {
     this.cancelTimers();
     if (this.#whyGivenUp) this.abort(this.#whyGivenUp);
     const steps = this.#steps;
-    const finish = (ending: Ending) => this.#observer.finished(ending, steps?.replay.journal);
+    const finish = (ending: Ending = abandon({ unstarted: true })) =>
+      this.#observer.finished(ending, steps?.replay.journal, value);
     if (!steps) finish(this.#endingOf(hasSucceeded, value));
-    else if (this.abortReason instanceof Suspended || (hasSucceeded && steps.replay.next !== undefined))
-      void steps.ending().then(finish);
+    else if (this.abortReason instanceof Suspended || steps.replay.hold || (hasSucceeded && steps.replay.next !== undefined))
+      void steps.parking.ending().then(finish);
     else {
       const ending = this.#endingOf(hasSucceeded, value);
       const fate = fateOf(ending, this.failures + 1 >= (this.claimed.max_failures || Infinity));
@@ -307,7 +324,7 @@ export class Execution implements Host {
   #giveUp(hasSucceeded: boolean, value: unknown): void {
     const how = hasSucceeded ? "returned" : "failed";
     const reason = new JobboardError("timeout", `the handler has ${how}, and its open steps have not ended`);
-    for (const step of this.#steps?.open ?? []) {
+    for (const step of this.#steps?.steps.open ?? []) {
       const what = `the step ${shown(step.name)}, ${STEP_GRACE / 1000} s after its handler has ${how}`;
       if (step.isRaced) {
         this.#whyGivenUp = reason;
@@ -315,11 +332,11 @@ export class Execution implements Host {
       }
       this.warn(step.isGivenUp ? `gives up ${what}` : `is still waiting for ${what}`);
     }
-    if (!hasSucceeded) this.#observer.timedOut(this.#endingOf(false, value), reason);
+    if (!hasSucceeded && !this.#steps?.replay.hold) this.#observer.timedOut(this.#endingOf(false, value), reason);
   }
 
   #endingOf(hasSucceeded: boolean, value: unknown): Ending {
-    if (!hasSucceeded) return endingFor(value, this.#rules, this.#observer.failures);
+    if (!hasSucceeded) return endingFor(value, this.rules, this.#observer.failures);
     if (this.#steps?.replay.hasWaits) this.unawaited("a sleep, wait or call");
     return endingWith(value, this.#followUps);
   }

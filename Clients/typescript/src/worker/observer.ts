@@ -15,9 +15,12 @@ export interface Surroundings {
   readonly exchange: Exchange;
   readonly middleware: readonly Middleware[];
   readonly skipped: Skipped;
+  readonly isStopping: boolean;
 }
 
 export interface Observer {
+  /** Whether the run follows the rules of strict apps. */
+  readonly isStrict: boolean;
   /** The failures that count towards the job's limit and backoff. */
   readonly failures: number;
   /** By `performance.now`. */
@@ -31,6 +34,6 @@ export interface Observer {
   /** This is the run's ending, whatever its handler does. */
   timedOut(verdict: Ending, reason: JobboardError): void;
   holdsUpCompensation(answer: Promise<boolean>): void;
-  /** The handler and its steps are over. */
-  finished(ending: Ending, journal?: Journal): void;
+  /** The handler and its steps are over. `value` is what it has returned or thrown. */
+  finished(ending: Ending, journal?: Journal, value?: unknown): void;
 }

@@ -33,7 +33,7 @@ export class WindUps {
   who = "";
   readonly #cluster: Cluster;
   readonly #inFlight = new Map<AbortController, Promise<unknown>>();
-  readonly #deferred: ClaimName[] = [];
+  readonly #deferred: [claim: ClaimName, result: string][] = [];
   #timeout = BOUND;
 
   constructor(cluster: Cluster) {
@@ -50,16 +50,16 @@ export class WindUps {
     return request.finally(() => this.#inFlight.delete(controller));
   }
 
-  /** `isHeld`: closing the session ends the claim, and the job can be cancelled until then. */
-  ended(claim: ClaimName, isHeld: boolean): void {
-    if (isHeld && this.#timeout === BOUND) this.#deferred.push(claim);
-    else this.send(claim, ',"ended":true').catch(ignore);
+  /** `isHeld`: closing the session ends the claim, and the job can be cancelled until then. `result`: a member, if any. */
+  ended(claim: ClaimName, isHeld: boolean, result = ""): void {
+    if (isHeld && this.#timeout === BOUND) this.#deferred.push([claim, result]);
+    else this.send(claim, `,"ended":true${result}`).catch(ignore);
   }
 
   /** To be called after the session is closed. */
   async close(): Promise<void> {
     this.#timeout = CLOSING_TIME;
-    for (const claim of this.#deferred.splice(0)) this.ended(claim, false);
+    for (const [claim, result] of this.#deferred.splice(0)) this.ended(claim, false, result);
     if (this.#inFlight.size === 0) return;
     const requests = new Map(this.#inFlight);
     const cancelTimer = after(CLOSING_TIME, () => {

@@ -12,7 +12,7 @@ import { members } from "../values/json.js";
 import { messageOf } from "../values/text.js";
 import { afterRealTime, now } from "../values/time.js";
 import { abortable, ignore, onAbort } from "../values/waiting.js";
-import type { ClaimedJob } from "../workflow/core/claimed-job.js";
+import { type ClaimedJob, hasFormatSix, UNKNOWN_DELAY } from "../workflow/core/claimed-job.js";
 import type { Skipped } from "../workflow/core/planner.js";
 import { Assignment, type WorkerCallbacks } from "./assignment.js";
 import type { Action, ClaimRequest } from "./core/actions.js";
@@ -30,10 +30,10 @@ export class Worker implements WorkerCallbacks {
   readonly link: Link;
   readonly middleware: readonly Middleware[];
   readonly skipped: Skipped;
+  readonly tasks: ReadonlyMap<string, Rules>;
   readonly windUps: WindUps;
   /** Its own, so that large jobs don't hold up the app's posts. It is replaced once the worker's name is known. */
   exchange: Exchange;
-  readonly #app: ServedApp;
   readonly #settings: WorkerSettings;
   readonly #core: WorkerCore<Assignment>;
   readonly #stopping = new AbortController();
@@ -46,10 +46,13 @@ export class Worker implements WorkerCallbacks {
   #connecting: Promise<void> | undefined;
   #onClose: (failure: { error: unknown } | undefined) => void = ignore;
   #isTickSoon = false;
+  /** How many tasks the last claim has seen. More may be added while the worker runs. */
+  #taskCount = 0;
+  #hasAskedForUpgrade = false;
   #cancelTimer = ignore;
 
   constructor(app: ServedApp, options: WorkOptions, skipped: Skipped = {}) {
-    this.#app = app;
+    this.tasks = app.tasks;
     this.#settings = settingsOf(app, options);
     this.#core = new WorkerCore({ ...this.#settings, tasks: app.tasks, seed: Math.random() }, performance.now());
     this.link = app.link;
@@ -58,6 +61,10 @@ export class Worker implements WorkerCallbacks {
     this.windUps = new WindUps(app.link.cluster);
     this.exchange = app.link.exchange;
     this.#waitingClaims = new WaitingClaims(app.link.cluster, this.#stopping.signal);
+  }
+
+  get isStopping(): boolean {
+    return this.#stopping.signal.aborted;
   }
 
   async run(): Promise<void> {
@@ -158,6 +165,10 @@ export class Worker implements WorkerCallbacks {
   }
 
   #claim(claim: ClaimRequest, session: Session): void {
+    if (this.#taskCount !== this.tasks.size) {
+      this.#taskCount = this.tasks.size;
+      this.exchange.knowsStrict = this.#waitingClaims.knowsStrict = [...this.tasks.values()].some(({ strict }) => strict);
+    }
     const fields = members({ session: session.token, count: claim.count, boards: this.#settings.boards, names: claim.names });
     const arrived = claim.wait === undefined ? session.ledger.expect(now()) : ignore;
     const resolve = ({ jobs }: { jobs?: WireJob[] | null }, wasRepeated = false) => {
@@ -179,7 +190,12 @@ export class Worker implements WorkerCallbacks {
 
   #start(assignment: Assignment): void {
     // The handler of another job of the same answer may have just stopped the worker.
-    if (this.#stopping.signal.aborted) assignment.finished(abandon({ unstarted: true }));
-    else assignment.start(this.#app.tasks.get(assignment.job.name) as Rules);
+    if (this.isStopping) assignment.finished(abandon({ unstarted: true }));
+    else if (assignment.isStrict && !hasFormatSix(assignment.job)) {
+      if (!this.#hasAskedForUpgrade)
+        this.link.log.error("strict needs format 6; upgrade all nodes and run 'jobboard upgrade finalize'");
+      this.#hasAskedForUpgrade = true;
+      assignment.finished(abandon({ unstarted: true, delay_ms: UNKNOWN_DELAY }));
+    } else assignment.start(this.tasks.get(assignment.job.name) as Rules);
   }
 }

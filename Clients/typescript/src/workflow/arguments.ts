@@ -16,7 +16,7 @@ import { encodedFor } from "./encoding.js";
 import type { Host } from "./host.js";
 
 /** The arguments of `call` and `callAll`. */
-export type Children = [nameAt: NameAt, jobs: readonly NewJob[], detach: boolean | undefined];
+export type Children = [nameAt: NameAt, jobs: readonly NewJob[], detach: boolean | undefined, group?: string];
 
 /** What is overdue ends at once. */
 const milliseconds = (time: Duration, what?: string) => toMilliseconds(typeof time === "number" ? Math.max(time, 0) : time, what);

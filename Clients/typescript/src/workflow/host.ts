@@ -1,7 +1,9 @@
 import type { Link } from "../link.js";
+import type { Rules } from "../rules.js";
 import type { ClaimedJob } from "./core/claimed-job.js";
 import type { Skipped } from "./core/planner.js";
 import type { NewStep } from "./core/steps.js";
+import type { TimeLimit } from "./time-limit.js";
 
 /** How a run ends whose handler has returned or thrown. A `retry` counts as no failure. */
 export type Fate = "result" | "retry" | "failure" | "trash";
@@ -11,6 +13,13 @@ export interface Host {
   readonly claimed: ClaimedJob;
   readonly link: Link;
   readonly skipped: Skipped;
+  readonly rules: Rules;
+  /** The task is strict, or the job requires it. */
+  readonly isStrict: boolean;
+  /** Whether the worker is stopping. */
+  readonly isStopping: boolean;
+  readonly limit: TimeLimit | undefined;
+  readonly signal: AbortSignal;
   /** Why the run has been told to end, if it has. */
   readonly abortReason: Error | undefined;
   /** The handler has returned, thrown or been left at a wait. */
@@ -30,6 +39,14 @@ export interface Host {
   trace(): string | undefined;
   /** Logs a warning, after the job's name and id. */
   warn(message: string): void;
+  /** Logs a step's error, whose stack isn't recorded. */
+  logFailure(message: string, error: unknown): void;
+  /** Warns of something that `strict` would have prevented. */
+  suggestStrict(problem: string): void;
+  /** Ends the run as a failure, whatever the handler does. */
+  fail(error: unknown): void;
+  /** Ends the run and holds the job, without waiting for the open steps. */
+  holdNow(reason: string): void;
   /** Warns of a missing `await`, if the handler has returned. */
   unawaited(what: string): void;
   /** The outcome of a step or wait that begins after the handler is over. */

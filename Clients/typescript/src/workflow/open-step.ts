@@ -11,13 +11,26 @@ export class OpenStep {
   began = Infinity;
   /** The step whose function has begun this one. */
   outer: OpenStep | undefined;
-  readonly races = new StepRaces();
+  /** The steps that its current attempt has begun, at any depth. */
+  readonly inner: string[] = [];
+  /** Unset in a strict run. */
+  readonly races: StepRaces | undefined;
+  /** Set if a timeout applies to it. */
+  signal: AbortSignal | undefined;
+  /** It has long exceeded that. */
+  isStuck = false;
+  cancelTimers: () => void = ignore;
   #reject: (reason: Error) => void = ignore;
 
-  constructor(readonly name: string) {}
+  constructor(
+    readonly name: string,
+    isStrict: boolean,
+  ) {
+    this.races = isStrict ? undefined : new StepRaces();
+  }
 
   get isRaced(): boolean {
-    return this.races.isRaced || this.outer?.isRaced === true;
+    return this.races?.isRaced || this.outer?.isRaced === true;
   }
 
   /** The function's outcome, unless it is given up first. */

@@ -2,7 +2,7 @@ import { afterRealTime } from "../values/time.js";
 import { ignore } from "../values/waiting.js";
 import type { Plan } from "./core/planner.js";
 import type { Replay } from "./core/replay.js";
-import { batches, recordMembers, type Suspend } from "./core/steps.js";
+import { batches, type Continue, type Hold, recordMembers, type Suspend } from "./core/steps.js";
 import type { Host } from "./host.js";
 import type { Recorder } from "./recorder.js";
 
@@ -62,8 +62,21 @@ export class Parking {
     this.#cancelTimer = undefined;
   }
 
+  /** The ending of a run that was left at its waits or at `continueWith`, or is held. Undefined if it was cut short. */
+  async ending(): Promise<Suspend | Continue | Hold | undefined> {
+    const { hold, isCutShort } = this.#replay;
+    if (hold === undefined && !isCutShort) return this.#replay.continuation ?? (await this.#suspension());
+    await this.recordAttempts();
+    return hold === undefined ? undefined : { action: "hold", reason: hold, steps: [] };
+  }
+
+  /** A failed attempt counts, even if the job isn't suspended for it. */
+  async recordAttempts(): Promise<void> {
+    for (const batch of batches(this.#replay.attempts.missing)) await this.#recorder.record(batch).catch(ignore);
+  }
+
   /** The ending that suspends the job. It first records whatever doesn't fit into that. */
-  async ending(): Promise<Suspend> {
+  async #suspension(): Promise<Suspend> {
     const suspension = this.#replay.suspension();
     let next = suspension.next();
     while (!next.done) {

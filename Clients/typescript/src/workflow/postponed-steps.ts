@@ -40,9 +40,9 @@ export class PostponedSteps {
   async add(step: OpenStep): Promise<void> {
     if (this.#waiting.length === 0) this.#setTimer();
     // Otherwise a timer in `Promise.race` would win against a step that hasn't begun.
-    step.races.onRace = () => this.#release();
+    if (step.races) step.races.onRace = () => this.#release();
     await new Promise<void>((resolve) => this.#waiting.push(resolve));
-    step.races.onRace = undefined;
+    if (step.races) step.races.onRace = undefined;
   }
 
   #setTimer(): void {

@@ -3,43 +3,41 @@
 // A wait that the job is suspended for never settles. If it threw instead, every `catch` would take that for a failure, and a
 // branch that is not being awaited yet would end the process with an unhandled rejection.
 
-import { AsyncLocalStorage } from "node:async_hooks";
 import { setImmediate } from "node:timers";
 import { WaitRaces } from "../guesses/index.js";
 import type { NewJob } from "../new-job.js";
 import type { StepOptions, WaitOptions } from "../run.js";
 import type { Duration } from "../values/durations.js";
-import { final, hasCode, invalid, type JobboardError, withFinalErrors } from "../values/error.js";
+import { final, invalid, isFinal, withFinalErrors } from "../values/error.js";
 import { members } from "../values/json.js";
-import { checkKeys, messageOf, shown } from "../values/text.js";
-import { handled, ignore } from "../values/waiting.js";
+import { shown } from "../values/text.js";
+import { abortable, handled, ignore } from "../values/waiting.js";
 import type { Wait } from "../wait.js";
 import { type Children, childMaker, raceOf, signalOf, sleepOf } from "./arguments.js";
 import type { Member } from "./core/members.js";
+import { Mismatch } from "./core/mismatches.js";
 import type { Facts, Plan } from "./core/planner.js";
 import { Replay } from "./core/replay.js";
-import { keptError, stepFailed, unstored } from "./core/step-errors.js";
-import type { Continue, RecordedStep, Suspend } from "./core/steps.js";
+import type { RecordedStep } from "./core/steps.js";
 import type { Fate, Host } from "./host.js";
 import { OpenStep } from "./open-step.js";
 import { Parking } from "./parking.js";
 import { PostponedSteps } from "./postponed-steps.js";
 import { Recorder } from "./recorder.js";
+import { policyOf, type StepPolicy } from "./step-policy.js";
+import { AGAIN, StepRunner } from "./step-runner.js";
 import { Turns } from "./turns.js";
-
-/** The step whose function is running. It slows down promises, but only in a process that uses steps. */
-const runningStep = new AsyncLocalStorage<OpenStep>();
 
 const never = (): Promise<never> => new Promise(ignore);
 
 export class Workflow {
   readonly replay: Replay;
-  readonly open = new Set<OpenStep>();
+  readonly steps: StepRunner;
+  readonly parking: Parking;
   readonly postponed: PostponedSteps;
   readonly #host: Host;
   readonly #turns: Turns;
   readonly #recorder: Recorder;
-  readonly #parking: Parking;
   readonly #versions = new Map<string, Promise<boolean>>();
   /** Changes whenever a branch shows that it is going on. */
   #activity = 0;
@@ -49,72 +47,96 @@ export class Workflow {
 
   constructor(host: Host) {
     this.#host = host;
-    this.replay = new Replay(host.claimed);
-    this.postponed = new PostponedSteps(host, this.replay.postponement, this.open);
+    this.replay = new Replay(host.claimed, host.isStrict);
     this.#turns = new Turns(this.replay.turns, () => this.consider());
     this.#recorder = new Recorder(host, this.replay.journal, () => {
-      this.#parking.review();
+      this.parking.review();
       this.consider();
     });
-    this.#parking = new Parking(host, this.replay, this.#recorder);
-  }
-
-  /** The name of the step whose function has made the current call. */
-  get enclosingStep(): string | undefined {
-    const step = runningStep.getStore();
-    return step && this.open.has(step) ? step.name : undefined;
+    this.parking = new Parking(host, this.replay, this.#recorder);
+    this.steps = new StepRunner(host, this.replay, this.#recorder);
+    this.postponed = new PostponedSteps(host, this.replay.postponement, this.steps.open);
   }
 
   step(name: string, work: () => unknown, options: StepOptions): Promise<unknown> {
-    const step = new OpenStep(name);
-    if (this.enclosingStep !== undefined) step.outer = runningStep.getStore();
-    return step.races.watch(handled(this.#step(step, work, options)));
+    const step = new OpenStep(name, this.#host.isStrict);
+    step.outer = this.steps.enclosing;
+    const outcome = this.forHandler(this.#step(step, work, options));
+    return step.races?.watch(outcome) ?? outcome;
+  }
+
+  /** Every request's outcome passes through this. A strict handler can catch only what every run would get. */
+  forHandler<T>(outcome: Promise<T>): Promise<T> {
+    if (!this.#host.isStrict) return handled(outcome);
+    const outer = this.steps.enclosing;
+    const intercept = (error: unknown) => {
+      if (!(error instanceof Mismatch)) {
+        if (!isFinal(error) && !this.#host.abortReason) this.#host.fail(error);
+        throw error;
+      }
+      // Otherwise it would stay open forever.
+      outer?.giveUp(error);
+      return this.hold(error.message);
+    };
+    return handled(outcome.catch(intercept));
+  }
+
+  /** The branch goes no further, and the job is held once the open steps have ended. */
+  hold(reason: string): Promise<never> {
+    this.replay.hold ??= reason;
+    this.consider();
+    return never();
   }
 
   async #step(step: OpenStep, work: () => unknown, options: StepOptions): Promise<unknown> {
     const { name } = step;
-    if (this.#host.isPastHandler && this.enclosingStep === undefined) return this.#host.tooLate();
-    const answer = this.#begin(() => {
-      checkKeys(options, ["keepIf", "replayCause"]);
+    if (this.#host.isPastHandler && !step.outer) return this.#host.tooLate();
+    const { failedStep } = this.replay;
+    const [policy, answer] = this.#begin(() => {
+      const policy = policyOf(options, this.#host);
       if (typeof work !== "function")
         throw invalid('a step takes a name and a function, as in step("charge", () => charge(order))');
-      return this.replay.step(name, !step.outer && this.postponed.isLate);
+      return [policy, this.replay.step(name, !step.outer && this.postponed.isLate)] as const;
     });
+    for (let outer = step.outer; outer && policy; outer = outer.outer) outer.inner.push(name);
     if (answer.kind === "replay") {
       if (answer.turn) await this.#turns.take(answer.turn);
       return this.replay.replayed(answer.step, options.replayCause);
     }
+    if (failedStep !== undefined && failedStep !== name)
+      this.#host.suggestStrict(`goes on to the step ${shown(name)}, but a later run would try ${shown(failedStep)} again`);
     this.consider();
     if (answer.kind === "postpone") await this.postponed.add(step);
     try {
-      return await this.#host.busy(() => this.#perform(step, work, options));
+      if (policy) return await this.#attempts(step, work, policy);
+      return await this.#host.busy(() => this.steps.perform(step, work, options));
     } finally {
       await this.#turns.take(this.replay.turnAfterRun(name));
       this.replay.ended(name);
     }
   }
 
-  async #perform(step: OpenStep, work: () => unknown, options: StepOptions): Promise<unknown> {
-    const { name } = step;
-    step.began = performance.now();
-    this.open.add(step);
-    let result: unknown;
-    try {
-      result = await step.outcome(runningStep.run(step, work));
-    } catch (error) {
-      if (!step.isGivenUp) this.#host.unawaited(`the step ${shown(name)}, which has failed: ${messageOf(error)}`);
-      // An error that comes from the end of the run says nothing about the step.
-      if (this.#host.abortReason || step.isGivenUp || !options.keepIf?.(error)) {
-        this.replay.unrecorded(name);
-        throw error;
+  async #attempts(step: OpenStep, work: () => unknown, policy: StepPolicy): Promise<unknown> {
+    const { attempts, journal } = this.replay;
+    // A step inside another is part of that one, which has to end.
+    const mayBegin = () => step.outer !== undefined || this.replay.mayBegin(this.#host.isStopping);
+    if (journal.raised.size > 0 && attempts.count(step.name) === 0 && mayBegin()) await this.steps.markHandled();
+    for (;;) {
+      const pause = attempts.pause(step.name);
+      if (pause) {
+        this.replay.advance(pause);
+        const over = this.#parked(pause, () => undefined);
+        await (step.outer ? abortable(over, this.#host.signal) : over);
+        if (this.#host.isPastHandler && !step.outer) return never();
       }
-      throw stepFailed(name, await this.#store(name, "error", keptError(error, this.#host.claimed)), { cause: error });
-    } finally {
-      this.open.delete(step);
+      if (this.#host.abortReason) throw this.#host.abortReason;
+      if (!mayBegin()) {
+        this.consider();
+        return never();
+      }
+      const outcome = await this.#host.busy(() => this.steps.attempt(step, work, policy));
+      if (outcome !== AGAIN) return outcome;
     }
-    if (hasCode(this.#host.abortReason, "timeout", "worker_stopped"))
-      this.#host.warn(`may keep the step ${shown(name)}, which returned after run.signal was aborted; if it stops early, throw`);
-    return await this.#store(name, "value", result);
   }
 
   async sleep(name: string, time: Duration | Date): Promise<void> {
@@ -125,11 +147,12 @@ export class Workflow {
   }
 
   waitFor(name: string, options: WaitOptions): Promise<unknown> {
-    const races = new WaitRaces();
-    return races.watch(handled(this.#waitFor(name, options, races)));
+    const races = this.#host.isStrict ? undefined : new WaitRaces();
+    const outcome = this.forHandler(this.#waitFor(name, options, races));
+    return races?.watch(outcome) ?? outcome;
   }
 
-  async #waitFor(name: string, options: WaitOptions, races: WaitRaces): Promise<unknown> {
+  async #waitFor(name: string, options: WaitOptions, races: WaitRaces | undefined): Promise<unknown> {
     if (this.#host.isPastHandler) return this.#host.tooLate();
     const chosen = this.#single(name, () => signalOf(name, options));
     const plan = "names" in chosen ? chosen : await chosen;
@@ -141,10 +164,10 @@ export class Workflow {
   async call(prepare: () => Children): Promise<unknown[]> {
     if (this.#host.isPastHandler) return this.#host.tooLate();
     const [plan, jobs] = this.#beginWait(() => {
-      const [nameAt, jobs, detach] = prepare();
+      const [nameAt, jobs, detach, group] = prepare();
       const childOf = childMaker(this.#host);
       const children = jobs.map((job) => childOf(job, detach));
-      return [this.replay.planner.call(nameAt, children, this.#facts), jobs] as const;
+      return [this.replay.planner.call(nameAt, children, this.#facts, group), jobs] as const;
     });
     const over = this.#overIfValid(plan, jobs);
     if (over) await over;
@@ -175,18 +198,18 @@ export class Workflow {
   }
 
   version(name: string): Promise<boolean> {
-    const known = this.#versions.get(name) ?? handled(this.#version(name));
+    const known = this.#versions.get(name) ?? this.forHandler(this.#version(name));
     this.#versions.set(name, known);
     known.catch(() => this.#versions.delete(name));
     return known;
   }
 
   async #version(given: string): Promise<boolean> {
-    if (this.#host.isPastHandler && this.enclosingStep === undefined) return this.#host.tooLate();
+    if (this.#host.isPastHandler && !this.steps.enclosing) return this.#host.tooLate();
     const { name, isNew: recorded } = this.#begin(() => this.replay.version(given));
     const decide = async () => {
       const isNew = await this.#turns.through(this.replay.decideVersion(name));
-      const stored = this.#store(name, "value", isNew);
+      const stored = this.steps.store(name, "value", isNew);
       if (!isNew) this.#turns.hold(stored);
       return await stored;
     };
@@ -213,23 +236,20 @@ export class Workflow {
     const answer = this.replay.idle(this.#host.isBusy);
     this.#logWarnings();
     if (answer === "suspend") this.#host.suspend();
-    else if (answer === "attend") this.#parking.attend();
+    else if (answer === "attend") this.parking.attend();
   }
 
   cancelTimers(): void {
-    this.#parking.stop();
+    this.parking.stop();
     this.postponed.cancelTimer();
-  }
-
-  /** The ending of a run that was left at its waits, or at `continueWith`. */
-  async ending(): Promise<Suspend | Continue> {
-    return this.replay.continuation ?? (await this.#parking.ending());
+    for (const step of this.steps.open) step.cancelTimers();
   }
 
   /** What must precede the ending of a handler that has returned, or has thrown `error`. It never rejects. */
   async prepare(fate: Fate, error: unknown): Promise<void> {
     // A wait that the handler has left behind may have taken a signal since.
     if (fate === "result" && this.replay.journal.unread.some(({ state }) => state === "pending")) await this.#recorder.refresh();
+    if (this.#host.isStrict && fate !== "result") await this.parking.recordAttempts();
     const unhandled = fate === "failure" || fate === "trash" ? this.replay.unhandled(error, fate === "trash") : [];
     this.#logWarnings();
     if (unhandled.length > 0) await this.#host.write("record", members({ unhandled }), false).catch(ignore);
@@ -237,17 +257,24 @@ export class Workflow {
 
   get #facts(): Facts {
     const { hasWaits, turns, postponement } = this.replay;
-    const hasOtherBranches = this.#freshCalls > 1 || this.open.size > 0 || hasWaits || !turns.isEmpty || !!postponement.wakeUp;
+    const hasOtherBranches =
+      this.#freshCalls > 1 || this.steps.open.size > 0 || hasWaits || !turns.isEmpty || !!postponement.wakeUp;
     return { now: Date.now(), hasOtherBranches, skipped: this.#host.skipped };
   }
 
   #logWarnings(): void {
-    if (this.replay.warnings.length > 0) for (const { message } of this.replay.warnings.splice(0)) this.#host.warn(message);
+    if (this.replay.warnings.length === 0) return;
+    for (const { subject, message } of this.replay.warnings.splice(0)) {
+      if (subject === "changed_race") this.#host.suggestStrict(message);
+      else this.#host.warn(message);
+    }
   }
 
   /** Begins a request. What `ask` throws is a mistake that every run would make. */
   #begin<T>(ask: () => T): T {
     if (this.#host.abortReason) throw this.#host.abortReason;
+    if (this.replay.hold !== undefined && !this.steps.enclosing) throw new Mismatch(this.replay.hold);
+    if (this.#host.isStrict) this.#host.limit?.restart();
     this.replay.failedStep = undefined;
     if (!this.replay.journal.isOrdered) {
       this.#freshCalls++;
@@ -263,7 +290,7 @@ export class Workflow {
   }
 
   #beginWait<T>(ask: () => T): T {
-    const step = this.enclosingStep;
+    const step = this.steps.enclosing?.name;
     if (step === undefined) return this.#begin(ask);
     throw final(invalid(`a job can't wait inside the step ${shown(step)}, whose work would be repeated; wait after it`));
   }
@@ -292,8 +319,12 @@ export class Workflow {
     const answer = this.replay.advance(plan);
     if (answer === "replay") return this.#turnOf(plan);
     if (answer === "record") return this.#recorder.record(plan.missing).then(() => this.#turnOf(plan));
+    return this.#parked(plan, () => this.#turnOf(plan));
+  }
+
+  #parked(plan: Plan, then: () => Promise<unknown> | undefined): Promise<unknown> {
     this.consider();
-    return new Promise((resolve) => this.#parking.add(plan, () => resolve(this.#turnOf(plan))));
+    return new Promise((resolve) => this.parking.add(plan, () => resolve(then())));
   }
 
   #turnOf(plan: Plan): Promise<unknown> | undefined {
@@ -310,19 +341,5 @@ export class Workflow {
     if (this.replay.next !== undefined) return never();
     if (!this.#host.isPastHandler) this.replay.journal.receipts.set(step.name, races);
     return step.value;
-  }
-
-  /** Returns the value as a later run will get it. */
-  async #store(name: string, kind: "value" | "error", value: unknown): Promise<unknown> {
-    try {
-      const { step, recorded } = this.replay.record(name, kind, value);
-      await this.#recorder.record([step]);
-      return recorded();
-    } catch (error) {
-      const mark = this.replay.unrecorded(name, error);
-      if (!mark) throw error;
-      await this.#recorder.record([mark]).catch(ignore);
-      throw unstored(name, error as JobboardError, this.#host.claimed);
-    }
   }
 }

@@ -5,11 +5,16 @@ import { setTimeout } from "node:timers/promises";
 import { type App, JobboardError, type NewJob, Reject, type Run, type Task, Wait } from "jobboard";
 import { type Given, say } from "./spelling.js";
 
-/** Which of `first`, `continue`, `version` and `added` it knows. */
-export const CALLS = ["first", "continue", "version", "added"];
+/** The optional instructions that it knows. */
+export const CALLS = ["first", "continue", "version", "added", "strict"];
+export const IS_STRICT = env.DRIVER_STRICT === "1";
+const IS_OLD_CODE = env.DRIVER_OLD_CODE === "1";
+/** How often this process has printed `tried` for each instruction. */
+const tries = new Map<string, number>();
 const gates = new Map<string, (isRestored: boolean) => void>();
 
 class Declined extends Error {}
+class Failed extends Error {}
 
 export function openGate(name: string, isRestored: boolean): void {
   gates.get(name)?.(isRestored);
@@ -22,6 +27,7 @@ function rotated<T>(items: T[], turn: number): T[] {
 
 /** Undefined for an error that a program can't catch. */
 function outcomeOf(error: unknown): string | undefined {
+  if (error instanceof Failed) return `kept:${error.message}`;
   if (!(error instanceof JobboardError)) return undefined;
   if (error.code === "step_failed") return `kept:${error.details.message}`;
   if (error.code === "timeout") return "timed_out";
@@ -29,10 +35,12 @@ function outcomeOf(error: unknown): string | undefined {
 }
 
 class Interpreter {
+  readonly #app: App;
   readonly #task: Task<Given, string>;
   readonly #run: Run;
 
-  constructor(task: Task<Given, string>, run: Run) {
+  constructor(app: App, task: Task<Given, string>, run: Run) {
+    this.#app = app;
     this.#task = task;
     this.#run = run;
   }
@@ -42,15 +50,17 @@ class Interpreter {
   }
 
   async block(instructions: Given[]): Promise<void> {
-    for (const given of instructions) {
-      if (given.added && env.DRIVER_OLD_CODE === "1") continue;
+    for (const instruction of instructions) {
+      if (instruction.added && IS_OLD_CODE) continue;
+      const given = (IS_OLD_CODE && instruction.was) || instruction;
       if (given.do === "parallel") await Promise.all(given.branches.map((branch: Given[]) => this.block(branch)));
       else if (given.do === "continue") await this.#run.continueWith(given.job);
-      else if (given.do === "version" && env.DRIVER_OLD_CODE === "1") {
+      else if (given.do === "post") await this.#post(given);
+      else if (given.do === "version" && IS_OLD_CODE) {
         this.note("passed", given);
         await this.block(given.sides[0]);
       } else if (given.do !== "reject") await this.#observe(given);
-      else if (!(given.once && (await this.#hold(given)))) {
+      else if (!(given.once && (await this.hold(given)))) {
         this.note("rejected", given);
         throw new Reject("as planned");
       }
@@ -65,7 +75,9 @@ class Interpreter {
       const seen = outcomeOf(error);
       if (seen !== undefined) this.note("saw", given, seen);
       if (seen === undefined || !given.catch) throw error;
-      return await this.block(given.catch);
+      await this.block(given.catch);
+      if (given.rethrow) throw error;
+      return;
     }
     this.note("saw", given, outcome);
     if (given.sides) await this.block(given.sides[Number(outcome)]);
@@ -73,7 +85,8 @@ class Interpreter {
 
   async #perform(given: Given): Promise<string> {
     const [run, name] = [this.#run, given.name];
-    if (given.do === "step") return await run.step(name, () => this.#work(given), { keepIf: (e) => e instanceof Declined });
+    const options = { keepIf: (error: unknown) => error instanceof Declined, attempts: IS_STRICT ? given.attempts : undefined };
+    if (given.do === "step") return await run.step(name, () => this.#work(given), options);
     if (given.do === "version") return (await run.version(name)) ? "1" : "0";
     this.note("asked", given);
     switch (given.do) {
@@ -81,7 +94,7 @@ class Interpreter {
         await run.sleep(name, given.ms);
         return "slept";
       case "wait": {
-        const timeout = given.once && (await this.#hold(given)) ? undefined : given.timeout_ms;
+        const timeout = given.once && (await this.hold(given)) ? undefined : given.timeout_ms;
         return await run.waitFor<string>(name, { signalName: given.signal, timeout });
       }
       case "call":
@@ -125,38 +138,63 @@ class Interpreter {
 
   async #work(given: Given): Promise<string> {
     if (this.#run.job.failures < (given.fails ?? 0)) throw new Error("a passing error");
+    if (given.broken && !(await this.hold(given))) this.#fail("broken", given);
+    if (given.flaky && (tries.get(given.at) ?? 0) < given.flaky) this.#fail("flaky", given);
     if (given.ms) await setTimeout(given.ms);
-    if (given.hold) await this.#hold(given);
+    if (given.hold) await this.hold(given);
     this.note("effect", given);
     if (given.keep) throw new Declined(this.#token(given));
     return this.#token(given);
+  }
+
+  #fail(how: string, given: Given): never {
+    tries.set(given.at, (tries.get(given.at) ?? 0) + 1);
+    this.note("tried", given, this.#token(given));
+    throw new Failed(`${how} ${this.#token(given)}`);
+  }
+
+  async #post(given: Given): Promise<void> {
+    const post = async () => {
+      await this.#task.post(given.job);
+      this.note("effect", given, this.#token(given));
+    };
+    try {
+      await post();
+    } catch (error) {
+      if (!(error instanceof JobboardError && error.code === "invalid_argument")) throw error;
+      await this.#run.step(given.name, post);
+    }
   }
 
   #token({ at }: Given): string {
     return `${at}@${this.#run.fence}`;
   }
 
-  #hold(given: Given): Promise<boolean> {
+  hold(given: Given): Promise<boolean> {
     return new Promise((resolve) => {
       gates.set(this.#token(given), resolve);
       this.note("held", given);
     });
   }
 
-  #child(details: Given, { key }: Given): NewJob {
-    return this.#task.job(details, { key });
+  #child(details: Given, { key, hook, slow_hook: hold }: Given): NewJob {
+    return this.#task.job(details, { key, onTrash: hook ? this.#app.job("compensate", { at: hook, hold }) : undefined });
   }
 }
 
 export function definePrograms(app: App): void {
-  const task: Task<Given, string> = app.task("program", async (details: Given, run) => {
-    const interpreter = new Interpreter(task, run);
+  const timeout = env.DRIVER_TIMEOUT_MS ? Number(env.DRIVER_TIMEOUT_MS) : undefined;
+  const task: Task<Given, string> = app.task("program", { timeout }, async (details: Given, run) => {
+    const interpreter = new Interpreter(app, task, run);
     interpreter.note("began", details);
     await interpreter.block(details.body);
     return details.at;
   });
   app.task("compensate", async (details: Given, run) => {
-    const names = (await run.parents()).flatMap((parent) => parent.steps ?? []).map((step) => step.name);
-    new Interpreter(task, run).note("compensated", details, names.join(","));
+    const interpreter = new Interpreter(app, task, run);
+    const steps = (await run.parents()).flatMap((parent) => parent.steps ?? []).filter((step) => !step.attemptOf);
+    if (details.hold) await interpreter.hold(details);
+    interpreter.note("undoes", details, steps.map(({ name, state }) => `${name}=${state}`).join(","));
+    interpreter.note("compensated", details, steps.map(({ name }) => name).join(","));
   });
 }

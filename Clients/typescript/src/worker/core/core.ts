@@ -213,6 +213,7 @@ export class WorkerCore<W extends Work = Work> {
     if (this.#phase !== "serving" || work.job.partial || this.#freeSlots <= 0) return abandon({ unstarted: true });
     // The run that has lost the earlier claim is still going. If it never ends, the job must not circle forever.
     const earlier = this.#running.get(work.key);
+    if (earlier?.isStuck && earlier.verdict?.ending?.action === "hold") return earlier.verdict.ending;
     if (earlier?.isStuck) return abandon({ delay_ms: UNKNOWN_DELAY, failure: "an earlier run in this worker has not returned" });
     if (earlier) return abandon({ delay_ms: 1000, unstarted: true });
     try {

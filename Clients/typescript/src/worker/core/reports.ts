@@ -1,5 +1,5 @@
 import { hasCode, isLoss, isTransient, type JobboardError } from "../../values/error.js";
-import { abandon, type Consume, type Ending, instead, isPostponedBy, isRefusedBy, mayPass } from "../endings.js";
+import { abandon, type Consume, type Ending, instead, isCompensating, isPostponedBy, isRefusedBy, mayPass } from "../endings.js";
 import { canKeep } from "../kept-outcomes.js";
 import type { Actions, Work } from "./actions.js";
 
@@ -76,6 +76,7 @@ export class Reports<W extends Work> {
   /** Sends the ending of a run, and logs it if it is a failure. */
   report(work: W, ending: Ending | undefined): void {
     if (ending?.action === "trash") this.#actions.log("error", `${work.title} goes to the trash: ${ending.reason ?? "rejected"}`);
+    if (ending?.action === "hold") this.#actions.log("warn", `${work.title} is held: ${ending.reason}`);
     if (ending?.action === "abandon" && ending.failure) {
       const failures = work.failures;
       const limit = work.job.max_failures;
@@ -154,7 +155,7 @@ export class Reports<W extends Work> {
     const isPassing = ending.action === "consume" && mayPass(ending, error);
     const message = `the cluster has refused the outcome of ${work.title}: ${error.message}`;
     if (isPostponedBy(ending, error)) this.#actions.warnOfRoom(message, now);
-    else if (!(isWaiting && isPassing)) this.#actions.log("warn", message);
+    else if (!(isWaiting && isPassing) && !isCompensating(error)) this.#actions.log("warn", message);
     if (!isPassing) this.send(work, instead(ending, error, this.#actions.jitter()));
     else if (work.isReplayed) this.#fail(work, error, true);
     else if (isWaiting || !canKeep(ending)) this.#wait(work, error, now);

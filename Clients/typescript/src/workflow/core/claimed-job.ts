@@ -17,6 +17,8 @@ export type ReplayedJob = Pick<WireJob, "uuid" | "board" | "checkpoint" | "steps
 
 export const hasFormatFive = (job: Pick<WireJob, "steps_version">): boolean => (job.steps_version ?? 1) >= 2;
 
+export const hasFormatSix = (job: Pick<WireJob, "steps_version">): boolean => (job.steps_version ?? 1) >= 3;
+
 /** The error is not final, since the cluster may yet be finalized. */
 export function demandFormatFive(job: Pick<WireJob, "steps_version">, call: string): void {
   if (hasFormatFive(job)) return;

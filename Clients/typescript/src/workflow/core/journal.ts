@@ -5,13 +5,13 @@ import { byteLength, shown } from "../../values/text.js";
 import { storedStep } from "./checkpoint.js";
 import { hasFormatFive, type ReplayedJob } from "./claimed-job.js";
 import { EstimatedOrder } from "./estimated-order.js";
-import type { NewStep, RecordedStep } from "./steps.js";
+import { Mismatch, otherKind, Progress } from "./mismatches.js";
+import { MAX_AT_ONCE, type NewStep, type RecordedStep } from "./steps.js";
 
 /** A job's room for steps and signals, and what each takes besides its names and value. */
 const MAX_STEPS = 10_000;
 const MAX_BYTES = 3 << 20;
 const OVERHEAD = 96;
-const KINDS: Record<string, string> = { value: "a result", sleep: "a sleep", signal: "a wait for a signal", child: "a call" };
 
 function sizeOf({ name, value, signal, child }: Partial<RecordedStep> & { name: string }): number {
   let text = "";
@@ -38,6 +38,10 @@ export class Journal {
   /** Whether the order of all settled steps is known. */
   readonly isOrdered: boolean;
   readonly estimates: EstimatedOrder;
+  readonly progress: Progress;
+  readonly isStrict: boolean;
+  /** In a strict run: the steps whose errors the handler has got, and that aren't marked as handled. */
+  readonly raised = new Set<string>();
   /** The journal has every step that was settled up to this order. Before format 5, the numbers are this run's own. */
   lastOrder = 0;
   /** Whether a step has begun that the job didn't have. */
@@ -50,8 +54,10 @@ export class Journal {
   #count: number;
   #bytes: number | undefined;
 
-  constructor(job: Recorded) {
+  constructor(job: Recorded, isStrict = false) {
     this.#job = job;
+    this.isStrict = isStrict;
+    this.progress = new Progress(job.steps ?? []);
     this.isOrdered = hasFormatFive(job);
     for (const step of job.steps ?? []) {
       this.#offsets.set(step.name, this.#offsets.size);
@@ -106,6 +112,7 @@ export class Journal {
 
   /** Takes the steps that this run has recorded. */
   add(steps: readonly NewStep[]): void {
+    for (const name of steps[0]?.handled?.slice(0, MAX_AT_ONCE) ?? []) this.raised.delete(name);
     for (const { name, known } of steps) {
       this.steps.set(name, known);
       if (!this.#offsets.has(name)) this.#offsets.set(name, this.#offsets.size);
@@ -147,11 +154,28 @@ export class Journal {
     const stored = storedStep(this.#job, name);
     // Python stores a result in the checkpoint if an error or a mark has taken its name.
     const step = own?.kind === "value" && own.state !== "done" && stored?.state === "done" ? stored : (own ?? stored);
-    if (step && step.kind !== kind) {
-      throw final(invalid(`the step ${shown(name)} was recorded as ${KINDS[step.kind]}, but is now ${KINDS[kind]}; rename it`));
-    }
+    if (step && step.kind !== kind) throw this.refusal(otherKind(name, step.kind, kind));
+    // A race or a `callAll` has no step under its own name.
+    const member = this.isStrict && !step ? this.unasked(`${name}[0]`) : undefined;
+    if (member?.race || member?.kind === "child") throw new Mismatch(otherKind(name, member.race ? "race" : "children", kind));
     this.used.add(name);
     return step;
+  }
+
+  /** The step, if it is recorded and this run hasn't asked for it. */
+  unasked(name: string): RecordedStep | undefined {
+    return this.used.has(name) ? undefined : this.steps.get(name);
+  }
+
+  /** The error for a request that doesn't fit the record. */
+  refusal(problem: string): Error {
+    return this.isStrict ? new Mismatch(problem) : final(invalid(`${problem}; rename it`));
+  }
+
+  /** The handler gets the errors of these steps. */
+  raise(names: readonly string[]): void {
+    for (const name of this.isStrict ? names : [])
+      if (this.steps.has(name) && !this.recorded(name).handled) this.raised.add(name);
   }
 
   /** Keeps room for a step without its value, so that it can at least be marked as unstored. `subject`: its signal or board. */

@@ -2,22 +2,26 @@
 
 import type { WireStep } from "../../net/wire.js";
 import { digestOfText } from "../../values/digest.js";
-import { invalid } from "../../values/error.js";
 import { members } from "../../values/json.js";
 import { checkedName, shown } from "../../values/text.js";
 import { positions } from "./children.js";
 import { hasFormatFive, type ReplayedJob } from "./claimed-job.js";
 import type { Journal } from "./journal.js";
 import type { Child, End, Member } from "./members.js";
+import { haveSameMembers, Mismatch, otherKind, otherMembers } from "./mismatches.js";
 import { type Choice, Repeats } from "./repeats.js";
-import { type NewStep, newStep } from "./steps.js";
+import { type NewStep, newStep, type RecordedStep } from "./steps.js";
 
-/** One call of `sleep`, `waitFor`, `call`, `callAll` or `first`. */
+/** One call of `sleep`, `waitFor`, `call`, `callAll` or `first`; or the pause before a step's next attempt. */
 export interface Plan {
-  readonly kind: "single" | "children" | "race";
+  readonly kind: "single" | "children" | "race" | "attempt";
   readonly names: string[];
   /** The plan's steps that the cluster lacks. */
   missing: NewStep[];
+  /** For a race that the job has passed with other members: the position that its winner has now. */
+  winner?: number | undefined;
+  /** For a strict `callAll` with more children than are recorded: how they differ, should that turn out to be a mismatch. */
+  growth?: string | undefined;
 }
 
 /** The kinds of waits that a test lets end at once. */
@@ -36,7 +40,7 @@ export interface Facts {
 }
 
 export interface Warning {
-  readonly subject: "renamed" | "ambiguous" | "other_child" | "older_code" | "kept_failure";
+  readonly subject: "renamed" | "ambiguous" | "other_child" | "older_code" | "kept_failure" | "changed_race";
   readonly message: string;
 }
 
@@ -65,7 +69,7 @@ export class Planner {
     this.#journal = journal;
     this.#warnings = warnings;
     this.#hasDigests = hasFormatFive(job);
-    this.#repeats = new Repeats(job.steps ?? []);
+    this.#repeats = new Repeats(job.steps ?? [], journal);
   }
 
   /**
@@ -75,41 +79,76 @@ export class Planner {
   single(given: string, wanted: Member, facts: Facts, failedStep: string | undefined, hasYielded: boolean): Plan | undefined {
     const member = failedStep === undefined ? wanted : { ...wanted, digest: () => digestOfText(failedStep) };
     if (!hasYielded && this.#repeats.shouldYield(checkedName(given, "a step's name"), member)) return undefined;
-    return this.#plan("single", [this.#numbered(given, [member], false, facts)], [member], facts);
+    const name = this.#numbered(given, [member], false, facts);
+    const recorded = this.#journal.isStrict && member.signal ? this.#journal.steps.get(name)?.signal : undefined;
+    if (recorded && recorded !== member.signal)
+      throw new Mismatch(`the wait ${shown(name)} was recorded for the signal ${shown(recorded)}, not ${shown(member.signal)}`);
+    return this.#plan("single", [name], [member], facts);
   }
 
-  call(nameAt: NameAt, children: readonly Member[], facts: Facts): Plan {
+  /** `group`: the name of a `callAll`. */
+  call(nameAt: NameAt, children: readonly Member[], facts: Facts, group?: string): Plan {
     const stepAt = (position: number) => this.#journal.claimed(nameAt(position) ?? "");
     const recorded: (string | undefined)[] = [];
     while (recorded.length < children.length || stepAt(recorded.length))
       recorded.push(stepAt(recorded.length)?.digest ?? undefined);
     const digests = recorded.some(Boolean) ? children.map((child) => child.digest?.() as string) : [];
+    const growth = this.#journal.isStrict && group ? this.#checkGroup(group, recorded, children.length, digests) : undefined;
     const areUnmoved = digests.every((digest, index) => digest === recorded[index]);
     const chosen = areUnmoved ? [...children.keys()] : positions(digests, recorded);
     const stranger = chosen.find((at, index) => recorded[at] !== undefined && recorded[at] !== digests[index]);
     if (stranger !== undefined) this.#warnOfStranger(nameAt(stranger) as string);
-    return this.#plan("children", chosen.map(nameAt) as string[], children, facts);
+    return { ...this.#plan("children", chosen.map(nameAt) as string[], children, facts), growth };
   }
 
   first(given: string, all: readonly Member[], facts: Facts): Plan {
     const name = this.#numbered(given, all, true, facts);
     const stepAt = (index: number) => this.#journal.steps.get(`${name}[${index}]`);
+    const recorded: RecordedStep[] = [];
+    for (let step = stepAt(0); step; step = stepAt(recorded.length)) recorded.push(step);
+    this.#checkKind(name, "race");
+    const { isStrict, progress } = this.#journal;
+    const isChanged = recorded.length > 0 && !haveSameMembers(recorded, all);
+    const winner = isChanged ? progress.keptWinner(recorded, all) : undefined;
+    if (isChanged && winner === undefined && isStrict) throw new Mismatch(otherMembers(name, recorded, all));
+    if (isChanged && recorded[0]?.state === "pending")
+      this.#warnings.push({ subject: "changed_race", message: `goes on waiting although ${otherMembers(name, recorded, all)}` });
     // The recorded members decide, even if the code has gained or lost some since.
-    const known: Member[] = [];
-    for (let step = stepAt(0); step; step = stepAt(known.length)) {
-      const member = all[known.length] ?? { kind: step.kind, isLike: () => true };
-      if (member.digest && step.digest && step.digest !== member.digest()) this.#warnOfStranger(step.name);
-      known.push(member);
-    }
-    if (known.length > 0 && !stepAt(0)?.race) throw invalid(`the step ${shown(name)} was not recorded as a race; rename it`);
+    const known = recorded.map((step, index): Member => {
+      const member = winner === undefined || all[index]?.kind === step.kind ? all[index] : undefined;
+      if (member?.digest && step.digest && step.digest !== member.digest()) this.#warnOfStranger(step.name);
+      return member ?? { kind: step.kind, isLike: () => true };
+    });
     const chosen = known.length > 0 ? known : all;
     const names = Array.from(chosen.keys(), (index) => `${name}[${index}]`);
-    return this.#plan("race", names, chosen, facts);
+    return { ...this.#plan("race", names, chosen, facts), winner };
+  }
+
+  /** For a race, and in a strict run also for a `callAll`. */
+  #checkKind(name: string, kind: "race" | "children"): void {
+    const member = this.#journal.steps.get(`${name}[0]`);
+    const single = this.#journal.isStrict ? this.#journal.unasked(name) : undefined;
+    const recorded = member ? (member.race ? "race" : "children") : single?.kind;
+    if (recorded && recorded !== kind) throw this.#journal.refusal(otherKind(name, recorded, kind));
+  }
+
+  /**
+   * Fewer children may be recorded because a quota, the size of a request or a restore has left out the rest. So if all of those
+   * are still among the children, this only returns the difference. `recorded` has the digest at each position.
+   */
+  #checkGroup(name: string, recorded: (string | undefined)[], count: number, digests: string[]): string | undefined {
+    this.#checkKind(name, "children");
+    const had = recorded.filter((_, index) => this.#journal.claimed(`${name}[${index}]`)).length;
+    if (had === 0 || (had === count && recorded.length === count)) return undefined;
+    const problem = `the step ${shown(name)} was recorded with ${had} children, but now has ${count}`;
+    const wanted = new Set(digests);
+    if (recorded.length > count || recorded.some((digest) => digest && !wanted.has(digest))) throw new Mismatch(problem);
+    return problem;
   }
 
   #numbered(given: string, wanted: readonly Member[], isRace: boolean, { hasOtherBranches }: Facts): string {
     const choice = this.#repeats.choose(checkedName(given, "a step's name"), wanted, isRace, !hasOtherBranches);
-    if (choice.isRenamed)
+    if (choice.isRenamed && !this.#journal.isStrict)
       this.#warnOnce("renamed", `has passed the wait ${shown(choice.name)} with another signal, and keeps that`);
     const isOwnPause = !isRace && choice.twin?.digest && choice.twin.digest === wanted[0]?.digest?.();
     if (!isOwnPause && this.#isAmbiguous(choice, hasOtherBranches)) {
@@ -143,11 +182,13 @@ export class Planner {
     // New races get negative numbers, which can't clash with the cluster's.
     const race = kind === "race" ? -++this.#races : undefined;
     const skipped = skippedAmong(all, facts);
+    const handled = this.#journal.raised.size > 0 ? [...this.#journal.raised] : undefined;
     for (const [index, member] of all.entries()) {
       if (!isNew[index]) continue;
       const name = names[index] as string;
       const step = member.child ? this.#child(name, member, member.child) : this.#timed(name, member, member === skipped, facts);
       step.known.race = race;
+      step.handled = handled;
       plan.missing.push(step);
     }
     this.#takeFromInbox(plan.missing);

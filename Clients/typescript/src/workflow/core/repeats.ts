@@ -2,6 +2,7 @@
 // Counting the requests would not do: two branches that both sleep under the name "nap" may ask in another order in each run.
 
 import type { WireStep } from "../../net/wire.js";
+import type { Journal } from "./journal.js";
 
 /** What a run asks for in one wait, or in one member of a race. */
 export interface Wanted {
@@ -62,8 +63,10 @@ export class Repeats {
   /** The numbers above 1 that are recorded for each name. */
   readonly #numbers = new Map<string, Set<number>>();
   readonly #series = new Map<string, Series>();
+  readonly #journal: Journal;
 
-  constructor(steps: readonly WireStep[]) {
+  constructor(steps: readonly WireStep[], journal: Journal) {
+    this.#journal = journal;
     for (const step of steps) {
       const isRace = Boolean(step.race);
       if (!isRace && step.kind !== "sleep" && step.kind !== "signal") continue;
@@ -104,13 +107,17 @@ export class Repeats {
     // A computed timeout may happen to equal a later one, which must not reorder the signals of a loop.
     let entry = same && !(first && precedes(first, same)) ? same : first;
     const hasOldSignal = isAlone && !isRace && isRenamed(unused[0], first, wanted[0] as Wanted);
-    if (hasOldSignal) entry = unused[0];
+    const [next] = unused;
+    const isChangedRace = isRace && next?.isRace && !fits(next) && (!entry || precedes(next, entry));
+    if (hasOldSignal || (isChangedRace && this.#journal.progress.keptWinner(next.steps, wanted) !== undefined)) entry = next;
     let number = entry?.number ?? series.lowest;
-    // By position, since a duration may be computed. But another signal's step is never this wait's.
+    // By position, since a duration may be computed. But another signal's step is never this wait's: a strict run
+    // takes it only to hold the job, unless its digest shows that it is from elsewhere in the code.
     for (; !entry; number++) {
       if (taken.has(number)) continue;
       const there = unused.find((each) => each.number === number);
-      if (there && hasKinds(there) && !fits(there)) continue;
+      const mayDiffer = this.#journal.isStrict && (isRace || !there?.steps[0]?.digest);
+      if (there && hasKinds(there) && !fits(there) && !mayDiffer) continue;
       entry = there;
       break;
     }

@@ -7,6 +7,7 @@
 import { final, hasCode, invalid, JobboardError } from "../../values/error.js";
 import { encode, members, parseJson } from "../../values/json.js";
 import { checkedName, shown } from "../../values/text.js";
+import { Attempts } from "./attempts.js";
 import { demandFormatFive, hasFormatFive, type ReplayedJob } from "./claimed-job.js";
 import { Journal } from "./journal.js";
 import { type Plan, Planner, type Warning } from "./planner.js";
@@ -23,6 +24,7 @@ export class Replay {
   readonly journal: Journal;
   /** Finds or makes the steps of a wait. `advance` then says what happens to its plan. */
   readonly planner: Planner;
+  readonly attempts: Attempts;
   readonly turns = new TurnQueue();
   readonly postponement = new Postponement();
   /** The warnings that `Workflow` has yet to log and remove. */
@@ -31,17 +33,23 @@ export class Replay {
   next: string | undefined;
   /** The step that has just failed without a record. The shell clears it when the next request begins. */
   failedStep: string | undefined;
+  /** Why a strict run must hold its job. No new step starts then. */
+  hold: string | undefined;
+  /** A step of a strict run was left to the next run, since the worker is stopping. */
+  isCutShort = false;
   readonly #job: ReplayedJob;
   /** The waits that aren't over. */
   readonly #waiting = new Set<Plan>();
   #hasCheckedVersions = false;
+  #hasNewStep = false;
   /** The steps of the last call that has failed, and whether the last step since then has failed too. */
   #failedChildren: string[] = [];
   #hasStepFailed = false;
 
-  constructor(job: ReplayedJob) {
+  constructor(job: ReplayedJob, isStrict = false) {
     this.#job = job;
-    this.journal = new Journal(job);
+    this.journal = new Journal(job, isStrict);
+    this.attempts = new Attempts(this.journal);
     this.planner = new Planner(job, this.journal, this.warnings);
   }
 
@@ -52,6 +60,7 @@ export class Replay {
     const step = this.journal.take(checkedName(name, "a step's name"), "value");
     if (!step) {
       this.journal.reserve(name);
+      this.#hasNewStep = true;
       return { kind: this.postponement.takes(name, isLate) ? "postpone" : "run" };
     }
     const order = step.order ?? this.journal.estimates.turnOf([name], this.turns.reached);
@@ -61,17 +70,27 @@ export class Replay {
   /** The result of a recorded step whose turn has come. It throws a kept error. */
   replayed(step: RecordedStep, hasCause = true): unknown {
     this.#hasStepFailed = step.state !== "done";
-    return resultOf(step, this.#job, hasCause);
+    if (step.state === "failed") this.journal.raise([step.name]);
+    return resultOf(step, this.#job, hasCause, this.journal.isStrict);
+  }
+
+  /** Whether a strict run may begin a step or its next attempt. If not, that branch goes no further. */
+  mayBegin(isStopping: boolean): boolean {
+    this.isCutShort ||= isStopping;
+    return !this.isCutShort && this.hold === undefined;
   }
 
   /** The record of a step's result or kept error. `recorded` gives the value as later runs will get it, once it is accepted. */
-  record(name: string, kind: "value" | "error", value: unknown): { step: NewStep; recorded(): unknown } {
+  record(name: string, kind: "value" | "error", value: unknown, duration?: number): { step: NewStep; recorded(): unknown } {
     const text = encode(value, "the result");
+    const step = newStep(name, kind, `,"value":${text}${duration ? `,"duration_ms":${duration}` : ""}`);
     const recorded = () => {
       this.journal.grow(text);
+      // The next attempt of an enclosing step replays it.
+      if (this.journal.isStrict) step.known.value = parseJson(text);
       return parseJson(text);
     };
-    return { step: newStep(name, kind, `,"value":${text}`), recorded };
+    return { step, recorded };
   }
 
   /** A step has no result. If its value can't be stored, this gives the mark that keeps the step from running again. */
@@ -89,7 +108,8 @@ export class Replay {
   /** The handler gets the outcome of a step that has run. */
   ended(name: string): void {
     this.postponement.stepEnded(name);
-    if (!this.journal.steps.has(name)) this.failedStep = name;
+    if (!this.journal.steps.has(name) && !this.journal.isStrict) this.failedStep = name;
+    if (this.journal.steps.get(name)?.state === "failed") this.journal.raise([name]);
     this.#hasStepFailed = this.journal.steps.get(name)?.state !== "done";
   }
 
@@ -137,8 +157,9 @@ export class Replay {
     return this.#waiting.size > 0;
   }
 
-  /** The steps of the waits that the cluster lacks. */
+  /** The steps of the waits that the cluster lacks. A held job begins none. */
   get missing(): NewStep[] {
+    if (this.hold !== undefined) return this.attempts.missing;
     return [...this.#waiting].flatMap((plan) => plan.missing);
   }
 
@@ -177,16 +198,18 @@ export class Replay {
     if (failed.length > 0) {
       this.#failedChildren = failed.map(({ name }) => name);
       this.#hasStepFailed = false;
+      this.journal.raise(this.#failedChildren);
       throw childFailed(failed);
     }
     const [step] = steps;
-    if (step && step.state !== "done" && (kind === "race" || step.kind === "signal")) throw timedOut(step);
-    return steps;
+    if (!step || step.state === "done" || (kind !== "race" && step.kind !== "signal")) return steps;
+    this.journal.raise([step.name]);
+    throw timedOut(step);
   }
 
   /** The position of the winner among the `count` members that a race has in this code. */
-  winnerOf(given: string, { names }: Plan, count: number): number {
-    const index = names.findIndex((name) => this.journal.recorded(name).state !== "withdrawn");
+  winnerOf(given: string, { names, winner }: Plan, count: number): number {
+    const index = winner ?? names.findIndex((name) => this.journal.recorded(name).state !== "withdrawn");
     if (index < 0 || index >= count) throw final(invalid(`the race ${shown(given)} was won by a wait that it no longer has`));
     return index;
   }
@@ -201,14 +224,39 @@ export class Replay {
       const message = `has passed the version ${shown(name)}, which this worker's code doesn't ask for; is it older?`;
       if (name) this.warnings.push({ subject: "older_code", message });
     }
-    if (!this.hasWaits && !this.postponement.wakeUp && this.next === undefined) return undefined;
+    if (this.journal.isStrict && this.hasWaits) this.hold ??= this.#grownCall() ?? (isBusy ? undefined : this.#forsakenWait());
+    const isUnwinding = this.hold !== undefined || this.isCutShort;
+    if (!this.hasWaits && !this.postponement.wakeUp && this.next === undefined && !isUnwinding) return undefined;
     if (!isBusy) return "suspend";
     return this.next === undefined ? "attend" : undefined;
   }
 
-  /** The ending of a run that was left at `continueWith`, if it was. */
+  /** A `callAll` that lacks children, although it was complete: what the job did next is recorded, and no branch asks for it. */
+  #grownCall(): string | undefined {
+    const { journal } = this;
+    for (const { growth, names, missing } of this.#waiting) {
+      const steps = growth && missing.length > 0 ? names.flatMap((name) => journal.claimed(name) ?? []) : [];
+      if (steps.length === 0 || steps.some(({ ended_on: end }) => !end)) continue;
+      const last = steps.reduce((one, other) =>
+        Date.parse(one.ended_on ?? "") > Date.parse(other.ended_on ?? "") ? one : other,
+      );
+      if (journal.progress.hasPassed(last.name, ({ name }) => !journal.isUsed(name))) return growth;
+    }
+    return undefined;
+  }
+
+  /** A new wait seems to replace a recorded one, which would take the job's signal or has taken it already. */
+  #forsakenWait(): string | undefined {
+    const { steps, used, progress } = this.journal;
+    const added = this.#hasNewStep ? undefined : this.missing.find(({ known }) => known.kind === "signal" || known.race);
+    const isForsaken = ({ name, kind }: RecordedStep) => kind === "signal" && !used.has(name) && !progress.hasPassed(name);
+    const old = added && [...steps.values()].find(isForsaken);
+    return old && `the job has the wait ${shown(old.name)}, but the code now waits in ${shown(added.name)} instead`;
+  }
+
+  /** The ending of a run that was left at `continueWith`, if it was. A step between two attempts must end first. */
   get continuation(): Continue | undefined {
-    if (this.next === undefined) return undefined;
+    if (this.next === undefined || [...this.#waiting].some(({ kind }) => kind === "attempt")) return undefined;
     const unread = this.journal.unread.map(({ name }) => name).slice(0, MAX_AT_ONCE);
     return { action: "continue", members: `,"details":${this.next}${members(unread.length > 0 ? { unread } : {})}` };
   }
@@ -238,6 +286,7 @@ export class Replay {
   /** The failed steps that have made the handler throw `error`, and that a restore should therefore repeat. */
   unhandled(error: unknown, isTrashed: boolean): string[] {
     if (!hasFormatFive(this.#job)) return [];
+    if (this.journal.isStrict) return stepsBehind(error).slice(0, MAX_AT_ONCE);
     // The handler may have given up on its children with an error of its own.
     const children = this.#failedChildren;
     const isGivenUp = children.length > 0 && !this.#hasStepFailed && !this.journal.hasWaitedAfter(children);

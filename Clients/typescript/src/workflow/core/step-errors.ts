@@ -1,11 +1,15 @@
 // The errors of steps that every run would get.
 
 import { final, isError, JobboardError, jobFailed } from "../../values/error.js";
-import { failureText, messageOf, shown } from "../../values/text.js";
+import { encode, parseJson } from "../../values/json.js";
+import { cut, failureText, messageOf, shown } from "../../values/text.js";
 import { hasFormatFive, type ReplayedJob } from "./claimed-job.js";
 import type { RecordedStep } from "./steps.js";
 
 const MAX_ATTRIBUTES = 64;
+/** The room for an error's details; and in an attempt, of which there may be many, for each of message and details. */
+const DETAILS_BYTES = 64 << 10;
+const ATTEMPT_BYTES = 1 << 10;
 
 /** The steps whose recorded failure each error stands for. */
 const origins = new WeakMap<Error, string[]>();
@@ -73,10 +77,35 @@ function attributesOf(error: unknown): object {
   return attributes;
 }
 
-/** What is stored of an error. Before format 5 it always has attributes, unlike those of 0.4.0. */
+function typeAndMessage(error: unknown): { type: string; message: string } {
+  return { type: isError(error) ? error.constructor.name : "Error", message: failureText(messageOf(error)) };
+}
+
+function detailsOf(error: unknown, room: number): { details?: unknown } {
+  try {
+    const details = isError(error) ? (error as { details?: unknown }).details : undefined;
+    return details === undefined || details === null ? {} : { details: parseJson(encode(details, "the details", room)) };
+  } catch {
+    return {};
+  }
+}
+
+/** What a strict run records of an error: as a step's last, and as JSON for an attempt. */
+export interface StoredError {
+  readonly whole: object;
+  readonly short: string;
+}
+
+export function storedError(error: unknown): StoredError {
+  const { type, message } = typeAndMessage(error);
+  const short = { type, message: cut(message, ATTEMPT_BYTES), ...detailsOf(error, ATTEMPT_BYTES) };
+  return { whole: { type, message, ...detailsOf(error, DETAILS_BYTES) }, short: encode(short, "the error") };
+}
+
+/** What is stored of an error without `strict`. Before format 5 it always has attributes, unlike those of 0.4.0. */
 export function keptError(error: unknown, job: ReplayedJob): object {
   const attributes = attributesOf(error);
-  const kept = { type: isError(error) ? error.constructor.name : "Error", message: failureText(messageOf(error)) };
+  const kept = typeAndMessage(error);
   return Object.keys(attributes).length > 0 || !hasFormatFive(job) ? { ...kept, attributes } : kept;
 }
 
@@ -88,14 +117,15 @@ function standIn({ value, order }: RecordedStep): { cause?: Error } {
 }
 
 /** Another program may have kept any value. */
-function fieldsOf(kept: unknown): { type?: unknown; message?: unknown; attributes?: unknown } {
+function fieldsOf(kept: unknown): { type?: unknown; message?: unknown; attributes?: unknown; details?: unknown } {
   return typeof kept === "object" && kept !== null ? kept : { message: kept };
 }
 
-export function stepFailed(step: string, kept: unknown, options: { cause?: unknown }): JobboardError {
-  const { type = "an error", message = "" } = fieldsOf(kept);
+export function stepFailed(step: string, kept: unknown, options: { cause?: unknown }, isStrict = false): JobboardError {
+  const { type = "an error", message = "", details: own } = fieldsOf(kept);
+  const details = { step, type, message, ...(isStrict && own !== undefined && { details: own }) };
   const text = `the step ${shown(step)} has thrown ${messageOf(type)}: ${messageOf(message)}`;
-  return recorded(new JobboardError("step_failed", text, { ...options, details: { step, type, message } }), [step]);
+  return recorded(new JobboardError("step_failed", text, { ...options, details }), [step]);
 }
 
 export function unstored(step: string, refusal: JobboardError, job: ReplayedJob): JobboardError {
@@ -104,9 +134,9 @@ export function unstored(step: string, refusal: JobboardError, job: ReplayedJob)
   return final(new JobboardError(refusal.code, `${problem}. ${advice}. Then, ${remedy(step, job)}`));
 }
 
-export function resultOf(step: RecordedStep, job: ReplayedJob, hasCause = true): unknown {
+export function resultOf(step: RecordedStep, job: ReplayedJob, hasCause = true, isStrict = false): unknown {
   if (step.state === "done") return step.value;
-  if (step.state === "failed") throw stepFailed(step.name, step.value, hasCause ? standIn(step) : {});
+  if (step.state === "failed") throw stepFailed(step.name, step.value, hasCause && !isStrict ? standIn(step) : {}, isStrict);
   const problem = `an earlier run has done it, but couldn't store its result; ${remedy(step.name, job)}`;
   throw final(new JobboardError("too_large", `the step ${shown(step.name)} was not started: ${problem}`));
 }

@@ -1,6 +1,7 @@
 // Steps on their way to the cluster.
 
 import type { WireStep } from "../../net/wire.js";
+import { members } from "../../values/json.js";
 import { byteLength } from "../../values/text.js";
 
 /** The steps of one request, and the names that a job can wait for. */
@@ -9,7 +10,7 @@ export const MAX_AT_ONCE = 1000;
 export const MAX_BYTES = 1 << 20;
 
 /** Whether a step is a library's own, and not the job's work. */
-export const isInternal = (name: string): boolean => /^\$(version:|schema:|refused outcome$|retry(#\d+)?$)/.test(name);
+export const isInternal = (name: string): boolean => /^\$(version:|schema:|attempt:|refused outcome$|retry(#\d+)?$)/.test(name);
 
 export type RecordedStep = Omit<WireStep, "started_on" | "ended_on"> & {
   /** When a wait that this run has recorded ends, by this machine's clock. */
@@ -24,6 +25,8 @@ export interface NewStep {
   readonly board?: string;
   /** What this run knows of it once it is recorded. */
   readonly known: RecordedStep;
+  /** In a strict run: the steps whose errors the handler had got when it began this one. */
+  handled?: readonly string[] | undefined;
 }
 
 /** The ending of a run that records `steps`, and suspends its job until all or any of `names` are settled. */
@@ -39,6 +42,14 @@ export interface Continue {
   readonly action: "continue";
   /** The details and the unread waits as JSON members, each after a comma. */
   readonly members: string;
+}
+
+/** The ending of a strict run that can't go on. The job is offered again later. */
+export interface Hold {
+  readonly action: "hold";
+  readonly reason: string;
+  /** The attempts that the cluster lacks. */
+  readonly steps: readonly NewStep[];
 }
 
 const RESULTS: Record<string, RecordedStep["state"]> = { value: "done", error: "failed", unstored: "unstored" };
@@ -86,5 +97,7 @@ function byBoardAndSize(steps: readonly NewStep[]): NewStep[][] {
 export function recordMembers(steps: readonly NewStep[], board: string): string {
   const childBoard = steps.find((step) => step.board)?.board ?? board;
   const list = steps.length ? `,"steps":[${steps.map((step) => step.text).join(",")}]` : "";
-  return `${list}${isRace(steps) ? ',"first":true' : ""}${childBoard === board ? "" : `,"child_board":"${childBoard}"`}`;
+  const handled = [...new Set([...new Set(steps.map((step) => step.handled ?? []))].flat())].slice(0, MAX_AT_ONCE);
+  const marks = `${isRace(steps) ? ',"first":true' : ""}${handled.length > 0 ? members({ handled }) : ""}`;
+  return `${list}${marks}${childBoard === board ? "" : `,"child_board":"${childBoard}"`}`;
 }

@@ -1,0 +1,75 @@
+// How code can differ from a job's record. A strict run holds the job for these, and for no other difference.
+
+import type { WireStep } from "../../net/wire.js";
+import { shown } from "../../values/text.js";
+import { isInternal, type RecordedStep } from "./steps.js";
+
+/** The core throws it for a request that doesn't fit the record. The handler never gets it. */
+export class Mismatch extends Error {}
+
+export const KINDS: Record<string, string> = {
+  value: "a result",
+  sleep: "a sleep",
+  signal: "a wait for a signal",
+  child: "a call",
+  children: "a callAll",
+  race: "a race",
+};
+
+export function otherKind(name: string, recorded: string, wanted: string): string {
+  return `the step ${shown(name)} was recorded as ${KINDS[recorded]}, but is now ${KINDS[wanted]}`;
+}
+
+interface Shape {
+  readonly kind: string;
+  readonly signal?: string | null | undefined;
+}
+
+const isAlike = (one: Shape, other: Shape | undefined) => one.kind === other?.kind && (one.signal ?? "") === (other.signal ?? "");
+
+export function haveSameMembers(recorded: readonly Shape[], wanted: readonly Shape[]): boolean {
+  return recorded.length === wanted.length && recorded.every((step, index) => isAlike(step, wanted[index]));
+}
+
+export function otherMembers(name: string, recorded: readonly Shape[], wanted: readonly Shape[]): string {
+  const list = (all: readonly Shape[]) => all.map(({ kind, signal }) => (signal ? `signal ${shown(signal)}` : kind)).join(", ");
+  return `the race ${shown(name)} was recorded with ${list(recorded)}, but now has ${list(wanted)}`;
+}
+
+/** Tells which of a claim's steps the job has gone on from. */
+export class Progress {
+  readonly #steps: readonly WireStep[];
+  /** The step that has begun last. */
+  #latest: WireStep | undefined;
+
+  constructor(steps: readonly WireStep[]) {
+    this.#steps = steps;
+  }
+
+  /** Whether a step was recorded after this one was settled. With `counts`, only among those that it accepts. */
+  hasPassed(name: string, counts?: (step: WireStep) => boolean): boolean {
+    const step = this.#steps.find((each) => each.name === name);
+    this.#latest ??= this.#last(this.#steps);
+    const later = counts ? this.#last(this.#steps.filter(counts)) : this.#latest;
+    if (!step?.ended_on || !later || later === step || (step.race && step.race === later.race)) return false;
+    const gap = Date.parse(later.started_on) - Date.parse(step.ended_on);
+    return gap > 0 || (gap === 0 && this.#steps.indexOf(later) > this.#steps.indexOf(step));
+  }
+
+  /** For a race that the job has passed, the position that its winner has among other members. */
+  keptWinner(recorded: readonly RecordedStep[], wanted: readonly Shape[]): number | undefined {
+    const position = recorded.findIndex(({ state }) => state !== "withdrawn");
+    const winner = recorded[position];
+    if (!winner || winner.state === "reopened" || !this.hasPassed(winner.name)) return undefined;
+    const index = isAlike(winner, wanted[position]) ? position : wanted.findIndex((member) => isAlike(winner, member));
+    return index < 0 ? undefined : index;
+  }
+
+  #last(steps: readonly WireStep[]): WireStep | undefined {
+    let last: WireStep | undefined;
+    for (const step of steps) {
+      if (!isInternal(step.name) && !(last && Date.parse(last.started_on) > Date.parse(step.started_on))) last = step;
+    }
+    return last;
+  }
+}

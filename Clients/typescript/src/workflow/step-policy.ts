@@ -1,0 +1,46 @@
+// How often and for how long a strict run tries a step.
+
+import { Reject, Retry } from "../errors.js";
+import { delays, timeLimit } from "../rules.js";
+import type { StepOptions } from "../run.js";
+import { invalid, isFinal } from "../values/error.js";
+import { checkKeys, shown } from "../values/text.js";
+import type { Host } from "./host.js";
+
+const ATTEMPTS = 20;
+const STRICT_OPTIONS = ["attempts", "backoff", "timeout", "retryIf"] as const;
+const OPTIONS = ["keepIf", "replayCause", ...STRICT_OPTIONS];
+
+export interface StepPolicy {
+  readonly timeout: number | undefined;
+  /** What follows an error that had this many before it: another attempt, or nothing. */
+  retry(error: unknown, failures: number): { delay: number | undefined } | undefined;
+}
+
+/** Checks a step's options. Only a strict run has a policy. */
+export function policyOf(options: StepOptions, { isStrict, rules, claimed }: Host): StepPolicy | undefined {
+  checkKeys(options, OPTIONS);
+  if (!isStrict) {
+    const given = STRICT_OPTIONS.find((option) => options[option] !== undefined);
+    if (given) throw invalid(`a step's option ${given} needs strict; give the app or the task strict: true`);
+    return undefined;
+  }
+  const { attempts = claimed.max_failures || ATTEMPTS, backoff, keepIf, retryIf = rules.retryIf } = options;
+  if (!Number.isSafeInteger(attempts) || attempts < 1) throw invalid(`attempts must be 1 or more; got ${shown(attempts)}`);
+  if (retryIf !== undefined && typeof retryIf !== "function") throw invalid(`retryIf must be a function; got ${shown(retryIf)}`);
+  const delay = backoff === undefined ? rules.delay : delays(backoff);
+  const isRejected = (error: unknown) => {
+    try {
+      return error instanceof Reject || isFinal(error) || keepIf?.(error) || (retryIf && !retryIf(error));
+    } catch {
+      // As for a task, a test that fails itself doesn't end the retries.
+      return false;
+    }
+  };
+  const retry: StepPolicy["retry"] = (error, failures) => {
+    if (failures + 1 >= attempts) return undefined;
+    if (error instanceof Retry) return { delay: error.delay };
+    return isRejected(error) ? undefined : { delay: delay(failures) };
+  };
+  return { timeout: timeLimit(options.timeout) ?? rules.timeout, retry };
+}

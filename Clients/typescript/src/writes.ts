@@ -1,0 +1,14 @@
+// Lets a run see the writes that its handler makes through any app.
+
+import { AsyncLocalStorage } from "node:async_hooks";
+import { shared } from "./values/copies.js";
+
+export type Write = "post" | "signal" | "other";
+
+/** @internal It is told before each write, and may refuse it by throwing. */
+export const writeGuard = shared("writeGuard", () => new AsyncLocalStorage<(write: Write) => void>());
+
+/** @internal */
+export function announce(write: Write): void {
+  writeGuard.getStore()?.(write);
+}

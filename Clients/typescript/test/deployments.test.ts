@@ -1,0 +1,97 @@
+// Code that doesn't fit a strict job's record: the check that finds it, and the hold that protects the job.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { App, type Run, Wait } from "jobboard";
+import { ask, forgetTasks, pathOf, schemaOf, setUp } from "./on-node.js";
+import { hasCode, quiet } from "./support.js";
+
+function shop() {
+  const { app, board } = setUp();
+  const effects: string[] = [];
+  const deploy = (handler: (run: Run) => Promise<unknown>, options = {}, to = app) => {
+    forgetTasks(to);
+    const refund = to.task("refund", { strict: true }, () => effects.push("refunded"));
+    return to.task("order", { strict: true, onTrash: refund, ...options }, (_: unknown, run) => handler(run));
+  };
+  const code =
+    (...waits: Wait[]) =>
+    async (run: Run) => {
+      await run.step("charge", () => effects.push("charged"));
+      await run.first("answer", ...waits);
+      await run.step("ship", () => effects.push("shipped"));
+      await run.waitFor("rating");
+    };
+  return { app, board, effects, deploy, old: code(Wait.signal("yes")), changed: code(Wait.signal("no"), Wait.signal("yes")) };
+}
+
+test("a misfit is caught by the check; deployed anyway and rolled back, every job finishes uncompensated", async () => {
+  const { app, board, effects, deploy, old, changed } = shop();
+  const order = deploy(old);
+  const [waiting, passed] = await app.postAll([order.job(1), order.job(2)]);
+  await passed.signal("yes");
+  await board.runUntilIdle();
+  assert.deepEqual(await app.check(), []);
+
+  deploy(changed);
+  const before = await waiting.get();
+  const reason = 'the race "answer" was recorded with signal "yes", but now has signal "no", signal "yes"';
+  assert.deepEqual(await app.check(), [{ uuid: waiting.uuid, name: "order", reason }]);
+  assert.deepEqual(await waiting.get(), before);
+
+  await waiting.signal("yes");
+  for (const job of [waiting, passed]) await job.signal("rating");
+  await board.runUntilIdle();
+  const { held, failures, strict } = await waiting.get();
+  assert.deepEqual([held?.reason, failures, strict, (await passed.get()).state], [reason, 0, "required", "COMPLETE"]);
+
+  deploy(old);
+  const stop = new AbortController();
+  const working = app.work({ signal: stop.signal });
+  await waiting.result().finally(() => stop.abort());
+  await working;
+  assert.deepEqual(effects.sort(), ["charged", "charged", "shipped", "shipped"]);
+});
+
+test("a handler can't catch a mismatch, and its open steps are recorded first", async () => {
+  const { board, effects, deploy, old } = shop();
+  const job = await deploy(old).post(null);
+  await board.runUntilIdle();
+  deploy(async (run) => {
+    const open = run.step("open", () => 1).then(() => run.step("next", () => effects.push("next")));
+    await run.sleep("charge", 0).catch(() => effects.push("caught"));
+    await open;
+  });
+  await job.signal("yes");
+  await board.runUntilIdle();
+  const { held, steps = [] } = await job.get();
+  assert.match(held?.reason ?? "", /"charge" was recorded as a result, but is now a sleep/);
+  assert.deepEqual([effects, steps.at(-1)?.name], [["charged"], "open"]);
+});
+
+test("the check takes a listing, needs no cluster for it, runs no step, and blocks writes", async () => {
+  const { board, effects, deploy, old } = shop();
+  const job = await deploy(old).post(null);
+  await board.runUntilIdle();
+  const whole = await ask(pathOf(job));
+  const offline = new App({ url: "127.0.0.1:1", logger: quiet });
+  const reasons = async (jobs: string | unknown[]) => (await offline.check({ jobs })).map(({ reason }) => reason).join();
+
+  deploy(old, { schema: schemaOf(() => assert.fail("a field is missing")) }, offline);
+  assert.match(await reasons(JSON.stringify([whole], null, 2)), /the details don't fit order/);
+  deploy((run) => run.waitFor("consent"), {}, offline);
+  assert.match(await reasons(`${JSON.stringify(whole)}\n`), /has the wait "answer\[0\]", but the code now waits in "consent"/);
+  deploy((run) => run.parents(), {}, offline);
+  assert.match(await reasons([whole]), /can't be checked/);
+
+  const eager = async (run: Run) => {
+    const cancel = offline.handle(run.job.uuid).cancel();
+    await cancel.catch((error) => effects.push(error.message));
+    await run.version("gift");
+    await run.step("gift", () => effects.push("gift"));
+  };
+  deploy(eager, {}, offline);
+  assert.equal(await reasons([whole]), "");
+  assert.deepEqual(effects, ["charged", "a handler can't write while its job is being checked"]);
+  await assert.rejects(reasons((await ask(`${job.board}/jobs`)).jobs), hasCode("invalid_argument", /--with-steps/));
+});
