@@ -1,6 +1,6 @@
 import { App, Reject } from "jobboard";
 
-export const app = new App({ board: "shop" });
+export const app = new App({ board: "shop", strict: true });
 
 export interface Order {
   id: string;
@@ -11,7 +11,7 @@ const pack = app.task("pack", { timeout: "1m" }, ({ item }: { item: string }) =>
 
 const refund = app.task("refund", async ({ id }: Order, run) => {
   const [trashed] = await run.parents();
-  if (trashed?.steps?.some((step) => step.name === "charge")) console.log(`refunded ${id}`);
+  if (trashed?.steps?.some((step) => step.name === "charge" && step.state === "done")) console.log(`refunded ${id}`);
 });
 
 export const order = app.task("order", { onTrash: refund }, async ({ id, items }: Order, run) => {
