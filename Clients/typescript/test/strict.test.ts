@@ -254,10 +254,12 @@ test("a child is tried again only after its compensation", async () => {
 test("a caller's compensation sees the result of a child that finished despite the cancel", async () => {
   const { app } = setUp();
   const [charging, seen] = [latch(), latch<unknown>()];
-  const charge = app.task("charge", strict, async (_, run) => {
-    charging.open();
-    await aborted(run);
-    return "receipt";
+  const charge = app.task("charge", strict, (_, run) => {
+    return run.step("card", async () => {
+      charging.open();
+      await aborted(run);
+      return "receipt";
+    });
   });
   const refund = app.task("refund", strict, async (_, run) => {
     const { state, value, late } = (await run.parents())[0]?.steps?.[0] ?? {};

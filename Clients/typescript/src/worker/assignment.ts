@@ -138,18 +138,23 @@ export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Rec
 
   // What a run leaves behind
 
-  async recordLate(steps: readonly NewStep[]): Promise<void> {
+  async recordLate(steps: readonly NewStep[]): Promise<boolean> {
     const results = steps.filter(({ known }) => known.kind === "value");
-    if (results.length === 0 || !hasFormatFive(this.job)) return;
+    if (results.length === 0 || !hasFormatFive(this.job)) return false;
     const send = (list: NewStep[]) => this.#worker.windUps.send(this.job, recordMembers(list, this.job.board));
     try {
-      await send(results).catch((error) => {
-        if (!hasCode(error, "too_large", "invalid_argument", "read_only")) throw error;
-        return send(results.map(({ name }) => newStep(name, "unstored")));
-      });
+      return await send(results).then(
+        () => true,
+        async (error) => {
+          if (!hasCode(error, "too_large", "invalid_argument", "read_only")) throw error;
+          await send(results.map(({ name }) => newStep(name, "unstored")));
+          return false;
+        },
+      );
     } catch (error) {
-      if (isLoss(error) || hasCode(error, "not_found")) return;
+      if (isLoss(error) || hasCode(error, "not_found")) return false;
       this.#warn(`has lost its claim, and can't record the step ${shown(results[0]?.name)}: ${messageOf(error)}`);
+      return false;
     }
   }
 

@@ -60,7 +60,7 @@ function reasonToHold(job: WireJob, rules: Rules, link: Link, isLive: boolean): 
       failures: 0,
       claimedAt: Infinity,
       progressed: ignore,
-      recordLate: async () => {},
+      recordLate: async () => false,
       lacksRoom: ignore,
       lose: ignore,
       holdsUpCompensation: ignore,

@@ -156,7 +156,7 @@ export class Execution implements Host {
     }
   }
 
-  recordLate(steps: readonly NewStep[]): Promise<void> {
+  recordLate(steps: readonly NewStep[]): Promise<boolean> {
     return this.#observer.recordLate(steps);
   }
 

@@ -26,7 +26,7 @@ export interface Observer {
   /** By `performance.now`. */
   readonly claimedAt: number;
   progressed(): void;
-  recordLate(steps: readonly NewStep[]): Promise<void>;
+  recordLate(steps: readonly NewStep[]): Promise<boolean>;
   /** A step or child was refused for memory or a quota. */
   lacksRoom(error: JobboardError): void;
   /** A request has found that the claim is gone. Answered by `abort`, like the next. */

@@ -30,8 +30,8 @@ export interface Host {
   /** Sends an operation on the claim. It outlasts an outage for as long as the claim does, and by default a lack of room. */
   write(action: string, members: string, waitsForRoom?: boolean): Promise<unknown>;
   read<Answer>(route: string, query: Record<string, unknown>): Promise<Answer>;
-  /** The claim is gone. If the job was cancelled, its compensation must still see these results. It never rejects. */
-  recordLate(steps: readonly NewStep[]): Promise<void>;
+  /** The claim is gone. If the job was cancelled, its compensation must still see these results. True if it will. */
+  recordLate(steps: readonly NewStep[]): Promise<boolean>;
   /** A new step of the handler's was recorded. */
   progressed(): void;
   /** The milliseconds until the run has used this share of its time limit, which may be infinite. */

@@ -83,13 +83,19 @@ export class Recorder {
       const { board } = this.#host.claimed;
       if (steps.length > 0) await this.#host.write("record", recordMembers(steps, board), requests[0]?.isKnown);
     } catch (error) {
-      if (isLoss(error) || hasCode(error, "claim_lost", "worker_stopped")) await this.#host.recordLate(steps);
+      let isLate = false;
+      if (isLoss(error) || hasCode(error, "claim_lost", "worker_stopped")) isLate = await this.#host.recordLate(steps);
       else if (requests.length > 1 && !this.#host.abortReason) {
         // The refusal may be for one of them.
         this.#queue.unshift(...requests.map((request) => ({ ...request, isAlone: true })));
         return;
       }
-      for (const request of requests) request.reject(error);
+      // A strict child may return after its last step, so that its caller's compensation sees the result.
+      const goesOn = isLate && this.#host.isStrict && this.#host.claimed.called_by;
+      for (const request of requests) {
+        if (goesOn && request.steps[0]?.known.state === "done") request.resolve();
+        else request.reject(error);
+      }
       return;
     }
     if (steps.some(({ name }) => !isInternal(name))) this.#host.progressed();
