@@ -170,7 +170,7 @@ test("a post or signal outside a step is an error, and inside one it works", asy
   const task = app.task("order", strict, async (_, run) => {
     await assert.rejects(app.postAll([mail.job()]), hasCode("invalid_argument", /run\.step.*run\.followUp/));
     await assert.rejects(app.handle(run.job.uuid).signal("go"), hasCode("invalid_argument", /a signal outside a step/));
-    await run.step("mail", async () => (await app.post("nobody's", null, { delay: "1h" })).uuid);
+    await run.step("mail", async () => (await app.post("later", null, { delay: "1h" })).uuid);
     await setTimeout(1);
     await mail.post();
   });
@@ -238,6 +238,21 @@ test("one restore repeats all failures that nothing has built on, and refuses to
   await assert.rejects(refunded.restore(), hasCode("invalid_argument", /ship/));
   await board.runUntilIdle();
   assert.deepEqual(await gathered.result(now), [1, 1, 1]);
+});
+
+test("a job that is cancelled before its first step can run again as soon as that run has ended", async () => {
+  const { app, board } = setUp();
+  let runs = 0;
+  const task = app.task("order", strict, async (_, run) => {
+    if (++runs > 1) return;
+    await app.handle(run.job.uuid).cancel();
+    await aborted(run);
+  });
+  const job = await task.post();
+  await board.runUntilIdle();
+  await job.restore();
+  await board.runUntilIdle();
+  assert.equal(await job.result(now), null);
 });
 
 test("a child is tried again only after its compensation", async () => {

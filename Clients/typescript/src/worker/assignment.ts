@@ -4,7 +4,7 @@ import type { Rules } from "../rules.js";
 import { hasCode, isLoss, JobboardError } from "../values/error.js";
 import { encode } from "../values/json.js";
 import { messageOf, shown } from "../values/text.js";
-import { type ClaimedJob, hasFormatFive } from "../workflow/core/claimed-job.js";
+import { type ClaimedJob, hasFormatFive, hasFormatSix } from "../workflow/core/claimed-job.js";
 import type { Journal } from "../workflow/core/journal.js";
 import { type NewStep, newStep, recordMembers } from "../workflow/core/steps.js";
 import { type Action, Work } from "./core/actions.js";
@@ -164,7 +164,9 @@ export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Rec
     if (this.#execution || this.#isWoundUp || !hasFormatFive(this.job)) return;
     this.#isWoundUp = true;
     const { on_trash: hook, called_by: caller, steps } = this.job;
-    if (hook || caller || steps?.length || this.#journal) this.#worker.windUps.ended(this.job, doubt === "stopped", this.#result);
+    // The cluster counts on a worker with a strict task to report the end of every run.
+    if (hook || caller || steps?.length || this.#journal || hasFormatSix(this.job))
+      this.#worker.windUps.ended(this.job, doubt === "stopped", this.#result);
   }
 
   /** `reported`: how many the cluster has found in the inbox, which it says only in format 5. */
