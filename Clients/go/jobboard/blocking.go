@@ -34,6 +34,9 @@ func await(
 		return reply, Reject(invalid("a job can't wait inside the step %q, whose work would be repeated", s.step))
 	}
 	f := &s.run.flow
+	if err := f.tellHandled(ctx, replay.MaxStepsAtOnce); err != nil {
+		return reply, err
+	}
 	w := &wait{ctx: ctx, scope: s}
 	f.locked(func() {
 		if err = s.admit(ctx); err == nil {
@@ -49,8 +52,10 @@ func await(
 	if err != nil {
 		return reply, err
 	}
-	f.locked(func() { reply, err = f.core.Take(w.Wait) })
-	return reply, refused(err)
+	f.mu.Lock()
+	defer f.unlock()
+	reply, err = f.core.Take(w.Wait)
+	return reply, f.refused(err)
 }
 
 func (s *scope) beginWait(ctx context.Context, b *replay.Branch, request *replay.Request) (*replay.Wait, error) {
@@ -61,7 +66,7 @@ func (s *scope) beginWait(ctx context.Context, b *replay.Branch, request *replay
 		}
 	}
 	w, err := core.Begin(request)
-	return w, refused(err)
+	return w, s.run.flow.refused(err)
 }
 
 // receive records a wait for a signal that came with the claim.
@@ -81,7 +86,7 @@ func (w *wait) receive() error {
 		}
 		body := worker.WithSteps(c.about("record"), &c.held, w.Unrecorded)
 		if err := c.perform(context.WithoutCancel(w.ctx), body); err != nil {
-			return err
+			return f.unrecorded(err)
 		}
 		c.noteProgress(w.Names[0])
 		f.locked(func() { f.core.Receive(w.Wait, time.Now()) })
@@ -94,6 +99,9 @@ func (w *wait) block() error {
 	f := &w.scope.run.flow
 	f.mu.Lock()
 	defer f.unlock()
+	if f.halted != nil {
+		return ErrSuspended
+	}
 	if !f.core.Block(w.Wait, time.Now()) {
 		return nil
 	}

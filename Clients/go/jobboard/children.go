@@ -39,7 +39,7 @@ func callChildren[R any](ctx context.Context, name string, jobs []NewJob, isList
 			children[i] = childStep(&jobs[i], s.run.job, trace)
 		}
 		w, err := core.Call(b, name, children, isList)
-		return w, refused(err)
+		return w, s.run.flow.refused(err)
 	})
 	if err != nil {
 		return nil, err
@@ -53,7 +53,7 @@ func callChildren[R any](ctx context.Context, name string, jobs []NewJob, isList
 	}
 	results := make([]R, len(reply.Steps))
 	for i, step := range reply.Steps {
-		if err := readValue(step, &results[i]); err != nil {
+		if err := f.readValue(step, &results[i]); err != nil {
 			return nil, err
 		}
 	}

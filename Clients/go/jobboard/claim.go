@@ -28,6 +28,8 @@ type claim struct {
 	hasProgressed atomic.Bool
 	// hasNoHookAbove is set after the time limit, once the job's callers are known to have no OnTrash job.
 	hasNoHookAbove atomic.Bool
+	// returned is the result of a strict child. It is set before the run counts as ended.
+	returned []byte
 }
 
 func (j *JobInfo) forCore() worker.Job {
@@ -63,6 +65,9 @@ func (c *claim) keepTrying(ctx context.Context, call func() error) error {
 
 // perform applies an operation that has begun with `about`. It must be safe to repeat.
 func (c *claim) perform(ctx context.Context, body jsontext.Object) error {
+	if c.loop.isCheck {
+		return nil
+	}
 	op := transport.Operation{Body: body.String("who", c.loop.session.who).End()}
 	return c.keepTrying(ctx, func() error {
 		err := c.loop.cluster.Share(ctx, op).Err
@@ -94,6 +99,9 @@ func (c *claim) recordResult(ctx context.Context, result replay.NewStep) error {
 		// The work is done, so the job's compensation and its next run must know of it.
 		if refusal := c.windUp(ctx, jsontext.Object{}.Array("steps", steps)); refusal.Has(wire.TooLarge) {
 			err = errors.Join(err, refusal.Public())
+		} else if refusal == nil && c.held.IsStrict && c.job.CalledBy != nil {
+			// If this was the child's last step, it can return its result, which its caller's compensation needs.
+			return nil
 		}
 	}
 	if err == nil {
@@ -115,6 +123,9 @@ func (c *claim) recordWaits(steps []replay.NewStep) bool {
 
 // readSteps returns a page of the job's steps, and whether more follow.
 func (c *claim) readSteps(ctx context.Context, parameters query) (steps []replay.Step, hasMore bool, err error) {
+	if c.loop.isCheck {
+		return nil, false, invalid("a check goes only by the steps that it was given")
+	}
 	var found page[StepInfo]
 	err = c.loop.cluster.get(ctx, c.job.path()+"/steps", parameters, 0, &found)
 	return stepsToReplay(found.Steps), found.Cursor != "", err
@@ -133,7 +144,13 @@ func (c *claim) windUp(ctx context.Context, body jsontext.Object) *wire.Error {
 	}
 }
 
-func (c *claim) reportEnd(ctx context.Context) { c.windUp(ctx, jsontext.Object{}.Flag("ended", true)) }
+func (c *claim) reportEnd(ctx context.Context) {
+	body := jsontext.Object{}.Flag("ended", true)
+	if c.returned != nil {
+		body = body.AnyRaw("result", c.returned)
+	}
+	c.windUp(ctx, body)
+}
 
 // readCallers sets hasNoHookAbove once it has read all jobs above this one, and none has an OnTrash job.
 // A child counts as a step of its callers.

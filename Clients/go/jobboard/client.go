@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -86,7 +87,7 @@ type Posted struct {
 }
 
 // Post posts up to 4,096 jobs, or 4 MiB, to one board: all or none. To make a job wait for an earlier one of the same
-// call, give that one a [UUID].
+// call, give that one a [UUID]. A strict handler can post and signal only inside a [Step].
 func (c *Client) Post(ctx context.Context, jobs ...NewJob) ([]Posted, error) {
 	return c.post(ctx, "", jobs)
 }
@@ -104,6 +105,10 @@ func (c *Client) PostOnce(ctx context.Context, idempotencyKey string, jobs ...Ne
 func (c *Client) post(ctx context.Context, key string, jobs []NewJob) ([]Posted, error) {
 	if len(jobs) == 0 {
 		return nil, nil
+	}
+	isAnonymous := func(job NewJob) bool { return job.fields.UUID == "" && job.fields.Key == nil }
+	if err := checkEffect(ctx, key != "" || !slices.ContainsFunc(jobs, isAnonymous)); err != nil {
+		return nil, err
 	}
 	board := cmp.Or(jobs[0].board, c.board)
 	trace := ""
@@ -203,7 +208,7 @@ func (c *Client) SignalKey(ctx context.Context, key, name string, value any) err
 
 func (c *Client) signal(ctx context.Context, by, job, name string, value any) error {
 	data, err := encodeValue(value, "the signal's value")
-	if err = cmp.Or(err, checkName(name), checkBoard(c.board)); err != nil {
+	if err = cmp.Or(err, checkName(name), checkBoard(c.board), checkEffect(ctx, false)); err != nil {
 		return err
 	}
 	body := jsontext.Object{}.String("action", "signal").String("board", c.board).String(by, job).String("name", name)

@@ -29,7 +29,7 @@ func ContinueWith(ctx context.Context, details any) error {
 		return err
 	}
 	if err := f.core.NeedFormat5("ContinueWith"); err != nil {
-		return refused(err)
+		return f.refused(err)
 	}
 	if problem != nil {
 		return Reject(problem)

@@ -116,6 +116,13 @@ func TestALostChildReportsItsEndForItsCallersCompensation(t *testing.T) {
 	}
 }
 
+func TestARunEndsAtItsMaxRunWhateverItsTimeLimit(t *testing.T) {
+	for limit, want := range map[time.Duration]time.Duration{-1: time.Hour, 0: time.Hour, time.Minute: time.Minute} {
+		expect.Equal(t, shortestLimit(time.Hour, limit), want)
+	}
+	expect.Equal(t, shortestLimit(0, -1), time.Duration(0))
+}
+
 func TestEveryFieldOfAnErrorReachesTheCaller(t *testing.T) {
 	var want Error
 	fields := reflect.ValueOf(&want).Elem()

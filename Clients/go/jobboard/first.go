@@ -54,7 +54,7 @@ func First(ctx context.Context, name string, waits ...Wait) (int, error) {
 		}
 		request, err := core.AskRace(b, name, members, checkRace(waits, s.run.job.Board))
 		if err != nil {
-			return nil, refused(err)
+			return nil, s.run.flow.refused(err)
 		}
 		return s.beginWait(ctx, b, request)
 	})
@@ -72,7 +72,7 @@ func First(ctx context.Context, name string, waits ...Wait) (int, error) {
 	if err := f.resolve(ctx, reply.Steps); err != nil {
 		return reply.Index, err
 	}
-	return reply.Index, readValue(reply.Steps[0], into)
+	return reply.Index, f.readValue(reply.Steps[0], into)
 }
 
 func checkRace(waits []Wait, ownBoard string) error {

@@ -20,7 +20,10 @@ type workerLoop struct {
 	cluster *cluster
 	log     *slog.Logger
 	session *session
-	isTest  bool
+	// isTest is set if it skips sleeps. With isCheck, it only lends its settings to runs that have no claim.
+	isTest, isCheck bool
+	// stop is closed when the worker is asked to stop.
+	stop <-chan struct{}
 	// base has the values of Run's context. Requests use io, and the waiting claim uses claims, which ends at the stop.
 	base, io, claims context.Context
 	endClaims        context.CancelFunc
@@ -52,7 +55,8 @@ func newWorkerLoop(ctx context.Context, w *Worker, config *WorkerConfig) *worker
 	}
 	return &workerLoop{
 		worker: w, config: config, cluster: c, log: c.Log, session: &session{cluster: c, config: config},
-		isTest: settings.UntilIdle, base: context.WithoutCancel(ctx), core: worker.NewCore(settings, c.Log),
+		isTest: testmode.SkipsSleeps(ctx), stop: ctx.Done(), base: context.WithoutCancel(ctx),
+		core:     worker.NewCore(settings, c.Log),
 		finished: make(chan worker.FinishedRun, config.Concurrency), starts: make(chan *run, config.Concurrency),
 		answers: make(chan event, worker.MaxReports+2*(worker.MaxOverdue+1)),
 	}
@@ -85,7 +89,7 @@ func (l *workerLoop) serve(ctx context.Context) {
 		l.feed(func(now time.Time) []worker.Action { return l.core.Stop(now, now) })
 	}
 	l.feed(l.core.Tick)
-	stop := ctx.Done()
+	stop := l.stop
 	closed := l.cluster.Life.Done()
 	var runs []worker.FinishedRun
 	for !l.core.IsOver {
@@ -116,6 +120,16 @@ func (l *workerLoop) serve(ctx context.Context) {
 	}
 }
 
+// isStopping may be called from any goroutine.
+func (l *workerLoop) isStopping() bool {
+	select {
+	case <-l.stop:
+		return true
+	default:
+		return l.claims.Err() != nil
+	}
+}
+
 // noticeEndedContexts is needed since heartbeats and time limits end a handler's context directly, without a detour.
 func (l *workerLoop) noticeEndedContexts() {
 	for _, w := range l.core.Running {
@@ -128,6 +142,8 @@ func (l *workerLoop) noticeEndedContexts() {
 		switch cause := context.Cause(r.ctx); cause {
 		case ErrClaimLost:
 			l.feed(func(now time.Time) []worker.Action { return l.core.Lost(w, now) })
+		case worker.ErrOverdue:
+			l.feed(func(now time.Time) []worker.Action { return l.core.Overdue(w, r.verdict(cause), now) })
 		case ErrTimeLimit:
 			l.startRequest(func() event { r.readCallers(l.io); return nil })
 			l.feed(func(now time.Time) []worker.Action { return l.core.TimedOut(w, r.verdict(cause), now) })

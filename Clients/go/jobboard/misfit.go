@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"time"
 
-	"jobboard.example/jobboard.git/Clients/go/internal/guess"
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 	"jobboard.example/jobboard.git/Clients/go/internal/wire"
 	"jobboard.example/jobboard.git/Clients/go/internal/worker"
@@ -26,12 +25,16 @@ func leaveToAnother(problem error) error {
 }
 
 // misfitDetails returns the handler's error for details that don't fit.
-func misfitDetails(job *JobInfo, problem error, guesses guess.Guesser) error {
+func (r *run) misfitDetails(problem error) (err error) {
+	job := r.job
 	switch {
+	case r.held.IsStrict && len(job.Steps) > 0:
+		r.flow.locked(func() { err = r.flow.hold(problem.Error()) })
+		return err
 	case job.MaxFailures == 0:
 		// A task's post sets it, and its details fit some version of the code.
 		return Reject(problem)
-	case guesses.IsPlainPost(job.UUID):
+	case !r.held.IsStrict && r.loop.worker.guesses.IsPlainPost(job.UUID):
 		return RetryAfter(min(time.Second<<min(job.countedFailures(), 4), worker.UnknownDelay), problem)
 	}
 	return leaveToAnother(problem)

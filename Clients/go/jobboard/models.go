@@ -97,7 +97,10 @@ type JobInfo struct {
 	Signals      []SignalInfo `json:"signals"`                 // The signals that no wait has taken.
 	OmittedSteps int          `json:"omitted_steps,omitempty"` // In a list, the number of its steps and signals.
 	LostSignals  int          `json:"lost_signals,omitempty"`  // How many signals were in its inbox when it became complete.
-	StepsVersion int          `json:"steps_version,omitempty"` // 2 while its owner may use the workflows of format 5.
+	StepsVersion int          `json:"steps_version,omitempty"` // While it is claimed: 2 for format 5, and 3 for strict.
+	// Strict is "begun" if strict workers have recorded its steps, and "required" if only those can get it.
+	Strict string `json:"strict,omitempty"`
+	Held   *Hold  `json:"held"` // Why a strict worker couldn't go on with it.
 
 	Partial bool `json:"partial,omitempty"` // The answer was a repeat, and lacks some fields.
 	Gone    bool `json:"gone,omitempty"`    // The answer was a repeat, and the board has forgotten the job.
@@ -107,6 +110,8 @@ type JobInfo struct {
 }
 
 func (j *JobInfo) hasFormat5() bool { return j.StepsVersion >= 2 }
+
+func (j *JobInfo) hasFormat6() bool { return j.StepsVersion >= 3 }
 
 func (j *JobInfo) path() string { return "/v1/boards/" + j.Board + "/jobs/" + j.UUID }
 
@@ -147,6 +152,17 @@ type StepInfo struct {
 	Race      int    `json:"race,omitempty"`      // The same for all steps of one call of First.
 	Unhandled bool   `json:"unhandled,omitempty"` // Its error has ended the job's run.
 	Late      bool   `json:"late,omitempty"`      // It ended after its run was cancelled. The next run repeats it.
+
+	Handled   bool         `json:"handled,omitempty"`     // A strict job has begun another step after it got this one's error.
+	Duration  Milliseconds `json:"duration_ms,omitempty"` // How long its function ran, if a strict worker has recorded it.
+	AttemptOf string       `json:"attempt_of,omitempty"`  // In the sleep after a failed attempt: that step. Value is the error.
+}
+
+// Hold says why a strict job can't go on. It is offered again after a backoff.
+type Hold struct {
+	Reason string    `json:"reason"` // For people, such as what differs between the job's steps and the code.
+	Since  time.Time `json:"since"`  // When it was first held.
+	Count  int       `json:"count"`  // How often in a row it was held.
 }
 
 // SignalInfo is a signal in a job's inbox.

@@ -86,7 +86,7 @@ func (f *workflow) withUnhandled(err error, e *worker.Ending) *worker.Ending {
 			failed = f.core.FailedChildren
 		}
 	})
-	if e.Action == "trash" && len(names) == 0 && len(failed) > 0 {
+	if e.Action == "trash" && len(names) == 0 && len(failed) > 0 && !job.IsStrict {
 		command := restoreCommand(f.claim.job, failed[0])
 		f.claim.logger().Warn("a plain restore won't repeat the job's failed child; to do that, run: " + command)
 	}

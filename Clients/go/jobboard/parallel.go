@@ -5,7 +5,6 @@ import (
 	"errors"
 	"time"
 
-	"jobboard.example/jobboard.git/Clients/go/internal/guess"
 	"jobboard.example/jobboard.git/Clients/go/internal/replay"
 )
 
@@ -15,7 +14,8 @@ import (
 //
 // If branches fail or panic, Parallel returns their errors, joined. Otherwise it returns [ErrSuspended] while any has to wait.
 // So after an error, the branches that have to wait are unfinished, and any later run continues them. To act on a failure
-// only once they have finished, keep it in a variable and return nil from its branch.
+// only once they have finished, keep it in a variable and return nil from its branch. In a strict task, the handler's
+// next step or wait does wait for the steps that are between two attempts.
 func Parallel(ctx context.Context, branches ...func(ctx context.Context) error) error {
 	s, err := handlerScope(ctx, "Parallel")
 	if err != nil {
@@ -29,7 +29,7 @@ func Parallel(ctx context.Context, branches ...func(ctx context.Context) error) 
 	ended := make(chan int)
 	for i, branch := range branches {
 		call := func() (err error) {
-			guess.Directly(func() { err = branch(context.WithValue(ctx, scopeKey{}, &scopes[i])) })
+			s.run.directly(func() { err = branch(context.WithValue(ctx, scopeKey{}, &scopes[i])) })
 			return err
 		}
 		go protect(call, func(err error) { errs[i] = err; ended <- i })
@@ -65,17 +65,22 @@ func (s *scope) join(scopes []scope, errs []error) error {
 	f := &s.run.flow
 	f.mu.Lock()
 	defer f.unlock()
-	var awaited []*replay.Wait
+	var awaited, backoffs []*replay.Wait
 	var continues bool
 	for i := range scopes {
 		awaited = append(awaited, scopes[i].awaited...)
+		backoffs = append(backoffs, scopes[i].backoffs...)
 		continues = continues || errors.Is(errs[i], errContinued)
 		if len(scopes[i].awaited) > 0 || errors.Is(errs[i], errContinued) {
 			errs[i] = nil
 		}
 	}
+	s.backoffs = append(s.backoffs, backoffs...)
 	switch err := errors.Join(errs...); {
+	case f.halted != nil && s.step == "":
+		return ErrSuspended
 	case err != nil:
+		s.backoffs = append(s.backoffs, leftBackoffs(awaited)...)
 		f.hasLeftBranches = f.hasLeftBranches || len(awaited) > 0
 		if continues {
 			// Starting again would drop the work that has failed.

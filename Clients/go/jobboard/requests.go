@@ -51,7 +51,7 @@ func (l *workerLoop) sendClaim(asked *worker.ClaimRequest, claims *ledger) event
 	body = body.String("who", l.session.who).Int("wait_ms", wire.Milliseconds(asked.Wait))
 	r := &transport.Request{
 		Method: http.MethodPost, Path: "/v1/claim", Body: body.End(), Answer: decode, IsClaim: true,
-		Wait: asked.Wait, Threshold: asked.Threshold, Overtime: asked.Overtime,
+		Wait: asked.Wait, Threshold: asked.Threshold, Overtime: asked.Overtime, KnowsStrict: l.worker.knowsStrict.Load(),
 	}
 	sent := time.Now()
 	arrived := claims.await(sent)
@@ -98,6 +98,7 @@ func (l *workerLoop) report(asked *worker.ReportRequest) {
 			claim.Body = l.wanted(jsontext.Object{}.String("action", "claim_next"), claims, asked.Count, asked.Names).End()
 			claim.HandlesOverload = true
 			claim.MayBeUnsupported = asked.Names != nil
+			claim.KnowsStrict = l.worker.knowsStrict.Load()
 			ops = append(ops, claim)
 		}
 		l.cluster.Perform(l.io, l.session.who, time.Now().Add(l.cluster.Timeout), ops)

@@ -26,6 +26,7 @@ type run struct {
 
 func newRun(loop *workerLoop, claims *ledger, job *JobInfo) *run {
 	r := &run{claim: claim{loop: loop, job: job, held: job.forCore()}, ledger: claims, handler: loop.worker.handler(job.Name)}
+	r.held.IsStrict = r.handler.isStrictFor(job) && job.hasFormat6()
 	r.work = worker.Work{Job: &r.held, Run: r, Kept: keptOutcome(job), HasTask: r.handler != nil}
 	r.flow.claim = &r.claim
 	r.flow.root.run = r
@@ -34,16 +35,38 @@ func newRun(loop *workerLoop, claims *ledger, job *JobInfo) *run {
 	return r
 }
 
+// shortestLimit ignores the limits that aren't positive, and returns 0 without any other.
+func shortestLimit(limits ...time.Duration) (shortest time.Duration) {
+	for _, limit := range limits {
+		if limit > 0 {
+			shortest = min(cmp.Or(shortest, limit), limit)
+		}
+	}
+	return shortest
+}
+
 func (r *run) execute() {
+	if r.handler.isStrictFor(r.job) && !r.held.IsStrict {
+		if r.loop.worker.isFirstTime("", needsFormat6) {
+			r.loop.log.Error(needsFormat6)
+		}
+		r.finish(worker.Abandon(&r.held, worker.UnknownDelay, true))
+		return
+	}
 	r.checkpoint.data, r.checkpoint.misfit = takeMisfit(r.job.Checkpoint)
 	r.job.Checkpoint = r.checkpoint.data
-	shortest := min(cmp.Or(r.handler.timeLimit, r.held.MaxRun), cmp.Or(r.held.MaxRun, r.handler.timeLimit))
+	shortest := r.held.MaxRun
+	if !r.held.IsStrict {
+		shortest = shortestLimit(shortest, r.handler.timeLimit)
+	}
 	if shortest > 0 {
 		r.flow.endsAt = time.Now().Add(shortest)
 	}
 	ctx := r.ctx
 	release := func() {}
-	if limit := r.handler.timeLimit; limit > 0 {
+	if limit := r.handler.timeLimit; limit > 0 && r.held.IsStrict {
+		release = r.limitStretches(limit)
+	} else if limit > 0 {
 		// The run's own context is ended too, since that is what the loop watches.
 		limited, cancel := context.WithTimeoutCause(ctx, limit, ErrTimeLimit)
 		stop := context.AfterFunc(limited, func() { r.cancel(context.Cause(limited)) })
@@ -55,6 +78,7 @@ func (r *run) execute() {
 		r.flow.leaveWaits(err)
 		r.flow.awaitSteps()
 		release()
+		r.keepResult(err, cause)
 		// The error's methods and the predicate are users' code too.
 		var e *worker.Ending
 		protect(func() error { e = r.decide(err, cause); return nil }, func(another error) {
@@ -79,7 +103,7 @@ func (r *run) call(ctx context.Context, middleware []Middleware) error {
 	}
 	var result any
 	var err error
-	guess.Directly(func() { result, err = r.handler.call(ctx, r.job) })
+	r.directly(func() { result, err = r.handler.call(ctx, r) })
 	if err != nil {
 		// A middleware may hide the error, or call again.
 		r.flow.locked(func() { r.flow.followUps = nil })
@@ -91,11 +115,23 @@ func (r *run) call(ctx context.Context, middleware []Middleware) error {
 	return nil
 }
 
+// directly calls a handler or a branch of Parallel. A strict run doesn't tell goroutines apart, and so needs no mark.
+func (r *run) directly(call func()) {
+	if r.held.IsStrict {
+		call()
+	} else {
+		guess.Directly(call)
+	}
+}
+
 // decide takes the handler's error, and the cause with which its context had ended, if any.
 func (r *run) decide(err, cause error) *worker.Ending {
 	if cause != nil {
 		r.logVerdict(cause)
 		return r.verdict(cause)
+	}
+	if e := r.flow.haltedEnding(); e != nil {
+		return e
 	}
 	// What a handler or a middleware makes of a wait that has not ended isn't a result.
 	if e := r.flow.suspension(err, r.handler); e != nil {
@@ -145,6 +181,8 @@ func (r *run) verdict(cause error) *worker.Ending {
 		return nil
 	case ErrWorkerStopped:
 		return worker.Abandon(&r.held, worker.BoardsDelay, false)
+	case worker.ErrOverdue:
+		return r.flow.haltedEnding()
 	}
 	return worker.Fail(&r.held, r.timeoutText(), r.handler.delay(r.failures()))
 }
@@ -152,7 +190,7 @@ func (r *run) verdict(cause error) *worker.Ending {
 func (r *run) logVerdict(cause error) {
 	if cause == ErrClaimLost {
 		r.logger().Warn("a job has lost its claim")
-	} else if cause != ErrWorkerStopped {
+	} else if cause != ErrWorkerStopped && cause != worker.ErrOverdue {
 		r.logFailure(r.timeoutText())
 	}
 }

@@ -16,6 +16,8 @@ type scope struct {
 	step string
 	// awaited has the waits that keep the scope from going on.
 	awaited []*replay.Wait
+	// backoffs has those of the steps that a failed Parallel has left between two attempts.
+	backoffs []*replay.Wait
 	// own is the branch that the scope was made for, and goroutines has the branches that were started there, by id.
 	own        replay.Branch
 	goroutines map[string]*replay.Branch
@@ -39,9 +41,16 @@ func handlerScope(ctx context.Context, function string) (*scope, error) {
 func (s *scope) admit(ctx context.Context) (err error) {
 	f := &s.run.flow
 	switch {
+	case f.halted != nil && s.step == "":
+		err = ErrSuspended
 	case f.continuation != nil && s.step == "":
 		err = errContinued
 	case len(s.awaited) > 0:
+		f.hasLateRequest = true
+		err = ErrSuspended
+	case len(s.backoffs) > 0:
+		// Those steps may still succeed, so the handler can't make up for the failure yet.
+		s.awaited, s.backoffs = s.backoffs, nil
 		err = ErrSuspended
 	case ctx.Err() != nil:
 		err = wire.Interruption(ctx).Public()
@@ -62,6 +71,10 @@ func (s *scope) admit(ctx context.Context) (err error) {
 func (s *scope) branch() *replay.Branch {
 	if s.step != "" {
 		// A step's goroutines are part of the step.
+		return &s.own
+	}
+	if s.run.held.IsStrict {
+		s.run.flow.core.Enter(&s.own)
 		return &s.own
 	}
 	id := s.run.loop.worker.guesses.UserGoroutine()

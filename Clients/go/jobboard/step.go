@@ -18,12 +18,22 @@ const stepGrace = time.Minute
 
 var errLeftRunning = errors.New("jobboard: the handler has returned while a step was running")
 
-// StepError is a step's error that is stored with the job; see [Keep]. It doesn't wrap the original error, which later
-// runs wouldn't have: branch on its Type and Message.
+// StepError is a step's error that is stored with the job: the last one of a strict step, or one from [Keep]. It doesn't wrap
+// the original error, which later runs wouldn't have: branch on its Type, Message and Details.
 type StepError struct {
 	Step    string `json:"-"`       // The step's name.
 	Type    string `json:"type"`    // The original error's type, such as "*fs.PathError".
 	Message string `json:"message"` // The original error's text.
+
+	details string
+}
+
+// Details returns the JSON of the value that the step's function has given to [WithDetails], or nil.
+func (e *StepError) Details() json.RawMessage {
+	if e.details == "" {
+		return nil
+	}
+	return json.RawMessage(e.details)
 }
 
 // Error names the step, and gives the message.
@@ -38,7 +48,8 @@ func (k keptError) Unwrap() error { return k.error }
 // Keep wraps the error of a step's function, so that it is stored like a result. This run and all later ones then get a
 // [*StepError] from the step, which trashes the job if the handler returns it. Keep(nil) is nil.
 //
-// Nothing is stored if the context that was given to [Step] has ended. To keep a timeout, set it inside the function.
+// In a strict task it is the same as [Reject]. Otherwise nothing is stored if the context that was given to [Step] has ended.
+// To keep a timeout, set it inside the function.
 func Keep(err error) error {
 	if err == nil {
 		return nil
@@ -49,9 +60,23 @@ func Keep(err error) error {
 // Step calls the function and stores its result with the handler's job. A later run gets that result without the call.
 // Either way, the result is what its JSON decodes to. The function can run twice if the worker dies before that is stored.
 //
-// A function that fails can be tried again under the same name. Otherwise a name may be used only once in a run.
-// Steps may run concurrently. Once the handler has returned, those that are still running get a minute.
+// In a strict task, a function that fails or panics is tried again by the task's options, and Step returns [ErrSuspended]
+// meanwhile. Its last error is stored, and every run gets it as a [*StepError]. [Reject] makes an error the last.
+// Without strict, Step returns the function's error, and the step can be tried again under the same name.
+//
+// Otherwise a name may be used only once in a run. Steps may run concurrently. Once the handler has returned, those that are
+// still running get a minute.
 func Step[T any](ctx context.Context, name string, function func(ctx context.Context) (T, error)) (result T, err error) {
+	return StepWith(ctx, name, function)
+}
+
+// StepWith is [Step] with its own [Attempts], [Backoff], [TimeLimit] or [RetryIf]. Options need a strict task.
+//
+// At its time limit, the function's context ends. An error is then a failed attempt, and a result still counts. If it has not
+// returned a minute later, the job is held. A step inside another has no attempts: its error goes to the outer function.
+func StepWith[T any](
+	ctx context.Context, name string, function func(ctx context.Context) (T, error), options ...HandlerOption,
+) (result T, err error) {
 	s, err := handlerScope(ctx, "Step")
 	if err != nil {
 		return result, err
@@ -63,25 +88,33 @@ func Step[T any](ctx context.Context, name string, function func(ctx context.Con
 			f.core.HasStepFailed = step.State != "done"
 		}
 	})
-	step, err = s.runStep(ctx, name, func(ctx context.Context) (any, error) { return function(ctx) })
+	untyped := stepFunction(func(ctx context.Context) (any, error) { return function(ctx) })
+	if s.run.held.IsStrict {
+		step, err = s.strictStep(ctx, name, s.run.handler.with(options), untyped)
+	} else if len(options) > 0 {
+		err = Reject(invalid("the options of the step %q need a strict task; set WorkerConfig.Strict", name))
+	} else {
+		step, err = s.runStep(ctx, name, func(ctx context.Context) (stepOutcome, error) { return f.callOnce(ctx, untyped) })
+	}
 	switch {
 	case err != nil:
 		return result, err
 	case step.Failure() == replay.KeptError:
-		failure := &StepError{Step: name}
-		if json.Unmarshal(step.Value, failure) != nil {
-			failure.Message = string(step.Value)
+		var stored storedError
+		if json.Unmarshal(step.Value, &stored) != nil {
+			stored.Message = string(step.Value)
 		}
+		failure := &StepError{name, stored.Type, stored.Message, string(stored.Details)}
 		return result, f.errors.ofSteps(failure, name)
 	case step.Failure() == replay.Unstored:
 		const text = "the step %q has run before, but that run couldn't store its result; to repeat it, run: %s"
 		return result, Reject(newError(ErrTooLarge, text, name, restoreCommand(s.run.job, name)))
 	}
-	err = readValue(step, &result)
+	err = f.readValue(step, &result)
 	return result, err
 }
 
-func readValue(step replay.Step, into any) error {
+func (f *workflow) readValue(step replay.Step, into any) error {
 	problem := jsontext.Decode(step.Value, into)
 	if problem == nil {
 		return nil
@@ -94,14 +127,42 @@ func readValue(step replay.Step, into any) error {
 		return Reject(err)
 	case step.StartedOn.IsZero():
 		return Reject(err)
+	case f.claim.held.IsStrict:
+		f.mu.Lock()
+		defer f.unlock()
+		return f.hold(err.Message)
 	}
 	return leaveToAnother(err)
+}
+
+type stepFunction func(context.Context) (any, error)
+
+// stepOutcome is what a step records. Its kind is "value", "error" or "unstored".
+type stepOutcome struct {
+	kind  string
+	value any
+	took  time.Duration
+}
+
+// callOnce calls the function of a step that isn't strict.
+func (f *workflow) callOnce(ctx context.Context, function stepFunction) (stepOutcome, error) {
+	result, err := function(ctx)
+	// An error that comes from the end of the run says nothing about the step.
+	if kept := (keptError{}); errors.As(err, &kept) && ctx.Err() == nil {
+		failure := storedError{Type: fmt.Sprintf("%T", kept.error), Message: worker.FailureText(err.Error())}
+		return stepOutcome{kind: "error", value: failure}, nil
+	}
+	if err != nil && ctx.Err() == nil && !errors.Is(err, ErrSuspended) {
+		f.errors.noteUnrecorded(err)
+	}
+	return stepOutcome{kind: "value", value: result}, err
 }
 
 // beginStep returns the step if it is recorded. Otherwise it counts it as open, and returns the scope for its function.
 func (s *scope) beginStep(ctx context.Context, name string) (step replay.Step, inner *scope, err error) {
 	f := &s.run.flow
 	guesses := s.run.loop.worker.guesses
+	isStrict := s.run.held.IsStrict
 	f.mu.Lock()
 	defer f.unlock()
 	if err := s.admit(ctx); err != nil {
@@ -110,9 +171,17 @@ func (s *scope) beginStep(ctx context.Context, name string) (step replay.Step, i
 	isRecorded, err := f.core.AskStep(name)
 	switch {
 	case err != nil:
-		return step, nil, refused(err)
+		return step, nil, f.refused(err)
 	case isRecorded:
-		step = f.core.ReplayStep(s.branch(), name, s.step != "" && guesses.UserGoroutine() != "")
+		step = f.core.ReplayStep(s.branch(), name, s.step != "" && (isStrict || guesses.UserGoroutine() != ""))
+	case s.run.loop.isCheck && !replay.IsInternal(name):
+		s.awaited = append(s.awaited, f.core.SkipStep(s.branch(), name))
+		return step, nil, ErrSuspended
+	case isStrict && s.step == "" && s.run.loop.isStopping():
+		f.core.SkipStep(s.branch(), name)
+		return step, nil, f.giveBack()
+	case isStrict:
+		inner = &scope{run: s.run, step: name, own: f.core.RunStep(s.branch(), name, "", time.Now())}
 	default:
 		inner = &scope{run: s.run, step: name, own: f.core.RunStep(s.branch(), name, guesses.Goroutine(), time.Now())}
 	}
@@ -120,7 +189,7 @@ func (s *scope) beginStep(ctx context.Context, name string) (step replay.Step, i
 	return step, inner, nil
 }
 
-func (s *scope) runStep(ctx context.Context, name string, function func(context.Context) (any, error)) (replay.Step, error) {
+func (s *scope) runStep(ctx context.Context, name string, work func(context.Context) (stepOutcome, error)) (replay.Step, error) {
 	step, inner, err := s.beginStep(ctx, name)
 	if inner == nil {
 		return step, err
@@ -134,16 +203,8 @@ func (s *scope) runStep(ctx context.Context, name string, function func(context.
 		}
 		f.afterWork()
 	})
-	result, err := function(context.WithValue(ctx, scopeKey{}, inner))
-	kind := "value"
-	// An error that comes from the end of the run says nothing about the step.
-	if kept := (keptError{}); errors.As(err, &kept) && ctx.Err() == nil {
-		kind = "error"
-		result = StepError{Type: fmt.Sprintf("%T", kept.error), Message: worker.FailureText(err.Error())}
-	} else if err != nil {
-		if ctx.Err() == nil && !errors.Is(err, ErrSuspended) {
-			f.errors.noteUnrecorded(err)
-		}
+	outcome, err := work(context.WithValue(ctx, scopeKey{}, inner))
+	if err != nil {
 		return step, err
 	}
 	if cause := context.Cause(ctx); cause == ErrTimeLimit || cause == ErrWorkerStopped {
@@ -152,23 +213,29 @@ func (s *scope) runStep(ctx context.Context, name string, function func(context.
 	}
 	// The work is done, so the end of a context must not keep it from being recorded.
 	recording := context.WithoutCancel(ctx)
-	value, err := encodeValue(result, "it")
+	value, err := encodeValue(outcome.value, "it")
 	if err == nil {
-		step, err = f.record(recording, name, kind, value)
+		step, err = f.record(recording, name, outcome, value)
 	}
 	if errors.Is(err, ErrInvalidArgument) || errors.Is(err, ErrTooLarge) {
-		if _, problem := f.record(recording, name, "unstored", nil); problem != nil {
+		outcome.kind = "unstored"
+		if _, problem := f.record(recording, name, outcome, nil); problem != nil {
 			r.logger().Warn("can't record that a step has run", "step", name, "error", problem)
 		}
 		const text = "the step %q has run, but its result can't be stored: %w; " +
 			"return only plain data that later steps need, and to repeat the step, run: %s"
 		err = Reject(fmt.Errorf(text, name, err, restoreCommand(r.job, name)))
+	} else if err != nil {
+		err = f.unrecorded(err)
 	}
 	return step, err
 }
 
-func (f *workflow) record(ctx context.Context, name, kind string, value []byte) (step replay.Step, err error) {
-	result := replay.Result(name, kind, value)
+func (f *workflow) record(ctx context.Context, name string, outcome stepOutcome, value []byte) (step replay.Step, err error) {
+	result := replay.Result(name, outcome.kind, value)
+	if f.claim.held.IsStrict {
+		result = result.Timed(outcome.took)
+	}
 	if err = f.claim.recordResult(ctx, result); err == nil {
 		f.locked(func() { step = f.core.Recorded(result, value) })
 	}

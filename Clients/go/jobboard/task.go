@@ -60,18 +60,19 @@ type Job[D any] struct {
 	Details D // What the job was posted with.
 }
 
-// Handle makes the worker run the task's jobs with the handler. It panics if the name already has a handler.
+// Handle makes the worker run the task's jobs with the handler. It panics if the name already has a handler, or if a
+// task that isn't strict has [Attempts].
 //
 // The handler's context ends when it should stop, and [context.Cause] then says why: [ErrClaimLost], [ErrTimeLimit] or
 // [ErrWorkerStopped]. What it returns after that is ignored. Otherwise an error or a panic fails the job, which runs again
 // after a backoff; see also [Retry] and [Reject].
 func (t Task[D, R]) Handle(worker *Worker, handler func(ctx context.Context, job *Job[D]) (R, error), options ...HandlerOption) {
-	worker.register(t.name, t.board(worker.client), options, func(ctx context.Context, info *JobInfo) (any, error) {
-		details, err := decodeValue[D](info.RawDetails, "the details")
+	worker.register(t.name, t.board(worker.client), options, func(ctx context.Context, run *run) (any, error) {
+		details, err := decodeValue[D](run.job.RawDetails, "the details")
 		if err != nil {
-			return nil, misfitDetails(info, err, worker.guesses)
+			return nil, run.misfitDetails(err)
 		}
-		return handler(ctx, &Job[D]{info, details})
+		return handler(ctx, &Job[D]{run.job, details})
 	})
 }
 

@@ -35,10 +35,11 @@ func HasVersion(ctx context.Context, name string) (has bool, err error) {
 	var isKnown, isNew bool
 	f.locked(func() { step, isKnown, isNew = f.core.Version(s.branch(), name) })
 	if !isKnown {
-		if step, err = s.runStep(ctx, name, func(context.Context) (any, error) { return isNew, nil }); err != nil {
+		work := func(context.Context) (stepOutcome, error) { return stepOutcome{kind: "value", value: isNew}, nil }
+		if step, err = s.runStep(ctx, name, work); err != nil {
 			return false, err
 		}
 	}
-	err = readValue(step, &has)
+	err = f.readValue(step, &has)
 	return has, err
 }

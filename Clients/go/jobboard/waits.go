@@ -85,6 +85,6 @@ func WaitFor[T any](ctx context.Context, name string, options ...WaitOption) (va
 	if step.Failure() == replay.TimedOut {
 		return value, scopeOf(ctx).run.flow.errors.ofSteps(fmt.Errorf("%w: %s", ErrWaitTimeout, wanted.Signal), step.Name)
 	}
-	err = readValue(step, &value)
+	err = scopeOf(ctx).run.flow.readValue(step, &value)
 	return value, err
 }

@@ -62,7 +62,11 @@ func (f *workflow) nextPause(last time.Duration) time.Duration {
 
 func (f *workflow) recordEarly() {
 	var batches [][]replay.NewStep
-	f.locked(func() { batches = f.core.EarlyRecords() })
+	f.locked(func() {
+		if f.halted == nil && !f.claim.loop.isCheck {
+			batches = f.core.EarlyRecords()
+		}
+	})
 	for _, batch := range batches {
 		if f.claim.recordWaits(batch) {
 			f.locked(func() { f.core.RecordedEarly(batch, time.Now()) })
@@ -79,10 +83,13 @@ func (f *workflow) breakDeadlock() {
 	if !isStalled {
 		return
 	}
-	locked := f.claim.loop.worker.guesses.LockedGoroutines(time.Now().Add(-quiet), f.stepGrace)
+	var locked map[string]bool
+	if !f.claim.held.IsStrict {
+		locked = f.claim.loop.worker.guesses.LockedGoroutines(time.Now().Add(-quiet), f.stepGrace)
+	}
 	f.mu.Lock()
 	defer f.unlock()
-	if f.core.Unwind(locked, seen) {
+	if !f.claim.held.IsStrict && f.core.Unwind(locked, seen) {
 		for _, each := range f.blocked {
 			each.suspendIn(each.scope)
 		}

@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/guess"
@@ -33,6 +34,9 @@ type WorkerConfig struct {
 	Grace time.Duration
 	// Middleware wraps every run of a handler. The first is the outermost.
 	Middleware []Middleware
+	// Strict gives its tasks the rules that the manual describes: steps are retried on their own, and code that doesn't fit a
+	// job holds it. Set it in all new programs. It needs a cluster of format 6, and the option [Strict] overrides it.
+	Strict bool
 }
 
 // Middleware runs around a handler, which it calls with next. What it returns counts as the handler's error.
@@ -50,10 +54,12 @@ var (
 	ErrWorkerStopped = worker.ErrWorkerStopped
 )
 
-// HandlerOption is a rule that a worker applies to every job of a task.
+// HandlerOption is a rule that a worker applies to every job of a task. In a strict task, it is also the default for each
+// step, which [StepWith] overrides.
 type HandlerOption struct{ apply func(*handler) }
 
-// TimeLimit ends the handler's context after this long, and fails the job. Default: none.
+// TimeLimit ends the handler's context after this long, and fails the job. In a strict task, it applies to each attempt of a
+// step, and to each stretch of code between steps. Default: none.
 func TimeLimit(d time.Duration) HandlerOption {
 	return HandlerOption{func(h *handler) { h.timeLimit = d }}
 }
@@ -69,16 +75,28 @@ func Backoff(first, longest time.Duration) HandlerOption {
 }
 
 // RetryIf trashes the job after any error or panic for which the predicate is false. Default: all are retried.
+// In a strict step, such an error is the step's last.
 func RetryIf(predicate func(error) bool) HandlerOption {
 	return HandlerOption{func(h *handler) { h.retryIf = predicate }}
 }
 
 type handler struct {
-	call                      func(context.Context, *JobInfo) (any, error)
+	call                      func(context.Context, *run) (any, error)
 	board                     string
 	timeLimit, first, longest time.Duration
-	hasBackoff                bool
+	hasBackoff, isStrict      bool
+	attempts                  int
 	retryIf                   func(error) bool
+}
+
+// with returns a copy that has these options too.
+func (h handler) with(options []HandlerOption) *handler {
+	for _, option := range options {
+		if option.apply != nil {
+			option.apply(&h)
+		}
+	}
+	return &h
 }
 
 func (h *handler) isFinal(err error) bool {
@@ -107,6 +125,9 @@ type Worker struct {
 	// stepGrace is shorter in tests.
 	stepGrace time.Duration
 	guesses   guess.Guesser
+	// knowsStrict is set once it has a strict task. The keys of notes are of the type taskNote.
+	knowsStrict atomic.Bool
+	notes       sync.Map
 
 	mu       sync.RWMutex
 	handlers map[string]*handler
@@ -128,12 +149,12 @@ func NewWorker(client *Client, config WorkerConfig) *Worker {
 	}
 }
 
-func (w *Worker) register(name, board string, options []HandlerOption, call func(context.Context, *JobInfo) (any, error)) {
-	h := &handler{call: call, board: board}
-	for _, option := range options {
-		if option.apply != nil {
-			option.apply(h)
-		}
+func (w *Worker) register(name, board string, options []HandlerOption, call func(context.Context, *run) (any, error)) {
+	h := handler{call: call, board: board, isStrict: w.config.Strict}.with(options)
+	if h.isStrict {
+		w.knowsStrict.Store(true)
+	} else if h.attempts != 0 {
+		panic(fmt.Sprintf("jobboard: the task %q has the option Attempts, which needs WorkerConfig.Strict or Strict(true)", name))
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/replay"
+	"jobboard.example/jobboard.git/Clients/go/internal/worker"
 )
 
 // workflow lets the goroutines of one handler share a replay core. The core decides, and the workflow locks, blocks and sends.
@@ -32,6 +33,11 @@ type workflow struct {
 	// continuation has the details with which the job starts again.
 	continuation *json.RawMessage
 	hasReturned  bool
+	// halted is the ending of a strict run that is being unwound.
+	halted *worker.Ending
+	// hasLateRequest is set if a scope has asked for a step after its suspension. A strict run can't tell whether that came
+	// from another goroutine. So from then on, the task's runs have awaitsGoroutines set, and give those time.
+	hasLateRequest, awaitsGoroutines bool
 	// hasLeftBranches is set once Parallel has returned a failure while another of its branches had to wait.
 	hasLeftBranches bool
 	// stepsEnded, if set, is closed when no step is open any more.
@@ -46,6 +52,10 @@ func (f *workflow) unlock() {
 	if f.core != nil {
 		for _, warning := range f.core.TakeWarnings() {
 			f.claim.logger().Warn(warning.Message(), warning.Attributes...)
+		}
+		if f.core.Pitfall != "" {
+			f.claim.warnOfPitfall(string(f.core.Pitfall))
+			f.core.Pitfall = ""
 		}
 	}
 }
@@ -63,11 +73,16 @@ func (f *workflow) makeCore() {
 	}
 	job := f.claim.job
 	claimed := replay.Claim{Steps: stepsToReplay(job.Steps), Kept: keptSteps(job.Checkpoint), HasFormat5: job.hasFormat5()}
+	claimed.IsStrict = f.claim.held.IsStrict
+	claimed.WasStrict = job.Strict != ""
 	for _, signal := range job.Signals {
 		claimed.Signals = append(claimed.Signals, replay.Signal{Name: signal.Name, Value: signal.Value})
 	}
 	f.core = replay.New(claimed, f.stepGrace)
 	f.core.EndsAt = f.endsAt
+	if f.awaitsGoroutines = claimed.IsStrict && f.claim.loop.worker.expectsGoroutines(job.Name); f.awaitsGoroutines {
+		f.core.ExpectGoroutines()
+	}
 }
 
 func (f *workflow) hasOpenSteps() bool { return f.core != nil && f.core.HasOpenSteps() }
@@ -79,18 +94,26 @@ func stepsToReplay(all []StepInfo) []replay.Step {
 		steps[i] = replay.Step{
 			Name: s.Name, Kind: s.Kind, State: s.State, Signal: s.Signal, Value: s.Value,
 			StartedOn: s.StartedOn, EndedOn: s.EndedOn, Until: s.Until, ChildUUID: child.UUID, ChildBoard: child.Board,
-			IsReferenced: s.Referenced, Order: s.Order, Race: s.Race, Digest: s.Digest,
+			IsReferenced: s.Referenced, Order: s.Order, Race: s.Race, Digest: s.Digest, AttemptOf: s.AttemptOf,
+			IsHandled: s.Handled,
 		}
 	}
 	return steps
 }
 
 // refused returns the handler's error for one of the core's, or nil. Only an upgrade of the cluster would help another run.
-func refused(err error) error {
+// The caller holds the lock.
+func (f *workflow) refused(err error) error {
 	refusal, isRefusal := err.(*replay.Refusal)
 	switch {
 	case !isRefusal:
 		return Reject(err)
+	case refusal.Reason == replay.Changed && f.claim.held.IsStrict:
+		return f.hold(refusal.Message)
+	case refusal.Reason == replay.Ambiguous:
+		// Which wait gets the error may differ between runs, so the handler must not go on from it.
+		f.claim.logger().Error("a job has failed, and goes to the trash without a retry", "error", refusal.Message)
+		return f.halt(worker.Trash(&f.claim.held, refusal.Message))
 	case refusal.Reason == replay.Unsupported:
 		return newError(ErrUnsupported, "%s", refusal.Message)
 	case refusal.Reason == replay.Full:

@@ -65,10 +65,14 @@ func Config(t testing.TB) jobboard.Config {
 		}
 	}
 	shared.boards++
+	return configFor(t, shared.node, fmt.Sprint("test-", shared.boards))
+}
+
+func configFor(t testing.TB, n *node.Node, board string) jobboard.Config {
 	log := &testLog{t: t}
 	t.Cleanup(log.end)
 	return jobboard.Config{
-		URLs: []string{shared.node.URL}, Board: fmt.Sprint("test-", shared.boards), IgnoreEnvironment: true,
+		URLs: []string{n.URL}, Board: board, IgnoreEnvironment: true,
 		// The machine may be busy with other packages' tests.
 		Timeout: time.Minute, Logger: slog.New(slog.NewTextHandler(log, nil)),
 	}
@@ -77,7 +81,12 @@ func Config(t testing.TB) jobboard.Config {
 // NewClient returns a client for an empty board, and closes it when the test ends.
 func NewClient(t testing.TB) *jobboard.Client {
 	t.Helper()
-	client, err := jobboard.NewClient(Config(t))
+	return newClient(t, Config(t))
+}
+
+func newClient(t testing.TB, config jobboard.Config) *jobboard.Client {
+	t.Helper()
+	client, err := jobboard.NewClient(config)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -87,7 +96,7 @@ func NewClient(t testing.TB) *jobboard.Client {
 
 // RunUntilIdle runs the worker until no job is running or ready, including follow-ups and children. Sleeps end at once, but
 // timeouts and the deadlines of [jobboard.First] don't. Jobs that wait for a signal, a delay or a backoff stay on the board;
-// call it again when they can go on.
+// call it again when they can go on. To let time pass for all of those, use a [Clock].
 func RunUntilIdle(t testing.TB, worker *jobboard.Worker) {
 	t.Helper()
 	if err := worker.Run(testmode.With(context.Background())); err != nil {

@@ -103,8 +103,11 @@ func (o Object) Raw(key string, value []byte) Object {
 	if IsNull(value) {
 		return o
 	}
-	return append(o.key(key), value...)
+	return o.AnyRaw(key, value)
 }
+
+// AnyRaw adds a member, even if its value is the text null.
+func (o Object) AnyRaw(key string, value []byte) Object { return append(o.key(key), value...) }
 
 // String adds a member, unless its value is empty.
 func (o Object) String(key, value string) Object {

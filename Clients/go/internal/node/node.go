@@ -32,7 +32,8 @@ type Node struct {
 }
 
 // Start runs JOBBOARD_PROGRAM, JOBBOARD or the jobboard on the PATH, and waits until it serves clients.
-func Start() (node *Node, err error) {
+// The flags are added to those of `serve`.
+func Start(flags ...string) (node *Node, err error) {
 	program, err := exec.LookPath(cmp.Or(os.Getenv("JOBBOARD_PROGRAM"), os.Getenv("JOBBOARD"), "jobboard"))
 	if err == nil {
 		program, err = filepath.Abs(program)
@@ -42,20 +43,20 @@ func Start() (node *Node, err error) {
 	}
 	// Another process may take a port before the node does.
 	for range 5 {
-		if node, err = start(program); !errors.Is(err, errExited) {
+		if node, err = start(program, flags); !errors.Is(err, errExited) {
 			break
 		}
 	}
 	return node, err
 }
 
-func start(program string) (*Node, error) {
+func start(program string, flags []string) (*Node, error) {
 	folder, err := os.MkdirTemp("", "jobboard-")
 	if err != nil {
 		return nil, err
 	}
 	n := &Node{folder: folder, exited: make(chan struct{})}
-	if err = n.launch(program); err == nil {
+	if err = n.launch(program, flags); err == nil {
 		err = n.awaitReady()
 	}
 	if err != nil {
@@ -78,7 +79,7 @@ func freePorts(count int) (ports []any, err error) {
 	return ports, nil
 }
 
-func (n *Node) launch(program string) error {
+func (n *Node) launch(program string, flags []string) error {
 	const cluster = `{"cluster": "test", "nodes": [
 		{"id": 1, "host": "127.0.0.1", "http_port": %d, "peer_port": %d, "client_port": %d}]}`
 	ports, err := freePorts(3)
@@ -96,6 +97,7 @@ func (n *Node) launch(program string) error {
 	}
 	defer log.Close()
 	command := exec.Command(program, "serve", "--config", "cluster.json", "--node", "1", "--data", "data")
+	command.Args = append(command.Args, flags...)
 	command.Dir = n.folder
 	command.Stdout = log
 	command.Stderr = log

@@ -63,6 +63,10 @@ func (c *Core) EarlyRecords() [][]NewStep {
 	c.unrecorded = slices.DeleteFunc(c.unrecorded, func(w *Wait) bool {
 		return w.IsOver || len(c.journal.missing([]*Wait{w})) == 0
 	})
+	if c.CheckAbandoned(c.unrecorded) != nil {
+		// The run may end in a hold, which must leave nothing behind.
+		return nil
+	}
 	steps := c.journal.missing(c.unrecorded)
 	// A refused child must not hold up the others' clocks.
 	isCall := func(step NewStep) bool { return step.Board != "" && step.Race == "" }
@@ -74,6 +78,7 @@ func (c *Core) EarlyRecords() [][]NewStep {
 // RecordedEarly takes one of those requests that the cluster has accepted.
 func (c *Core) RecordedEarly(steps []NewStep, now time.Time) {
 	for _, step := range steps {
+		c.Told(step.Handled)
 		if _, isKnown := c.journal.steps[step.Name]; !isKnown {
 			c.journal.note(step.recorded("pending", nil, now))
 		}

@@ -102,8 +102,10 @@ type openStep struct {
 // a card, another's sleep is blocked. It suspends the job only once no branch works.
 type Branches struct {
 	stepGrace time.Duration
-	open      map[string]openStep
-	blocked   []*Wait
+	// In a strict run, the goroutines that share a context share its branch.
+	isStrict bool
+	open     map[string]openStep
+	blocked  []*Wait
 	// unrecorded has the waits that the cluster may not know yet, including suspended ones.
 	unrecorded []*Wait
 	// running counts the branches of Parallel that are not blocked, and forks the calls of Parallel.
@@ -135,6 +137,28 @@ func (bs *Branches) NewGoroutine(parent *Branch) *Branch {
 	// The parent may have gone through a wait since it started this goroutine, so the end of that wait says nothing.
 	passed := position{place: parent.passed.place}
 	return &Branch{isGoroutine: true, anchor: parent.anchor + "\ngo", isPositional: true, passed: passed}
+}
+
+// ExpectGoroutines makes a strict run give the user's goroutines time before it suspends its job.
+func (bs *Branches) ExpectGoroutines() { bs.hasGoroutines = true }
+
+// Enter takes the branch of a strict run's request. If that is in a step or a wait already, it has several goroutines.
+func (bs *Branches) Enter(b *Branch) {
+	if bs.hasGoroutines || b.isInStep {
+		return
+	}
+	bs.hasGoroutines = b.blocked > 0
+	for _, step := range bs.open {
+		bs.hasGoroutines = bs.hasGoroutines || step.branch == b
+	}
+}
+
+// TimeLeft returns what is left of a limit on the code between steps.
+func (bs *Branches) TimeLeft(limit time.Duration, now time.Time) time.Duration {
+	if len(bs.open) > 0 || len(bs.blocked) > 0 || bs.delayed > 0 {
+		return limit
+	}
+	return limit - now.Sub(bs.LastSeen)
 }
 
 // Fork blocks a branch that calls Parallel, and returns the new ones. origin is the branch that the caller's context was
@@ -183,6 +207,10 @@ func (bs *Branches) YieldTime() time.Duration {
 	if slices.ContainsFunc(bs.blocked, (*Wait).IsSettled) {
 		return branchQuiet
 	}
+	if bs.isStrict {
+		// It may have goroutines that it has not seen yet.
+		return max(bs.quiet(), goroutineQuiet)
+	}
 	return bs.quiet()
 }
 
@@ -209,6 +237,9 @@ func (bs *Branches) quiet() time.Duration {
 func (bs *Branches) busyFor(now time.Time) time.Duration {
 	if bs.delayed > 0 {
 		return goroutineQuiet
+	}
+	if bs.isStrict && len(bs.open) > 0 {
+		return LongestPoll
 	}
 	for _, step := range bs.open {
 		if step.branch.isInStep || step.branch.blocked > 0 {

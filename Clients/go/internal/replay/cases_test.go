@@ -101,6 +101,7 @@ func stepOf(e event, n int) replay.Step {
 	step := replay.Step{Name: e.words[0], Kind: e.words[1], State: e.words[2], Value: e.value()}
 	base, _, _ := strings.Cut(step.Name, "#")
 	step.StartedOn = time.Unix(0, 0).Add(duration(cmp.Or(e.options["began"], strconv.Itoa(n)), "s"))
+	step.AttemptOf, step.IsHandled = e.options["of"], e.options["handled"] != ""
 	step.Race, _ = strconv.Atoi(e.options["race"])
 	if e.options["ended"] != "" {
 		step.EndedOn = time.Unix(0, 0).Add(duration(e.options["ended"], "s"))
@@ -131,6 +132,8 @@ func claimOf(events []event) (claim replay.Claim, rest []event) {
 		switch e.verb {
 		case "format":
 			claim.HasFormat5 = e.words[0] != "4"
+		case "strict":
+			claim.IsStrict, claim.WasStrict = true, len(e.words) > 0
 		case "has":
 			claim.Steps = append(claim.Steps, stepOf(e, len(claim.Steps)+1))
 		case "inbox":

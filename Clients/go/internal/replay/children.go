@@ -29,11 +29,17 @@ func (c *Core) Call(b *Branch, name string, children []NewStep, isList bool) (*W
 	} else if step, ok := c.journal.lookUp(name); ok {
 		recorded = append(recorded, step)
 	}
+	if err := c.checkCall(name, len(children), recorded, isList); err != nil {
+		return nil, err
+	}
 	for i, index := range matchChildren(digests, recorded) {
 		step := children[i]
 		step.Name = name
 		if isList {
 			step.Name = memberName(name, index)
+		}
+		if isList && c.isStrict {
+			step.List = name
 		}
 		if index < len(recorded) && recorded[index].Race != 0 {
 			return nil, refuse(Changed, "the step %q was recorded as a race, but is now a call; rename it", name)
@@ -91,7 +97,7 @@ func matchChildren(digests []string, recorded []Step) []int {
 // ChildrenGivenUpOn returns the failed children if they may be why the handler has returned an error of its own: the job
 // has since taken only plain steps, and the last of those has succeeded.
 func (c *Core) ChildrenGivenUpOn() []string {
-	if len(c.FailedChildren) == 0 || c.HasStepFailed || !c.claim.HasFormat5 {
+	if len(c.FailedChildren) == 0 || c.HasStepFailed || !c.claim.HasFormat5 || c.isStrict {
 		return nil
 	}
 	j := c.journal

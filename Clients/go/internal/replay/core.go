@@ -18,6 +18,8 @@ type Claim struct {
 	// Kept has the steps that other libraries keep in the checkpoint: before format 4, and when a kept error has used the name.
 	Kept       []Step
 	HasFormat5 bool
+	// IsStrict is set for a strict run, and WasStrict if the job's steps come from such runs.
+	IsStrict, WasStrict bool
 }
 
 // Core decides for one run of a job. It is not safe for concurrent use.
@@ -27,8 +29,14 @@ type Core struct {
 	journal *journal
 
 	hasNewWork bool
-	warnings   []Warning
-	warned     map[string]bool
+	// hasRunStep is set once this run has come to a step whose function has to run.
+	hasRunStep bool
+	// raised has the steps for Handled.
+	raised map[string]bool
+	// Pitfall is the last that a run without strict has met. The caller clears it.
+	Pitfall  Pitfall
+	warnings []Warning
+	warned   map[string]bool
 	// FailedChildren has the steps of the last call that has failed.
 	// The caller sets HasStepFailed to whether the latest step since has given the handler an error.
 	FailedChildren []string
@@ -37,9 +45,20 @@ type Core struct {
 
 // New takes the time for which the step of a user's goroutine keeps the handler's waits blocked.
 func New(claim Claim, stepGrace time.Duration) *Core {
-	branches := Branches{stepGrace: stepGrace, open: map[string]openStep{}}
-	return &Core{Branches: branches, claim: claim, journal: newJournal(claim), warned: map[string]bool{}}
+	branches := Branches{stepGrace: stepGrace, open: map[string]openStep{}, isStrict: claim.IsStrict}
+	return &Core{
+		Branches: branches, claim: claim, journal: newJournal(claim), warned: map[string]bool{}, raised: map[string]bool{},
+	}
 }
+
+// Pitfall is something that can't happen in a strict run, in words.
+type Pitfall string
+
+// The pitfalls that the core sees.
+const (
+	ErrorCaught Pitfall = "a step has begun after another's error, which isn't recorded, so a later run may take both paths"
+	RaceChanged Pitfall = "a race has changed while a job was in it, and the job keeps the old members"
+)
 
 // Reason is the kind of a [Refusal].
 type Reason string
@@ -51,6 +70,7 @@ const (
 	Changed     Reason = "changed"
 	Full        Reason = "full"
 	Unsupported Reason = "unsupported"
+	Ambiguous   Reason = "ambiguous"
 )
 
 // Refusal is the error for a request that the job's steps don't allow.

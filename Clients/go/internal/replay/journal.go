@@ -16,6 +16,12 @@ const (
 // KindNames names the kinds of wait and step in messages.
 var KindNames = map[string]string{
 	"value": "a result", "sleep": "a sleep", "signal": "a wait for a signal", "child": "a call", RaceKind: "First",
+	listKind: "CallAll",
+}
+
+func otherKind(name, recorded, kind string) error {
+	const text = "the step %q was recorded as %s, but is now %s; rename it"
+	return refuse(Changed, text, name, cmp.Or(KindNames[recorded], recorded), KindNames[kind])
 }
 
 // journal is a run's view of its job's steps.
@@ -26,6 +32,8 @@ type journal struct {
 	// used has the names that this run has taken, and received the waits whose signals it has given to the handler.
 	used, received map[string]bool
 	series         map[string]*series
+	// attempts names the failed attempts of each step that still count.
+	attempts map[string][]string
 	// earlier names the steps of earlier runs, and settled has those steps by order. Used steps are cut off the front of both.
 	earlier []string
 	settled []*Step
@@ -43,7 +51,7 @@ func newJournal(claim Claim) *journal {
 	j := &journal{
 		steps: make(map[string]Step, len(claim.Steps)), reopened: map[string]Step{}, inbox: slices.Clone(claim.Signals),
 		used: map[string]bool{}, received: map[string]bool{}, series: map[string]*series{},
-		places: make(map[string]int, len(claim.Steps)),
+		places: make(map[string]int, len(claim.Steps)), attempts: map[string][]string{},
 	}
 	for _, signal := range claim.Signals {
 		j.count++
@@ -60,9 +68,12 @@ func newJournal(claim Claim) *journal {
 			j.reopened[step.Name] = step
 			continue
 		}
+		if step.AttemptOf != "" && step.State != "withdrawn" {
+			j.attempts[step.AttemptOf] = append(j.attempts[step.AttemptOf], step.Name)
+		}
 		j.steps[step.Name] = step
 		j.count++
-		j.bytes += stepOverhead + len(step.Name) + len(step.Signal) + len(step.Value) + len(step.ChildBoard)
+		j.bytes += stepOverhead + len(step.Name) + len(step.Signal) + len(step.Value) + len(step.ChildBoard) + len(step.AttemptOf)
 	}
 	slices.SortFunc(j.settled, func(a, b *Step) int { return cmp.Compare(a.Order, b.Order) })
 	j.addToSeries(claim.Steps)
@@ -86,9 +97,7 @@ func (j *journal) take(name, kind, subject string) (isRecorded bool, err error) 
 	}
 	step, isRecorded := j.steps[name]
 	if isRecorded && step.Kind != kind {
-		recorded := cmp.Or(KindNames[step.Kind], step.Kind)
-		const text = "the step %q was recorded as %s, but is now %s; rename it"
-		return false, refuse(Changed, text, name, recorded, KindNames[kind])
+		return false, otherKind(name, step.Kind, kind)
 	}
 	if size := stepOverhead + len(name) + len(subject); !isRecorded {
 		if j.count >= maxSteps || j.bytes+size > maxStepBytes {

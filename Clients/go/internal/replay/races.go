@@ -29,6 +29,9 @@ func (c *Core) addRace(w *Wait, name string, r *Request) error {
 		return refuse(Changed, "the step %q was recorded as a call, but is now a race; rename it", name)
 	}
 	if len(recorded) > 0 && recorded[0].State != "reopened" {
+		if err := c.checkMembers(name, r.steps, recorded); err != nil {
+			return err
+		}
 		for _, step := range recorded {
 			if err := c.add(w, NewStep{Name: step.Name, Kind: step.Kind}); err != nil {
 				return err
@@ -66,6 +69,10 @@ func (c *Core) indexOfWinner(winner Step, place int, members []NewStep) (int, er
 	if isInPlace {
 		c.warn("other_child", "step", winner.Name)
 		return place, nil
+	}
+	index := slices.IndexFunc(members, func(member NewStep) bool { return member.isKindOf(winner) })
+	if index >= 0 && c.hasPassed(winner) {
+		return index, nil
 	}
 	return -1, refuse(Changed, "the step %q has won its race, but First has no such wait any more; rename the race", winner.Name)
 }

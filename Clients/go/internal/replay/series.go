@@ -75,7 +75,7 @@ func (j *journal) addToSeries(steps []Step) {
 		if i := strings.LastIndexByte(step.Name, '['); step.Race != 0 && i >= 0 {
 			name := step.Name[:i]
 			if races[name] == nil {
-				races[name] = j.addNumbered(Step{Name: name, Kind: RaceKind, StartedOn: step.StartedOn})
+				races[name] = j.addNumbered(Step{Name: name, Kind: RaceKind, State: step.State, StartedOn: step.StartedOn})
 			}
 			if step.isSettled() {
 				races[name].EndedOn = step.EndedOn
@@ -83,7 +83,7 @@ func (j *journal) addToSeries(steps []Step) {
 			if step.Kind != "child" {
 				races[name].Digest = step.Digest
 			}
-		} else if step.Kind == "sleep" || step.Kind == "signal" {
+		} else if (step.Kind == "sleep" && step.AttemptOf == "") || step.Kind == "signal" {
 			j.addNumbered(step)
 		}
 	}
@@ -191,6 +191,10 @@ func (s *series) take(w *Request) (name string, isAmbiguous bool) {
 	}
 	s.taken[number] = true
 	s.drop(number)
+	if found == unlike && w.isStrict && w.branch.isPositional {
+		// That is the best that the next run could find, and the mistake should show before the job waits.
+		found = byTermsAndBranchPosition
+	}
 	use := seriesUse{w.branch, w.kind, w.signal, w.terms, found}
 	isAmbiguous = !w.isSequential && slices.ContainsFunc(s.uses, use.mayBeSwappedWith)
 	s.uses = append(s.uses, use)

@@ -19,6 +19,9 @@ type Step struct {
 	// Order numbers the job's steps from 1 as they are settled, and Race is the same for all members of a race.
 	Order, Race int
 	Digest      string
+	// AttemptOf is set in the sleep after a failed attempt. IsHandled says that the job has gone on after the step's error.
+	AttemptOf string
+	IsHandled bool
 }
 
 // Signal is in a job's inbox.
@@ -32,7 +35,10 @@ const (
 	VersionPrefix = "$version:"
 	// OutcomeStep takes a refused outcome that the checkpoint can't hold.
 	OutcomeStep = "$refused outcome"
-	retryStep   = "$retry"
+	// PartStep says that a strict run has recorded only some children of a list.
+	PartStep      = "$part"
+	retryStep     = "$retry"
+	attemptPrefix = "$attempt:"
 )
 
 // IsInternal reports whether a step is a library's own, and not the job's work.
@@ -42,7 +48,7 @@ func IsInternal(name string) bool {
 	}
 	base, _ := splitNumber(name)
 	hasPrefix := strings.HasPrefix(name, VersionPrefix) || strings.HasPrefix(name, "$schema:")
-	return hasPrefix || base == retryStep || name == OutcomeStep
+	return hasPrefix || strings.HasPrefix(name, attemptPrefix) || base == retryStep || name == OutcomeStep || name == PartStep
 }
 
 // isSettled is false for the zero value, and for the losers of a race.
@@ -84,7 +90,10 @@ func (s Step) Failure() Failure {
 
 // AskStep uses up the name of a step with a function. ReplayStep must follow if the step is recorded, and otherwise RunStep.
 func (c *Core) AskStep(name string) (isRecorded bool, err error) {
-	return c.journal.take(name, "value", "")
+	if isRecorded, err = c.journal.take(name, "value", ""); !isRecorded && err == nil {
+		err = c.checkKind(name, "value")
+	}
+	return isRecorded, err
 }
 
 // ReplayStep returns a recorded step. The goroutines that a step's function starts share that step's branch, and one must
@@ -92,16 +101,28 @@ func (c *Core) AskStep(name string) (isRecorded bool, err error) {
 func (c *Core) ReplayStep(b *Branch, name string, isShared bool) Step {
 	b.passStep(name)
 	if !isShared {
+		c.advance(b, name)
+	}
+	c.raise(c.journal.steps[name])
+	return c.journal.steps[name]
+}
+
+// advance notes that a branch has asked for a step, unless that may have been another goroutine with the same branch.
+func (c *Core) advance(b *Branch, name string) {
+	if !c.isStrict || !c.hasGoroutines || !b.isHandler() {
 		c.journal.advance(b, name)
 	}
-	return c.journal.steps[name]
 }
 
 // RunStep counts a step as open until EndStep, and returns the branch for its function.
 func (c *Core) RunStep(b *Branch, name, goroutine string, now time.Time) Branch {
+	if b.failedStep != "" && b.failedStep != name && !IsInternal(name) {
+		c.Pitfall = ErrorCaught
+	}
 	b.passStep(name)
 	c.open[name] = openStep{b, now, goroutine}
 	if !IsInternal(name) {
+		c.hasRunStep = true
 		c.warnOfNewerCode()
 	}
 	return Branch{isInStep: true, passed: b.passed}
@@ -116,14 +137,16 @@ func (c *Core) Recorded(result NewStep, value []byte) Step {
 	case "unstored":
 		state = "unstored"
 	}
-	return c.journal.note(Step{Name: result.Name, Kind: "value", State: state, Value: value})
+	step := c.journal.note(Step{Name: result.Name, Kind: "value", State: state, Value: value})
+	c.raise(step)
+	return step
 }
 
 // EndStep closes a step. Unless the step was recorded, its name is free for another try.
 func (c *Core) EndStep(name string, now time.Time) {
 	c.noteWork(c.open[name].branch, c.open[name].began, now)
 	c.journal.release(name)
-	if b := c.open[name].branch; !b.isInStep && !c.journal.used[name] {
+	if b := c.open[name].branch; !b.isInStep && !c.journal.used[name] && !c.isStrict {
 		b.failedStep = name
 		c.hasFailedSince = c.hasUnwound
 	}

@@ -110,6 +110,13 @@ func (r *virtualRun) tell(e event) (*replay.Wait, error) {
 		} else {
 			r.core.EndStep(name, r.now)
 		}
+	case "attempt":
+		return r.core.Backoff(r.current, name), nil
+	case "failed":
+		attempt, _ := r.core.Attempt(name, []byte(strconv.Itoa(r.core.FailedAttempts(name))), 0)
+		r.record(attempt.Timed(0))
+	case "handled":
+		r.note("handled", strings.Join(r.core.Handled(), " "))
 	case "version":
 		name = replay.VersionPrefix + name
 		step, isKnown, isNew := r.core.Version(r.current, name)
@@ -299,6 +306,10 @@ func (r *virtualRun) review() error {
 
 func (r *virtualRun) suspend(e event) {
 	if len(r.awaited) == 0 {
+		return
+	}
+	if err := r.core.CheckAbandoned(r.awaited); err != nil {
+		r.note("refuse", string(err.(*replay.Refusal).Reason))
 		return
 	}
 	rule := r.core.RetryRule(r.awaited)

@@ -13,9 +13,13 @@ type Wait struct {
 	Unrecorded []NewStep
 	// IsOver is set by the caller once the wait has ended without suspending the job, so that it needs no record.
 	IsOver bool
+	// IsBackoff is set for the wait between two attempts of a step.
+	IsBackoff bool
 
 	branch *Branch
 	kind   string
+	// request is nil for a call or a backoff.
+	request *Request
 	// members is what a race has asked for, which may differ from its recorded steps.
 	members   []NewStep
 	isSettled bool
@@ -43,6 +47,7 @@ type Request struct {
 	digest       string
 	branch       *Branch
 	isSequential bool
+	isStrict     bool
 }
 
 // AskWait takes a sleep or a wait for a signal.
@@ -61,7 +66,8 @@ func (c *Core) ask(b *Branch, r *Request) *Request {
 	}
 	b.failedStep = ""
 	r.branch = b
-	r.isSequential = b.isHandler() && !c.hasGoroutines
+	r.isSequential = b.isHandler() && (!c.hasGoroutines || c.isStrict)
+	r.isStrict = c.isStrict
 	r.ShouldYield = !r.isSequential && !b.hasYielded && !c.IsSure(r)
 	return r
 }
@@ -78,16 +84,21 @@ func (c *Core) Begin(r *Request) (*Wait, error) {
 		r.branch.hasYielded = !c.IsSure(r)
 	}
 	s := c.journal.seriesOf(r.name)
-	if passed := s.passedWait(r); r.isSequential && passed != nil {
+	if err := c.checkWait(s, r); err != nil {
+		return nil, err
+	}
+	if passed := s.passedWait(r); r.isSequential && passed != nil && !c.isStrict {
 		c.warn("renamed", "step", passed.Name)
 		r.signal = passed.Signal
 	}
 	name, isAmbiguous := s.take(r)
 	c.journal.dropFromSeries(r.name)
-	if isAmbiguous {
+	if isAmbiguous && c.isStrict {
+		return nil, ambiguous(r.name)
+	} else if isAmbiguous {
 		c.warn("ambiguous", "step", name)
 	}
-	w := &Wait{branch: r.branch, kind: r.kind}
+	w := &Wait{branch: r.branch, kind: r.kind, request: r}
 	if r.kind == RaceKind {
 		return c.begun(w, c.addRace(w, name, r))
 	}
@@ -100,6 +111,13 @@ func (c *Core) Begin(r *Request) (*Wait, error) {
 func (c *Core) begun(w *Wait, err error) (*Wait, error) {
 	if err == nil && len(w.Unrecorded) > 0 {
 		c.warnOfNewerCode()
+		handled := c.Handled()
+		for i := range w.Unrecorded {
+			w.Unrecorded[i].Handled = handled
+			if w.Unrecorded[i].List != "" {
+				w.Unrecorded[i].ListSize = len(w.Unrecorded)
+			}
+		}
 	}
 	return w, err
 }
@@ -138,7 +156,7 @@ func (w *Wait) update(j *journal) {
 	for _, name := range w.Names {
 		if step := j.steps[name]; step.isSettled() {
 			count++
-			if !w.branch.isHandler() {
+			if !w.branch.isHandler() && !w.IsBackoff {
 				w.order = max(w.order, step.Order)
 			}
 		}
@@ -156,6 +174,7 @@ func (c *Core) HasSignalFor(w *Wait) bool {
 // Receive settles a wait with the oldest signal, which also wins a race.
 func (c *Core) Receive(w *Wait, now time.Time) {
 	signal, winner := c.journal.oldestSignal(w.Unrecorded)
+	c.Told(w.Unrecorded[0].Handled)
 	for _, step := range w.Unrecorded {
 		c.journal.note(step.recorded("withdrawn", nil, now))
 	}
@@ -177,7 +196,7 @@ func (c *Core) Take(w *Wait) (reply Reply, err error) {
 	for _, name := range w.Names {
 		step := c.journal.steps[name]
 		reply.Steps = append(reply.Steps, step)
-		c.journal.advance(w.branch, name)
+		c.advance(w.branch, name)
 		if step.Kind == "signal" {
 			c.journal.received[name] = true
 		}
@@ -198,6 +217,7 @@ func (c *Core) Take(w *Wait) (reply Reply, err error) {
 			reply.Cause = step
 		}
 		reply.Failed = append(reply.Failed, step.Name)
+		c.raise(step)
 	}
 	if reply.Cause.Failure() == ChildFailed {
 		c.FailedChildren = reply.Failed

@@ -10,7 +10,17 @@ func With(ctx context.Context) context.Context {
 	return context.WithValue(ctx, key{}, true)
 }
 
-// IsOn reports whether the context comes from With.
+// WithSleeps is like With, but sleeps take their time.
+func WithSleeps(ctx context.Context) context.Context {
+	return context.WithValue(ctx, key{}, false)
+}
+
+// SkipsSleeps reports whether the context comes from With.
+func SkipsSleeps(ctx context.Context) bool {
+	return ctx.Value(key{}) == true
+}
+
+// IsOn reports whether the context comes from With or WithSleeps.
 func IsOn(ctx context.Context) bool {
 	return ctx.Value(key{}) != nil
 }

@@ -181,6 +181,9 @@ func (a *attempt) outgoing(ctx context.Context, token string, wait time.Duration
 		header["Jobboard-Steps"] = []string{"1"}
 		// Both concern claims, and only a worker makes those.
 		header["Jobboard-Steps-Version"] = []string{"2"}
+		if r.KnowsStrict {
+			header["Jobboard-Steps-Version"] = []string{"3"}
+		}
 	}
 	if a.expects {
 		header["Expect"] = []string{"100-continue"}

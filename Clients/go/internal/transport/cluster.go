@@ -108,6 +108,20 @@ func (c *Cluster) join(ctx context.Context) (joined context.Context, leave func(
 	return joined, func() { stop(); cancel(nil); c.work.Done() }, nil
 }
 
+type withoutWrites struct{}
+
+// WithoutWrites returns a context with which only reads are sent.
+func WithoutWrites(ctx context.Context) context.Context {
+	return context.WithValue(ctx, withoutWrites{}, true)
+}
+
+func checkWrite(ctx context.Context) *wire.Error {
+	if ctx.Value(withoutWrites{}) == nil {
+		return nil
+	}
+	return wire.NewError(wire.Forbidden, "a handler can't write while its jobs are being checked")
+}
+
 // inTurn makes a call once fewer than maxCalls are in flight. Time in a queue that moves doesn't count towards its timeout.
 func (c *Cluster) inTurn(ctx context.Context, call func() *wire.Error) *wire.Error {
 	since := time.Now()

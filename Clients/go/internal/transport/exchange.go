@@ -23,6 +23,8 @@ type Operation struct {
 	HandlesOverload bool
 	// MayBeUnsupported is set if it needs a later format than exchanges do.
 	MayBeUnsupported bool
+	// KnowsStrict is set for the claim of a worker that has a strict task.
+	KnowsStrict bool
 	// WasRepeated is set if it may have taken effect in a way that the cluster wouldn't recognise.
 	wasRepeated bool
 	// settled, if set, is closed as soon as the outcome is final.
@@ -135,6 +137,7 @@ func (x exchange) send(ctx context.Context, ops []*Operation) (outcomes []Outcom
 	}
 	r := &Request{Method: http.MethodPost, Path: ExchangePath, Key: x.key, Answer: decode, NeedsFormat4: true}
 	r.Limit = min(c.Timeout/3, 3*time.Second)
+	r.KnowsStrict = slices.ContainsFunc(ops, func(op *Operation) bool { return op.KnowsStrict })
 	r.stopsIfOverloaded = !x.avoidsKey
 	var s *sequence
 	if x.key == "" && (x.avoidsKey || !slices.ContainsFunc(ops, func(op *Operation) bool { return op.PrefersKey })) {

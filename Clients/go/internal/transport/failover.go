@@ -31,6 +31,8 @@ type Request struct {
 	isOptional, isSurvey bool
 	// NeedsFormat4 is set if older nodes lack the route.
 	NeedsFormat4 bool
+	// KnowsStrict is set for the claims of a worker that has a strict task.
+	KnowsStrict bool
 	// stopsIfOverloaded is set if the caller knows better than to repeat it.
 	stopsIfOverloaded bool
 	// WasRepeated is set once an attempt may have had an effect without an answer.
@@ -57,6 +59,9 @@ type Request struct {
 
 // Send tries the nodes in turn until one answers or the timeout has passed, which doesn't count waiting at a node.
 func (c *Cluster) Send(ctx context.Context, r *Request) *wire.Error {
+	if err := checkWrite(ctx); err != nil && r.Method != http.MethodGet {
+		return err
+	}
 	ctx, leave, err := c.join(ctx)
 	if err != nil {
 		return err

@@ -60,6 +60,9 @@ func (c *Cluster) Share(ctx context.Context, op Operation) Outcome {
 	if ctx.Err() != nil {
 		return Outcome{Err: wire.Interruption(ctx)}
 	}
+	if err := checkWrite(ctx); err != nil {
+		return Outcome{Err: err}
+	}
 	if !c.Enter() {
 		return Outcome{Err: wire.Interruption(c.Life)}
 	}

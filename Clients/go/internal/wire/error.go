@@ -17,6 +17,7 @@ const (
 	Unauthorized         Code = "unauthorized"
 	Forbidden            Code = "forbidden"
 	NotFound             Code = "not_found"
+	Unclaimable          Code = "unclaimable"
 	NotOwner             Code = "not_owner"
 	NotClaimed           Code = "not_claimed"
 	StaleFence           Code = "stale_fence"
@@ -121,6 +122,9 @@ func (e *Error) Public() error {
 	}
 	return Publish(e)
 }
+
+// Compensating is the Reason of a call that has to wait for the OnTrash job of an earlier child.
+const Compensating = "compensating"
 
 // BadCertificate is the Reason of a node that the client does not trust.
 const BadCertificate = "certificate"

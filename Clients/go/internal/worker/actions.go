@@ -23,7 +23,7 @@ type Job struct {
 	MaxRun            time.Duration
 	// CountedFailures count towards MaxFailures, and Signals is the size of the job's inbox.
 	MaxFailures, CountedFailures, Signals int
-	HasFormat5, IsInGroup                 bool
+	HasFormat5, IsInGroup, IsStrict       bool
 }
 
 type jobKey struct{ uuid, board string }

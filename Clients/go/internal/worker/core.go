@@ -29,6 +29,9 @@ var (
 	ErrWorkerStopped = errors.New("jobboard: the worker has stopped")
 )
 
+// ErrOverdue ends a strict run whose step has ignored its time limit.
+var ErrOverdue = errors.New("jobboard: a step has not returned after its time limit")
+
 // Core makes a worker's decisions: what to claim, start, abandon and report, and when it is done.
 //
 // Each event takes the time and returns actions, which are valid until the next event. It reads no clock, and neither waits
@@ -126,6 +129,12 @@ func (c *Core) Lost(w *Work, now time.Time) []Action {
 // TimedOut says that a handler has exceeded its time limit.
 func (c *Core) TimedOut(w *Work, verdict *Ending, now time.Time) []Action {
 	c.tell(w, ErrTimeLimit, verdict, now)
+	return c.advance(now)
+}
+
+// Overdue says that a step of a strict run has ignored its time limit.
+func (c *Core) Overdue(w *Work, verdict *Ending, now time.Time) []Action {
+	c.tell(w, ErrOverdue, verdict, now)
 	return c.advance(now)
 }
 

@@ -49,6 +49,8 @@ type Ending struct {
 	exceedsStep bool
 	// refusal is why it waits.
 	refusal *wire.Error
+	// HoldReason is set for a record that holds its job.
+	HoldReason string
 	// Of an abandon.
 	hasDelay bool
 	// Of a record.
@@ -59,7 +61,7 @@ type Ending struct {
 
 // About begins an operation on a claim.
 func About(job *Job, action string) jsontext.Object {
-	body := jsontext.Object(nil).String("action", action)
+	body := jsontext.Object(nil).String("action", action).Flag("strict", job.IsStrict && isAboutSteps(action))
 	return body.String("board", job.Board).String("uuid", job.UUID).Int("fence", job.Fence)
 }
 
@@ -103,6 +105,12 @@ func Fail(job *Job, failure string, delay time.Duration) *Ending {
 
 func Trash(job *Job, reason string) *Ending {
 	return &Ending{Job: job, Action: "trash", Body: About(job, "trash").String("reason", FailureText(reason)).End()}
+}
+
+// Hold ends a strict claim without a failure. The cluster offers the job again after a backoff.
+func Hold(job *Job, reason string) *Ending {
+	body := About(job, "record").String("hold", FailureText(reason)).End()
+	return &Ending{Job: job, Action: "record", Body: body, HoldReason: reason}
 }
 
 // Saving stores a checkpoint, if there is one, before the claim ends.
@@ -158,16 +166,28 @@ func (e *Ending) Children() (count int) {
 }
 
 // IsAboutSteps reports whether a later run would come to the same ending, without repeating any work.
-func (e *Ending) IsAboutSteps() bool { return e.Action == "record" || e.Action == "continue" }
+func (e *Ending) IsAboutSteps() bool { return isAboutSteps(e.Action) }
+
+func isAboutSteps(action string) bool { return action == "record" || action == "continue" }
 
 // WithSteps adds a batch to a record.
 func WithSteps(body jsontext.Object, job *Job, steps []replay.NewStep) jsontext.Object {
 	items := make([][]byte, len(steps))
 	var board, race string
+	var handled []string
 	for i, step := range steps {
 		items[i] = step.Body
 		board = cmp.Or(board, step.Board)
 		race = step.Race
+		if len(step.Handled) > 0 && (i == 0 || !slices.Equal(step.Handled, steps[i-1].Handled)) {
+			handled = append(handled, step.Handled...)
+		}
+	}
+	slices.Sort(handled)
+	handled = slices.Compact(handled)
+	body = body.Strings("handled", handled[:min(len(handled), replay.MaxStepsAtOnce)])
+	if replay.SplitsList(steps) {
+		items = append(items, replay.Result(replay.PartStep, "value", nil).Body)
 	}
 	if board != job.Board {
 		body = body.String("child_board", board)

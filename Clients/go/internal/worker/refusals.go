@@ -46,6 +46,10 @@ func (e *Ending) Next(err *wire.Error, log *slog.Logger) *Ending {
 	}
 	isRefused := e.isRefusedBy(err)
 	job := e.Job
+	if job.IsStrict && e.IsAboutSteps() && err.Has(wire.Unclaimable) && err.Reason == wire.Compensating {
+		log.Info("a job is held until its child is compensated", "task", job.Name, "job", job.UUID, "reason", err.Message)
+		return Hold(job, err.Message)
+	}
 	if !isRefused && (err.IsTransient() || err.Has(wire.BadAnswer, wire.Interrupted, wire.Closed)) {
 		return e
 	}

@@ -128,6 +128,7 @@ func (d *driver) watch(ctx context.Context, r *request) (any, error) {
 
 func (d *driver) work(r *request) {
 	config := jobboard.WorkerConfig{Who: r.Who, Concurrency: r.Concurrency, TTL: r.TTL.Duration()}
+	config.Strict = isStrict
 	if r.Grace != nil {
 		config.Grace = max(r.Grace.Duration(), time.Millisecond)
 	}
@@ -136,7 +137,7 @@ func (d *driver) work(r *request) {
 	}
 	worker := jobboard.NewWorker(d.client, config)
 	handleTasks(worker)
-	handlePrograms(worker)
+	handlePrograms(worker, d.client)
 	for _, name := range r.Aliases {
 		jobboard.NewTask[details, any](name).Handle(worker, echo)
 	}

@@ -13,15 +13,21 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/jobboard"
 )
 
 var (
-	// knownCalls says which of "first", "continue", "version" and "added" the interpreter knows.
-	knownCalls = []string{"first", "continue", "version", "added"}
+	// knownCalls says which of the optional parts the interpreter knows.
+	knownCalls = []string{"first", "continue", "version", "added", "strict"}
+	isStrict   = os.Getenv("DRIVER_STRICT") == "1"
 	gates      sync.Map
+	// tries has an *atomic.Int64 for each flaky step.
+	tries          sync.Map
+	poster         *jobboard.Client
+	compensateTask = jobboard.NewTask[json.RawMessage, any]("compensate")
 	// Children get their details as they came, so that all languages post the same.
 	programTask = jobboard.NewTask[json.RawMessage, string]("program")
 )
@@ -30,17 +36,23 @@ var (
 type statement struct {
 	Do, At, Name, Signal, Key                string
 	Hold, Keep, Once, Detach, Shuffle, Group bool
-	Added                                    bool
-	Fails                                    int
-	MS                                       ms
-	Timeout                                  *ms `json:"timeout_ms"`
-	Job                                      json.RawMessage
-	Jobs                                     []json.RawMessage
-	Body, Catch, Waits                       []statement
-	Branches, Sides                          [][]statement
+	Added, Broken, Rethrow                   bool
+	SlowHook                                 bool `json:"slow_hook"`
+	// Hook is a label in a call, and a flag for the harness in a program.
+	Hook                   any
+	Fails, Flaky, Attempts int
+	Was                    *statement
+	MS                     ms
+	Timeout                *ms `json:"timeout_ms"`
+	Job                    json.RawMessage
+	Jobs                   []json.RawMessage
+	Body, Catch, Waits     []statement
+	Branches, Sides        [][]statement
 }
 
-func handlePrograms(worker *jobboard.Worker) {
+func handlePrograms(worker *jobboard.Worker, client *jobboard.Client) {
+	poster = client
+	limit, _ := strconv.Atoi(os.Getenv("DRIVER_TIMEOUT_MS"))
 	programTask.Handle(worker, func(ctx context.Context, job *jobboard.Job[json.RawMessage]) (string, error) {
 		var program statement
 		if err := json.Unmarshal(job.Details, &program); err != nil {
@@ -48,20 +60,27 @@ func handlePrograms(worker *jobboard.Worker) {
 		}
 		program.note(ctx, "began", "")
 		return program.At, runBlock(ctx, program.Body)
-	})
-	jobboard.NewTask[statement, any]("compensate").Handle(worker, compensate)
+	}, jobboard.TimeLimit(ms(limit).Duration()))
+	jobboard.NewTask[statement, any](compensateTask.Name()).Handle(worker, compensate)
 }
 
 func compensate(ctx context.Context, job *jobboard.Job[statement]) (any, error) {
-	var names []string
+	if job.Details.Hold {
+		job.Details.hold(ctx)
+	}
+	var names, states []string
 	for parent, err := range jobboard.Parents(ctx) {
 		if err != nil {
 			return nil, err
 		}
 		for _, step := range parent.Steps {
-			names = append(names, step.Name)
+			if step.AttemptOf == "" {
+				names = append(names, step.Name)
+				states = append(states, step.Name+"="+step.State)
+			}
 		}
 	}
+	job.Details.note(ctx, "undoes", strings.Join(states, ","))
 	job.Details.note(ctx, "compensated", strings.Join(names, ","))
 	return nil, nil
 }
@@ -103,7 +122,12 @@ func (s statement) run(ctx context.Context) error {
 	if s.Added && isOldCode {
 		return nil
 	}
+	if s.Was != nil && isOldCode {
+		return s.Was.run(ctx)
+	}
 	switch s.Do {
+	case "post":
+		return s.post(ctx)
 	case "parallel":
 		var branches []func(context.Context) error
 		for _, branch := range s.Branches {
@@ -145,7 +169,10 @@ func inGoroutines(ctx context.Context, branches []func(context.Context) error) (
 func (s statement) observe(ctx context.Context) error {
 	outcome, err := s.perform(ctx)
 	var kept *jobboard.StepError
+	var planned plannedError
 	switch {
+	case errors.As(err, &planned):
+		outcome = "kept:" + string(planned)
 	case errors.As(err, &kept):
 		outcome = "kept:" + kept.Message
 	case errors.Is(err, jobboard.ErrWaitTimeout):
@@ -157,7 +184,9 @@ func (s statement) observe(ctx context.Context) error {
 	}
 	s.note(ctx, "saw", outcome)
 	if err != nil && s.Catch != nil {
-		return runBlock(ctx, s.Catch)
+		if problem := runBlock(ctx, s.Catch); problem != nil || !s.Rethrow {
+			return problem
+		}
 	}
 	if side, problem := strconv.Atoi(outcome); problem == nil {
 		return runBlock(ctx, s.Sides[side])
@@ -166,6 +195,9 @@ func (s statement) observe(ctx context.Context) error {
 }
 
 func (s statement) perform(ctx context.Context) (string, error) {
+	if s.Do == "step" && s.Attempts > 0 && isStrict {
+		return jobboard.StepWith(ctx, s.Name, s.work, jobboard.Attempts(s.Attempts))
+	}
 	if s.Do == "step" {
 		return jobboard.Step(ctx, s.Name, s.work)
 	}
@@ -221,6 +253,14 @@ func (s statement) child(details json.RawMessage) jobboard.NewJob {
 	if s.Detach {
 		job = job.With(jobboard.Detach())
 	}
+	if at, isLabel := s.Hook.(string); isLabel {
+		details := object{"at": at}
+		if s.SlowHook {
+			details["hold"] = true
+		}
+		data, _ := json.Marshal(details)
+		job = job.With(jobboard.OnTrash(compensateTask.Job(data)))
+	}
 	return job
 }
 
@@ -245,6 +285,9 @@ func (s statement) work(ctx context.Context) (string, error) {
 	if jobboard.CurrentJob(ctx).Failures < s.Fails {
 		return "", errors.New("a passing error")
 	}
+	if err := s.failAsPlanned(ctx); err != nil {
+		return "", err
+	}
 	time.Sleep(s.MS.Duration())
 	if s.Hold {
 		s.hold(ctx)
@@ -254,4 +297,36 @@ func (s statement) work(ctx context.Context) (string, error) {
 		return "", jobboard.Keep(errors.New(s.token(ctx)))
 	}
 	return s.token(ctx), nil
+}
+
+// plannedError is the error of a flaky or broken step.
+type plannedError string
+
+func (e plannedError) Error() string { return string(e) }
+
+func (s statement) failAsPlanned(ctx context.Context) error {
+	kind := "broken"
+	if !s.Broken || s.hold(ctx) {
+		count, _ := tries.LoadOrStore(s.At, new(atomic.Int64))
+		if kind = "flaky"; count.(*atomic.Int64).Add(1) > int64(s.Flaky) {
+			return nil
+		}
+	}
+	s.note(ctx, "tried", s.token(ctx))
+	return plannedError(kind + " " + s.token(ctx))
+}
+
+func (s statement) post(ctx context.Context) error {
+	post := func(ctx context.Context) (any, error) {
+		_, err := programTask.Post(ctx, poster, s.Job)
+		if err == nil {
+			s.note(ctx, "effect", s.token(ctx))
+		}
+		return nil, err
+	}
+	_, err := post(ctx)
+	if errors.Is(err, jobboard.ErrInvalidArgument) {
+		_, err = jobboard.Step(ctx, s.Name, post)
+	}
+	return err
 }

@@ -1,0 +1,136 @@
+package replay
+
+import (
+	"slices"
+	"strings"
+)
+
+// A strict run holds its job for each refusal with the reason Changed. These are the ones that other runs don't get.
+
+const listKind = "call_all"
+
+// checkKind takes a request that has no recorded step. The steps of lists and races have names of their own, so taking the
+// name would not show that the job has it for something else.
+func (c *Core) checkKind(name, kind string) error {
+	if !c.claim.IsStrict {
+		return nil
+	}
+	j := c.journal
+	step, isRecorded := j.steps[name]
+	recorded := step.Kind
+	if !isRecorded || j.used[name] {
+		step, isRecorded = j.steps[memberName(name, 0)]
+		if recorded = listKind; step.Race != 0 {
+			recorded = RaceKind
+		}
+		isRecorded = isRecorded && (step.Race != 0 || step.Kind == "child")
+	}
+	if !isRecorded || j.used[step.Name] || recorded == kind {
+		return nil
+	}
+	return otherKind(name, recorded, kind)
+}
+
+// checkWait takes a request before its series does.
+func (c *Core) checkWait(s *series, r *Request) error {
+	if !c.claim.IsStrict {
+		return nil
+	}
+	// Goroutines that share a context share its branch, so nothing tells their waits apart.
+	if slices.ContainsFunc(c.blocked, func(w *Wait) bool { return w.branch == r.branch && w.request.isLike(r) }) {
+		return ambiguous(r.name)
+	}
+	index, found, _ := s.best(r)
+	for i, step := range s.unused {
+		isInItsPlace := (r.isSequential && i == 0) || step.Digest == r.digest
+		isOther := step.Kind != r.kind || step.Signal != r.signal
+		// A later one that fits may be the request's if the two were begun side by side.
+		hasOwn := found != unlike && (step.EndedOn.IsZero() || s.unused[index].StartedOn.Before(step.EndedOn) || !r.isSequential)
+		switch {
+		case !isInItsPlace || !isOther || hasOwn || step.State == "reopened":
+		case step.Kind != r.kind:
+			return otherKind(step.Name, step.Kind, r.kind)
+		default:
+			const text = "the step %q was recorded as a wait for the signal %q, but now waits for %q"
+			return refuse(Changed, text, step.Name, step.Signal, r.signal)
+		}
+	}
+	if found == unlike && len(s.unused) == 0 {
+		return c.checkKind(r.name, r.kind)
+	}
+	return nil
+}
+
+func (r *Request) isLike(other *Request) bool {
+	return r != nil && r.name == other.name && r.kind == other.kind && r.signal == other.signal
+}
+
+func ambiguous(name string) error {
+	return refuse(Ambiguous, "concurrent waits have the name %q, and could be swapped between runs; give each its own", name)
+}
+
+// checkCall takes the number of children, and the steps that the job has for them.
+func (c *Core) checkCall(name string, count int, recorded []Step, isList bool) error {
+	if len(recorded) == 0 && isList {
+		return c.checkKind(name, listKind)
+	} else if len(recorded) == 0 {
+		return c.checkKind(name, "child")
+	}
+	// A quota or the size of a request can split a list. Only strict runs say so.
+	_, mayBePart := c.journal.steps[PartStep]
+	mayBePart = mayBePart || !c.claim.WasStrict
+	if !c.claim.IsStrict || len(recorded) == count || (len(recorded) < count && mayBePart) {
+		return nil
+	}
+	return refuse(Changed, "the step %q was recorded with %d children, but now has %d", name, len(recorded), count)
+}
+
+// checkMembers takes the steps that the job has for a race.
+func (c *Core) checkMembers(name string, members []NewStep, recorded []Step) error {
+	recorded = slices.DeleteFunc(slices.Clone(recorded), func(step Step) bool { return step.State == "reopened" })
+	if slices.EqualFunc(members, recorded, NewStep.isKindOf) || slices.ContainsFunc(recorded, c.hasPassed) {
+		return nil
+	}
+	if !c.claim.IsStrict {
+		c.Pitfall = RaceChanged
+		return nil
+	}
+	var before, now []string
+	for _, step := range recorded {
+		before = append(before, strings.TrimSpace(step.Kind+" "+step.Signal))
+	}
+	for _, step := range members {
+		now = append(now, strings.TrimSpace(step.Kind+" "+step.Signal))
+	}
+	const text = "the race %q was recorded with [%.500s], but now has [%.500s]"
+	return refuse(Changed, text, name, strings.Join(before, ", "), strings.Join(now, ", "))
+}
+
+// hasPassed reports whether an earlier run has recorded a step after this one was settled.
+func (c *Core) hasPassed(settled Step) bool {
+	return settled.isSettled() && slices.ContainsFunc(c.claim.Steps, func(step Step) bool {
+		isRival := step.Name == settled.Name || (step.Race != 0 && step.Race == settled.Race)
+		isLater := step.StartedOn.After(settled.EndedOn) ||
+			(step.StartedOn.Equal(settled.EndedOn) && c.journal.places[step.Name] > c.journal.places[settled.Name])
+		return isLater && !isRival && !IsInternal(step.Name) && step.State != "reopened"
+	})
+}
+
+// CheckAbandoned takes waits that are about to be recorded. If the code has renamed or removed a wait that the job is in,
+// that one would take the next signal, or has done so.
+func (c *Core) CheckAbandoned(waits []*Wait) error {
+	j := c.journal
+	index := slices.IndexFunc(waits, func(w *Wait) bool {
+		return (w.kind == "signal" || w.kind == RaceKind) && len(j.missing([]*Wait{w})) > 0
+	})
+	if !c.claim.IsStrict || c.hasRunStep || index < 0 {
+		return nil
+	}
+	for _, step := range c.claim.Steps {
+		if step.Kind == "signal" && !j.used[step.Name] && (step.State == "pending" || (step.isSettled() && !c.hasPassed(step))) {
+			const text = "the job is in the wait %q for the signal %q, but the code now waits in %q instead"
+			return refuse(Changed, text, step.Name, step.Signal, waits[index].Names[0])
+		}
+	}
+	return nil
+}

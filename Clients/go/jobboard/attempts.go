@@ -1,0 +1,203 @@
+package jobboard
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
+	"jobboard.example/jobboard.git/Clients/go/internal/replay"
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
+	"jobboard.example/jobboard.git/Clients/go/internal/worker"
+)
+
+const maxAttemptMessage = 1 << 10
+
+// errAttemptFailed never reaches a handler.
+var errAttemptFailed = errors.New("jobboard: a step has failed, and will be tried again")
+
+// Attempts sets how often a step of a strict task is tried, for [StepWith] or for all steps of the task.
+// Default: the job's [MaxFailures], or 20 if it has no limit.
+func Attempts(count int) HandlerOption {
+	return HandlerOption{func(h *handler) { h.attempts = max(count, 1) }}
+}
+
+type detailedError struct {
+	error
+	details string
+}
+
+func (d detailedError) Unwrap() error { return d.error }
+
+// WithDetails wraps the error of a strict step's function, so that a value is stored with it; see [StepError.Details].
+// A value that can't be written as JSON is left out, and the message says so. If err is nil, so is the result.
+func WithDetails(err error, details any) error {
+	if err == nil {
+		return nil
+	}
+	data, problem := encodeValue(details, "its details")
+	if problem != nil {
+		return fmt.Errorf("%w (%v)", err, problem)
+	}
+	return detailedError{err, string(data)}
+}
+
+// storedError is the value of a failed step or attempt, in all languages.
+type storedError struct {
+	Type    string          `json:"type"`
+	Message string          `json:"message"`
+	Details json.RawMessage `json:"details,omitempty"`
+}
+
+// describeError names the type of the error inside the library's wrappers.
+func describeError(err error) storedError {
+	subject := err
+	for each := err; each != nil; each = errors.Unwrap(each) {
+		switch each.(type) {
+		case keptError, rejection, *retryError, detailedError:
+			if inner := errors.Unwrap(each); inner != nil {
+				subject = inner
+			}
+		}
+	}
+	var detailed detailedError
+	errors.As(err, &detailed)
+	return storedError{fmt.Sprintf("%T", subject), worker.FailureText(err.Error()), json.RawMessage(detailed.details)}
+}
+
+// strictStep takes a step of a strict run through its attempts. A backoff is a wait like any other.
+func (s *scope) strictStep(ctx context.Context, name string, rules *handler, function stepFunction) (replay.Step, error) {
+	f := &s.run.flow
+	work := func(ctx context.Context) (stepOutcome, error) { return s.attempt(ctx, name, rules, function) }
+	for hasFailed := false; ; hasFailed = true {
+		// The handler must not see a step give up before its last attempt, so the end of its own context doesn't count.
+		backoff := &wait{ctx: context.WithoutCancel(ctx), scope: s}
+		var err error
+		f.locked(func() {
+			if err = s.admit(backoff.ctx); err == nil {
+				backoff.Wait = f.core.Backoff(s.branch(), name)
+			}
+		})
+		if backoff.Wait != nil {
+			err = backoff.block()
+		}
+		if err == nil && (hasFailed || backoff.Wait != nil) && ctx.Err() != nil {
+			f.locked(func() { err = f.giveBack() })
+		}
+		if err != nil {
+			return replay.Step{}, err
+		}
+		if step, err := s.runStep(ctx, name, work); err != errAttemptFailed {
+			return step, err
+		}
+	}
+}
+
+// attempt calls a step's function once.
+func (s *scope) attempt(ctx context.Context, name string, rules *handler, function stepFunction) (stepOutcome, error) {
+	r := s.run
+	f := &r.flow
+	var failures int
+	f.locked(func() { failures = f.core.FailedAttempts(name) })
+	if failures == 0 {
+		if err := f.tellHandled(ctx, 0); err != nil {
+			return stepOutcome{}, err
+		}
+	}
+	outcome, err := r.callWithin(ctx, name, rules.timeLimit, function)
+	switch {
+	case err == nil:
+		return outcome, nil
+	case r.ctx.Err() != nil:
+		return outcome, wire.Interruption(r.ctx).Public()
+	case errors.Is(err, ErrSuspended):
+		return outcome, err
+	}
+	delay := rules.delay(failures)
+	isLast := errors.As(err, &keptError{})
+	if retry := (*retryError)(nil); errors.As(err, &retry) {
+		delay = retry.delay
+	} else {
+		isLast = isLast || rules.isFinal(err)
+	}
+	if s.step != "" && (!isLast || ctx.Err() != nil) {
+		// A job can't wait inside a step, so the attempts are the outer step's.
+		return outcome, err
+	}
+	failure := describeError(err)
+	log := r.logger().With("step", name, "attempt", failures+1, "error", failure.Message)
+	if !isLast && failures+1 < cmp.Or(rules.attempts, r.job.MaxFailures, defaultMaxFailures) {
+		// Without room for the attempt, it is the last.
+		if problem := f.recordAttempt(ctx, name, failure, delay, outcome.took); problem == nil {
+			log.Warn("a step has failed, and will be tried again")
+			return outcome, errAttemptFailed
+		} else if !errors.Is(problem, ErrTooLarge) {
+			return outcome, f.unrecorded(problem)
+		}
+	}
+	log.Error("a step has failed for good")
+	return stepOutcome{kind: "error", value: failure, took: outcome.took}, nil
+}
+
+// callWithin asks the function to stop at its time limit, and has the job held if it doesn't. A panic is its error.
+func (r *run) callWithin(ctx context.Context, name string, limit time.Duration, call stepFunction) (o stepOutcome, err error) {
+	if limit > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeoutCause(ctx, limit, ErrTimeLimit)
+		defer cancel()
+		overdue := time.AfterFunc(max(limit, limit+r.flow.stepGrace), func() {
+			const text = "the step %q has not returned %v after its time limit of %v"
+			r.flow.locked(func() { _ = r.flow.hold(fmt.Sprintf(text, name, r.flow.stepGrace, limit)) })
+			r.cancel(worker.ErrOverdue)
+		})
+		defer overdue.Stop()
+	}
+	began := time.Now()
+	protect(func() (err error) { o.value, err = call(ctx); return err }, func(failure error) { err = failure })
+	return stepOutcome{kind: "value", value: o.value, took: time.Since(began)}, err
+}
+
+func (f *workflow) recordAttempt(ctx context.Context, name string, failure storedError, delay, took time.Duration) error {
+	failure.Message = strings.ToValidUTF8(failure.Message[:min(len(failure.Message), maxAttemptMessage)], "")
+	value, err := encodeValue(failure, "the error")
+	if err != nil {
+		return err
+	}
+	var attempt replay.NewStep
+	var hasRoom bool
+	f.locked(func() { attempt, hasRoom = f.core.Attempt(name, value, delay) })
+	if !hasRoom {
+		return ErrTooLarge
+	}
+	body := f.claim.about("record").Array("steps", [][]byte{attempt.Timed(took).Body})
+	if err = f.claim.perform(context.WithoutCancel(ctx), body); err == nil {
+		f.locked(func() { f.core.Attempted(name, attempt, value, time.Now()) })
+	}
+	return err
+}
+
+// tellHandled tells the cluster which errors the handler has got, if they are more than the next record can take along.
+func (f *workflow) tellHandled(ctx context.Context, room int) error {
+	var names []string
+	f.locked(func() {
+		if f.core != nil {
+			names = f.core.Handled()
+		}
+	})
+	if len(names) <= room {
+		return nil
+	}
+	for part := range slices.Chunk(names, replay.MaxStepsAtOnce) {
+		body := f.claim.about("record").Raw("handled", jsontext.Must(part))
+		if err := f.claim.perform(context.WithoutCancel(ctx), body); err != nil {
+			return f.unrecorded(err)
+		}
+		f.locked(func() { f.core.Told(part) })
+	}
+	return nil
+}

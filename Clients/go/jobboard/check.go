@@ -1,0 +1,136 @@
+package jobboard
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"io"
+	"log/slog"
+	"maps"
+	"slices"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/transport"
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
+	"jobboard.example/jobboard.git/Clients/go/internal/worker"
+)
+
+// Mismatch is a job that a worker would hold, since its code doesn't fit the job's steps.
+type Mismatch struct {
+	UUID   string // The job's id.
+	Name   string // The job's name.
+	Reason string // What differs, for people.
+}
+
+// Check replays the unfinished strict jobs of the worker's boards with its handlers, and returns those that it would hold.
+// Call it before a deployment. It needs only the role read, and claims nothing.
+//
+// No step's function runs, and calls of a [Client] with the handler's context can't write. But the middleware and the code
+// between steps do run.
+func (w *Worker) Check(ctx context.Context) (found []Mismatch, err error) {
+	config, err := w.completeConfig()
+	if err != nil {
+		return nil, err
+	}
+	for _, board := range slices.Sorted(maps.Keys(config.Boards)) {
+		client := w.client.WithBoard(board)
+		for listed, err := range client.Jobs(ctx, JobQuery{}) {
+			if err != nil {
+				return found, err
+			}
+			if listed.OmittedSteps == 0 || !w.handler(listed.Name).isStrictFor(listed) {
+				continue
+			}
+			job, err := client.jobWithValues(ctx, listed.UUID)
+			if err == nil {
+				found, err = w.checkJob(ctx, job, found)
+			}
+			// It may have ended since it was listed.
+			if err != nil && !kindOf(err).Has(wire.NotFound) {
+				return found, err
+			}
+		}
+	}
+	return found, nil
+}
+
+// jobWithValues also reads the results that a job's steps only refer to.
+func (c *Client) jobWithValues(ctx context.Context, uuid string) (*JobInfo, error) {
+	job, err := c.Job(ctx, uuid)
+	if err != nil || !slices.ContainsFunc(job.Steps, func(step StepInfo) bool { return step.Referenced }) {
+		return job, err
+	}
+	job.Steps = nil
+	for step, err := range c.Steps(ctx, uuid) {
+		if err != nil {
+			return nil, err
+		}
+		step.Referenced = false
+		job.Steps = append(job.Steps, step)
+	}
+	return job, nil
+}
+
+// CheckListing is [Worker.Check] for the output of "jobboard list --with-steps", as JSON or JSON lines. It needs no cluster,
+// so a test can keep old jobs in a file.
+func (w *Worker) CheckListing(ctx context.Context, listing []byte) (found []Mismatch, err error) {
+	var jobs []*JobInfo
+	if bytes.HasPrefix(bytes.TrimSpace(listing), []byte("[")) {
+		err = json.Unmarshal(listing, &jobs)
+	} else {
+		for decoder := json.NewDecoder(bytes.NewReader(listing)); err == nil; {
+			job := &JobInfo{}
+			if err = decoder.Decode(job); err == nil {
+				jobs = append(jobs, job)
+			}
+		}
+	}
+	if err != nil && err != io.EOF {
+		return nil, invalid("can't read the listing: %w", err)
+	}
+	for _, job := range jobs {
+		if job == nil || job.Name == "" {
+			return found, invalid("the listing has an item that is not a job")
+		}
+		if job.OmittedSteps > 0 {
+			return found, invalid("the listing lacks the steps of the job %s; use 'jobboard list --with-steps'", job.UUID)
+		}
+		if found, err = w.checkJob(ctx, job, found); err != nil {
+			return found, err
+		}
+	}
+	return found, nil
+}
+
+// checkJob adds the job to those that were found, if a run would hold it.
+func (w *Worker) checkJob(ctx context.Context, job *JobInfo, found []Mismatch) ([]Mismatch, error) {
+	if len(job.Steps) == 0 || job.State == Complete || !w.handler(job.Name).isStrictFor(job) {
+		return found, nil
+	}
+	job.StepsVersion = 3
+	loop := &workerLoop{
+		worker: w, config: &w.config, cluster: w.client.cluster, log: slog.New(slog.NewTextHandler(io.Discard, nil)),
+		session: &session{}, isCheck: true, base: transport.WithoutWrites(ctx), claims: context.Background(),
+		finished: make(chan worker.FinishedRun, 1),
+	}
+	for {
+		r := newRun(loop, nil, job)
+		go r.execute()
+		var run worker.FinishedRun
+		select {
+		case run = <-loop.finished:
+		case <-ctx.Done():
+		}
+		var needsAnother bool
+		r.flow.locked(func() {
+			needsAnother = r.flow.hasLateRequest && !r.flow.awaitsGoroutines && w.expectsGoroutines(job.Name)
+		})
+		switch {
+		case ctx.Err() != nil:
+			return found, wire.Interruption(ctx).Public()
+		case run.Ending != nil && run.Ending.HoldReason != "":
+			return append(found, Mismatch{job.UUID, job.Name, run.Ending.HoldReason}), nil
+		case !needsAnother:
+			return found, nil
+		}
+	}
+}

@@ -1,0 +1,211 @@
+package jobboard_test
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/jobboard"
+	"jobboard.example/jobboard.git/Clients/go/jobboardtest"
+)
+
+var undo = jobboard.NewTask[any, any]("undo")
+
+// approval is the code before a deployment.
+func approval(ctx context.Context, _ *job) (any, error) {
+	if _, err := jobboard.Step(ctx, "charge", func(context.Context) (int, error) { return 5, nil }); err != nil {
+		return nil, err
+	}
+	return jobboard.First(ctx, "decision", jobboard.ForSignal("yes", nil), jobboard.ForDuration(time.Hour))
+}
+
+// misfits has code that doesn't fit a job that waits in approval, by a part of the reason.
+var misfits = map[string]func(context.Context) error{
+	"as a result, but is now a call": func(ctx context.Context) error { _, err := undo.Call(ctx, "charge", nil); return err },
+	"can't read the value of the step": func(ctx context.Context) error {
+		_, err := jobboard.Step(ctx, "charge", func(context.Context) (string, error) { return "", nil })
+		return err
+	},
+	"but now has [signal yes, signal cancel]": func(ctx context.Context) error {
+		_, err := jobboard.First(ctx, "decision", jobboard.ForSignal("yes", nil), jobboard.ForSignal("cancel", nil))
+		return err
+	},
+	`now waits in "verdict" instead`: func(ctx context.Context) error {
+		_, err := jobboard.WaitFor[any](ctx, "verdict")
+		return err
+	},
+}
+
+func TestADeploymentThatDoesNotFitIsCaughtHeldAndRolledBack(t *testing.T) {
+	for reason, misfit := range misfits {
+		t.Run(reason, func(t *testing.T) {
+			t.Parallel()
+			ctx, client := setUp(t)
+			var e effects
+			old := strictWorker(client, approval)
+			changed := strictWorker(client, func(ctx context.Context, _ *job) (any, error) {
+				// A handler can't go on from a mismatch.
+				if err := misfit(ctx); err != nil && !strings.Contains(reason, "instead") {
+					return nil, e.step(ctx, "refund", 0)
+				}
+				return nil, nil
+			})
+			handle := must(echo.Post(ctx, client, nil, jobboard.OnTrash(undo.Job(nil))))
+			jobboardtest.RunUntilIdle(t, old)
+			equal(t, len(must(old.Check(ctx))), 0)
+			found := must(changed.Check(ctx))
+			equal(t, []any{len(found), found[0].UUID, found[0].Name}, []any{1, handle.UUID, "echo"})
+			contains(t, found[0].Reason, reason)
+
+			equal(t, handle.Signal(ctx, "yes", nil), nil)
+			stop := start(t, changed)
+			equal(t, when(ctx, t, handle, isHeld).Held.Reason, found[0].Reason)
+			stop()
+			start(t, old)
+			equal(t, must(handle.Result(ctx)), json.Number("0"))
+			job := must(handle.Job(ctx))
+			equal(t, []any{e.String(), job.Failures, job.OnTrashJob}, []any{"", 0, ""})
+		})
+	}
+}
+
+func TestACheckTakesAListingRunsNoStepAndWritesNothing(t *testing.T) {
+	t.Parallel()
+	ctx, client := setUp(t)
+	handle := must(echo.Post(ctx, client, "text"))
+	jobboardtest.RunUntilIdle(t, strictWorker(client, approval))
+	list := func(flags ...string) []byte {
+		flags = append([]string{"list", "--nodes", nodeAddress, "--board", client.Board(), "--timeout", "5m"}, flags...)
+		return must(exec.Command(os.Getenv("JOBBOARD"), flags...).Output())
+	}
+	typed := jobboard.NewWorker(client, jobboard.WorkerConfig{})
+	ignore := func(context.Context, *jobboard.Job[int]) (any, error) { return nil, nil }
+	jobboard.NewTask[int, any]("echo").Handle(typed, ignore, jobboard.Strict(true))
+	for _, form := range []string{"json", "jsonl"} {
+		contains(t, must(typed.CheckListing(ctx, list("--with-steps", "-o", form)))[0].Reason, "can't read the details")
+	}
+	_, err := typed.CheckListing(ctx, list())
+	contains(t, fmt.Sprint(err), "--with-steps")
+
+	var e effects
+	var refusal error
+	writing := strictWorker(client, func(ctx context.Context, job *job) (any, error) {
+		refusal = client.Cancel(ctx, job.UUID)
+		return nil, errors.Join(jobboard.ReportProgress(ctx, 1), e.step(ctx, "new", 0))
+	})
+	before := must(handle.Job(ctx))
+	equal(t, len(must(writing.Check(ctx))), 0)
+	is(t, refusal, jobboard.ErrForbidden)
+	equal(t, []any{e.String(), must(handle.Job(ctx))}, []any{"", before})
+}
+
+func TestAChildIsCompensatedBeforeItsNextTry(t *testing.T) {
+	t.Parallel()
+	ctx, client := setUp(t)
+	var e effects
+	book := jobboard.NewTask[bool, any]("book", jobboard.OnTrash(undo.Job(nil)))
+	worker := strictWorker(client, func(ctx context.Context, _ *job) (any, error) {
+		if _, err := book.Call(ctx, "first", false); !errors.As(err, new(*jobboard.JobError)) {
+			return nil, err
+		}
+		return book.Call(ctx, "second", true)
+	})
+	book.Handle(worker, func(_ context.Context, job *jobboard.Job[bool]) (any, error) {
+		if e.add("book"); !job.Details {
+			return nil, jobboard.Reject(errBoom)
+		}
+		return nil, nil
+	})
+	mayUndo := make(chan bool)
+	undo.Handle(worker, func(context.Context, *job) (any, error) { <-mayUndo; return e.add("undo"), nil })
+	start(t, worker)
+	handle := must(echo.Post(ctx, client, nil))
+	when(ctx, t, handle, isHeld)
+	close(mayUndo)
+	must(handle.Result(ctx))
+	equal(t, e.String(), "book undo book")
+}
+
+func TestCompensationSeesTheResultOfAChildThatFinishedDespiteTheCancel(t *testing.T) {
+	for _, result := range []any{"receipt", nil} {
+		t.Run(fmt.Sprint(result), func(t *testing.T) {
+			t.Parallel()
+			ctx, client := setUp(t)
+			charge := jobboard.NewTask[any, any]("charge")
+			worker := strictWorker(client, func(ctx context.Context, _ *job) (any, error) {
+				return charge.Call(ctx, "charge", nil)
+			})
+			charge.Handle(worker, func(inner context.Context, job *job) (any, error) {
+				return jobboard.Step(inner, "pay", func(context.Context) (any, error) {
+					err := client.Cancel(ctx, job.CalledBy.UUID)
+					trashed(ctx, t, charge.Lookup(client, job.UUID))
+					return result, err
+				})
+			})
+			seen := make(chan jobboard.StepInfo, 1)
+			undo.Handle(worker, func(ctx context.Context, _ *job) (any, error) {
+				seen <- collect(jobboard.Parents(ctx))[0].Steps[0]
+				return nil, nil
+			})
+			start(t, worker)
+			must(echo.Post(ctx, client, nil, jobboard.OnTrash(undo.Job(nil))))
+			step := <-seen
+			equal(t, []any{step.State, step.Late, string(step.Value)}, []any{"done", true, string(must(json.Marshal(result)))})
+		})
+	}
+}
+
+func TestAStrictWorkerFinishesAJobThatBeganWithoutStrict(t *testing.T) {
+	t.Parallel()
+	ctx, client := setUp(t)
+	var e effects
+	handler := func(ctx context.Context, _ *job) (any, error) {
+		_, kept := jobboard.Step(ctx, "charge", func(context.Context) (any, error) {
+			return e.add("charge"), jobboard.Keep(errBoom)
+		})
+		_, err := jobboard.WaitFor[any](ctx, "go")
+		return hasFailed(kept), err
+	}
+	handle := must(echo.Post(ctx, client, nil))
+	old := jobboard.NewWorker(client, jobboard.WorkerConfig{Strict: true})
+	echo.Handle(old, handler, jobboard.Strict(false))
+	jobboardtest.RunUntilIdle(t, old)
+	equal(t, []any{must(handle.Job(ctx)).Strict, handle.Signal(ctx, "go", nil)}, []any{"", nil})
+	start(t, strictWorker(client, handler))
+	equal(t, []any{must(handle.Result(ctx)), e.String()}, []any{true, "charge"})
+}
+
+func TestWithoutStrictAStepsOptionsAreRefused(t *testing.T) {
+	var e effects
+	ctx, handle := runOne(t, func(ctx context.Context, _ *job) (any, error) { return nil, e.step(ctx, "ship", 0, noBackoff) })
+	contains(t, trashed(ctx, t, handle).LastFailure, "WorkerConfig.Strict")
+	equal(t, e.String(), "")
+}
+
+func TestWithoutStrictEachPitfallIsNamedOnceForATask(t *testing.T) {
+	t.Parallel()
+	var log bytes.Buffer
+	ctx, client := setUp(t, func(config *jobboard.Config) { config.Logger = slog.New(slog.NewTextHandler(&log, nil)) })
+	worker := newWorker(client)
+	var e effects
+	echo.Handle(worker, func(ctx context.Context, job *job) (any, error) {
+		must(undo.Post(ctx, client, nil, jobboard.Delay(time.Hour)))
+		if e.step(ctx, "ship", 9) != nil {
+			_ = e.step(ctx, "refund", 0)
+		}
+		return jobboard.First(ctx, "race", jobboard.ForDuration(0), jobboard.ForSignal(fmt.Sprint("s", job.Fence), nil))
+	})
+	must(client.Post(ctx, echo.Job(nil), echo.Job(nil)))
+	jobboardtest.RunUntilIdle(t, worker)
+	client.Close()
+	contains(t, log.String(), "between its steps", "after another's error", "a race has changed")
+	equal(t, strings.Count(log.String(), "WorkerConfig.Strict"), 3)
+}

@@ -1,0 +1,270 @@
+package jobboard_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/jobboard"
+)
+
+func TestAStrictHandlerDoesNotSeeAnErrorThatARetryOvercomes(t *testing.T) {
+	var e effects
+	ctx, handle := runStrict(t, func(ctx context.Context, _ *job) (any, error) {
+		err := e.step(ctx, "ship", 2)
+		if err != nil {
+			_ = e.step(ctx, "refund", 0)
+		}
+		return nil, err
+	}, noBackoff)
+	must(handle.Result(ctx))
+	equal(t, e.String(), "ship ship ship")
+	equal(t, must(handle.Job(ctx)).Failures, 0)
+}
+
+func TestAllRunsGetTheSameLastErrorOfAStrictStep(t *testing.T) {
+	var e, seen effects
+	ctx, handle := runStrict(t, func(ctx context.Context, _ *job) (any, error) {
+		_, err := jobboard.StepWith(ctx, "ship", func(context.Context) (any, error) {
+			if e.add("ship") == 1 {
+				panic("at first")
+			}
+			return nil, jobboard.WithDetails(errBoom, map[string]int{"code": 7})
+		}, jobboard.Attempts(2), noBackoff)
+		var failure *jobboard.StepError
+		if !errors.As(err, &failure) || errors.Is(err, errBoom) {
+			return nil, err
+		}
+		seen.add(fmt.Sprintf("%s,%s,%s", failure.Type, failure.Message, failure.Details()))
+		return nil, errors.Join(jobboard.Sleep(ctx, "nap", 0), err)
+	})
+	job := trashed(ctx, t, handle)
+	const want = `*errors.errorString,boom,{"code":7}`
+	equal(t, seen.String(), want+" "+want)
+	attempt, last := job.Steps[0], job.Steps[1]
+	equal(t, []any{attempt.Name, attempt.AttemptOf, attempt.Duration > 0}, []any{"$attempt:ship:1", "ship", true})
+	equal(t, []any{last.State, last.Handled, last.Duration > 0, job.Strict}, []any{"failed", true, true, "required"})
+}
+
+func TestTheErrorsAndOptionsThatDecideAStrictStepsAttempts(t *testing.T) {
+	never := jobboard.RetryIf(func(error) bool { return false })
+	for title, each := range map[string]struct {
+		err    error
+		option jobboard.HandlerOption
+		want   int32
+	}{
+		"the job's limit": {errBoom, noBackoff, 3}, "Reject": {jobboard.Reject(errBoom), noBackoff, 1},
+		"Keep": {jobboard.Keep(errBoom), noBackoff, 1}, "RetryIf": {errBoom, never, 1},
+		"RetryAfter": {jobboard.RetryAfter(0, errBoom), jobboard.Backoff(time.Hour, time.Hour), 3},
+	} {
+		t.Run(title, func(t *testing.T) {
+			var calls atomic.Int32
+			ctx, handle := runStrict(t, func(ctx context.Context, _ *job) (any, error) {
+				return jobboard.Step(ctx, "ship", func(context.Context) (any, error) { calls.Add(1); return nil, each.err })
+			}, each.option)
+			contains(t, trashed(ctx, t, handle).LastFailure, `"ship" has failed: boom`)
+			equal(t, calls.Load(), each.want)
+		})
+	}
+}
+
+func TestABackoffSuspendsTheJobAlsoAfterTheHandlersOwnDeadline(t *testing.T) {
+	ctx, handle := runStrict(t, func(ctx context.Context, _ *job) (any, error) {
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		return jobboard.Step(ctx, "ship", func(ctx context.Context) (any, error) { cancel(); return nil, ctx.Err() })
+	}, jobboard.Backoff(time.Hour, time.Hour))
+	job := when(ctx, t, handle, isSuspended)
+	equal(t, []any{job.Failures, job.Steps[0].Until.Sub(job.Steps[0].StartedOn)}, []any{0, time.Hour})
+}
+
+func TestAStepsTimeLimitFailsAnAttemptAndKeepsALateResult(t *testing.T) {
+	var e effects
+	ctx, handle := runStrict(t, func(ctx context.Context, _ *job) (any, error) {
+		return jobboard.StepWith(ctx, "ship", func(ctx context.Context) (any, error) {
+			if <-ctx.Done(); e.add("ship") == 1 {
+				return nil, ctx.Err()
+			}
+			return context.Cause(ctx) == jobboard.ErrTimeLimit, nil
+		}, jobboard.TimeLimit(time.Millisecond), noBackoff)
+	})
+	equal(t, []any{must(handle.Result(ctx)), e.String()}, []any{true, "ship ship"})
+}
+
+func TestATasksTimeLimitIsForEachStretchOfCodeAndIsNotPosted(t *testing.T) {
+	var e effects
+	ctx, handle := runStrict(t, func(ctx context.Context, _ *job) (any, error) {
+		_, err := jobboard.StepWith(ctx, "long", func(ctx context.Context) (any, error) {
+			time.Sleep(700 * time.Millisecond)
+			e.add(fmt.Sprint(ctx.Err()))
+			return nil, nil
+		}, jobboard.TimeLimit(timeout))
+		<-ctx.Done()
+		return nil, err
+	}, jobboard.TimeLimit(500*time.Millisecond), jobboard.Backoff(time.Hour, time.Hour))
+	job := when(ctx, t, handle, func(job *jobboard.JobInfo) bool { return job.Failures > 0 })
+	contains(t, job.LastFailure, "time limit")
+	equal(t, []any{e.String(), job.MaxRun}, []any{"<nil>", jobboard.Milliseconds(0)})
+}
+
+func TestAStepThatIgnoresItsTimeLimitHoldsTheJob(t *testing.T) {
+	if testing.Short() {
+		t.Skip("the worker waits 5 s for the handler")
+	}
+	t.Parallel()
+	ctx, client := setUp(t)
+	worker := strictWorker(client, func(inner context.Context, _ *job) (any, error) {
+		hang := func(context.Context) (any, error) { <-ctx.Done(); return nil, nil }
+		return jobboard.StepWith(inner, "ship", hang, jobboard.TimeLimit(time.Millisecond))
+	})
+	worker.SetStepGrace(time.Millisecond)
+	start(t, worker)
+	job := when(ctx, t, must(echo.Post(ctx, client, nil)), isHeld)
+	contains(t, job.Held.Reason, `"ship" has not returned`)
+	equal(t, job.Failures, 0)
+}
+
+func TestAStoppingStrictWorkerStartsNoFurtherStep(t *testing.T) {
+	t.Parallel()
+	ctx, client := setUp(t)
+	running, stop := context.WithCancel(ctx)
+	defer stop()
+	var e effects
+	worker := strictWorker(client, func(ctx context.Context, _ *job) (any, error) {
+		must(jobboard.Step(ctx, "first", func(context.Context) (any, error) { stop(); return nil, nil }))
+		return nil, e.step(ctx, "second", 0)
+	})
+	handle := must(echo.Post(ctx, client, nil))
+	equal(t, worker.Run(running), nil)
+	job := must(handle.Job(ctx))
+	equal(t, []any{e.String(), job.State, len(job.Steps), job.Failures, job.Claims}, []any{"", jobboard.Unclaimed, 1, 0, 0})
+}
+
+func TestAStrictHandlerPostsAndSignalsOnlyInsideSteps(t *testing.T) {
+	t.Parallel()
+	ctx, client := setUp(t)
+	mail := jobboard.NewTask[any, any]("mail", jobboard.Delay(time.Hour))
+	post := func(ctx context.Context) (any, error) { _, err := mail.Post(ctx, client, nil); return nil, err }
+	start(t, strictWorker(client, func(ctx context.Context, job *job) (any, error) {
+		if err := client.Signal(ctx, job.UUID, "early", nil); err == nil {
+			return nil, nil
+		}
+		must(jobboard.Step(ctx, "mail", post))
+		return post(ctx)
+	}))
+	contains(t, trashed(ctx, t, must(echo.Post(ctx, client, nil))).LastFailure, "inside Step", "FollowUp")
+	equal(t, len(collect(client.Jobs(ctx, jobboard.JobQuery{Name: "mail"}))), 1)
+}
+
+func TestAStrictHandlersGoroutineGetsItsTurnAfterAnotherIsSuspended(t *testing.T) {
+	var e effects
+	var runs atomic.Int32
+	ctx, handle := runStrict(t, func(ctx context.Context, _ *job) (any, error) {
+		// In the first run the step comes after the suspension, and later before the wait.
+		isFirst, turn := runs.Add(1) == 1, make(chan bool)
+		inTurn := func(goesFirst bool, branch func() error) func(context.Context) error {
+			return func(context.Context) error {
+				if goesFirst {
+					defer close(turn)
+				} else {
+					<-turn
+				}
+				return branch()
+			}
+		}
+		return nil, inGoroutines(ctx,
+			inTurn(isFirst, func() error { _, err := jobboard.WaitFor[any](ctx, "reply"); return err }),
+			inTurn(!isFirst, func() error { return e.step(ctx, "ask", 0) }))
+	})
+	when(ctx, t, handle, isSuspended)
+	equal(t, e.String(), "ask")
+	equal(t, handle.Signal(ctx, "reply", nil), nil)
+	must(handle.Result(ctx))
+}
+
+func TestStrictBranchesWithAmbiguousWaitsAreRefusedBeforeTheyWait(t *testing.T) {
+	ctx, handle := runStrict(t, func(ctx context.Context, _ *job) (any, error) {
+		nap := func(ctx context.Context) error { return jobboard.Sleep(ctx, "nap", time.Hour) }
+		return nil, jobboard.Parallel(ctx, nap, nap)
+	})
+	contains(t, trashed(ctx, t, handle).LastFailure, `"nap"`, "give each its own")
+}
+
+func TestAHandlerGoesOnAfterAFailedBranchOnlyOnceTheOthersStepsHaveEnded(t *testing.T) {
+	var e effects
+	ctx, handle := runStrict(t, func(ctx context.Context, _ *job) (any, error) {
+		err := jobboard.Parallel(ctx,
+			func(ctx context.Context) error { return e.step(ctx, "car", 1, jobboard.Attempts(1)) },
+			func(ctx context.Context) error {
+				return e.step(ctx, "room", 1, jobboard.Backoff(time.Second, time.Second))
+			})
+		if hasFailed(err) {
+			err = e.step(ctx, "undo", 0)
+		}
+		return nil, err
+	})
+	must(handle.Result(ctx))
+	equal(t, strings.Fields(e.String())[2:], []string{"room", "undo"})
+}
+
+func TestARestoreRepeatsAFailedStepUnlessTheJobHasMadeUpForIt(t *testing.T) {
+	t.Parallel()
+	ctx, client := setUp(t)
+	var e effects
+	start(t, strictWorker(client, func(ctx context.Context, job *job) (any, error) {
+		err := e.step(ctx, fmt.Sprint("ship-", job.Details), 3)
+		if hasFailed(err) && job.Details == "refunded" {
+			_ = e.step(ctx, "refund", 0)
+		}
+		return nil, err
+	}, jobboard.Attempts(2), noBackoff))
+	plain := must(echo.Post(ctx, client, "plain"))
+	trashed(ctx, t, plain)
+	equal(t, client.Restore(ctx, plain.UUID, jobboard.RestoreOptions{}), nil)
+	must(plain.Result(ctx))
+	refunded := must(echo.Post(ctx, client, "refunded"))
+	trashed(ctx, t, refunded)
+	contains(t, fmt.Sprint(client.Restore(ctx, refunded.UUID, jobboard.RestoreOptions{})), "ship-refunded")
+}
+
+func TestFiveStrictStepsTakeFiveRecordsAndAClusterWithoutFormat6NoneOfThem(t *testing.T) {
+	t.Parallel()
+	var records, refusals atomic.Int32
+	var isUpgraded atomic.Bool
+	ctx, client := setUp(t, through(t, func(w http.ResponseWriter, r *http.Request, node http.Handler) {
+		body := must(io.ReadAll(r.Body))
+		r.Body = io.NopCloser(bytes.NewReader(body))
+		// A slow request is sent again, but a step is only in one.
+		if bytes.Contains(body, []byte(`"action":"record"`)) && !bytes.Contains(body, []byte(`"steps":[{"name":"s`)) {
+			records.Add(1)
+		}
+		refusals.Add(int32(bytes.Count(body, []byte(`"unstarted":true`))))
+		if !isUpgraded.Load() {
+			r.Header.Set("Jobboard-Steps-Version", "2")
+		}
+		node.ServeHTTP(w, r)
+	}))
+	var e effects
+	worker := strictWorker(client, func(ctx context.Context, _ *job) (_ any, err error) {
+		for i := range 5 {
+			err = errors.Join(err, e.step(ctx, fmt.Sprint("s", i), 0))
+		}
+		return nil, err
+	})
+	stop := start(t, worker)
+	early := must(echo.Post(ctx, client, nil))
+	eventually(t, "the job is given back", func() bool { return refusals.Load() > 0 })
+	stop()
+	equal(t, []any{e.String(), early.Cancel(ctx)}, []any{"", nil})
+	isUpgraded.Store(true)
+	start(t, worker)
+	must(must(echo.Post(ctx, client, nil)).Result(ctx))
+	equal(t, []any{e.String(), records.Load()}, []any{"s0 s1 s2 s3 s4", int32(0)})
+}
