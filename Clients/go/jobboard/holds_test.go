@@ -2,6 +2,7 @@ package jobboard_test
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -84,7 +85,7 @@ func TestACheckTakesAListingRunsNoStepAndWritesNothing(t *testing.T) {
 	jobboardtest.RunUntilIdle(t, strictWorker(client, approval))
 	list := func(flags ...string) []byte {
 		flags = append([]string{"list", "--nodes", nodeAddress, "--board", client.Board(), "--timeout", "5m"}, flags...)
-		return must(exec.Command(os.Getenv("JOBBOARD"), flags...).Output())
+		return must(exec.Command(cmp.Or(os.Getenv("JOBBOARD"), "jobboard"), flags...).Output())
 	}
 	typed := jobboard.NewWorker(client, jobboard.WorkerConfig{})
 	ignore := func(context.Context, *jobboard.Job[int]) (any, error) { return nil, nil }

@@ -2,11 +2,15 @@ package jobboard_test
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
+	"os"
+	"os/exec"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -108,8 +112,8 @@ func TestATasksTimeLimitIsForEachStretchOfCodeAndIsNotPosted(t *testing.T) {
 		}, jobboard.TimeLimit(timeout))
 		<-ctx.Done()
 		return nil, err
-	}, jobboard.TimeLimit(500*time.Millisecond), jobboard.Backoff(time.Hour, time.Hour))
-	job := when(ctx, t, handle, func(job *jobboard.JobInfo) bool { return job.Failures > 0 })
+	}, jobboard.TimeLimit(500*time.Millisecond), noBackoff)
+	job := when(ctx, t, handle, func(job *jobboard.JobInfo) bool { return job.Failures > 0 && len(job.Steps) > 0 })
 	contains(t, job.LastFailure, "time limit")
 	equal(t, []any{e.String(), job.MaxRun}, []any{"<nil>", jobboard.Milliseconds(0)})
 }
@@ -195,6 +199,35 @@ func TestStrictBranchesWithAmbiguousWaitsAreRefusedBeforeTheyWait(t *testing.T) 
 		return nil, jobboard.Parallel(ctx, nap, nap)
 	})
 	contains(t, trashed(ctx, t, handle).LastFailure, `"nap"`, "give each its own")
+}
+
+func TestTheRoundsOfALoopInsideAStrictBranchMayRepeatAWaitsName(t *testing.T) {
+	ctx, handle := runStrict(t, func(ctx context.Context, _ *job) (any, error) {
+		nap := func(ctx context.Context) error { return jobboard.Sleep(ctx, "nap", 0) }
+		return nil, jobboard.Parallel(ctx, func(ctx context.Context) (err error) {
+			for round := 0; round < 2 && err == nil; round++ {
+				err = jobboard.Parallel(ctx, nap)
+			}
+			return err
+		})
+	})
+	must(handle.Result(ctx))
+}
+
+func TestAStrictListOfChildrenThatAQuotaSplitsIsNoMismatch(t *testing.T) {
+	t.Parallel()
+	ctx, client := setUp(t)
+	limit := []string{"board", "set", client.Board(), "--max-jobs", "3", "--nodes", nodeAddress, "--timeout", "5m"}
+	must(exec.Command(cmp.Or(os.Getenv("JOBBOARD"), "jobboard"), limit...).Output())
+	worker := strictWorker(client, func(ctx context.Context, _ *job) (any, error) {
+		results, err := jobboard.CallAll[any](ctx, "all", slices.Repeat([]jobboard.NewJob{undo.Job(nil)}, 4))
+		return len(results), err
+	})
+	undo.Handle(worker, func(context.Context, *job) (any, error) { return nil, nil })
+	start(t, worker)
+	handle := must(echo.Post(ctx, client, nil))
+	job := when(ctx, t, handle, func(job *jobboard.JobInfo) bool { return isHeld(job) || job.State == jobboard.Complete })
+	equal(t, string(job.Result), "4")
 }
 
 func TestAHandlerGoesOnAfterAFailedBranchOnlyOnceTheOthersStepsHaveEnded(t *testing.T) {

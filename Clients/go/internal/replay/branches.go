@@ -22,6 +22,8 @@ type Branch struct {
 	isGoroutine, isInStep bool
 	// fork numbers the outermost call of Parallel that the branch belongs to, if any.
 	fork int
+	// path has the calls of Parallel that lead to the branch, from the outermost.
+	path []forkPlace
 	// anchor lets a later run recognise the branch: the name of its last step, or if isPositional is set, how it was started.
 	anchor       string
 	isPositional bool
@@ -37,6 +39,9 @@ type Branch struct {
 	// passed is how far the branch has got among the steps of earlier runs, or its parent had when it began.
 	passed position
 }
+
+// forkPlace is a branch of one call of Parallel.
+type forkPlace struct{ call, index int }
 
 // position is a point in a job's steps. Its zero value precedes them all.
 type position struct {
@@ -64,6 +69,16 @@ func (b *Branch) isHandler() bool { return !b.isGoroutine && b.fork == 0 }
 
 func (b *Branch) mayRunBeside(other *Branch) bool {
 	return b != other && (b.isGoroutine || other.isGoroutine || (b.fork != 0 && b.fork == other.fork))
+}
+
+// isCousinOf reports whether one call of Parallel leads to both branches, by different ways.
+func (b *Branch) isCousinOf(other *Branch) bool {
+	for i := range min(len(b.path), len(other.path)) {
+		if b.path[i] != other.path[i] {
+			return b.path[i].call == other.path[i].call
+		}
+	}
+	return false
 }
 
 // pass notes a step whose name no other branch can use.
@@ -108,8 +123,9 @@ type Branches struct {
 	blocked  []*Wait
 	// unrecorded has the waits that the cluster may not know yet, including suspended ones.
 	unrecorded []*Wait
-	// running counts the branches of Parallel that are not blocked, and forks the calls of Parallel.
-	running, forks int
+	// running counts the branches of Parallel that are not blocked, and calls the calls of Parallel, and forks the
+	// outermost of those.
+	running, calls, forks int
 	// delayed counts the branches that the library holds up, and that are about to go on.
 	delayed       int
 	hasGoroutines bool
@@ -169,12 +185,13 @@ func (bs *Branches) Fork(origin, parent *Branch, count int) []Branch {
 		bs.forks++
 		fork = bs.forks
 	}
+	bs.calls++
 	anchor := parent.next("")
 	branches := make([]Branch, count)
 	for i := range branches {
 		branches[i] = Branch{
 			isInStep: origin.isInStep, fork: fork, anchor: memberName(anchor, i), isPositional: true, blocked: 1,
-			passed: parent.passed, wokeAt: parent.wokeAt,
+			passed: parent.passed, wokeAt: parent.wokeAt, path: append(slices.Clip(parent.path), forkPlace{bs.calls, i}),
 		}
 		bs.block(&branches[i], -1)
 	}

@@ -196,7 +196,10 @@ func (s *series) take(w *Request) (name string, isAmbiguous bool) {
 		found = byTermsAndBranchPosition
 	}
 	use := seriesUse{w.branch, w.kind, w.signal, w.terms, found}
-	isAmbiguous = !w.isSequential && slices.ContainsFunc(s.uses, use.mayBeSwappedWith)
+	isAmbiguous = !w.isSequential && slices.ContainsFunc(s.uses, func(other seriesUse) bool {
+		// A strict run is refused for it, so the rounds of a loop inside a branch must not count.
+		return use.mayBeSwappedWith(other) && (!w.isStrict || w.branch.isCousinOf(other.branch))
+	})
 	s.uses = append(s.uses, use)
 	return numbered(w.name, number), isAmbiguous
 }

@@ -36,7 +36,7 @@ const (
 	// OutcomeStep takes a refused outcome that the checkpoint can't hold.
 	OutcomeStep = "$refused outcome"
 	// PartStep says that a strict run has recorded only some children of a list.
-	PartStep      = "$part"
+	PartStep      = "$parts"
 	retryStep     = "$retry"
 	attemptPrefix = "$attempt:"
 )
