@@ -87,7 +87,7 @@ func (s *scope) strictStep(ctx context.Context, name string, rules *handler, fun
 			err = backoff.block()
 		}
 		if err == nil && (hasFailed || backoff.Wait != nil) && ctx.Err() != nil {
-			f.locked(func() { err = f.giveBack() })
+			f.locked(func() { err = f.abandon() })
 		}
 		if err != nil {
 			return replay.Step{}, err

@@ -116,6 +116,11 @@ func TestALostChildReportsItsEndForItsCallersCompensation(t *testing.T) {
 	}
 }
 
+func TestAWorkerWithAStrictTaskReportsTheEndOfEveryLostRun(t *testing.T) {
+	f := &workflow{claim: &claim{job: &JobInfo{StepsVersion: 3}}, isUnreported: true}
+	expect.Equal(t, f.owesEnd(), true)
+}
+
 func TestARunEndsAtItsMaxRunWhateverItsTimeLimit(t *testing.T) {
 	for limit, want := range map[time.Duration]time.Duration{-1: time.Hour, 0: time.Hour, time.Minute: time.Minute} {
 		expect.Equal(t, shortestLimit(time.Hour, limit), want)

@@ -179,7 +179,7 @@ func (s *scope) beginStep(ctx context.Context, name string) (step replay.Step, i
 		return step, nil, ErrSuspended
 	case isStrict && s.step == "" && s.run.loop.isStopping():
 		f.core.SkipStep(s.branch(), name)
-		return step, nil, f.giveBack()
+		return step, nil, f.abandon()
 	case isStrict:
 		inner = &scope{run: s.run, step: name, own: f.core.RunStep(s.branch(), name, "", time.Now())}
 	default:

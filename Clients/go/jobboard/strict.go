@@ -32,8 +32,8 @@ func (f *workflow) halt(e *worker.Ending) error {
 	return ErrSuspended
 }
 
-// giveBack halts a run whose job can go on at once in another.
-func (f *workflow) giveBack() error {
+// abandon halts a run whose job can go on at once in another.
+func (f *workflow) abandon() error {
 	return f.halt(worker.Abandon(&f.claim.held, worker.BoardsDelay, true))
 }
 
@@ -66,7 +66,7 @@ func (f *workflow) haltedEnding() *worker.Ending {
 	case f.hasLateRequest && !f.awaitsGoroutines:
 		// A step was asked for after the suspension. If that came from another goroutine, it needs its turn.
 		c.loop.worker.isFirstTime(c.job.Name, lateRequest)
-		_ = f.giveBack()
+		_ = f.abandon()
 	case !f.hasLateRequest:
 		_ = f.refused(f.core.CheckAbandoned(f.root.awaited))
 	}

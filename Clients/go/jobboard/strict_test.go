@@ -293,7 +293,7 @@ func TestFiveStrictStepsTakeFiveRecordsAndAClusterWithoutFormat6NoneOfThem(t *te
 	})
 	stop := start(t, worker)
 	early := must(echo.Post(ctx, client, nil))
-	eventually(t, "the job is given back", func() bool { return refusals.Load() > 0 })
+	eventually(t, "the job is abandoned", func() bool { return refusals.Load() > 0 })
 	stop()
 	equal(t, []any{e.String(), early.Cancel(ctx)}, []any{"", nil})
 	isUpgraded.Store(true)

@@ -135,6 +135,8 @@ func (f *workflow) holdsUpCompensation() bool {
 func (f *workflow) owesEnd() bool {
 	job := f.claim.job
 	isAwaited := job.hasFormat5() && (job.OnTrash != nil || job.CalledBy != nil || len(job.Steps) > 0 || f.core != nil)
+	// From a worker that has a strict task, the cluster expects the end of every run.
+	isAwaited = isAwaited || job.hasFormat6()
 	if !isAwaited || !f.isUnreported || f.isRunning || f.hasOpenSteps() {
 		return false
 	}
