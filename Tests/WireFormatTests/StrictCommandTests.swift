@@ -43,8 +43,11 @@ struct StrictCommandTests {
         let time = JobTimestamp(milliseconds: 1)
         var pause = JobStep("p", .sleep, startedOn: time)
         (pause.subject, pause.runMilliseconds, pause.order, pause.isHandled) = (.attempt("a"), 7, 3, true)
+        var waiting = pause
+        (waiting.order, waiting.isHandled) = (0, false)
         var values = JobWorkflow.Values()
         (values.steps, values.undone) = (StepList([pause]), [pause])
+        values.suspension = JobSuspension(for: [0], of: StepList([waiting]), needsAll: true, since: time)
         values.strictness = .held(WorkflowHold(reason: "x", since: time, count: 2))
         let workflow = try #require(JobWorkflow(values))
         var writer = ByteWriter()

@@ -19,9 +19,9 @@ extension JobboardClient {
         var reply = await ask(work(operations), timeout: timeout)
         // A leader of an earlier version refuses the whole exchange for an operation that it can't decode.
         if case .failed(let error) = reply, error.code == .unsupported,
-            operations.contains(where: { $0.refusalBeforeFormatFive != nil })
+            operations.contains(where: { $0.refusalByOlderLeader != nil })
         {
-            let decodable = operations.map { $0.refusalBeforeFormatFive.map(Command.refusing) ?? $0 }
+            let decodable = operations.map { $0.refusalByOlderLeader.map(Command.refusing) ?? $0 }
             reply = await ask(work(decodable), replacing: work(operations), timeout: timeout)
         }
         guard case .exchanged(var outcomes) = try reply.outcome(), outcomes.count == operations.count else {
@@ -73,4 +73,8 @@ extension JobboardClient {
             guard error.code == .sessionExpired else { throw error }
         }
     }
+}
+
+extension Command {
+    fileprivate var refusalByOlderLeader: JobboardError? { isStrict ? .strictNeedsFormatSix : refusalBeforeFormatFive }
 }

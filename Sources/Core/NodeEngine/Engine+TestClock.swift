@@ -40,6 +40,8 @@ extension Engine {
         let call = SessionCommand(session: 0, sequence: 0, acknowledgedBelow: 0, command: .prolongClaims(milliseconds: leap))
         drive(.propose(kind: .commands, payload: CommandCodec.encode([call]), commandCount: 1))
         jumpClock(by: now + leap - min(now + leap, turn.now.wall))
+        // Otherwise a restart would lose the jump, if no timer is due.
+        drive(.propose(kind: .tick, payload: [], commandCount: 0))
         return .count(now + leap)
     }
 

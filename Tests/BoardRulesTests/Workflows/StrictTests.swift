@@ -159,6 +159,27 @@ import Testing
         #expect(claims(with: .strict) == [1])
     }
 
+    @Test mutating func `the late result of a reopened step is there for on_trash, and the next run repeats it`() throws {
+        #expect(record(error("ship"), .value("sibling")).error == nil)
+        trash(1)
+        #expect(board.restore(1, nil).error == nil && board.start(1, stepSupport: .strict) != nil)
+        _ = board.runAndCheck(.cancel(board: "default", job: jobID(1)))
+        #expect(board.runAndCheck(.workflow(.windUp(board.owner(1), steps: [.value("ship")], hasEnded: true))).error == nil)
+        try board.restart()
+        #expect(board.steps(1) == ["ship done 1", "sibling done 1"] && board.restore(1, nil).error == nil)
+        try board.restart()
+        #expect(board.start(1, stepSupport: .strict)?.steps.map(\.state) == [.reopened, .done])
+    }
+
+    @Test mutating func `a child's late result doesn't erase a failure that its caller has made up for`() {
+        #expect(record(.call(2), waits: true).error == nil && board.start(2, stepSupport: .strict) != nil)
+        _ = board.runAndCheck(.cancel(board: "default", job: jobID(2)))
+        #expect(record(.value("refund"), handled: ["c2"]).error == nil)
+        trash(1)
+        #expect(board.runAndCheck(.workflow(.windUp(board.owner(2), steps: [], hasEnded: true, result: [52]))).error == nil)
+        #expect(board[1]?.steps.first?.state == .failed && board.restore(1, nil).error != nil)
+    }
+
     @Test mutating func `prolonged claims survive a jump to the next timer`() {
         board.post(newJob(2) { $0.maxRunMilliseconds = 5000 })
         board.start(2)

@@ -107,6 +107,7 @@ public struct JobSuspension: Sendable, Equatable {
         self.awaited = awaited
         // Its encoding has no place for these.
         (step.digest, step.race) = (0, 0)
+        step.runMilliseconds = 0
         if step.attemptOf != nil { (step.subject, step.value) = (nil, []) }
     }
 

@@ -41,7 +41,9 @@ extension BoardRestorer {
         let copyFits = undone.count <= limits.steps && values.undoneBytes <= limits.undoBytes && undone.allSatisfy(isPossible)
         try require(racesFit && copyFits, "\(job.id) has an impossible race, or impossible steps to undo")
         let isIdle = job.state == .unclaimed || job.state == .trashed
-        let late = values.steps.drop { !$0.isLate || $0.kind == .child }
+        // In a strict job, a late step may stand in the place of a reopened one.
+        let rest = values.steps.drop { !$0.isLate || $0.kind == .child }
+        let late: [JobStep] = rest.filter { !values.strictness.isRequired || $0.isLate && $0.kind != .child }
         try require(
             late.isEmpty || isIdle && machine.format.has(.cancelledRuns) && late.allSatisfy { $0.isLate && $0.kind == .value },
             "\(job.id) has an impossible late step")

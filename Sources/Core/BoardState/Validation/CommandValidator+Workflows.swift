@@ -20,7 +20,9 @@ extension CommandValidator {
             if let result { try check(json: result, "the result") }
             try Self.demand(!steps.isEmpty || hasEnded, "give at least one step, or say that the run has ended")
             try Self.demand(steps.allSatisfy { $0.kind == .value }, "a cancelled run can only record results and errors")
-            if steps.isEmpty { try check(claim) } else { try check(StepRequest(claim, steps: steps)) }
+            var want = StepRequest(claim, steps: steps)
+            want.isStrict = want.hasStrictFields
+            if steps.isEmpty { try check(claim) } else { try check(want) }
         }
     }
 

@@ -20,10 +20,20 @@ extension BoardMachine {
     /// A new run begins. It repeats the steps that ended after the cancel, since they may have stopped early because of it.
     mutating func forgetCancelledRun(of slot: Slot) {
         let steps = slots[slot].steps
-        guard slots[slot].cancelledRun != nil || steps.last?.isLate == true else { return }
+        // One that a restore had reopened keeps its place.
+        let hasLateSteps = steps.last?.isLate == true || slots[slot].strictness.isRequired && steps.contains(where: \.isLate)
+        guard slots[slot].cancelledRun != nil || hasLateSteps else { return }
         changeWorkflow(of: slot) { values in
             values.cancelledRun = nil
-            if steps.last?.isLate == true { values.steps = StepList(steps.prefix { !$0.isLate }) }
+            guard hasLateSteps else { return }
+            var kept = Array(steps)
+            while kept.last?.isLate == true { kept.removeLast() }
+            for offset in kept.indices where kept[offset].isLate {
+                kept[offset].isLate = false
+                kept[offset].state = .reopened
+                kept[offset].order = 0
+            }
+            values.steps = StepList(kept)
         }
     }
 
@@ -78,7 +88,7 @@ extension BoardMachine {
         guard slots[slot].cancelledRun?.isReset == false else { return steps }
         let old = slots[slot].workflow?.values ?? JobWorkflow.Values()
         var recording = Recording(slot: slot, want: StepRequest(claim, steps: steps))
-        recording.steps = steps.filter { old.steps.offset(of: $0.name) == nil }.map { ($0, nil) }
+        recording.steps = steps.filter { old.steps.lacksResult(of: $0.name) }.map { ($0, old.steps.offset(of: $0.name)) }
         _ = try checkRoom(for: recording, in: old)
         return recording.steps.map(\.new)
     }
@@ -90,8 +100,9 @@ extension BoardMachine {
             let steps = new.map { JobStep($0, at: now) }
             if !run.isReset { append(late: steps, to: slot) }
             if let hook, let undone = slots[hook].workflow?.values.undone {
-                let known = StepList(undone)
-                keep(undone + steps.filter { known.offset(of: $0.name) == nil }, for: hook)
+                var known = StepList(undone)
+                for step in steps where known.lacksResult(of: step.name) { known.put(step) }
+                keep(Array(known), for: hook)
             }
             emit(.recordedLate, slot, owner: run.owner, fence: run.fence, failure: summary(of: new.map(\.name)), into: &events)
         }
@@ -109,7 +120,7 @@ extension BoardMachine {
         var list = slots[slot].steps
         for var step in steps {
             step.isLate = true
-            list.append(numbered(step, among: list))
+            list.put(numbered(step, among: list))
         }
         changeWorkflow(of: slot) { values in
             values.steps = list
@@ -133,6 +144,17 @@ extension BoardMachine {
     mutating func reschedule(_ slot: Slot, to moment: JobTimestamp?) {
         leavePlace(slot)
         takePlace(slot, from: moment)
+    }
+}
+
+extension StepList {
+    /// Whether a step's function may still bring a result: the step is unknown, or a restore has reopened it.
+    fileprivate func lacksResult(of name: String) -> Bool {
+        offset(of: name).map { self[$0].kind == .value && self[$0].state == .reopened } ?? true
+    }
+
+    fileprivate mutating func put(_ step: JobStep) {
+        if let offset = offset(of: step.name) { self[offset] = step } else { append(step) }
     }
 }
 

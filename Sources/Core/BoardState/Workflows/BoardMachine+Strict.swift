@@ -72,6 +72,8 @@ extension BoardMachine {
             let offset = values.steps.firstIndex(where: { $0.state == .failed && $0.child?.position == slots[child].position })
         else { return }
         var step = values.steps[offset]
+        // The caller has made up for the failure, and a restore must know that.
+        guard !step.isHandled else { return }
         let fits = values.entryBytes + result.count <= min(limits.stepBytes, limits.undoBytes - values.undoneBytes)
         step.settle(as: fits ? .done : .unstored, value: fits ? result : [], at: now)
         step.isLate = true

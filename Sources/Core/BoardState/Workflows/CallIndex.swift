@@ -98,7 +98,7 @@ struct CallIndex: Sendable {
     /// Removes a step. Returns its child if the step may have kept that child in memory; see `caller(thatNeeds:)`.
     mutating func forget(_ step: JobStep, at offset: Int, of job: JobRecord, in slot: Slot, format: DataFormat) -> JobLink? {
         list(step, at: offset, of: job, in: slot, false)
-        return step.isReferenced || step.state != .done && format.has(.sharedChildren) ? step.child : nil
+        return step.isReferenced || step.isLate || step.state != .done && format.has(.sharedChildren) ? step.child : nil
     }
 
     /// Compares the index with the jobs' records. `jobs`: at least those with a workflow.

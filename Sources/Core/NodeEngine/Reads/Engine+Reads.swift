@@ -77,6 +77,8 @@ extension Engine {
         case .query(.digest): askForDigest(read.client)
         case .query(.backup(.archive(let part, let positions))):
             perform(journal.startBackup(of: part, in: positions, read.client, journalContext))
+        case .query(.backup(.start)) where settings.hasTestClock:
+            reply(.failed(JobboardError(.unsupported, "a node with a test clock can't be backed up")), to: read.client)
         case .query(.backup(.start)) where !details.repair.isSettled:
             reply(.failed(JobboardError(.unavailable, "this node is still copying the details of jobs")), to: read.client)
         case .query(.backup(let step)):

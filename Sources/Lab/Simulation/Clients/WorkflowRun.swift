@@ -103,7 +103,8 @@ struct WorkflowRun {
             failed.append(name)
             stages.removeFirst()
         case _ where stage == .value:
-            let pause = NewStep("$attempt:\(name):\(claim.fence ?? 0)", .attempt(of: name, error: Array("0".utf8)))
+            var pause = NewStep("$attempt:\(name):\(claim.fence ?? 0)", .attempt(of: name, error: Array("0".utf8)))
+            pause.runMilliseconds = UInt32(random.below(3))
             (want.steps, want.wait) = ([pause], StepWait([pause.name]))
         default: return nil
         }
