@@ -95,3 +95,14 @@ test("the check takes a listing, needs no cluster for it, runs no step, and bloc
   assert.deepEqual(effects, ["charged", "a handler can't write while its job is being checked"]);
   await assert.rejects(reasons((await ask(`${job.board}/jobs`)).jobs), hasCode("invalid_argument", /--with-steps/));
 });
+
+test("a step that is asked for right after a mismatch doesn't start", async () => {
+  const { board, effects, deploy, old } = shop();
+  const job = await deploy(old).post(null);
+  await board.runUntilIdle();
+  deploy((run) => Promise.all([run.sleep("charge", 0), run.step("next", () => effects.push("next"))]));
+  await job.signal("yes");
+  await board.runUntilIdle();
+  assert.match((await job.get()).held?.reason ?? "", /"charge" was recorded as a result/);
+  assert.deepEqual(effects, ["charged"]);
+});

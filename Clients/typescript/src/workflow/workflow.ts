@@ -283,6 +283,10 @@ export class Workflow {
     return withFinalErrors(() => {
       try {
         return ask();
+      } catch (error) {
+        // A sibling may ask for its step before this rejection arrives.
+        if (error instanceof Mismatch) this.replay.hold ??= error.message;
+        throw error;
       } finally {
         this.#logWarnings();
       }
