@@ -107,6 +107,30 @@ test("a backoff holds no worker, and a sibling's step doesn't hold up the next a
   assert.deepEqual(await job.result(now), [null, (await stepsOf(job)).inner?.value]);
 });
 
+test("a step's next attempt doesn't repeat an inner step that the last one has left open", async () => {
+  const { app, board } = setUp();
+  let [tries, charges] = [0, 0];
+  const task = app.task("order", strict, (_, run) => {
+    const charge = () => setTimeout(200, ++charges);
+    const check = async () => ++tries > 1 || fail();
+    return run.step("outer", () => Promise.all([run.step("charge", charge), check()]));
+  });
+  const job = await task.post();
+  await board.runUntilIdle();
+  assert.deepEqual([await job.result(now), charges], [[1, true], 1]);
+});
+
+test("a step's timeout ends its wait for an inner step's next attempt", async () => {
+  const { app, board } = setUp();
+  const task = app.task("order", strict, (_, run) => {
+    const inner = () => run.step("inner", fail, { backoff: "1h" });
+    return run.step("outer", inner, { timeout: 20, attempts: 1 }).catch((error: JobboardError) => error.details.message);
+  });
+  const job = await task.post();
+  await board.runUntilIdle();
+  assert.match(String(await job.result(now)), /"outer" exceeded its timeout/);
+});
+
 test("without strict, a step's policy is an error that names it", async () => {
   const { app, board } = setUp();
   const job = await app.task("order", (_, run) => run.step("ship", () => 1, { attempts: 2 })).post();

@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers";
 import { StepRaces } from "../guesses/index.js";
 import { ignore } from "../values/waiting.js";
 
@@ -21,6 +22,7 @@ export class OpenStep {
   isStuck = false;
   cancelTimers: () => void = ignore;
   #reject: (reason: Error) => void = ignore;
+  readonly #innerOutcomes: Promise<unknown>[] = [];
 
   constructor(
     readonly name: string,
@@ -39,6 +41,26 @@ export class OpenStep {
       this.#reject = reject;
       Promise.resolve(result).then(resolve, reject);
     });
+  }
+
+  /** Lets the enclosing step of a strict run wait for this one's outcome. */
+  track(outcome: Promise<unknown>): Promise<unknown> {
+    if (this.outer && !this.races) this.outer.#innerOutcomes.push(outcome);
+    return outcome;
+  }
+
+  /** One attempt. It fails only once its inner steps have ended, since the next attempt would run those a second time. */
+  async attempt(work: () => unknown): Promise<unknown> {
+    try {
+      return await work();
+    } catch (error) {
+      while (this.#innerOutcomes.length > 0) {
+        await Promise.allSettled(this.#innerOutcomes.splice(0));
+        // Their branches may go on to further steps.
+        await new Promise((resolve) => setImmediate(resolve));
+      }
+      throw error;
+    }
   }
 
   giveUp(reason: Error): void {

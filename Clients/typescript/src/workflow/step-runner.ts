@@ -73,7 +73,7 @@ export class StepRunner {
       return Math.max(Math.round(performance.now() - step.began), 1);
     };
     try {
-      return await this.#begin(step, async () => work()).then(
+      return await this.#begin(step, () => step.attempt(work)).then(
         (result) => this.#keep(step.name, result, end()),
         (error) => this.#failed(step, error, end(), policy),
       );

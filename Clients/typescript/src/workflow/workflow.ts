@@ -61,7 +61,7 @@ export class Workflow {
   step(name: string, work: () => unknown, options: StepOptions): Promise<unknown> {
     const step = new OpenStep(name, this.#host.isStrict);
     step.outer = this.steps.enclosing;
-    const outcome = this.forHandler(this.#step(step, work, options));
+    const outcome = this.forHandler(step.track(this.#step(step, work, options)));
     return step.races?.watch(outcome) ?? outcome;
   }
 
@@ -71,7 +71,7 @@ export class Workflow {
     const outer = this.steps.enclosing;
     const intercept = (error: unknown) => {
       if (!(error instanceof Mismatch)) {
-        if (!isFinal(error) && !this.#host.abortReason) this.#host.fail(error);
+        if (!isFinal(error) && !this.#host.abortReason && error !== outer?.signal?.reason) this.#host.fail(error);
         throw error;
       }
       // Otherwise it would stay open forever.
@@ -126,7 +126,7 @@ export class Workflow {
       if (pause) {
         this.replay.advance(pause);
         const over = this.#parked(pause, () => undefined);
-        await (step.outer ? abortable(over, this.#host.signal) : over);
+        await (step.outer ? abortable(over, step.outer.signal ?? this.#host.signal) : over);
         if (this.#host.isPastHandler && !step.outer) return never();
       }
       if (this.#host.abortReason) throw this.#host.abortReason;
