@@ -204,6 +204,20 @@ test("a post or signal outside a step is an error, and inside one it works", asy
   assert.deepEqual([await app.count(), await app.count({ board: "mail" })], [1, 0]);
 });
 
+test("a post that a step has set off may come after the step's end", async () => {
+  const { app, board } = setUp();
+  const [ended, posted] = [latch(), latch<unknown>()];
+  const task = app.task("order", strict, async (_, run) => {
+    await run.step("mail", () => posted.open(ended.then(() => app.post("mail", null, { delay: "1h" }))));
+    await run.waitFor("go");
+  });
+  await task.post();
+  await board.runUntilIdle();
+  ended.open();
+  await posted;
+  assert.equal(await app.count(), 2);
+});
+
 test("without strict, a repeated post and a caught error get one warning for each task", async () => {
   const { app, board, warnings } = setUp();
   const mail = app.task("mail", () => {});

@@ -16,7 +16,7 @@ const REMEDIES = {
 /** Refuses a strict handler's post or signal outside a step. Another run gets a warning if it is repeating one. */
 export function checkWrite(write: Write, host: Host, workflow: Workflow | undefined): void {
   const isOver = host.isPastHandler && !(host.abortReason instanceof Suspended);
-  if (write === "other" || isOver || workflow?.steps.enclosing) return;
+  if (write === "other" || isOver || workflow?.steps.isCalledByStep) return;
   if (host.isStrict) throw final(invalid(`a ${write} outside a step would be repeated by each run; ${REMEDIES[write]}`));
   if (host.claimed.steps?.some(({ name }) => !isInternal(name) && !workflow?.replay.journal.isUsed(name)))
     host.suggestStrict(`has made a ${write} between its steps, which each run repeats`);

@@ -41,6 +41,11 @@ export class StepRunner {
     return step && this.open.has(step) ? step : undefined;
   }
 
+  /** Whether a step's function has set off the current call, even if that step is over. A replay doesn't repeat such a call. */
+  get isCalledByStep(): boolean {
+    return runningStep.getStore() !== undefined;
+  }
+
   /** Without `strict`, an error reaches the handler at once, and is recorded only on request. */
   async perform(step: OpenStep, work: () => unknown, options: StepOptions): Promise<unknown> {
     const { name } = step;
