@@ -83,6 +83,8 @@ test("the check takes a listing, needs no cluster for it, runs no step, and bloc
   assert.match(await reasons(`${JSON.stringify(whole)}\n`), /has the wait "answer\[0\]", but the code now waits in "consent"/);
   deploy((run) => run.parents(), {}, offline);
   assert.match(await reasons([whole]), /can't be checked/);
+  deploy((run) => offline.handle(run.job.uuid).cancel(), {}, offline);
+  assert.match(await reasons([whole]), /can't be checked: a handler can't write/);
 
   const eager = async (run: Run) => {
     const cancel = offline.handle(run.job.uuid).cancel();

@@ -23,6 +23,8 @@ class DryRun extends Execution {
   /** Whether the job is on the cluster. */
   isLive = false;
   onUnreadable: (error: unknown) => void = ignore;
+  /** What the handler's writes throw. */
+  readonly refusal = final(invalid("a handler can't write while its job is being checked"));
 
   override async write(): Promise<void> {}
 
@@ -43,7 +45,7 @@ class DryRun extends Execution {
   }
 
   protected override checkWrite(): void {
-    throw final(invalid("a handler can't write while its job is being checked"));
+    throw this.refusal;
   }
 }
 
@@ -65,7 +67,12 @@ function reasonToHold(job: WireJob, rules: Rules, link: Link, isLive: boolean): 
       lose: ignore,
       holdsUpCompensation: ignore,
       timedOut: (_, reason) => giveUp(reason),
-      finished: (ending: Ending) => resolve(ending.action === "hold" ? ending.reason : undefined),
+      finished: (ending: Ending, _, thrown) => {
+        if (ending.action === "hold") resolve(ending.reason);
+        // The code after the write has not been compared with the record.
+        else if (thrown === run.refusal) giveUp(thrown);
+        else resolve(undefined);
+      },
     };
     const around = { link, exchange: link.exchange, middleware: [], skipped: {}, isStopping: true };
     const claimed = { ...job, fence: job.fence ?? 0, steps_version: 3, called_by: null } as ClaimedJob;
