@@ -25,6 +25,21 @@ test("the first signal wins, and the other waits take none", async () => {
   assert.equal((await kindsOf(job)).filter((kind) => kind === "SUSPENDED").length, 1);
 });
 
+test("a race doesn't get the winner of another of its name, which followed an error that no longer occurs", async () => {
+  const { app, board } = setUp();
+  let tries = 0;
+  const task = app.task("order", async (_, run) => {
+    const charge = () => run.step("charge", () => ++tries > 1 || assert.fail()).catch(() => false);
+    while (!(await charge())) await run.first("wait", Wait.signal("retry"), Wait.sleep(0));
+    return (await run.first("wait", Wait.signal("approval"), Wait.sleep("3d"))).index;
+  });
+  const job = await task.post();
+  await board.runUntilIdle();
+  await job.signal("approval");
+  await board.runUntilIdle();
+  assert.equal(await job.result({ timeout: 0 }), 0);
+});
+
 test("a sleep that wins cancels the children that aren't detached, also while a step is open", async () => {
   const { app, board } = setUp();
   const slow = app.task("slow", (_, run) => run.waitFor("never"));

@@ -11,6 +11,7 @@ import type { Child, End, Member } from "./members.js";
 import { haveSameMembers, Mismatch, otherKind, otherMembers } from "./mismatches.js";
 import { type Choice, Repeats } from "./repeats.js";
 import { type NewStep, newStep, type RecordedStep } from "./steps.js";
+import type { TurnQueue } from "./turn-queue.js";
 
 /** One call of `sleep`, `waitFor`, `call`, `callAll` or `first`; or the pause before a step's next attempt. */
 export interface Plan {
@@ -65,11 +66,11 @@ export class Planner {
   #races = 0;
 
   /** It adds to `warnings`. */
-  constructor(job: ReplayedJob, journal: Journal, warnings: Warning[]) {
+  constructor(job: ReplayedJob, journal: Journal, turns: TurnQueue, warnings: Warning[]) {
     this.#journal = journal;
     this.#warnings = warnings;
     this.#hasDigests = hasFormatFive(job);
-    this.#repeats = new Repeats(job.steps ?? [], journal);
+    this.#repeats = new Repeats(job.steps ?? [], journal, turns);
   }
 
   /**

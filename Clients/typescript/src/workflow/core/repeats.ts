@@ -3,6 +3,7 @@
 
 import type { WireStep } from "../../net/wire.js";
 import type { Journal } from "./journal.js";
+import type { TurnQueue } from "./turn-queue.js";
 
 /** What a run asks for in one wait, or in one member of a race. */
 export interface Wanted {
@@ -64,9 +65,11 @@ export class Repeats {
   readonly #numbers = new Map<string, Set<number>>();
   readonly #series = new Map<string, Series>();
   readonly #journal: Journal;
+  readonly #turns: TurnQueue;
 
-  constructor(steps: readonly WireStep[], journal: Journal) {
+  constructor(steps: readonly WireStep[], journal: Journal, turns: TurnQueue) {
     this.#journal = journal;
+    this.#turns = turns;
     for (const step of steps) {
       const isRace = Boolean(step.race);
       if (!isRace && step.kind !== "sleep" && step.kind !== "signal") continue;
@@ -108,7 +111,7 @@ export class Repeats {
     let entry = same && !(first && precedes(first, same)) ? same : first;
     const hasOldSignal = isAlone && !isRace && isRenamed(unused[0], first, wanted[0] as Wanted);
     const [next] = unused;
-    const isChangedRace = isRace && next?.isRace && !fits(next) && (!entry || precedes(next, entry));
+    const isChangedRace = isRace && next?.isRace && !fits(next) && (!entry || precedes(next, entry)) && !this.#isSkipped(next);
     if (hasOldSignal || (isChangedRace && this.#journal.progress.keptWinner(next.steps, wanted) !== undefined)) entry = next;
     let number = entry?.number ?? series.lowest;
     // By position, since a duration may be computed. But another signal's step is never this wait's: a strict run
@@ -126,6 +129,15 @@ export class Repeats {
     for (taken.add(number); taken.has(series.lowest); ) series.lowest++;
     const twin = (same && unused.find(isSame)) ?? (previous && isSame(previous) ? previous : undefined);
     return { name: numbered(given, number), twin: twin?.steps[0], own: entry?.steps[0], isRenamed: hasOldSignal };
+  }
+
+  /**
+   * Whether this run has gone past a race without asking for it. Without `strict`, unchanged code does that if the race was part
+   * of handling an error that no longer occurs.
+   */
+  #isSkipped({ steps }: Entry): boolean {
+    const winner = steps.find(({ state }) => state !== "withdrawn");
+    return !this.#journal.isStrict && (winner?.order ?? Infinity) < this.#turns.latest;
   }
 
   /** If the handler itself has chosen a name like "order#17", that isn't a repeat of "order". */

@@ -50,7 +50,7 @@ export class Replay {
     this.#job = job;
     this.journal = new Journal(job, isStrict);
     this.attempts = new Attempts(this.journal);
-    this.planner = new Planner(job, this.journal, this.warnings);
+    this.planner = new Planner(job, this.journal, this.turns, this.warnings);
   }
 
   // Steps with a function

@@ -12,6 +12,8 @@ export interface Turn {
 export class TurnQueue {
   /** The order of the latest step of an earlier run that has had its turn. */
   reached = -Infinity;
+  /** Likewise, of any recorded step. */
+  latest = -Infinity;
   /** The outcomes that need a request first. Nothing may overtake them. */
   holds = 0;
   /** The next is last. */
@@ -36,6 +38,7 @@ export class TurnQueue {
   next(): (() => void) | undefined {
     const next = this.holds === 0 ? this.#queue.pop() : undefined;
     if (next?.turn.isReplay) this.reached = Math.max(this.reached, next.turn.order);
+    if (next && next.turn.order < Infinity) this.latest = Math.max(this.latest, next.turn.order);
     return next?.resume;
   }
 }
