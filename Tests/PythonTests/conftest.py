@@ -52,6 +52,13 @@ def app(direct):
     return jobboard.App()
 
 
+@pytest.fixture
+def strict_app(direct):
+    """Its failed steps and jobs are retried at once."""
+    direct.configure(first_backoff=0)
+    return jobboard.App(strict=True)
+
+
 class Project:
     """A folder with a user's files, and the processes that run in it."""
 

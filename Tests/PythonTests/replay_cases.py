@@ -10,12 +10,13 @@ from jobboard.models import Job
 
 FOLDER = Path(__file__).parents[1] / "Conformance/transcripts/replay"
 _EPOCH = datetime(2027, 1, 1, tzinfo=timezone.utc)
-_CLAIM = ("format", "has", "inbox")
+_CLAIM = ("format", "has", "inbox", "strict")
 #: The tests of a library may go by its messages, which the library itself must not.
 _REASONS = {
     "is used twice": "used_twice",
     "was recorded as": "changed",
     "couldn't store its result": "unstored",
+    "is ambiguous": "ambiguous",
     "format": "unsupported",
 }
 
@@ -38,7 +39,7 @@ def cases_in(paths):
 
 SHARED = cases_in(sorted(FOLDER.glob("*.txt")))
 DIFFERENCES = cases_in(FOLDER.glob("python/differences.txt"))
-OWN = cases_in([FOLDER / "python/own.txt"])
+OWN = cases_in([FOLDER / "python/own.txt", FOLDER / "python/strict.txt"])
 
 
 def parsed(line):
@@ -74,6 +75,8 @@ def _step(number, name, kind, state, options):
         step["until"] = _time(began + int(options["ms"]) / 1000)
     if kind == "signal":
         step["signal"] = options.get("signal", name.partition("#")[0])
+    if "attempt_of" in options:
+        step["attempt_of"] = options["attempt_of"]
     if "race" in options:
         step["race"] = int(options["race"])
     if "job" in options:
@@ -95,7 +98,10 @@ def claim(entries):
         steps = [step | {"order": None, "digest": None} for step in steps]
     signals = [{"name": words[0], "value": json.loads(options["value"])} for verb, words, options in lines if verb == "inbox"]
     fields = {"uuid": "1", "name": "flow", "board": "main", "fence": 1, "owner": "worker"}
-    return Job.from_json(fields | {"steps": steps, "signals": signals, "steps_version": 2 if is_format_5 else 1})
+    job = Job.from_json(fields | {"steps": steps, "signals": signals, "steps_version": 2 if is_format_5 else 1})
+    if strict := next((words or ["begun"] for verb, words, _ in lines if verb == "strict"), None):
+        vars(job).update(strict=None if strict == ["old"] else "begun", steps_version=3)
+    return job
 
 
 def value_text(values):

@@ -29,6 +29,7 @@ What is said of clusters "before format 4" holds until an upgrade from 0.3.0 is 
 | `JobRef` | a `Job`, `JobHandle`, `Claim` or uuid |
 | `Exceptions` | an exception class, or a list of them |
 | `Boards` | a list of names, or a dict of names and weights |
+| `Source` | a path, or a list of jobs or of their JSON values |
 | `MakesJobs` | a task |
 | `File` | a path |
 | `M`, `H` | the middleware or hook that was passed |
@@ -179,6 +180,7 @@ def page():
     sections = {
         "Job options": typed(jobboard.JobOptions),
         "Task options": typed(jobboard.TaskOptions, *parameters(jobboard.App.task), *run_options),
+        "Step options": typed(jobboard.StepOptions),
         "Schedule options": typed(jobboard.ScheduleOptions),
         "Backoff": constructor(jobboard.Backoff),
         "Retry": constructor(jobboard.Retry),

@@ -7,6 +7,7 @@ from jobboard import errors
 from jobboard._core.steps import NewStep
 from jobboard._replay.branch import Asking, Branch, digest_after
 from jobboard._replay.history import STEPS
+from jobboard._replay.mismatches import reason_of
 from jobboard._replay.replay import Replay
 from jobboard.models import Step
 from replay_cases import DIFFERENCES, OWN, SHARED, child, claim, events, member, parsed, refusal, value_text
@@ -18,7 +19,8 @@ class Player:
     """Stands in for the handler's threads and for the cluster. Each event is a method that yields the core's answers."""
 
     def __init__(self, job):
-        self.replay = Replay(job, {STEPS: {}})
+        self.is_strict = job.steps_version == 3
+        self.replay = Replay(job, {STEPS: {}}, is_strict=self.is_strict)
         self.history = self.replay.history
         self.current = Branch(is_coroutine=False, is_handler=True, is_one_branch=True)
         self.branches = {}
@@ -33,7 +35,7 @@ class Player:
         try:
             answers += getattr(self, f"on_{verb}")(*words, **options) or ()
         except errors.JobboardError as error:
-            answers.append(refusal(error))
+            answers.append("hold" if self.is_strict and reason_of(error) else refusal(error))
         answers += [f"warn {notice.subject}" for notice in self.replay.notices]
         self.replay.notices.clear()
         return sorted(answers)
@@ -46,8 +48,13 @@ class Player:
         self.current = self.branches.setdefault(name, new)
 
     def on_step(self, name, keep=None):
-        self.running[name] = self.current, bool(keep)
-        if (step := self.replay.step(name, *self.running[name], False)) is None:
+        self.running[name] = self.current, bool(keep) or self.is_strict
+        step = self.replay.step(name, *self.running[name], False)
+        if step is None and (pause := self.replay.attempts.pending(name)):
+            self.end_step(name)
+            yield f"wait {pause}"
+        elif step is None:
+            self.replay.has_run_step = True
             self.replay.versions.warn_of_older_code()
             self.replay.admit_result(name, self.history.has_own_place(name), False)
             yield f"run {name}"
@@ -70,6 +77,12 @@ class Player:
         if self.running[name][1]:
             self.history.note_result(NewStep.error(name, "Declined", "no"), "failed")
             yield f"record {name} error"
+        self.end_step(name)
+
+    def on_failed(self, name):
+        attempts = self.replay.attempts
+        attempts.note(name, new := attempts.new(name))
+        yield f"record {new.name} attempt count={attempts.count(name)}"
         self.end_step(name)
 
     def on_version(self, name):
@@ -142,7 +155,9 @@ class Player:
             yield self.outcome(wait)
 
     def on_idle(self):
-        if self.replay.suspend():
+        if self.replay.suspend() and self.replay.reason_to_hold():
+            yield "hold"
+        elif self.replay.awaited:
             yield from self.records(new for wait in self.replay.awaited for new in wait.missing)
             names, needs_all = self.replay.suspension()
             yield " ".join(["suspend", *(["any"] if not needs_all else ["all"] if len(names) > 1 else []), *names])

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from jobboard._context import Reject, Retry
     from jobboard._handle import JobHandle
     from jobboard._members import Call, Sleep, WaitFor
-    from jobboard._rules import Backoff, TaskOptions
+    from jobboard._rules import Backoff, StepOptions, TaskOptions
     from jobboard._waits import Suspended
     from jobboard._worker.worker import Worker
     from jobboard._workflows.context import Context, current
@@ -67,6 +67,7 @@ __all__ = [
     "ScheduleOptions",
     "Session",
     "Sleep",
+    "StepOptions",
     "Suspend",
     "Suspended",
     "Task",

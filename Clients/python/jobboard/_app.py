@@ -21,12 +21,13 @@ from jobboard._core.posts import JobOptions, NewJob, Post
 from jobboard._core.security import Credentials, File
 from jobboard._core.values import Duration, board_name
 from jobboard._handle import JobHandle
-from jobboard._rules import DEFAULT, Rules, RunOptions, TaskOptions, checked, warn_once, with_hook
+from jobboard._rules import DEFAULT, STRICT, Rules, RunOptions, TaskOptions, checked, warn_once, with_hook
 from jobboard._task import TaskSchedule as TaskSchedule
 from jobboard._task import current_trace
 from jobboard._tasks import signatures
 from jobboard._tasks.arguments import bind_details, by_name
 from jobboard._tasks.definitions import redefine
+from jobboard._tasks.post_hooks import apply_hooks
 from jobboard._tasks.run_state import in_thread
 from jobboard._workflows.context import Context
 from jobboard.errors import Forgotten, InvalidArgument, NotFound
@@ -48,6 +49,7 @@ class App:
     """A set of tasks. The environment and files are read when its client is first used.
 
     `convert`: the default for the tasks' option of that name.
+    `strict`: likewise. Set it in every new app.
 
     The other arguments are those of `Client`.
     """
@@ -57,6 +59,7 @@ class App:
     _stand_in: ClassVar[Callable[[str | None], str] | None] = None
     #: Added to the log line for a job whose name is unknown.
     _unknown_advice = ""
+    _strict = _has_strict_task = False
 
     def __init__(
         self,
@@ -68,6 +71,7 @@ class App:
         token: str | None = None,
         token_file: File | None = None,
         convert: bool = False,
+        strict: bool = False,
     ) -> None:
         self.tasks: dict[str, Task[..., Any]] = {}
         self._middleware: list[Middleware] = []
@@ -77,7 +81,8 @@ class App:
         #: What this process has set without naming the schedule, by board and task.
         self._unnamed_schedules: dict[tuple[str, str], object] = {}
         self._urls, self._board, self._timeout = urls, None if board is None else board_name(board), timeout
-        self._credentials, self._convert = Credentials(tls_ca, token, token_file), convert
+        self._credentials, self._convert, self._strict = Credentials(tls_ca, token, token_file), convert, strict
+        self._has_strict_task = strict and type(self).handler is not App.handler
         self._client: Client | None = None
         self._async_client: AsyncClient | None = None
 
@@ -142,13 +147,14 @@ class App:
         if unknown := job_options.keys() - TaskOptions.__annotations__.keys():
             known = ", ".join([*RunOptions.__annotations__, *JobOptions.__annotations__])
             raise TypeError(f"unknown job option {unknown.pop()!r}; the options of a task are {known}")
-        rules = Rules.take(job_options, self._convert)
+        rules = Rules.take(job_options, self._convert, self._strict)
 
         def register(function: Callable[_P, _R]) -> Task[_P, _R]:
             task = Task(self, function, name, rules).using(board=board, **cast(JobOptions, job_options))
             if (earlier := self.tasks.get(task.name)) is not None:
                 redefine(earlier, task)
             self.tasks[task.name], self._task_boards[task.board] = task, None
+            self._has_strict_task |= rules.strict
             return task
 
         return register if function is None else register(function)
@@ -198,10 +204,10 @@ class App:
         """What to call for a job. None if its name is unknown: the worker then returns the job without a failure."""
         if (task := self.tasks.get(job.name)) is None:
             return None
-        return bind_details(job, task.function, task._converter)
+        return bind_details(job, task.function, task._converter, task._signature)
 
     def _rules_for(self, job: Job) -> Rules:
-        return DEFAULT if (task := self.tasks.get(job.name)) is None else task._rules
+        return task._rules if (task := self.tasks.get(job.name)) is not None else STRICT if self._strict else DEFAULT
 
     def _middleware_for(self, job: Job) -> list[Middleware]:
         return self._middleware
@@ -217,14 +223,7 @@ class App:
         is_chosen = "traceparent" in options
         trace = options.setdefault("traceparent", current_trace())
         if self._post_hooks:
-            if options.get("tags") is not None:
-                # A hook may append to it.
-                options["tags"] = values.strings(options["tags"] or ())
-            post = Post(name, target := self._client_for(board).board, details, options)
-            for hook in self._post_hooks:
-                hook(post)
-            if (post.name, post.board) != (name, target):
-                raise InvalidArgument(f"a hook for posts can change the details and options of {name}, but not its name or board")
+            apply_hooks(self._post_hooks, post := Post(name, self._client_for(board).board, details, options))
             details, options = post.details, post.options
         try:
             job = NewJob(name, details, **options)
@@ -272,7 +271,7 @@ class Task(Generic[_P, _R]):
         self.origin = f"{function.__module__}.{getattr(function, '__qualname__', self.name)}"
         self._options: JobOptions = {}
         self._rules = rules
-        self._converter = _convert.Converter(function) if rules.convert else None
+        self._converter = _convert.Converter(function, sends_defaults=rules.strict) if rules.convert else None
         #: Gets an entry when another function takes the name. The variants of `using` share it.
         self._replaced: list[str] = []
         self._signature = signatures.for_binding(function)

@@ -148,3 +148,24 @@ class BulkNotice(Model):
     text: str
     #: How many notices of this kind were left out after this one.
     more: int
+
+
+@dataclass(frozen=True, kw_only=True)
+class SessionSummary(Model):
+    session: int
+    who: str
+    ttl: float = field(metadata=_seconds("ttl_ms"))
+    claims: int
+    opened_on: datetime = field(metadata=_TIME)
+    silent: float | None = field(metadata=_seconds("silent_ms"))
+
+
+@dataclass(frozen=True, kw_only=True)
+class Entity(Model):
+    kind: str
+    name: str
+    board: str | None
+    session: int
+    who: str
+    registered_on: datetime = field(metadata=_TIME)
+    details: Any

@@ -82,6 +82,10 @@ def _parser() -> argparse.ArgumentParser:
     parser.add_argument("app", metavar="MODULE[:APP]", help="where the app is, such as tasks:app")
     parser.add_argument("--url", help="the nodes, separated by commas (default: the app's, JOBBOARD_URL or 127.0.0.1:7301)")
     command.add_arguments(parser)
+    checks = "run no job, but list the strict jobs that this code would hold, and exit with 1 if there are any. It writes nothing"
+    parser.add_argument("--check", action="store_true", help=f"{checks} and runs no step, but the code between steps does run")
+    source = "like --check, for the jobs in a file with the output of 'jobboard list --with-steps -o json'"
+    parser.add_argument("--check-file", metavar="FILE", help=source)
     levels = ["debug", "info", "warning", "error"]
     parser.add_argument("--log-level", type=str.lower, choices=levels, default="info", help="what to log, also for tasks")
     parser.add_argument("--version", action="version", version=jobboard.__version__)
@@ -132,6 +136,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
     is_supervised = arguments is None or options.processes > 1
     try:
         set_up_logs = functools.partial(logs.configure, options.log_level, has_level)
+        if options.check or options.check_file is not None:
+            return command.check(load, set_up_logs, options)
         return command.work(load, set_up_logs, options, [sys.executable, *again] if is_supervised else None)
     except JobboardError as error:
         print(f"jobboard-worker: {without_tokens(str(error))}", file=sys.stderr)

@@ -52,6 +52,8 @@ class Type:
 
     #: The task's function, which may ask which fields of a model are set.
     reader: object = None
+    #: For a strict task: a model that doesn't choose sends all its fields.
+    sends_defaults = False
 
     def __init__(self, kind: Any, what: str) -> None:
         require_pydantic()
@@ -97,10 +99,11 @@ class Type:
         Only an argument has `old_forms`. `guessed`: the unset fields that are sent although they could be omitted.
         """
         pairs = list(_pairs(value, arrived := self.load(plain), self._what))
-        changes = [(pair[0], change) for pair in pairs if (change := _change(*pair))]
+        changes = [(pair[0], change) for pair in pairs if (change := _change(*pair, self.sends_defaults))]
         if changes and omits_unset:
             unset = [(new, name) for old, new, _ in pairs for name in _fields(old) if _has_default(old, name)]
-            omitted = [(model, name) for model, name in unset if defaults.is_omitted(type(model), name, self.reader)]
+            is_omitted = functools.partial(defaults.is_omitted, task=self.reader, sends_defaults=self.sends_defaults)
+            omitted = [(model, name) for model, name in unset if is_omitted(type(model), name)]
             sent = {(type(model), name) for model, name in unset} - {(type(model), name) for model, name in omitted}
             if (lean := self._without(omitted, value, arrived, sent)) is not None:
                 plain, changes = lean, []
@@ -203,7 +206,7 @@ def _are_equal(first: Any, second: Any) -> bool | None:
     return None
 
 
-def _change(sent: Any, arrived: Any, path: str) -> str | None:
+def _change(sent: Any, arrived: Any, path: str, sends_defaults: bool) -> str | None:
     """What JSON has altered, without the parts. Another type is an error: a subclass, a twin in a union, a date under `Any`."""
     kind, is_text = type(sent).__name__, isinstance(arrived, str) and not isinstance(sent, str | bytes)
     if type(arrived) is not type(sent) and (_fields(sent) or dataclasses.is_dataclass(sent) or is_text):
@@ -212,8 +215,9 @@ def _change(sent: Any, arrived: Any, path: str) -> str | None:
     if isinstance(sent, Mapping) and isinstance(arrived, Mapping):
         if any(isinstance(new, str) and not isinstance(old, str) for old, new in zip(sent, arrived, strict=False)):
             raise InvalidArgument(f"{path} has keys that would arrive as text; annotate their type")
-    elif _fields(sent) and (names := arrived.model_fields_set - sent.model_fields_set) and defaults.choice(type(sent)) != "send":
-        return f"unset fields of {kind} arrive as set: {', '.join(sorted(names))}"
+    elif _fields(sent) and (names := arrived.model_fields_set - sent.model_fields_set):
+        if defaults.choice(type(sent), sends_defaults) != "send":
+            return f"unset fields of {kind} arrive as set: {', '.join(sorted(names))}"
     elif hasattr(getattr(sent, "tzinfo", None), "key") and getattr(arrived, "tzinfo", None) != sent.tzinfo:
         return "a time zone arrives as a fixed offset"
     # An iterator differs from any other.
@@ -247,14 +251,17 @@ def result_of(function: Callable[..., Any], what: str) -> Type:
 class Converter:
     """For one task. Annotations are resolved at their first use, when the names in them are defined."""
 
-    def __init__(self, function: Callable[..., Any], takes_context: bool = False) -> None:
+    def __init__(self, function: Callable[..., Any], takes_context: bool = False, *, sends_defaults: bool = False) -> None:
         require_pydantic()
         self._function = function
+        self._sends_defaults = sends_defaults
         self.signature = inspect.Signature(list(signatures.for_binding(function).parameters.values())[takes_context:])
 
     @functools.cached_property
     def result(self) -> Type:
-        return result_of(self._function, "the result")
+        kind = result_of(self._function, "the result")
+        kind.sends_defaults = self._sends_defaults
+        return kind
 
     @functools.cached_property
     def _types(self) -> dict[object, Type]:
@@ -265,7 +272,7 @@ class Converter:
             # In the order of the kinds, which is that of a signature.
             keys = ((index,), (index, name), (int,), (name,), (str,))[each.kind]
             found |= dict.fromkeys(keys, kind := annotated(self._function, resolved[name].annotation, name))
-            kind.reader = self._function
+            kind.reader, kind.sends_defaults = self._function, self._sends_defaults
         return found
 
     def _apply(self, change: Callable[[Type, Any], Any], args: Sequence[Any], kwargs: Mapping[str, Any]) -> Arguments:

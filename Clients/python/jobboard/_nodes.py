@@ -99,6 +99,8 @@ class Nodes:
             self._cleanup.callback(shutil.rmtree, folder, ignore_errors=True)
         self.folder, self.settings = folder, {"cluster": "test", **settings}
         self.environment = inherited_environment()
+        #: For `jobboard serve`.
+        self.options: list[str] = []
         #: The entries of the cluster file.
         self.nodes: dict[int, dict[str, Any]] = {}
         self.running: dict[int, subprocess.Popen[Any]] = {}
@@ -173,7 +175,7 @@ class Nodes:
         return done
 
     def serve_arguments(self, node: int) -> list[object]:
-        return ["serve", "--config", "cluster.json", "--node", node, "--data", f"n{node}"]
+        return ["serve", "--config", "cluster.json", "--node", node, "--data", f"n{node}", *self.options]
 
     def launch(self, node: int, *options: object, program: str | None = None) -> subprocess.Popen[Any]:
         """Starts a node without waiting for it."""

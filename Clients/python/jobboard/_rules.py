@@ -57,17 +57,20 @@ class RunOptions(TypedDict, total=False):
     retry_on: Exceptions | None
     reject_on: Exceptions | None
     convert: bool | None
+    strict: bool | None
 
 
 class TaskOptions(JobOptions, RunOptions, total=False):
     """The options of `App.task`. It also takes all `JobOptions`, as defaults for the task's jobs.
 
-    `timeout`: how long a run may take before it is ended as a failure. It also sets a slightly longer `max_run`.
+    `timeout`: how long each step, and the code between two, may take before that is a failure. Without `strict`, it limits the
+      whole run, and also sets a slightly longer `max_run`.
     `isolated`: run each job alone in a process, which can be interrupted at once. Default: False.
     `backoff`: the delay after a failure; a duration is used as it is. Default: the board's backoff.
     `retry_on`: the only exceptions that are retried; others trash the job. A timeout is retried regardless. Default: all.
     `reject_on`: exceptions that trash the job, even if `retry_on` has them. Both look inside exception groups.
     `convert`: convert the arguments and the result by their annotations, with pydantic. Default: the app's.
+    `strict`: follow the rules of strict apps, which need format 6. Default: the app's.
 
     Type conversion:
     - With `convert`, the names in annotations must exist at the top level of the task's module at run time. A parameter without
@@ -80,6 +83,8 @@ class TaskOptions(JobOptions, RunOptions, total=False):
       `handle.job.result` has the JSON.
 
     Defaults of models:
+    - With `strict`, every field is sent, unless the model has `__jobboard_defaults__ = "omit"`. The rest of this list is for
+      other tasks.
     - An unset field is left out of arguments and of steps' results, so that a partial update arrives as one. The worker fills in
       its own default, which a worker in another language lacks. A post warns once of that, unless the default is None.
     - A default is sent if the class's source computes it, as with `os.environ["CURRENCY"]`, unless it is named like a secret
@@ -93,6 +98,7 @@ class TaskOptions(JobOptions, RunOptions, total=False):
       defaults, and "omit" leaves out computed ones too. Dataclasses always send all fields.
 
     Changing types:
+    - A strict job that has steps is held while its details or a recorded result don't fit the annotations.
     - During a deployment, a worker may get details or a stored step that don't fit its annotations. With `convert`, it returns
       the job to the board for 10 s without counting a failure. The 360th time in a row, it trashes the job instead.
     - A job without `max_failures` is taken to come from another program. Its details wait for another worker only if they have an
@@ -112,23 +118,25 @@ class Rules:
     retry_on: tuple[type[BaseException], ...] | None = None
     reject_on: tuple[type[BaseException], ...] = ()
     convert: bool = False
+    strict: bool = False
 
     @staticmethod
-    def take(options: dict[str, Any], convert: bool = False) -> Rules:
+    def take(options: dict[str, Any], convert: bool = False, strict: bool = False) -> Rules:
         """Checks the `RunOptions` among the options, and removes them."""
-        timeout, isolated, backoff, retry_on, reject_on, converts = (options.pop(key, None) for key in RunOptions.__annotations__)
+        timeout, isolated, backoff, retry_on, reject_on, *flags = (options.pop(key, None) for key in RunOptions.__annotations__)
         if timeout is not None and not 0 < (timeout := values.seconds(timeout, "timeout")) < math.inf:
             raise InvalidArgument("timeout must be above 0 and finite; omit it for no limit")
         if backoff is not None and not isinstance(backoff, Backoff):
             backoff = (values.milliseconds(backoff, "backoff") or 0) / 1000
         retried = None if retry_on is None else classes(retry_on, "retry_on")
         rejected = () if reject_on is None else classes(reject_on, "reject_on")
-        return Rules(timeout, bool(isolated), backoff, retried, rejected, convert if converts is None else bool(converts))
+        convert, strict = (usual if own is None else bool(own) for own, usual in zip(flags, (convert, strict), strict=True))
+        return Rules(timeout, bool(isolated), backoff, retried, rejected, convert, strict)
 
     @property
     def max_run(self) -> float | None:
         """The cluster's limit. The worker's comes first, since it knows the stack; the margin is for starting a process."""
-        return None if self.timeout is None else min(1.05 * self.timeout + 15, _LONGEST_RUN)
+        return None if self.timeout is None or self.strict else min(1.05 * self.timeout + 15, _LONGEST_RUN)
 
     def delay(self, failures: int) -> float | None:
         """None leaves it to the board."""
@@ -144,6 +152,22 @@ class Rules:
 
 
 DEFAULT = Rules()
+STRICT = Rules(strict=True)
+
+
+class StepOptions(TypedDict, total=False):
+    """The options of a strict task's `Context.step`. None is the same as omitting one.
+
+    `attempts`: how often the function may fail before its error is recorded. Default: the job's `max_failures`, or 20.
+    `backoff`: the delay after a failure, in which the job is suspended. Default: the task's, or else the board's.
+    `timeout`: how long an attempt may take before it is asked to stop. Default: the task's.
+    `reject_on`: exceptions that are recorded without another attempt. Default: the task's.
+    """
+
+    attempts: int | None
+    backoff: Backoff | Duration | None
+    timeout: Duration | None
+    reject_on: Exceptions | None
 
 
 def classes(given: Exceptions, what: str) -> tuple[type[BaseException], ...]:

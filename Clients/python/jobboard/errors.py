@@ -152,6 +152,6 @@ class JobCancelled(JobFailed):
 
 
 class StepFailed(JobboardError):
-    """A step has raised one of its `keep_on`, in this run or an earlier one. `details` has that error's `type` and `message`."""
+    """A step has failed for good, in this or an earlier run. `details` has its error's `type`, `message` and any `details`."""
 
     _jobboard_is_final = True

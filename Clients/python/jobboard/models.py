@@ -10,6 +10,7 @@ from typing import Any, Literal
 from jobboard._board_models import Board as Board
 from jobboard._board_models import BoardSettings as BoardSettings
 from jobboard._board_models import BulkNotice as BulkNotice
+from jobboard._board_models import Entity as Entity
 from jobboard._board_models import Group as Group
 from jobboard._board_models import GroupPolicy as GroupPolicy
 from jobboard._board_models import Pause as Pause
@@ -17,6 +18,7 @@ from jobboard._board_models import Rate as Rate
 from jobboard._board_models import Schedule as Schedule
 from jobboard._board_models import ScheduleOutcome as ScheduleOutcome
 from jobboard._board_models import ScheduleTimes as ScheduleTimes
+from jobboard._board_models import SessionSummary as SessionSummary
 from jobboard._model import _TIME, _many, _read, _seconds
 from jobboard._model import Model as Model
 
@@ -25,7 +27,8 @@ Priority = Literal["VERY_HIGH", "HIGH", "NORMAL", "LOW", "VERY_LOW"]
 
 # Pickles must name this module, where earlier releases look for the classes.
 for _class in (
-    Model, Board, BoardSettings, BulkNotice, Group, GroupPolicy, Pause, Rate, Schedule, ScheduleOutcome, ScheduleTimes,
+    Model, Board, BoardSettings, BulkNotice, Entity, Group, GroupPolicy, Pause, Rate, Schedule, ScheduleOutcome, ScheduleTimes,
+    SessionSummary,
 ):
     _class.__module__ = __name__
 
@@ -82,6 +85,12 @@ class Step(Model):
     unhandled: bool = False
     #: It was recorded after its run was cancelled. It is there for `on_trash`, and the job's next run repeats it.
     late: bool = False
+    #: A strict job has begun another step after it got this error.
+    handled: bool = False
+    #: How long its function ran, if a strict worker has recorded it.
+    duration: float | None = field(default=None, metadata=_seconds("duration_ms"))
+    #: It is the sleep after a failed attempt of this step, and `value` is the error.
+    attempt_of: str | None = None
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -101,6 +110,15 @@ class Suspension(Model):
     step: Step = field(metadata=_read(Step.from_json))
     count: int
     all: bool
+
+
+@dataclass(frozen=True, kw_only=True)
+class Hold(Model):
+    """Why a strict worker couldn't go on with a job, and how often in a row."""
+
+    reason: str
+    since: datetime = field(metadata=_TIME)
+    count: int
 
 
 @dataclass(frozen=True, kw_only=True, repr=False)
@@ -175,8 +193,11 @@ class Job(Model):
     overcome_failures: int = 0
     #: The signals that were still in the inbox when it was consumed.
     lost_signals: int = 0
-    #: 2 while a worker that knows `first` and `continue_with` holds it, from format 5 on.
+    #: 2 while a worker that knows `first` and `continue_with` holds it, from format 5 on; 3 if it is strict, from format 6 on.
     steps_version: int | None = None
+    #: Strict workers have recorded its steps, or only those can get it.
+    strict: Literal["begun", "required"] | None = None
+    held: Hold | None = field(default=None, metadata=_read(Hold.from_json))
     #: From `restore` and `purge`: what that means for the job's workflow.
     warnings: tuple[str, ...] = field(default=(), metadata=_read(tuple))
 
@@ -321,24 +342,3 @@ class BulkPreview(Model):
     lost_ranges: tuple[LostRange, ...] = field(default=(), metadata=_many(LostRange))
     warnings: tuple[BulkNotice, ...] = field(default=(), metadata=_many(BulkNotice))
     refusals: tuple[BulkNotice, ...] = field(default=(), metadata=_many(BulkNotice))
-
-
-@dataclass(frozen=True, kw_only=True)
-class SessionSummary(Model):
-    session: int
-    who: str
-    ttl: float = field(metadata=_seconds("ttl_ms"))
-    claims: int
-    opened_on: datetime = field(metadata=_TIME)
-    silent: float | None = field(metadata=_seconds("silent_ms"))
-
-
-@dataclass(frozen=True, kw_only=True)
-class Entity(Model):
-    kind: str
-    name: str
-    board: str | None
-    session: int
-    who: str
-    registered_on: datetime = field(metadata=_TIME)
-    details: Any

@@ -35,3 +35,12 @@ def replicated_job_board() -> Iterator[TestBoard]:
         pytest.skip("three nodes need the server: put the jobboard program on PATH, or set JOBBOARD_PROGRAM")
     with LocalCluster(3) as cluster, TestBoard(cluster) as board:
         yield board
+
+
+@pytest.fixture
+def timed_job_board() -> Iterator[TestBoard]:
+    """Like `job_board`, on a node of its own with a test clock, for `advance()` and `now()`."""
+    if find_program() is None:
+        pytest.skip("a test clock needs the server: put the jobboard program on PATH, or set JOBBOARD_PROGRAM")
+    with LocalCluster(test_clock=True) as cluster, TestBoard(cluster) as board:
+        yield board

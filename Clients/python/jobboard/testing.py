@@ -4,7 +4,7 @@
         ...
 
 The fixture `job_board` is a `TestBoard` on one node, or on the cluster at JOBBOARD_URL if the `jobboard` program is not
-installed. `replicated_job_board` has three nodes of its own.
+installed. `replicated_job_board` has three nodes of its own, and `timed_job_board` one with a test clock.
 """
 
 from __future__ import annotations
@@ -16,6 +16,7 @@ import subprocess
 import threading
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager, suppress
+from datetime import datetime
 from functools import partial
 from typing import Any
 from uuid import uuid4
@@ -27,6 +28,7 @@ from jobboard._core.cluster import default_board
 from jobboard._core.security import CA_VARIABLE, TOKEN_VARIABLE
 from jobboard._core.values import Duration
 from jobboard._handle import JobHandle
+from jobboard._model import _time
 from jobboard._nodes import Failure, Nodes, find_executable, inherited_environment, wait_for
 from jobboard._worker.worker import MAX_BOARDS, Worker
 from jobboard.errors import JobboardError, NotFound, Unauthorized, Unavailable
@@ -59,13 +61,14 @@ class LocalCluster:
     `size`: the number of nodes.
     `program`: the server. Default: JOBBOARD_PROGRAM, the package jobboard-server, or `jobboard` on the path.
     `secure`: with TLS and tokens. `tls_ca` is then their CA file, and `token_file` has a token with the role admin.
+    `test_clock`: a single node whose time `TestBoard.advance` can move.
     """
 
-    def __init__(self, size: int = 1, program: str | None = None, *, secure: bool = False) -> None:
+    def __init__(self, size: int = 1, program: str | None = None, *, secure: bool = False, test_clock: bool = False) -> None:
         found = program or find_program()
         if found is None:
             raise FileNotFoundError("the jobboard program is not installed; put it on PATH, or set JOBBOARD_PROGRAM")
-        self.program, self.size, self.secure = found, size, secure
+        self.program, self.size, self.secure, self.test_clock = found, size, secure, test_clock
         self.tls_ca = self.token_file = ""
         self.urls: list[str] = []
         #: The running nodes by their number, from 1.
@@ -74,6 +77,7 @@ class LocalCluster:
     def __enter__(self) -> LocalCluster:
         # Small segments, since a node allocates two in advance.
         self._nodes = nodes = Nodes(self.program, self.size, segment_bytes=8 << 20)
+        nodes.options = ["--test-clock"] if self.test_clock else []
         self.folder, self.processes = nodes.folder, nodes.running
         try:
             if self.secure:
@@ -224,9 +228,9 @@ class TestBoard:
     ) -> None:
         """Runs jobs, follow-ups and children until none has been ready for `idle`. A failed job first waits out its backoff.
 
-        With `skip_sleeps`, sleeps end at once. With `skip_timeouts`, a `wait_for` with a time limit times out at once, unless
-        its signal was sent before. So does a `first` with a `Sleep` beside other waits. Both apply only to those that begin
-        during this call.
+        With `skip_sleeps`, sleeps and the backoffs of steps end at once. With `skip_timeouts`, a `wait_for` with a time limit
+        times out at once, unless its signal was sent before. So does a `first` with a `Sleep` beside other waits. Both apply only
+        to those that begin during this call.
 
         To wait for delayed jobs, raise `idle`. Send signals before or between calls. Tasks run in threads of the test's process,
         so `isolated` has no effect and a `timeout` can't stop them.
@@ -244,6 +248,30 @@ class TestBoard:
 
     def _are_neglected(self, boards: list[str]) -> bool:
         return len(boards) > MAX_BOARDS and any(self.client.using(board=board).explain_claim().job for board in self._boards())
+
+    def now(self) -> datetime:
+        """The time of the node's test clock, which also runs by itself. `datetime.now()` in a task doesn't follow it."""
+        now: datetime = _time(self._ask_clock(calls.Request("GET", "/v1/clock"))["now"])
+        return now
+
+    def advance(self, app: App, duration: Duration, *, concurrency: int = 1) -> None:
+        """Moves the test clock on, and runs jobs like `run_until_idle` before that, at each timer on the way, and at the end.
+
+        Delays, sleeps, timeouts of waits, backoffs, schedules and expiry fire in their order, on all boards of the node.
+        """
+        target: dict[str, Any] = {"by_ms": values.milliseconds(duration, "duration")}
+        self.run_until_idle(app, concurrency=concurrency)
+        is_reached = False
+        while not is_reached:
+            answer = self._ask_clock(calls.Request("POST", "/v1/clock/advance", target))
+            target, is_reached = {"to": answer["target"]}, answer["reached"]
+            self.run_until_idle(app, concurrency=concurrency)
+
+    def _ask_clock(self, request: calls.Request) -> Any:
+        try:
+            return self.client._transport.run(calls.send(self.client._cluster, request))
+        except NotFound:
+            raise JobboardError("this node has no test clock; use the fixture timed_job_board") from None
 
     def run_schedule(self, app: App, name: str) -> JobHandle[Any]:
         """Posts a schedule's job without waiting for its time, and then runs jobs like `run_until_idle`."""

@@ -18,6 +18,7 @@ from jobboard._core.requests import DENIED as DENIED
 from jobboard._core.requests import LASTING, is_of_proxy, read_answer
 from jobboard._core.requests import TRANSIENT as TRANSIENT
 from jobboard._core.requests import Request as Request
+from jobboard._core.running import check_write
 from jobboard.errors import CertificateError, Internal, JobboardError, Overloaded, TooLarge, Unauthorized, Unavailable
 
 T = TypeVar("T")
@@ -67,6 +68,8 @@ def backoff(failures: int, longest: float = 1.0) -> float:
 
 def send(cluster: Cluster, request: Request, *, timeout: float | None = None, attempt: float | None = None) -> Call[Any]:
     """Returns the answer's JSON. Tries all nodes in turn until the timeout, which counts neither waits nor transfers."""
+    if request.method != "GET":
+        check_write()
     timeout = cluster.timeout if timeout is None else timeout
     # A silent node must not use up the call.
     limit = attempt or min(timeout / 3, 3)
@@ -75,7 +78,7 @@ def send(cluster: Cluster, request: Request, *, timeout: float | None = None, at
         yield from _choose_cluster(cluster)
     end = time.monotonic() + timeout
     errors: dict[str, JobboardError] = {}
-    request.is_of_worker |= cluster.is_of_worker
+    request.steps_version = request.steps_version or cluster.steps_version
     request.is_unmarked |= end - timeout < nodes.lack_marks_until
     # Any node serves a stale read locally, and a follower notices a silent leader long before a wait is over.
     is_stale_read = request.method == "GET" and request.fields and request.fields.get("fresh") is False

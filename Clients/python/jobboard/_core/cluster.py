@@ -87,8 +87,8 @@ class Nodes:
         self.lack_exchanges_until, self.has_exchanges = 0.0, False
         #: What the last claims have shown: that jobs are large, and how many more should wait without first trying an exchange.
         self.has_large_jobs, self.claims_to_wait = False, FIRST_WAITS
-        #: A worker claims through them.
-        self.have_worker = False
+        #: Those of the workers that claim through them.
+        self.steps_versions: frozenset[int] = frozenset()
         #: Slow disks delay only writes.
         self.write_pace, self.read_pace, self.downloads = Pace(), Pace(), Downloads()
         #: The requests that have copies in flight.
@@ -170,8 +170,9 @@ class Nodes:
 class Cluster:
     """What a client's calls share."""
 
-    #: Its claims promise what only the worker keeps: it knows races and versions, and reports the end of a cancelled run.
-    is_of_worker = False
+    #: What its claims promise, if they are a worker's. 2: it knows races and versions, and reports the end of a cancelled run.
+    #: 3: it also knows the rules of strict apps.
+    steps_version = 0
 
     def __init__(
         self, urls: str | Iterable[str] | None, board: str | None, timeout: values.Duration, credentials: Credentials
@@ -194,6 +195,10 @@ class Cluster:
         other = copy.copy(self)
         other._set(self.board if board is None else board, self.timeout if timeout is None else timeout)
         return other
+
+    def promise(self, steps_version: int) -> None:
+        self.nodes.steps_versions |= {steps_version}
+        self.steps_version = steps_version
 
     def _ledgers(self) -> list[Ledger]:
         # Unlike an iterator, `valuerefs` needs no lock while other threads open sessions.

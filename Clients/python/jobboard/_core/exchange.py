@@ -18,6 +18,7 @@ from jobboard._core.cluster import Cluster
 from jobboard._core.exchange_sessions import open_session
 from jobboard._core.numbering import Sequence
 from jobboard._core.requests import is_of_proxy
+from jobboard._core.running import check_write
 from jobboard._core.security import Security
 from jobboard._core.sharing import MAX_ITEMS, Part
 from jobboard.errors import (
@@ -66,7 +67,8 @@ class Operations(Part):
     _exchange: _Exchange | None = None
     #: Where its outcomes begin in the exchange.
     _first = 0
-    is_of_worker = _has_left = _was_refused = False
+    steps_version = 0
+    _has_left = _was_refused = False
     #: They were refused as overloaded, which may have been for their key.
     _was_overloaded = False
 
@@ -78,8 +80,9 @@ class Operations(Part):
     def perform(self, cluster: Cluster, end: float) -> Call[list[Any]]:
         """Returns each operation's outcome or error, or None if it has to take its own route. Retries until `end`."""
         # The header of a worker's claim holds for the whole exchange.
-        items, nodes, self.is_of_worker = self.items, cluster.nodes, cluster.is_of_worker
-        is_alone = self.claims and (nodes.has_large_jobs or (nodes.have_worker and not self.is_of_worker))
+        items, nodes, self.steps_version = self.items, cluster.nodes, cluster.steps_version
+        is_alone = self.claims and (nodes.has_large_jobs or not nodes.steps_versions <= {self.steps_version})
+        check_write()
         results = yield from self._round(cluster, is_alone)
         for rounds in itertools.count() if self._was_refused else ():
             if self._exchange is None or self._exchange.outcomes is None:
@@ -187,7 +190,7 @@ class _Exchange(Request):
         super().__init__("POST", _PATH)
         # Claims come last: they may get what the others post, and their jobs may fill the answer.
         self.parts = parts if len(parts) == 1 else sorted(parts, key=lambda part: part.claims)
-        self.began, self._numbering, self.is_of_worker = time.monotonic(), cluster.numbering.get(), self.parts[-1].is_of_worker
+        self.began, self._numbering, self.steps_version = time.monotonic(), cluster.numbering.get(), self.parts[-1].steps_version
         self._has_claim = self.parts[-1].claims
         #: Lists of at most one item, which only one caller can take: the turn to send, and the session.
         self.vacancy: list[None] = []

@@ -12,6 +12,7 @@ from jobboard._core.calls import Call, Request, Stream
 from jobboard._core.cluster import Cluster
 from jobboard._core.jobs import pages
 from jobboard._core.posts import NewJob, deliver
+from jobboard._core.running import check_post
 from jobboard._core.values import Duration
 from jobboard.errors import Forbidden, InvalidArgument, NotFound
 from jobboard.models import Group, GroupPolicy, Job, Rate, Schedule, ScheduleTimes
@@ -191,6 +192,7 @@ def resume_schedule(cluster: Cluster, name: str) -> Call[Schedule]:
 
 def run_schedule(cluster: Cluster, name: str) -> Call[Job]:
     """Posts a schedule's job now. Raises `Duplicate` if its `overlap` doesn't allow that."""
+    check_post("a post")
     return Job.from_json((yield from calls.post_once(cluster, f"{_path(cluster, name)}/run")))
 
 

@@ -14,8 +14,8 @@ from jobboard._core.calls import Call, Request, T, log, new_key, send
 from jobboard._core.cluster import Cluster
 from jobboard._core.jobs import JobRef, uuid_of
 from jobboard._core.post_arrays import InArray
+from jobboard._core.running import check_post
 from jobboard._core.values import Duration
-from jobboard._guesses import plain_posts
 from jobboard.errors import InvalidArgument, JobboardError
 from jobboard.models import Book, Job
 
@@ -181,7 +181,7 @@ class NewJob:
 
     def _new_uuid(self) -> str:
         uuid = values.new_uuid()
-        return plain_posts.marked(uuid) if self._home is None and self.fields.get("max_failures") else uuid
+        return values.marked_uuid(uuid) if self._home is None and self.fields.get("max_failures") else uuid
 
     def _with(self, **attributes: Any) -> NewJob:
         vars(other := copy.copy(self)).update(attributes)
@@ -245,6 +245,7 @@ def post_many(cluster: Cluster, jobs: Iterable[NewJob], *, idempotency_key: str 
     answer then posts a new job if the job that held the key has finished meanwhile.
     """
     jobs = new_jobs(jobs, "post_many")
+    check_post("a post")
     if not (jobs and _integrations.wants_send_spans()):
         return (yield from _post_by_board(cluster, with_traces(jobs), idempotency_key))
     with _integrations.sending([job.fields["name"] for job in jobs], {job._board or cluster.board for job in jobs}) as span:

@@ -68,8 +68,8 @@ class Request:
     first_node: str | None = None
     #: An attempt may have had an effect without an answer.
     was_repeated: bool = field(default=False, init=False)
-    #: Its claims are a worker's; and it is for a node that refuses the mark of a default limit.
-    is_of_worker: bool = field(default=False, init=False)
+    #: That of the worker whose claims it has; and it is for a node that refuses the mark of a default limit.
+    steps_version: int = field(default=0, init=False)
     is_unmarked: bool = field(default=False, init=False)
     #: For how many seconds the current attempt gets no copy, since a tunnel may still be passing it on.
     copy_delay: float = field(default=0, init=False)
@@ -115,8 +115,8 @@ class Request:
             headers["Content-Type"] = "application/json"
             if self.may_claim:
                 headers["Jobboard-Steps"] = "1"
-                if self.is_of_worker:
-                    headers["Jobboard-Steps-Version"] = "2"
+                if self.steps_version:
+                    headers["Jobboard-Steps-Version"] = str(self.steps_version)
             if self.is_unmarked:
                 body = default_limit.unmarked(body)
         if self.key is not None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from datetime import timedelta
 from decimal import Decimal
 from numbers import Real
@@ -18,6 +18,8 @@ from jobboard.errors import InvalidArgument
 MAX_AT_ONCE = 1000
 #: A request takes no further step beyond this, which is what proxies accept.
 _MAX_BYTES = 1 << 20
+#: A strict job's step that says that it has called children in parts, so that a call may lack some of them.
+PARTS = "$parts"
 _UNFIT = re.compile("[\x00-\x1f\x7f-\x9f\ud800-\udfff]")
 
 
@@ -38,6 +40,8 @@ class NewStep:
     #: Of a child. Without a board, it is posted to its parent's.
     _is_child = False
     _board: str | None = None
+    #: Of a strict run's wait: the steps whose errors the task had got before it asked for this one.
+    _handled: Sequence[str] = ()
 
     def __init__(self, name: str, value: Any = None) -> None:
         self.name, self._value = checked_name(name), values.encode(value, "the result", values.JSON_BYTES)
@@ -88,6 +92,11 @@ class NewStep:
     def _with_digest(self, digest: str | None) -> NewStep:
         if digest is not None:
             self._item = b'%s,"digest":"%s"}' % (self._item[:-1], digest.encode())
+        return self
+
+    def _with_duration(self, seconds: float | None) -> NewStep:
+        if seconds is not None:
+            self._item = b'%s,"duration_ms":%d}' % (self._item[:-1], max(round(seconds * 1000), 1))
         return self
 
     def __repr__(self) -> str:

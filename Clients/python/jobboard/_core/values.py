@@ -117,6 +117,11 @@ def new_uuid() -> str:
     return f"{text[:8]}-{text[8:12]}-4{text[13:16]}-{'89ab'[int(text[16], 16) & 3]}{text[17:20]}-{text[20:]}"
 
 
+def marked_uuid(uuid: str) -> str:
+    """It ends with its own first digits, which says that its job was posted without a task."""
+    return uuid[:-6] + uuid[:6]
+
+
 def uuid_text(value: str | UUID) -> str:
     if type(value) is str and _UUID.fullmatch(value):
         return value

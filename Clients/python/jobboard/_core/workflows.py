@@ -11,11 +11,44 @@ from jobboard._core.calls import Call, Request, Stream
 from jobboard._core.claims import credential
 from jobboard._core.cluster import Cluster
 from jobboard._core.endings import Ending
-from jobboard._core.steps import MAX_AT_ONCE, NewStep, child_board, new_steps
-from jobboard.errors import Forbidden, InvalidArgument, JobboardError, NotFound, Overloaded, Paused, QuotaExceeded, ReadOnly
+from jobboard._core.running import check_post
+from jobboard._core.steps import MAX_AT_ONCE, PARTS, NewStep, child_board, new_steps
+from jobboard.errors import (
+    Forbidden,
+    InvalidArgument,
+    JobboardError,
+    NotFound,
+    Overloaded,
+    Paused,
+    QuotaExceeded,
+    ReadOnly,
+    Unclaimable,
+)
 from jobboard.models import Claim, Job, Step
 
 _SIGNAL_BYTES = 64 << 10
+_IS_STRICT = "_is_strict"
+
+
+def mark_strict(job: Job) -> None:
+    """For the job of a strict run. Every record that is made with it then says so."""
+    vars(job)[_IS_STRICT] = True
+
+
+def is_strict(claim: Claim | Job) -> bool:
+    return _IS_STRICT in vars(claim)
+
+
+def _strict_fields(claim: Claim | Job, steps: Iterable[NewStep] = ()) -> dict[str, Any]:
+    if not is_strict(claim):
+        return {}
+    handled = list(dict.fromkeys(name for step in steps for name in step._handled))
+    return {"strict": True, "handled": handled[:MAX_AT_ONCE] or None}
+
+
+def is_compensating(error: JobboardError) -> bool:
+    """Whether a job must wait for the `on_trash` job of a child."""
+    return isinstance(error, Unclaimable) and error.details.get("reason") == "compensating"
 
 
 def _encoded(steps: list[NewStep]) -> dict[str, bytes | None]:
@@ -35,10 +68,10 @@ class Suspend(Ending):
         # It refuses what is no claim, before that is asked for its board.
         credential(claim)
         fields = {"child_board": child_board(self._steps, claim.board), "suspend": {"all" if needs_all else "any": self._names}}
-        super().__init__(claim, "record", fields, _encoded(self._steps))
+        super().__init__(claim, "record", fields | _strict_fields(claim, self._steps), _encoded(self._steps))
 
     def _is_refused_by(self, error: JobboardError) -> bool:
-        if self._is_postponed_by(error) or (self._children and isinstance(error, NotFound)):
+        if self._is_postponed_by(error) or is_compensating(error) or (self._children and isinstance(error, NotFound)):
             return True
         return super()._is_refused_by(error) or (isinstance(error, Forbidden) and self._fields["child_board"] is not None)
 
@@ -51,7 +84,8 @@ class Suspend(Ending):
         dropped = {step.name for step in self._children[kept:]}
         others = [] if self._needs_all else [name for name in self._names if name not in dropped]
         names = dict.fromkeys([self._children[kept - 1].name, *others][:MAX_AT_ONCE])
-        return Suspend(self.claim, names, [step for step in self._steps if step.name not in dropped], needs_all=False)
+        steps = [step for step in self._steps if step.name not in dropped and step.name != PARTS]
+        return Suspend(self.claim, names, [*steps, NewStep(PARTS)] if is_strict(self.claim) else steps, needs_all=False)
 
 
 class SuspendForRace(Suspend):
@@ -71,14 +105,28 @@ class Continue(Ending):
     _fits_finish = False
 
     def __init__(self, claim: Job, details: bytes | None, unread: list[str]) -> None:
-        super().__init__(claim, "continue", {"unread": unread[:MAX_AT_ONCE] or None}, {"details": details})
+        fields = {"unread": unread[:MAX_AT_ONCE] or None} | _strict_fields(claim)
+        super().__init__(claim, "continue", fields, {"details": details})
+
+    def _is_refused_by(self, error: JobboardError) -> bool:
+        return is_compensating(error) or super()._is_refused_by(error)
 
     def _is_postponed_by(self, error: JobboardError) -> bool:
         return isinstance(error, ReadOnly | QuotaExceeded)
 
 
+class HoldJob(Ending):
+    """Ends a strict run's claim without a failure. The job is offered again with a backoff."""
+
+    _fits_finish = False
+
+    def __init__(self, claim: Claim | Job, reason: str) -> None:
+        self.reason = reason
+        super().__init__(claim, "record", {"strict": True, "hold": values.failure_text(reason)}, {})
+
+
 def _record(cluster: Cluster, claim: Claim | Job, steps: list[NewStep], *, wants_job: bool, **more: Any) -> Call[Any]:
-    fields = {**credential(claim), "child_board": child_board(steps, claim.board), **more}
+    fields = {**credential(claim), "child_board": child_board(steps, claim.board), **_strict_fields(claim, steps), **more}
     request = Request("POST", f"{jobs.path(cluster, claim)}/record", fields, _encoded(steps))
     members = {"action": "record", **jobs.identity(cluster, claim), **fields, "return": "job" if wants_job else None}
     call = exchange.send(cluster, request, values.encode_object(members, request.encoded), is_fenced=True)
@@ -107,19 +155,29 @@ def record_unhandled(cluster: Cluster, job: Job, names: list[str]) -> Call[Any]:
     return _record(cluster, job, [], wants_job=False, unhandled=names[:MAX_AT_ONCE])
 
 
-def wind_up(cluster: Cluster, job: Job | Claim, steps: list[NewStep], *, has_ended: bool = False) -> Call[Any]:
-    """For a run whose job was cancelled. Any other lost claim gets `NotClaimed`."""
+def record_handled(cluster: Cluster, job: Job, names: list[str]) -> Call[Any]:
+    """Says that the run goes on from the errors of these steps, so that a restore keeps them."""
+    for first in range(0, len(names), MAX_AT_ONCE):
+        yield from _record(cluster, job, [], wants_job=False, handled=names[first : first + MAX_AT_ONCE])
+
+
+def wind_up(
+    cluster: Cluster, job: Job | Claim, steps: list[NewStep], *, has_ended: bool = False, result: bytes | None = None
+) -> Call[Any]:
+    """For a run whose job was cancelled. Any other lost claim gets `NotClaimed`. `result`: what it has returned all the same."""
     fields = {**credential(job), "ended": has_ended or None}
-    return calls.send(cluster, Request("POST", f"{jobs.path(cluster, job)}/wind-up", fields, _encoded(steps)))
+    encoded = _encoded(steps) | {"result": result}
+    return calls.send(cluster, Request("POST", f"{jobs.path(cluster, job)}/wind-up", fields, encoded))
 
 
 def record_each(cluster: Cluster, steps: list[tuple[Job, NewStep]]) -> Call[list[bool]]:
     """Tries one exchange for results of several jobs. Says which are recorded; `record` tells why the others are not."""
     if not exchange.is_available(cluster):
         return [False] * len(steps)
-    text = b'{"action":"record","board":"%s","uuid":"%s","fence":%d,"who":%s,"steps":[%s]}'
+    text = b'{"action":"record","board":"%s","uuid":"%s","fence":%d,"who":%s,"steps":[%s]%s}'
+    mark = b"", b',"strict":true'
     items = [
-        text % (job.board.encode(), job.uuid.encode(), job.fence or 0, values.encode(job.owner), step._item)
+        text % (job.board.encode(), job.uuid.encode(), job.fence or 0, values.encode(job.owner), step._item, mark[is_strict(job)])
         for job, step in steps
     ]
     outcomes = yield from exchange.Operations(items, claim=None, is_fenced=True).perform(cluster, time.monotonic())
@@ -141,6 +199,7 @@ def steps(cluster: Cluster, job: jobs.JobRef) -> Stream[Step]:
 
 
 def _signal(cluster: Cluster, path: str, target: dict[str, str], name: str, value: Any, idempotency_key: str | None) -> Call[Job]:
+    check_post("a signal")
     encoded = {"value": None if value is None else values.encode(value, "a signal's value", _SIGNAL_BYTES)}
     key = calls.new_key() if idempotency_key is None else idempotency_key
     request = Request("POST", f"{path}/signal", {"key": target.get("key"), "name": name}, encoded, key=key)

@@ -5,14 +5,9 @@ The uuid of such a job ends with its own first digits. A tag or another field wo
 
 from __future__ import annotations
 
+from jobboard._core import values
 from jobboard.models import Job
-
-_DIGITS = 6
-
-
-def marked(uuid: str) -> str:
-    return uuid[:-_DIGITS] + uuid[:_DIGITS]
 
 
 def is_plain_post(job: Job) -> bool:
-    return bool(job.max_failures) and job.uuid[:_DIGITS] == job.uuid[-_DIGITS:]
+    return bool(job.max_failures) and job.uuid == values.marked_uuid(job.uuid)

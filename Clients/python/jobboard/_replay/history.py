@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+import functools
 import math
+import re
 import shlex
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
+from datetime import datetime
 from typing import Any
 
 from jobboard._core import values
-from jobboard._core.steps import NewStep, is_name
+from jobboard._core.steps import PARTS, NewStep, is_name
 from jobboard._replay.order import Order
 from jobboard._replay.room import Room
 from jobboard.models import Job, Step
@@ -18,6 +21,8 @@ from jobboard.models import Job, Step
 STEPS = "$steps"
 ERRORS = "$errors"
 UNSTORED = "$unstored"
+#: The libraries' own steps, which are no progress.
+INTERNAL = re.compile(r"\$(version:|schema:|attempt:|refused outcome|retry#|retry\Z|parts\Z)")
 
 
 @dataclass(slots=True, eq=False)
@@ -71,11 +76,39 @@ class History:
         self.failed_waits: list[list[str]] = []
         #: The waits that this run has sent before its end.
         self.sent: dict[str, NewWait] = {}
+        #: The steps whose errors the task has been given, and that the cluster doesn't know as handled.
+        self.raised: dict[str, None] = {}
+        #: The sleeps after failed attempts, and the mark of parts. The task never asks for these.
+        self.hidden = {step.name for step in job.steps if step.attempt_of or (step.name == PARTS and job.strict)}
 
     def claimed_steps(self) -> list[Step]:
         """The steps that earlier runs have recorded, oldest first."""
         members = self.checkpoint
-        return [*filter(None, map(self.find, [*members[STEPS], *members.get(ERRORS, ())])), *self.job.steps]
+        steps = (step for step in self.job.steps if step.name not in self.hidden)
+        return [*filter(None, map(self.find, [*members[STEPS], *members.get(ERRORS, ())])), *steps]
+
+    def note_raised(self, names: list[str]) -> None:
+        self.raised.update((name, None) for name in names if name in self.steps and not self.steps[name].handled)
+
+    def note_handled(self, names: Iterable[str]) -> None:
+        for name in names:
+            self.raised.pop(name, None)
+
+    @functools.cached_property
+    def _last_begun(self) -> tuple[datetime, int, Step] | None:
+        steps = (each for each in enumerate(self.job.steps) if each[1].state != "reopened" and not INTERNAL.match(each[1].name))
+        return max(((step.started_on, offset, step) for offset, step in steps), default=None)
+
+    @functools.cached_property
+    def _offsets(self) -> dict[str, int]:
+        return {step.name: offset for offset, step in enumerate(self.job.steps)}
+
+    def is_passed(self, step: Step) -> bool:
+        """Whether an earlier run has recorded another step after this one was settled."""
+        if step.ended_on is None or step.name not in self._offsets or self._last_begun is None:
+            return False
+        began, offset, last = self._last_begun
+        return (began, offset) > (step.ended_on, self._offsets[step.name]) and not (step.race and step.race == last.race)
 
     def find(self, name: str, *, with_errors: bool = True) -> Step | None:
         """The step that a run must not repeat."""

@@ -13,13 +13,16 @@ from collections import defaultdict, deque
 from collections.abc import Hashable, Iterator, Mapping
 from dataclasses import dataclass
 from datetime import timedelta
-from typing import NamedTuple
+from typing import NamedTuple, cast
 
 from jobboard._core import digests
 from jobboard._core.posts import NewJob
 from jobboard._replay.branch import Asking, Branch, digest_after
+from jobboard._replay.history import History
+from jobboard._replay.mismatches import Shape, described, has_changed, winner_of
 from jobboard._replay.notice import Notice
-from jobboard.models import Job, Step
+from jobboard.errors import InvalidArgument
+from jobboard.models import Step
 
 _NUMBERED = re.compile(r"(.+)#([2-9]|[1-9][0-9]+)")
 _MILLISECOND = timedelta(milliseconds=1)
@@ -53,6 +56,10 @@ class _Recorded:
 
 def member_key(step: Step) -> Hashable:
     return step.kind, step.digest if step.kind == "child" else step.signal
+
+
+def _shape(race: Want) -> Shape:
+    return [(kind, subject if kind == "signal" else None) for kind, subject in cast(Shape, race.key)]
 
 
 def members(steps: Mapping[str, Step], name: str) -> Iterator[Step]:
@@ -101,6 +108,13 @@ class _Series:
                     break
         return number
 
+    def for_other_signal(self, want: Want) -> Step | None:
+        """The next recorded wait, if it is for another signal."""
+        each = self.recorded.get(self.position)
+        if each is None or each.fits(want) or not want.kind == each.wants[0].kind == "signal" or each.step.state == "reopened":
+            return None
+        return each.step
+
     def use(self, number: int) -> int:
         self.used.add(number)
         while self.position in self.used:
@@ -111,10 +125,12 @@ class _Series:
 class Matching:
     """For one run. It adds its warnings to `notices`."""
 
-    def __init__(self, job: Job, notices: list[Notice]) -> None:
-        self._job = job
+    def __init__(self, history: History, notices: list[Notice], is_strict: bool) -> None:
+        self._history = history
+        self._job = history.job
+        self._is_strict = is_strict
         self._notices = notices
-        self._is_format_5 = (job.steps_version or 0) >= 2
+        self._is_format_5 = history.is_format_5
         self._series: dict[str, _Series] = {}
         self._warned: set[str] = set()
         #: The names of the waits that the job has passed with another signal.
@@ -172,6 +188,12 @@ class Matching:
         # Before format 5, waits have no digests.
         has_own = bool(alike) and alike[0].digest != AFTER_RENAMING and self._is_format_5
         is_alone = not (has_own or asking.has_company)
+        if alike and self._has_other_members(series.recorded.get(series.position), want, asking, alike[0]):
+            return series.position
+        if self._is_strict and not alike and (other := series.for_other_signal(want)) is not None:
+            if asking.has_company and asking.may_defer:
+                return None
+            raise has_changed(other.name, described("signal", other.signal), f"one for {want.key!r}")
         if is_alone and self._is_passed(series.recorded.get(series.position), want, branch, has_alike=bool(alike)):
             self.renamed.add(name)
             problem = f"the wait {name!r} is now for the signal {want.key!r}, but the job has passed it with another"
@@ -188,10 +210,24 @@ class Matching:
             overlap = len(alike) == 2 and (alike[0].step.ended_on is None or alike[1].step.started_on < alike[0].step.ended_on)
             if overlap or series.guessed.get(want, branch) is not branch:
                 problem = f"the wait {name!r} is ambiguous: concurrent branches use it alike, and may get each other's"
+                if self._is_strict:
+                    raise InvalidArgument(f"{problem}; give each branch its own name")
                 self._warn("ambiguous", name, f"{problem}; give each branch its own name")
             if found is not None:
                 series.guessed[want] = branch
         return number
+
+    def _has_other_members(self, race: _Recorded | None, want: Want, asking: Asking, alike: _Recorded) -> bool:
+        """Whether the job has passed this round of a loop before the race was changed, although a later round fits better."""
+        if race is None or race is alike or race.digest is not None or not want.kind == race.wants[0].kind == "race":
+            return False
+        if asking.has_company and not (asking.branch.digest is None and alike.digest):
+            return False
+        old, new = (_shape(each) for each in (race.wants[0], want))
+        winner = winner_of(list(members(self.steps, race.step.name[:-3])))
+        if old == new or winner is None or not self._history.is_passed(winner):
+            return False
+        return self._is_strict or (winner.kind, winner.signal) in new
 
     def _is_passed(self, wait: _Recorded | None, want: Want, branch: Branch, *, has_alike: bool) -> bool:
         """Whether only the recorded wait's signal differs. If another wait fits, the job must also have gone on from this one."""

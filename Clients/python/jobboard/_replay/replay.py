@@ -13,12 +13,14 @@ from jobboard._core import digests, formats
 from jobboard._core.posts import NewJob
 from jobboard._core.steps import MAX_AT_ONCE, checked_name
 from jobboard._members import Call, Member, Sleep, WaitFor
+from jobboard._replay.attempts import Attempts
 from jobboard._replay.branch import Asking, Branch
 from jobboard._replay.history import History, NewWait
 from jobboard._replay.matching import AFTER_RENAMING, NEW_THREAD, Matching, Want, members
+from jobboard._replay.mismatches import Mismatches, check_kind, shape_of
 from jobboard._replay.notice import Notice
 from jobboard._replay.versions import Versions
-from jobboard._replay.wait import Race, Wait, check_kind, used_twice
+from jobboard._replay.wait import Race, Wait, used_twice
 from jobboard.errors import InvalidArgument, TooLarge
 from jobboard.models import Job, Step
 
@@ -36,15 +38,20 @@ class Replay:
     their recorded steps. The caller tells `history` what the cluster has recorded and settled, and logs the `notices`.
     """
 
-    def __init__(self, job: Job, checkpoint: Mapping[str, Any]) -> None:
+    #: The function of a step has begun in this run.
+    has_run_step = False
+
+    def __init__(self, job: Job, checkpoint: Mapping[str, Any], *, is_strict: bool = False) -> None:
         self.history = History(job, checkpoint)
+        self.attempts = Attempts(self.history)
         self.notices: list[Notice] = []
         #: The branch that has asked for each step.
         self.asked: dict[str, Branch] = {}
         #: The names that no step with a function can have. One that fails frees its name.
         self._taken: set[str] = set()
         self.versions = Versions(self.history, self.asked, self.notices)
-        self._matching = Matching(job, self.notices)
+        self._matching = Matching(self.history, self.notices, is_strict)
+        self._mismatches = Mismatches(self.history, self.asked) if is_strict and job.steps else None
         #: The waits that branches are blocked in, oldest first.
         self.blocking: dict[Wait, None] = {}
         #: The waits that the job is being suspended for.
@@ -55,13 +62,18 @@ class Replay:
         if name in self._taken or name in self.versions.names:
             raise used_twice(name)
         recorded = self.history.find(name, with_errors=keeps_errors)
-        if recorded is not None and recorded.kind != "value":
-            check_kind(recorded, "value")
+        if recorded is None or recorded.kind != "value":
+            self._check_kind(name, recorded, "value")
         self._taken.add(name)
         self.asked[name] = branch
         if not is_nested:
             branch.previous = name
         return recorded
+
+    def _check_kind(self, name: str, recorded: Step | None, kind: str) -> None:
+        check_kind(recorded, kind)
+        if recorded is None and self._mismatches is not None:
+            self._mismatches.check_single(name, kind)
 
     def admit_result(self, name: str, is_own: bool, is_checkpoint_full: bool) -> None:
         """Raises what would keep a new result from being stored. `is_own`: it will be a step, and not in the checkpoint."""
@@ -81,6 +93,10 @@ class Replay:
             self.history.room.release(name)
         return has_failed
 
+    def free(self, names: list[str]) -> None:
+        """For the steps inside an attempt that has failed, which the next one asks for again."""
+        self._taken.difference_update(names)
+
     def sleep(self, asking: Asking, name: str, end: Hashable) -> Wait | None:
         """`end`: the duration in milliseconds, or the time."""
         return self._single(asking, name, Want("sleep", end), None)
@@ -97,18 +113,20 @@ class Replay:
         if want.kind == "signal" and history.is_format_5 and not (asking.branch.is_handler or asking.branch.is_coroutine):
             digest = digest or NEW_THREAD
         self._take([numbered], asking)
-        check_kind(recorded := history.find(numbered), want.kind)
+        self._check_kind(numbered, recorded := history.find(numbered), want.kind)
         return Wait(history, want.kind, [numbered], [NewWait(numbered, want.kind, 0, digest, signal)] if recorded is None else [])
 
     def child(self, asking: Asking, name: str, job: NewJob) -> Wait:
         if not isinstance(job, NewJob) or not isinstance(name, str):
             raise InvalidArgument('a call takes a name and a job, as in call("label", print_label.job(7))')
         self._take([name], asking)
-        check_kind(recorded := self.history.find(name), "child")
+        self._check_kind(name, recorded := self.history.find(name), "child")
         self._matching.check_child(name, job, recorded)
         return Wait(self.history, "child", [name], [self._new_child(name, 0, job)] if recorded is None else [])
 
     def children(self, asking: Asking, name: str, jobs: list[NewJob]) -> Wait:
+        if self._mismatches is not None:
+            self._mismatches.check_children(checked_name(name), len(jobs))
         names = self._matching.names_of_children(checked_name(name), jobs)
         self._take(names, asking)
         asking.branch.previous = name
@@ -134,18 +152,22 @@ class Replay:
         check_kind(history.find(numbered), "race")
         for step in (recorded := list(members(history.steps, numbered))):
             check_kind(step, "race")
+        asked = [(kind, subject if kind == "signal" else None) for kind, subject in keys]
+        if self._mismatches is not None:
+            self._mismatches.check_race(numbered, recorded, asked)
         names = [f"{numbered}[{index}]" for index in range(len(recorded) or len(waits))]
         digest = self._digest(asking)
         self._take(names, asking)
         for step, wait in zip(recorded, waits, strict=False):
             if isinstance(wait, Call):
                 self._matching.check_child(name, wait.job, step)
-        asked = [(kind, subject if kind == "signal" else None) for kind, subject in keys]
         new = [
             NewWait(names[index], kind, index, keys[index][1] if kind == "child" else digest, signal)
             for index, (kind, signal) in enumerate(() if recorded else asked)
         ]
-        return Race(history, names, new, asked)
+        race = Race(history, names, new, asked)
+        race.is_outdated = bool(recorded and race.pending) and shape_of(recorded) != asked
+        return race
 
     def _take(self, names: list[str], asking: Asking) -> None:
         for name in names:
@@ -169,7 +191,8 @@ class Replay:
 
     def start_early(self) -> list[Wait]:
         """The waits whose missing steps should be recorded now, since other branches keep the run going."""
-        waits = [wait for wait in self.blocking if not wait.was_sent]
+        is_doubtful = self.unasked_wait() is not None
+        waits = [wait for wait in self.blocking if not (wait.was_sent or (is_doubtful and _may_replace_wait(wait)))]
         for wait in waits:
             wait.was_sent = True
         return waits
@@ -178,6 +201,17 @@ class Replay:
         """For when no branch can go on. Returns whether there is anything to wait for."""
         self.awaited.update(dict.fromkeys([*others, *self.blocking]))
         return bool(self.awaited)
+
+    def unasked_wait(self) -> Step | None:
+        """In a strict run that has only replayed: a wait for a signal that the job is in, and that no branch has come to."""
+        return None if self._mismatches is None or self.has_run_step else self._mismatches.unasked_wait()
+
+    def reason_to_hold(self) -> str | None:
+        """Before `suspension`. The old wait would take the signal that the new one waits for, or the job would wait twice."""
+        new = next(filter(_may_replace_wait, self.awaited), None)
+        if new is None or (old := self.unasked_wait()) is None:
+            return None
+        return f"the job is at the wait {old.name!r} for the signal {old.signal!r}, but the code now waits in {new.names[0]!r}"
 
     def suspension(self) -> Suspension:
         """The missing steps of `awaited` are recorded with it."""
@@ -194,6 +228,10 @@ class Replay:
         if not self.history.is_format_5:
             raise formats.unsupported("continue_with needs", 5)
         return self.history.unread()
+
+
+def _may_replace_wait(wait: Wait) -> bool:
+    return bool(wait.new) and wait.kind in ("signal", "race")
 
 
 def _member_key(wait: Member) -> tuple[str, str | None]:

@@ -7,8 +7,9 @@ import functools
 from jobboard._core.steps import checked_name
 from jobboard._replay.branch import Branch, digest_after
 from jobboard._replay.history import History
+from jobboard._replay.mismatches import KINDS, has_changed
 from jobboard._replay.notice import Notice
-from jobboard._replay.wait import KINDS, has_changed, used_twice
+from jobboard._replay.wait import used_twice
 from jobboard.models import Step
 
 PREFIX = "$version:"
@@ -38,7 +39,7 @@ class Versions:
         if step in self._asked:
             raise used_twice(step)
         if (found := self._history.find(step)) is not None and not _is_answer(found):
-            raise has_changed(found, KINDS[found.kind], "a version")
+            raise has_changed(step, KINDS[found.kind], "a version")
         self.names.add(step)
         self._unasked.pop(step, None)
         return step

@@ -6,23 +6,13 @@ from typing import Any
 
 from jobboard._replay.final_errors import of_steps
 from jobboard._replay.history import History, NewWait, value_of
+from jobboard._replay.mismatches import Shape, described, has_changed
 from jobboard.errors import InvalidArgument, JobboardError, JobCancelled, JobFailed
 from jobboard.models import Step
-
-KINDS = {"value": "a result", "sleep": "a sleep", "signal": "a wait for a signal", "child": "a call", "race": "a race"}
 
 
 def used_twice(name: str) -> InvalidArgument:
     return InvalidArgument(f"the step {name!r} is used twice in one run; give each its own name")
-
-
-def has_changed(step: Step, recorded: str, now: str) -> InvalidArgument:
-    return InvalidArgument(f"the step {step.name!r} was recorded as {recorded}, but is now {now}; rename it")
-
-
-def check_kind(step: Step | None, kind: str) -> None:
-    if step is not None and (recorded := "race" if step.race else step.kind) != kind:
-        raise has_changed(step, KINDS.get(recorded, recorded), KINDS[kind])
 
 
 class Wait:
@@ -30,6 +20,8 @@ class Wait:
 
     #: Its new steps have been sent while the claim goes on.
     was_sent = False
+    #: Of a race: the code has other members than those that the job waits for.
+    is_outdated = False
 
     def __init__(self, history: History, kind: str, names: list[str], new: list[NewWait]) -> None:
         """`new`: the steps that the job lacks."""
@@ -83,10 +75,12 @@ class Wait:
         steps = [self._history.steps[name] for name in self.deciding]
         for step in steps:
             if step.state == "timed_out":
+                self._history.note_raised([step.name])
                 raise of_steps(TimeoutError(f"the signal {step.signal!r} has not come in time"), [step.name])
             if step.state == "failed":
                 self._history.failed_waits.append(self.names)
-                raise of_steps(_failure(step), [each.name for each in steps if each.state == "failed"])
+                self._history.note_raised(failed := [each.name for each in steps if each.state == "failed"])
+                raise of_steps(_failure(step), failed)
             if step.kind == "signal":
                 self._history.received.add(step.name)
         return [value_of(step) for step in steps]
@@ -95,7 +89,7 @@ class Wait:
 class Race(Wait):
     """A race is over when one of its steps is settled. `asked`: each member's kind and signal in this run's code."""
 
-    def __init__(self, history: History, names: list[str], new: list[NewWait], asked: list[tuple[str, str | None]]) -> None:
+    def __init__(self, history: History, names: list[str], new: list[NewWait], asked: Shape) -> None:
         super().__init__(history, "race", names, new)
         self._asked = asked
 
@@ -112,9 +106,10 @@ class Race(Wait):
         """The winner's index and value."""
         step = self._history.steps[self.deciding[0]]
         index = self.names.index(step.name)
-        if self._asked[index : index + 1] != [(step.kind, step.signal)]:
-            recorded = f"a wait for the signal {step.signal!r}" if step.signal else KINDS[step.kind]
-            raise has_changed(step, f"{recorded} that has won its race", "something else")
+        if self._asked[index : index + 1] != [member := (step.kind, step.signal)]:
+            if member not in self._asked or not self._history.is_passed(step):
+                raise has_changed(step.name, f"{described(*member)} that has won its race", "something else")
+            index = self._asked.index(member)
         return [index, *super().results()]
 
 

@@ -10,6 +10,7 @@ from typing import Any
 from jobboard import _convert
 from jobboard._context import Reject, Retry
 from jobboard._core.running import running
+from jobboard._core.workflows import is_strict
 from jobboard._guesses import plain_posts
 from jobboard._tasks.run_state import UNKNOWN_DELAY
 from jobboard.errors import InvalidArgument
@@ -36,7 +37,9 @@ def arguments(job: Job, converter: _convert.Converter, args: list[Any], kwargs: 
         return converter.load(args, kwargs)
     except (InvalidArgument, TypeError) as error:
         problem = f"the details don't fit {job.name}: {error}"
-        if plain_posts.is_plain_post(job) and not converter.lacks_only_parameters(args, kwargs):
+        if is_strict(job) and job.steps:
+            running.get()._state.hold(problem)
+        if not is_strict(job) and plain_posts.is_plain_post(job) and not converter.lacks_only_parameters(args, kwargs):
             # The board's backoff could hold up the job's group for longer than all the delays would.
             raise Retry(min(2**job.failures, UNKNOWN_DELAY), failure=True) from InvalidArgument(problem)
         # A task's post has checked the values by its own version of the code, and by default sets `max_failures`.
@@ -46,11 +49,20 @@ def arguments(job: Job, converter: _convert.Converter, args: list[Any], kwargs: 
         raise Reject(problem) from error
 
 
-def bind_details(job: Job, function: Callable[..., Any], converter: _convert.Converter | None) -> Callable[[], Any]:
+def bind_details(
+    job: Job, function: Callable[..., Any], converter: _convert.Converter | None, signature: inspect.Signature
+) -> Callable[[], Any]:
     if not isinstance(job.details, dict | None):
         raise Reject(f"the details of {job.name} must be a JSON object, not {type(job.details).__name__}")
     details = job.details or {}
     if converter is None:
+        # A decorator may supply arguments itself.
+        if job.steps and is_strict(job) and not hasattr(function, "__wrapped__"):
+            try:
+                signature.bind(**details)
+            except TypeError as error:
+                problem = f"the details don't fit {job.name}: {error}"
+                return lambda: running.get()._state.hold(problem)
         return functools.partial(function, **details)
 
     def call() -> Any:

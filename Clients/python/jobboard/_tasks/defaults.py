@@ -18,10 +18,10 @@ _OPTION = "__jobboard_defaults__"
 _ADVICE = f'set {_OPTION} = "send" in the class to send all defaults, or "omit" to keep its fields unset'
 
 
-def choice(model: type) -> str | None:
+def choice(model: type, sends_defaults: bool = False) -> str | None:
     if (chosen := getattr(model, _OPTION, None)) not in (None, "send", "omit"):
         raise InvalidArgument(f'{model.__name__}.{_OPTION} must be "send" or "omit"; got {chosen!r}')
-    return chosen
+    return chosen or ("send" if sends_defaults else None)
 
 
 def can_be_omitted(field: Any) -> bool:
@@ -30,9 +30,9 @@ def can_be_omitted(field: Any) -> bool:
     return not is_tag and field.default_factory in (None, list, dict, set)
 
 
-def is_omitted(model: Any, name: str, task: object) -> bool:
+def is_omitted(model: Any, name: str, task: object, sends_defaults: bool = False) -> bool:
     """For an unset field that has its default, and can be omitted. `task`: the function that gets the model, if any."""
-    if (chosen := choice(model)) is not None:
+    if (chosen := choice(model, sends_defaults)) is not None:
         return chosen == "omit"
     return guess.is_better_omitted(model, name, task)
 

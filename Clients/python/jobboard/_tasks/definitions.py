@@ -23,7 +23,10 @@ def redefine(earlier: _Task, later: _Task) -> None:
     """Tests and reloads define a task again, so that is allowed. But no job may run another function than its own."""
     if earlier.origin != later.origin:
         raise InvalidArgument(f"{later.origin} and {earlier.origin} are both named {later.name!r}; set name= on one")
-    if not guess.is_same_task(earlier.function, later.function):
+    if later._rules.strict and earlier.function is not later.function:
+        advice = "set name= on each, or to define it again, first delete it from app.tasks"
+        raise InvalidArgument(f"{later.origin} has made two tasks named {later.name!r}; {advice}")
+    if not later._rules.strict and not guess.is_same_task(earlier.function, later.function):
         problem = f"{later.origin} has made two tasks named {later.name!r}, and the second replaces the first; set name= on each"
         earlier._replaced.append(problem)
         log.warning("%s", problem)

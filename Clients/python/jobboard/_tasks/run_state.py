@@ -5,9 +5,9 @@ from __future__ import annotations
 import copy
 import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
-from typing import Any, ParamSpec, Protocol, TypeVar
+from typing import Any, NoReturn, ParamSpec, Protocol, TypeVar
 
 from jobboard._client import Client, Session
 from jobboard._context import Retry
@@ -17,6 +17,8 @@ from jobboard._core.posts import NewJob
 from jobboard._replay.final_errors import FinalErrors
 from jobboard._rules import DEFAULT, warn_of_refusal
 from jobboard._tasks.checkpoint import Checkpoint
+from jobboard._tasks.deadlines import Deadline, Deadlines
+from jobboard._waits import Suspended
 from jobboard.errors import ClaimLost, JobboardError, ReadOnly
 from jobboard.models import Job
 
@@ -50,6 +52,22 @@ class RunState:
     thread: threading.Thread | None = None
     #: Whether the worker could run a child while this run keeps its slot.
     has_free_slot: Callable[[], bool] = staticmethod(lambda: False)
+    #: Whether the worker has been told to stop.
+    is_stopping: Callable[[], bool] = staticmethod(lambda: False)
+    #: It only replays, for the check of a deployment.
+    is_check = False
+    #: A strict run's time limits, from its start; and the earliest, unless no step or timeout has set one.
+    deadlines: Deadlines
+    deadline: Deadline | None = None
+    #: For a strict run: the threads that were running at its start.
+    older_threads: Sequence[threading.Thread] = ()
+    #: Why a strict run is being unwound without a wait: its code doesn't fit, or its worker stops.
+    hold_reason: str | None = None
+    is_leaving = False
+    #: The cluster has refused a step, since the claim has ended. `is_lost` learns that later.
+    has_met_loss = False
+    #: The task has posted or signalled outside a step.
+    has_posted = False
     #: The worker has given up on this run.
     is_over = False
     has_timed_out = False
@@ -75,7 +93,7 @@ class RunState:
     misfit: str | None = None
     follow_up_bytes = 0
     has_too_many_follow_ups = False
-    #: A copy from before `show_job` has changed the limit.
+    #: A copy from before `begin` has changed the limit.
     _claimed_job: Job | None = None
 
     def __init__(self, job: Job, client: Client, session: Session) -> None:
@@ -118,8 +136,27 @@ class RunState:
             count += "; this began as its last attempt, but a new step restarts the default limit: set max_failures to count all"
         return f"will run again ({count})"
 
-    def show_job(self) -> None:
-        """Makes the job what the task should read."""
+    def note_deadline(self, deadline: Deadline) -> None:
+        self.deadline = deadline
+
+    def hold(self, reason: str) -> NoReturn:
+        """Unwinds a strict run whose code doesn't fit its job."""
+        self.hold_reason = self.hold_reason or reason
+        self.is_suspending = True
+        raise Suspended from None
+
+    def check_stop(self) -> None:
+        """Before a strict run's new step."""
+        if not (self.is_suspending or self.has_failed) and self.is_stopping():
+            self.is_leaving = self.is_suspending = True
+        if self.is_suspending:
+            raise Suspended
+
+    def begin(self) -> None:
+        """Before the task is called. Makes the job what that should read."""
+        if self.rules.strict:
+            self.older_threads = threading.enumerate()
+            self.deadlines = Deadlines(self.rules.timeout, self.note_deadline)
         self.checkpoint.hide_misfits()
         if self.job.failures and self.job.max_failures_is_default:
             self._claimed_job = copy.copy(self.job)
@@ -159,6 +196,12 @@ class RunState:
 
     def count_waits(self, change: int) -> None:
         self.waits += change
+
+    def refuse_record(self, problem: str) -> None:
+        """For a recorded result that doesn't fit its type."""
+        if self.rules.strict:
+            self.hold(problem)
+        self.leave_to_another(problem)
 
     def leave_to_another(self, problem: str) -> None:
         """During a deployment, another worker may have the code that the values were written for."""

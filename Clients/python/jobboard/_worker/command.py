@@ -18,6 +18,7 @@ from pathlib import Path
 from jobboard._app import App
 from jobboard._core import durations
 from jobboard._core.calls import DENIED, TRANSIENT
+from jobboard._core.running import checked
 from jobboard._core.security import CA_VARIABLE, TOKEN_VARIABLE, _load_authorities, _load_token
 from jobboard._worker import isolation, logs, processes, supervisor
 from jobboard._worker.actions import WorkerSettings
@@ -102,6 +103,31 @@ def _export_credentials(options: Namespace, has_children: bool) -> None:
             processes.inherited().add(copy)
 
 
+def _prefer_credentials(options: Namespace, app: App) -> None:
+    if options.tls_ca is not None:
+        app._credentials, app._client = dataclasses.replace(app._credentials, tls_ca=None), None
+    if options.token_file is not None:
+        app._credentials, app._client = dataclasses.replace(app._credentials, token=None, token_file=None), None
+
+
+def check(load: Callable[[], App], set_up_logs: Callable[[], None], options: Namespace) -> int:
+    """Prints the jobs that the app would hold, and returns the exit code."""
+    _export_credentials(options, has_children=False)
+    logs.name_jobs()
+    app = load()
+    set_up_logs()
+    _prefer_credentials(options, app)
+    # A task's threads may lack its context.
+    checked.add(None)
+    try:
+        misfits = Worker(app, _weights(options.board) if options.board else None).check(options.check_file)
+    finally:
+        checked.discard(None)
+    for misfit in misfits:
+        print(f"{misfit.uuid} {misfit.name}: {misfit.reason}")
+    return 1 if misfits else 0
+
+
 def work(
     load: Callable[[], App],
     set_up_logs: Callable[[], None],
@@ -135,10 +161,7 @@ def work(
     if role is not None:
         processes.end_with_parent(role.parent)
     set_up_logs()
-    if options.tls_ca is not None:
-        app._credentials, app._client = dataclasses.replace(app._credentials, tls_ca=None), None
-    if options.token_file is not None:
-        app._credentials, app._client = dataclasses.replace(app._credentials, token=None, token_file=None), None
+    _prefer_credentials(options, app)
     if role is not None and role.name == isolation.ROLE:
         isolation.serve(app, role)
         return 0

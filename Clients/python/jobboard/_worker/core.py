@@ -128,7 +128,7 @@ class WorkerCore:
         log.warning("%s %s has lost its claim", job.name, job.uuid)
         return [watch.end(work, None, now)]
 
-    def timed_out(self, work: Work, verdict: Abandon, now: float) -> list[Action]:
+    def timed_out(self, work: Work, verdict: Ending, now: float) -> list[Action]:
         return [watch.end(work, verdict, now)]
 
     def measured(self, memory: int, now: float) -> list[Action]:

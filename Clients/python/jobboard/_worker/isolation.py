@@ -6,7 +6,6 @@ import faulthandler
 import functools
 import math
 import os
-import pickle
 import signal
 import socket
 import threading
@@ -20,9 +19,11 @@ from jobboard import _integrations
 from jobboard._app import App
 from jobboard._client import Client, Session
 from jobboard._core.endings import Abandon, Ending
+from jobboard._tasks.deadlines import Deadline
 from jobboard._tasks.run_state import RunState
 from jobboard._worker import processes, stacks
 from jobboard._worker.actions import WorkerSettings
+from jobboard._worker.channel import Channel
 from jobboard._worker.crashes import Crashed
 from jobboard._worker.logs import log
 from jobboard._worker.processes import Command, Process, Role
@@ -30,6 +31,8 @@ from jobboard._worker.run import Run
 from jobboard._worker.signals import handling_stops
 from jobboard._workflows.context import Context
 from jobboard._workflows.open_steps import OpenSteps
+from jobboard._workflows.step import current_step
+from jobboard._workflows.strict_step import StrictStep
 from jobboard.models import Job
 
 if TYPE_CHECKING:
@@ -47,44 +50,6 @@ _LONGEST_WAIT, _LONGEST_IDLE = 5, 60
 _SLOW_START, _LONGEST_START = 10, 300
 
 
-class _Channel:
-    """Messages between two processes of one program, so pickle is safe here."""
-
-    def __init__(self, connection: socket.socket) -> None:
-        self.socket, self._received, self._sending = connection, bytearray(), threading.Lock()
-        connection.settimeout(0.1)
-
-    def send(self, message: object) -> None:
-        data = pickle.dumps(message)
-        left = memoryview(len(data).to_bytes(8, "big") + data)
-        with self._sending:
-            while left:
-                with suppress(TimeoutError):
-                    left = left[self.socket.send(left) :]
-
-    def receive(self) -> Any:
-        """Returns None if nothing has come after a moment. Raises OSError once the other side is gone."""
-        data = self._received
-        while len(data) < (end := 8 + int.from_bytes(data[:8], "big")):
-            try:
-                more = self.socket.recv(1 << 16)
-            except TimeoutError:
-                return None
-            if not more:
-                raise ConnectionResetError
-            data += more
-        message = pickle.loads(data[8:end])
-        del data[:end]
-        return message
-
-    def has_more(self) -> bool:
-        """Safe in a signal handler, also under gevent."""
-        import fcntl
-        import termios
-
-        return bool(self._received) or any(fcntl.ioctl(self.socket, termios.FIONREAD, bytes(4)))
-
-
 class _Cell:
     """A process for one run at a time."""
 
@@ -92,7 +57,7 @@ class _Cell:
         ours, theirs = socket.socketpair()
         with theirs:
             self.process = Process(command, ROLE, theirs.fileno())
-        self.channel, self.jobs, self.idle_since = _Channel(ours), 0, 0.0
+        self.channel, self.jobs, self.idle_since = Channel(ours), 0, 0.0
         self.is_ready, self.started = False, time.monotonic()
 
     def receive(self) -> Any:
@@ -202,12 +167,14 @@ class Isolation:
 
     def _converse(self, cell: _Cell, run: Run) -> tuple[Ending, int | None]:
         """Returns the ending, and the process's memory unless it must be killed."""
-        job, deadline = run.job, time.monotonic() + (run.rules.timeout or math.inf)
+        job, told = run.job, (False, 0.0)
         run.began = time.monotonic()
         try:
             cell.channel.send(job)
-            while not isinstance(message := cell.receive(), tuple):
-                if message == _HAS_ENDED_JOB:
+            while type(message := cell.receive()) is not tuple:
+                if isinstance(message, Deadline):
+                    run.state.note_deadline(message)
+                elif message == _HAS_ENDED_JOB:
                     run.state.has_ended_job = True
                     run.state.tell_of_ending(run.context.fence)
                 elif message in (_HAS_RECORDED, _HAS_PROGRESSED):
@@ -216,8 +183,10 @@ class Isolation:
                     run.state.count_waits(message)
                 if self._is_closed or (run.state.is_lost and not run.state.has_ended_job):
                     return Abandon(job), None
-                if time.monotonic() > deadline:
+                if time.monotonic() > run.began + run.time_limit:
                     return run.timed_out(cell.process.stacks()), None
+                if told != (told := _reasons_to_stop(run)) and any(told):
+                    cell.process.send(signal.SIGTERM)
             ending, memory = message
             ending.claim = job
             return ending, memory
@@ -257,10 +226,17 @@ class Isolation:
             cell.close(5 if cell.is_ready else 0)
 
 
+def _reasons_to_stop(run: Run) -> tuple[bool, float]:
+    """For a strict run: whether the worker is stopping, and the deadline of a step that is late, or 0."""
+    deadline = run.state.deadline or Deadline(math.inf)
+    is_late = run.rules.isolated and deadline.step is not None and deadline.time <= time.monotonic()
+    return run.state.is_stopping(), deadline.time if is_late else 0
+
+
 class _IsolatedState(RunState):
     """Passes on to the worker what that would otherwise see for itself."""
 
-    def __init__(self, job: Job, client: Client, channel: _Channel) -> None:
+    def __init__(self, job: Job, client: Client, channel: Channel) -> None:
         super().__init__(job, client, cast(Session, None))
         self._channel = channel
         self.tell_of_ending = lambda _: self._send(_HAS_ENDED_JOB)
@@ -275,6 +251,10 @@ class _IsolatedState(RunState):
             self._send(_HAS_PROGRESSED if is_progress else _HAS_RECORDED)
         super().note_step(is_progress)
 
+    def note_deadline(self, deadline: Deadline) -> None:
+        super().note_deadline(deadline)
+        self._send(deadline)
+
     def count_waits(self, change: int) -> None:
         self._send(change)
 
@@ -285,19 +265,19 @@ class _IsolatedState(RunState):
 
 
 class _IsolatedContext(Context):
-    def __init__(self, job: Job, client: Client, channel: _Channel) -> None:
+    def __init__(self, job: Job, client: Client, channel: Channel) -> None:
         super().__init__(job, client, cast(Session, None))
         self._state = _IsolatedState(job, client, channel)
         self._steps = OpenSteps(self._state)
 
     @property
     def lost(self) -> bool:
-        return self._state.is_lost
+        return self._state.is_lost or self._is_step_late()
 
 
 def serve(app: App, role: Role) -> None:
     """The other side: runs jobs in the main thread until the worker hangs up."""
-    channel = _Channel(socket.socket(fileno=role.channel))
+    channel = Channel(socket.socket(fileno=role.channel))
     channel.socket.settimeout(None)
     run: Run | None = None
 
@@ -319,6 +299,11 @@ def serve(app: App, role: Role) -> None:
             _integrations.disown(run.job)
             if run.task is None and not run.is_async:
                 raise SystemExit(128 + number)
+        elif run is not None and run.rules.strict and number == signal.SIGTERM:
+            if (deadline := run.state.deadline) is None or deadline.time > time.monotonic():
+                run.state.is_stopping = lambda: True
+            elif isinstance(step := current_step(run.state), StrictStep):
+                step.interrupt()
 
     faulthandler.unregister(signal.SIGURG)
     signal.signal(signal.SIGURG, dump)

@@ -13,7 +13,7 @@ from jobboard._core.endings import Abandon, Consume, Ending, Trash
 from jobboard._core.posts import NewJob
 from jobboard._core.steps import NewStep
 from jobboard._core.stored_outcomes import STEP
-from jobboard._core.workflows import Continue, Suspend
+from jobboard._core.workflows import Continue, HoldJob, Suspend
 from jobboard._replay.history import STEPS
 from jobboard._rules import warn_of_refusal
 from jobboard._tasks.checkpoint import OUTCOME
@@ -56,6 +56,8 @@ def instead(client: Client, ending: Ending, error: JobboardError, *, has_room: b
         return None
     if isinstance(ending, Suspend | Continue) and is_refused:
         return _unsuspended(ending, error)
+    if isinstance(ending, HoldJob) and is_refused:
+        return Abandon(job, delay=_POSTPONEMENT, unstarted=True)
     if not ending._refusals:
         log.error("the cluster refused the outcome of job %s: %s", job.uuid, error)
     if is_refused and isinstance(ending, Consume):
@@ -73,6 +75,9 @@ def _unsuspended(ending: Suspend | Continue, error: JobboardError) -> Ending:
     """The next run skips the recorded steps, and comes to the same point."""
     what = "what the job waits for" if isinstance(ending, Suspend) else "continue_with"
     job, text = ending.claim, f"the cluster refused {what}: {error}"
+    if workflows.is_compensating(error):
+        log.info("job %s is held: %s", job.uuid, error)
+        return HoldJob(job, str(error))
     if isinstance(error, QuotaExceeded) and isinstance(ending, Suspend) and len(ending._children) > 1 and not ending._is_race:
         # The quota may never have room for all at once.
         warn_of_refusal(job, error, "calls its children in parts")

@@ -3,31 +3,30 @@
 from __future__ import annotations
 
 import contextvars
+import dataclasses
 import functools
 import inspect
 import math
 import threading
 import time
-import traceback
-from collections.abc import Awaitable, Callable, Iterable, Iterator
+from collections.abc import Awaitable, Callable, Iterator
 from contextlib import AsyncExitStack, ExitStack, suppress
-from types import CoroutineType, FunctionType, TracebackType
+from types import CoroutineType, FunctionType
 from typing import TYPE_CHECKING, Any
 
 from jobboard import _convert, _integrations
 from jobboard._app import App
-from jobboard._context import Failure, Reject, Retry
-from jobboard._core.calls import TRANSIENT
-from jobboard._core.endings import Abandon, Consume, Ending, Trash
+from jobboard._core.endings import Abandon, Consume, Ending
 from jobboard._core.running import running
-from jobboard._replay.final_errors import is_group, summary, with_members
+from jobboard._core.workflows import HoldJob, mark_strict
 from jobboard._rules import DEFAULT, warn_once
+from jobboard._tasks import deadlines
 from jobboard._tasks.run_state import UNKNOWN_DELAY, in_thread
 from jobboard._waits import Suspended
-from jobboard._worker import crashes, outcomes, stacks, workflows
+from jobboard._worker import crashes, failures, outcomes, stacks, workflows
 from jobboard._worker.logs import log
 from jobboard._workflows.context import Context
-from jobboard.errors import ClaimLost, Duplicate, InvalidArgument, NotFound, TooLarge
+from jobboard.errors import Duplicate, InvalidArgument, NotFound, TooLarge
 
 if TYPE_CHECKING:
     import asyncio
@@ -36,15 +35,6 @@ if TYPE_CHECKING:
 
 #: Asking takes as long as a short task does.
 _is_async = functools.lru_cache(1024)(inspect.iscoroutinefunction)
-
-
-def cause_of(raised: BaseException, wrappers: object = None) -> tuple[BaseException, TracebackType | None]:
-    """What to record for a failure, and its frames without the worker's and those with the globals `wrappers`."""
-    cause = raised.__cause__ or raised.__context__ or raised if isinstance(raised, Retry) else raised
-    frames = cause.__traceback__
-    while frames is not None and (stacks.is_ours(frames.tb_frame) or frames.tb_frame.f_globals is wrappers):
-        frames = frames.tb_next
-    return cause, frames
 
 
 class Run:
@@ -70,14 +60,34 @@ class Run:
         self._kept = outcomes.kept(context) if self.job.checkpoint or self.job.steps else None
         try:
             if self._kept is None:
-                self._handler = app.handler(self.job)
-                self.rules = self.state.rules = app._rules_for(self.job)
+                self._find_handler()
         except Exception as error:
             self._error = error
         function = self._handler.func if isinstance(self._handler, functools.partial) else None
         self.is_async = _is_async(function) if type(function) is FunctionType else inspect.iscoroutinefunction(self._handler)
         #: It should have a process to itself.
         self.is_alone = (is_suspect or self.rules.isolated) and self._handler is not None
+
+    def _find_handler(self) -> None:
+        app, job = self._app, self.job
+        if not (job.strict == "required" or (app._has_strict_task and app._rules_for(job).strict)):
+            self._handler = app.handler(job)
+            self.rules = self.state.rules = app._rules_for(job)
+        elif (job.steps_version or 0) < 3:
+            warn_once("strict needs format 6; upgrade all nodes and run 'jobboard upgrade finalize'")
+            self._kept = Abandon(job, delay=UNKNOWN_DELAY, unstarted=True)
+        else:
+            mark_strict(job)
+            self._handler = app.handler(job)
+            rules = app._rules_for(job)
+            self.rules = self.state.rules = rules if rules.strict else dataclasses.replace(rules, strict=True)
+
+    @property
+    def time_limit(self) -> float:
+        """Seconds from `began`. A strict run's moves with its steps."""
+        if (deadline := self.state.deadline) is None:
+            return self.rules.timeout or math.inf
+        return deadline.end - self.began
 
     @property
     def is_unknown(self) -> bool:
@@ -98,7 +108,7 @@ class Run:
 
     def _call(self, handler: Callable[[], Any], loop: Callable[[], Loop]) -> Ending:
         running.set(self.context)
-        self.state.show_job()
+        self.state.begin()
         self._thread, self.began, self.state.thread = stacks.this_thread(), time.monotonic(), threading.current_thread()
         with _integrations.observing(self.job):
             try:
@@ -131,7 +141,7 @@ class Run:
         if self._handler is None or self.state.is_lost:
             return self._skipped()
         running.set(self.context)
-        self.state.show_job()
+        self.state.begin()
         self.began = time.monotonic()
         with _integrations.observing(self.job):
             try:
@@ -221,6 +231,10 @@ class Run:
         return stacks.of_thread(loop.thread.ident) if loop.is_running(task) else stacks.of_coroutine(task.get_coro())
 
     def timed_out(self, stack: str) -> Ending:
+        if (deadline := self.state.deadline) is not None and deadline.step is not None:
+            reason = f"the step {deadline.step!r} has not returned {deadlines.STEP_CLEANUP:g} s after its timeout"
+            log.error("%s %s is held: %s:\n%s", self.job.name, self.job.uuid, reason, stack.rstrip())
+            return HoldJob(self.job, reason)
         cause = f"{stack}{outcomes.timeout_text(self.rules.timeout)}"
         workflows.note_timeout(self.context)
         self.log_failure(cause)
@@ -266,7 +280,7 @@ class Run:
     def _succeeded(self, ending: Ending | None) -> Ending:
         """`ending` is None if a middleware has suppressed an exception."""
         if self.state.finals:
-            self._warn_of_swallowed(())
+            failures.warn_of_swallowed(self.context, ())
         if self.verdict is None:
             log.debug("%s %s finished in %.3f s", self.job.name, self.job.uuid, time.monotonic() - self.began)
         ending = ending or Consume(self.job)
@@ -275,72 +289,11 @@ class Run:
         return ending
 
     def _raised(self, error: BaseException) -> Ending:
+        if self.verdict is None and isinstance(error, KeyboardInterrupt):
+            self.interrupt = error
+            return Abandon(self.job)
         try:
-            return self.verdict or self._ending_for(error)
+            return self.verdict or failures.ending_for(self.context, error)
         except Exception as another:
             # The exception is the user's, and may be broken in any way.
             return Abandon(self.job, failure=f"{type(error).__name__} could not be handled: {another}")
-
-    def _warn_of_swallowed(self, passed: Iterable[BaseException]) -> None:
-        """A broad `except` in the task would hide them, and the work that they have prevented."""
-        for text in sorted(self.state.finals.difference(map(summary, passed))):
-            log.warning("%s %s has caught an error that would have trashed it: %s", self.job.name, self.job.uuid, text)
-
-    def _suspension(self, errors: list[BaseException]) -> Ending:
-        """Other errors may come from the unwinding itself. A real one comes again in a later run."""
-        job = self.job
-        self._warn_of_swallowed(errors)
-        for error in errors:
-            if isinstance(error, Exception):
-                log.warning("%s %s is suspended, although it has raised meanwhile: %s", job.name, job.uuid, summary(error))
-        log.debug("%s %s is suspended", job.name, job.uuid)
-        return self.context._workflow.interruption()
-
-    def _ending_for(self, error: BaseException) -> Ending:
-        job = self.job
-        if isinstance(error, KeyboardInterrupt):
-            self.interrupt = error
-            return Abandon(job)
-        # A TaskGroup wraps what its tasks raise.
-        errors = [each for each in with_members(error) if not is_group(each)]
-        if self.state.is_suspending and not self.context._steps.is_stopped_by(errors):
-            return self._suspension(errors)
-        if errors and all(isinstance(each, Retry) for each in errors):
-            error = errors[0]
-        raised = (error.__cause__ or error) if isinstance(error, Failure) else error
-        self._warn_of_swallowed(with_members(raised))
-        if isinstance(error, Retry) and not error.failure:
-            if self.state.misfit is None or self.state.count_misfit():
-                return Abandon(job, delay=error.delay)
-            error = Reject(self.state.misfit)
-        if not isinstance(error, Exception) and self.state.is_lost:
-            log.warning("%s %s was cancelled, since its claim has ended", job.name, job.uuid)
-            return Abandon(job)
-        workflows.report_unhandled(self.context, error)
-        if isinstance(error, Reject):
-            reason = summary(error).partition(": ")[2].strip()
-            if error.__cause__ is not None:
-                _integrations.record_failure(job, error)
-            log.warning("%s %s was rejected: %s", job.name, job.uuid, reason)
-            workflows.warn_of_kept_failure(self.context, error)
-            return Trash(job, reason or None)
-        retry = raised if isinstance(raised, Retry) else None
-        cause, frames = cause_of(raised)
-        # An outage is not the task's fault, and the claim may have survived it.
-        is_cut_off = isinstance(raised, (ClaimLost, *TRANSIENT)) and self.state.is_lost
-        is_rejected = retry is None and not is_cut_off and self.rules.rejects(raised)
-        _integrations.record_failure(job, cause)
-        if isinstance(error, Failure):
-            text = str(error)
-        else:
-            text = "".join(traceback.format_exception(type(cause), cause, frames))
-            fate = "goes to the trash without a retry" if is_rejected else self.state.fate()
-            if is_cut_off and isinstance(raised, ClaimLost):
-                fate = "has lost its claim, so this doesn't count as a failure"
-            log.error("%s %s failed and %s", job.name, job.uuid, fate, exc_info=(type(cause), cause, frames))
-        if is_rejected or self.state.is_last_attempt:
-            workflows.warn_of_kept_failure(self.context, error)
-        if is_rejected:
-            return Trash(job, text)
-        delay = None if retry is None else retry.delay
-        return Abandon(job, failure=text, delay=self.delay if delay is None else delay)

@@ -132,9 +132,17 @@ class Runners:
 
     def activity(self, work: Work) -> Activity:
         run: Run = work.run
+        if run.state.deadline is not None and work.told_to_end == math.inf:
+            self._follow_deadline(work)
         holds_loop = self.loop is not None and self.loop.is_running(run.task)
         holds_up_hook = workflows.holds_up_hook(run.context)
         return Activity(run.began, run.is_alone, run.task is not None, holds_loop, run.state.waits > 0, holds_up_hook)
+
+    def _follow_deadline(self, work: Work) -> None:
+        run: Run = work.run
+        work.timeout = run.time_limit
+        if self._supervision is not None:
+            self._supervision.status.enter(id(run), run.job.fence or 0, run.began + work.timeout, not run.is_alone)
 
     def blocked_for(self) -> float:
         if self.loop is None:

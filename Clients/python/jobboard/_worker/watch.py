@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator, Mapping
 
-from jobboard._core.endings import Abandon
+from jobboard._core.endings import Abandon, Ending
 from jobboard._worker.actions import Action, Activity, Work, WorkerSettings
 from jobboard._worker.crashes import Crashed
 from jobboard._worker.logs import log
@@ -20,7 +20,7 @@ _BLOCKED, _DEADLOCK = 1.0, 2.0
 _WIND_UP = 60
 
 
-def end(work: Work, verdict: Abandon | None, now: float) -> Action:
+def end(work: Work, verdict: Ending | None, now: float) -> Action:
     work.verdict, work.told_to_end = verdict, now
     return "end", work
 

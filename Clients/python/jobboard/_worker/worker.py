@@ -22,6 +22,7 @@ from jobboard._core.values import Duration
 from jobboard._worker import crashes, logs, outcomes, workflows
 from jobboard._worker.actions import Action, Work, WorkerSettings
 from jobboard._worker.blame import State
+from jobboard._worker.check import Misfit, Source, find_misfits
 from jobboard._worker.core import MAX_CLAIMS, WorkerCore
 from jobboard._worker.limits import Limits
 from jobboard._worker.names import listed
@@ -114,6 +115,15 @@ class Worker:
         _integrations.start()
         WorkerLoop(self).run()
 
+    def check(self, jobs: Source | None = None) -> list[Misfit]:
+        """Replays the unfinished strict jobs of its boards, and returns those that this code would hold. It needs the role read.
+
+        Each has a `uuid`, a `name` and a `reason`. No step's function runs, and the library writes nothing for a task. But the
+        code between steps does run. `jobs` replaces the boards: a file with the output of
+        `jobboard list --with-steps -o json`, or the jobs in it.
+        """
+        return find_misfits(self._app, list(self._boards), jobs)
+
 
 class _Errand:
     """A thread for one kind of request. The caller holds the lock; a request replaces one that has not begun."""
@@ -151,7 +161,8 @@ class WorkerLoop:
             settings = dataclasses.replace(supervision.settings, prefetch=settings.prefetch)
         self._worker, self._supervision, self._client = worker, supervision, worker._app._connection()
         claiming = self._client.using()
-        claiming._cluster.is_of_worker = claiming._cluster.nodes.have_worker = True
+        self._claiming = claiming._cluster
+        self._promise()
         self._session = claiming.session(worker._who, ttl=settings.ttl, on_lost=self._lost)
         self._wind_ups = workflows.WindUps(self._client)
         self._core, self._lock = WorkerCore(settings, time.monotonic()), threading.Lock()
@@ -160,6 +171,9 @@ class WorkerLoop:
         self._limits = Limits(self._client, only_rates=settings.prefetch is not None)
         self._claims, self._reports, self._checks = (_Errand(self._lock, self._fail) for _ in range(3))
         self._is_registered = False
+
+    def _promise(self) -> None:
+        self._claiming.promise(3 if self._worker._app._has_strict_task else 2)
 
     def run(self) -> None:
         core, supervision = self._core, self._supervision
@@ -249,7 +263,7 @@ class WorkerLoop:
             self._step(self._core.fail, run.interrupt)
         self._wind_ups.note_end(run.context)
         # No report follows for these.
-        if (self._core.is_over or work in self._core.stuck) and self._wind_ups.add(run.job) and not self._core.is_over:
+        if (self._core.is_over or work in self._core.stuck) and self._wind_ups.add(run.job, ending) and not self._core.is_over:
             self._wind_ups.send_later()
         if self._supervision is not None and (memory := self._supervision.measure()):
             self._step(self._core.measured, memory)
@@ -265,9 +279,14 @@ class WorkerLoop:
         for run in runs:
             if run.job.steps:
                 run.state.has_free_slot = self._has_free_slot
+            if run.rules.strict:
+                run.state.is_stopping = self._is_stopping
             is_unknown, is_urgent = run.is_unknown and self._names() is not None, may_wait and self._limits.apply_to(run.job)
             works.append(Work(run.job, run, run.rules.timeout or math.inf, run.is_async, is_urgent, is_unknown))
         return works
+
+    def _is_stopping(self) -> bool:
+        return min(self._worker._deadline, self._core.deadline) < math.inf
 
     def _has_free_slot(self) -> bool:
         return len(self._core.running) < self._worker._settings.concurrency and not self._core._is_stopping
@@ -282,6 +301,7 @@ class WorkerLoop:
         try:
             if not self._is_registered:
                 self._register()
+            self._promise()
             names = self._names() if self._core.names.in_claim else None
             jobs = self._session.claim_next(count, wait=wait, boards=self._worker._boards, names=names)
         except JobboardError as error:

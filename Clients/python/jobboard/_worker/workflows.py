@@ -13,7 +13,7 @@ from datetime import datetime
 from jobboard._client import Client
 from jobboard._core import workflows
 from jobboard._core.calls import TRANSIENT
-from jobboard._core.endings import Ending
+from jobboard._core.endings import Consume, Ending
 from jobboard._guesses import tracebacks
 from jobboard._replay.final_errors import handled_steps, steps_behind, with_members
 from jobboard._worker.logs import log
@@ -30,6 +30,8 @@ _STEP_CODE = Context.step.__code__, Context.astep.__code__
 def unhandled_steps(context: Context, error: BaseException) -> list[str]:
     if not context.job.steps_version or not context._is_workflow:
         return []
+    if context._state.rules.strict:
+        return steps_behind(error)
     return steps_behind(error) or _given_up_children(context, error)
 
 
@@ -66,7 +68,7 @@ def report_unhandled(context: Context, error: BaseException) -> None:
 
 def warn_of_kept_failure(context: Context, error: BaseException) -> None:
     """For a task's own error that trashes the job. A restore keeps a child's failure if the job has waited or called since."""
-    if not context._is_workflow or context._state.is_lost:
+    if not context._is_workflow or context._state.is_lost or context._state.rules.strict:
         return
     history = context._workflow.journal.history
     if not (history.is_format_5 and history.failed_waits) or steps_behind(error):
@@ -153,7 +155,8 @@ class WindUps:
 
     def __init__(self, client: Client, ended: Iterable[Claim] = ()) -> None:
         self._client = client
-        self._jobs: deque[Job | Claim] = deque(ended)
+        #: Each with the result that its run has returned all the same, if its caller should see that.
+        self._jobs: deque[tuple[Job | Claim, bytes | None]] = deque((each, None) for each in ended)
 
     @staticmethod
     def note_end(context: Context) -> None:
@@ -161,11 +164,12 @@ class WindUps:
         if context._state.has_recorded:
             vars(context.job)[_HAS_RECORDED] = True
 
-    def add(self, job: object) -> bool:
+    def add(self, job: object, ending: Ending) -> bool:
         """For a run that has ended without its claim. Returns whether the cluster may be waiting for it."""
         if not (isinstance(job, Job) and may_be_awaited(job, _HAS_RECORDED in vars(job))):
             return False
-        self._jobs.append(job)
+        has_result = isinstance(ending, Consume) and job.called_by is not None and workflows.is_strict(job)
+        self._jobs.append((job, ending._encoded["result"] or b"null" if has_result else None))
         return True
 
     def add_refused(self, endings: list[Ending], errors: Mapping[Ending, JobboardError], running: list[Job]) -> None:
@@ -173,15 +177,15 @@ class WindUps:
         for ending in endings:
             is_lost = ending._is_unconfirmed or (errors and isinstance(errors.get(ending), ClaimLost))
             if is_lost and not any(ending.claim is job for job in running):
-                self.add(ending.claim)
+                self.add(ending.claim, ending)
 
     def send(self, deadline: float = math.inf) -> None:
         """The cluster waits only for a limited time, so it doesn't insist."""
         with suppress(IndexError):
             while time.monotonic() < deadline:
-                job = self._jobs.popleft()
+                job, result = self._jobs.popleft()
                 try:
-                    self._client._transport.run(workflows.wind_up(self._client._cluster, job, [], has_ended=True))
+                    self._client._transport.run(workflows.wind_up(self._client._cluster, job, [], has_ended=True, result=result))
                 except TRANSIENT:
                     self._jobs.clear()
                 except JobboardError as error:

@@ -5,10 +5,24 @@ from __future__ import annotations
 import sys
 import threading
 import time
+from contextvars import ContextVar
 from typing import Any
 
+from jobboard._core.running import running
 from jobboard._guesses import threads as guess
 from jobboard._replay.branch import Branch
+
+#: In a strict run: the thread that has asked for a step in this context, and what stands for its branch.
+_thread_call: ContextVar[tuple[threading.Thread | None, object]] = ContextVar("jobboard_branch", default=(None, None))
+
+
+def _call_in(thread: threading.Thread) -> object:
+    """A pool's call that was given a copy of the run's context is a branch. Without one, only its thread is known."""
+    if running.get() is None or getattr(sys.flags, "thread_inherit_context", False):
+        return None
+    if _thread_call.get()[0] is not thread:
+        _thread_call.set((thread, object()))
+    return _thread_call.get()[1]
 
 
 def _running_loop() -> Any:
@@ -20,7 +34,8 @@ def _running_loop() -> Any:
 class Branches:
     """`handler`: the thread that has called the task, unless that is a coroutine. `tasks`: those in the worker's event loop."""
 
-    def __init__(self, handler: threading.Thread | None, tasks: set[Any]) -> None:
+    def __init__(self, handler: threading.Thread | None, tasks: set[Any], is_strict: bool) -> None:
+        self._is_strict = is_strict
         self.handler = handler
         self._tasks = tasks
         self.threads = {handler} if handler else set()
@@ -34,7 +49,7 @@ class Branches:
             key = sys.modules["asyncio"].current_task(loop)
         elif (key := threading.current_thread()) is not self.handler:
             self.threads.add(threading.current_thread())
-            key = guess.pool_call() or key
+            key = (_call_in(threading.current_thread()) if self._is_strict else guess.pool_call()) or key
         self.active = time.monotonic()
         if (branch := self._known.get(key)) is None:
             is_handler = loop is None and key is self.handler

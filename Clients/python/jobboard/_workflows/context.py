@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import functools
 from collections.abc import Awaitable, Callable, Iterable
-from typing import Any, NoReturn, ParamSpec, TypeVar, overload
+from typing import TYPE_CHECKING, Any, NoReturn, ParamSpec, TypeVar, overload
 
 from jobboard._client import Client, Session
 from jobboard._core import values
@@ -12,20 +12,31 @@ from jobboard._core.posts import NewJob
 from jobboard._core.running import running
 from jobboard._members import Member
 from jobboard._replay.history import copied
-from jobboard._rules import Exceptions
+from jobboard._rules import Exceptions, StepOptions
 from jobboard._tasks.checkpoint import VALUE, warn_of_transaction
 from jobboard._tasks.follow_ups import Postable, add_follow_up
 from jobboard._tasks.parents import Parents
 from jobboard._tasks.run_state import RunState, in_thread
+from jobboard._workflows.journal import Journal
 from jobboard._workflows.open_steps import OpenSteps
 from jobboard._workflows.requests import Requests
 from jobboard._workflows.step import current_step, note_seen_loss
+from jobboard._workflows.strict_step import StrictStep
 from jobboard._workflows.workflow import Workflow
 from jobboard.errors import InvalidArgument
 from jobboard.models import Job
 
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
 _P = ParamSpec("_P")
 _T = TypeVar("_T")
+
+
+class _AstepOptions(StepOptions, total=False):
+    returns: Any
+    keep_on: Exceptions
+    stand_in: bool
 
 
 class Context:
@@ -53,7 +64,7 @@ class Context:
     @functools.cached_property
     def _workflow(self) -> Workflow:
         """Most jobs need none. If two threads make one, both get the first."""
-        workflow: Workflow = vars(self).setdefault("_workflow", Workflow(self._state, self._steps))
+        workflow: Workflow = vars(self).setdefault("_workflow", Workflow(self._state, self._steps, Journal(self._state)))
         return workflow
 
     @property
@@ -66,10 +77,22 @@ class Context:
 
         A step that has seen it true may have stopped early, so the next run does it again, and the worker warns. A read in a
         pool's thread, or in one that was started after the step began, counts as the step's.
+
+        In a strict task, it is also true in a step that has exceeded its timeout. If that sees it, the attempt has failed.
         """
         if is_lost := self._state.is_lost:
             note_seen_loss(self._state, list(self._steps.calls.values()))
-        return is_lost
+        return is_lost or self._is_step_late()
+
+    def _is_step_late(self) -> bool:
+        return isinstance(step := current_step(self._state), StrictStep) and step.note_if_late()
+
+    def _check_post(self, what: str) -> None:
+        state = self._state
+        if current_step(state) is None and state.rules.strict:
+            advice = 'put it into run.step("name", ...), or add a follow-up with run.post(task, ...)'
+            raise state.finals.mark(InvalidArgument(f"every run of a strict task would repeat {what} outside a step; {advice}"))
+        state.has_posted |= current_step(state) is None
 
     def sleep(self, name: str, duration: values.Duration | None = None, *, until: values.Time | None = None) -> None:
         """Suspends the job for a duration, or until a time. It holds no worker meanwhile, and then runs again from the top.
@@ -78,13 +101,14 @@ class Context:
         needs format 4 and can't be used inside a step. A negative duration or timeout counts as 0.
 
         Concurrent branches can share a name: a later run gives each the wait with its signal or duration, or else the one that
-        followed the same step. If it can't tell, the worker warns that the wait is ambiguous.
+        followed the same step. If it can't tell, that is an error in a strict task, and otherwise a warning.
         """
         self._workflow.waiting.wait(Requests.sleep, name, duration, until)
 
     async def asleep(self, name: str, duration: values.Duration | None = None, *, until: values.Time | None = None) -> None:
         """`sleep` for coroutines. Several can wait at once; the job is suspended when no branch can go on."""
-        await self._workflow.waiting.await_(Requests.sleep, name, duration, until)
+        async with self._steps:
+            await self._workflow.waiting.await_(Requests.sleep, name, duration, until)
 
     def wait_for(
         self, name: str, timeout: values.Duration | None = None, *, until: values.Time | None = None, signal: str | None = None
@@ -99,7 +123,8 @@ class Context:
         self, name: str, timeout: values.Duration | None = None, *, until: values.Time | None = None, signal: str | None = None
     ) -> Any:
         """`wait_for` for coroutines."""
-        return (await self._workflow.waiting.await_(Requests.signal, name, signal, timeout, until))[0]
+        async with self._steps:
+            return (await self._workflow.waiting.await_(Requests.signal, name, signal, timeout, until))[0]
 
     def call(self, name: str, job: NewJob, *, detach: bool = False) -> Any:
         """Posts a child, as in `call("label", print_label.job(7))`, and suspends this job until it has the child's result.
@@ -117,7 +142,8 @@ class Context:
 
     async def acall(self, name: str, job: NewJob, *, detach: bool = False) -> Any:
         """`call` for coroutines."""
-        return self._workflow.loaded([job], await self._workflow.waiting.await_(Requests.child, name, job, detach))[0]
+        async with self._steps:
+            return self._workflow.loaded([job], await self._workflow.waiting.await_(Requests.child, name, job, detach))[0]
 
     def call_all(self, name: str, jobs: Iterable[NewJob], *, detach: bool = False) -> list[Any]:
         """Calls children side by side, as the steps "NAME[0]", "NAME[1]" and so on.
@@ -133,7 +159,8 @@ class Context:
     async def acall_all(self, name: str, jobs: Iterable[NewJob], *, detach: bool = False) -> list[Any]:
         """`call_all` for coroutines."""
         jobs = values.one_or_many(jobs)
-        return self._workflow.loaded(jobs, await self._workflow.waiting.await_(Requests.children, name, jobs, detach))
+        async with self._steps:
+            return self._workflow.loaded(jobs, await self._workflow.waiting.await_(Requests.children, name, jobs, detach))
 
     def first(self, name: str, /, *waits: Member) -> tuple[int, Any]:
         """Waits for the first of several `WaitFor`, `Sleep` and `Call`. Returns its index, and its signal's value or result.
@@ -148,7 +175,8 @@ class Context:
 
     async def afirst(self, name: str, /, *waits: Member) -> tuple[int, Any]:
         """`first` for coroutines."""
-        return self._workflow.winner(waits, await self._workflow.waiting.await_(Requests.race, name, waits))
+        async with self._steps:
+            return self._workflow.winner(waits, await self._workflow.waiting.await_(Requests.race, name, waits))
 
     def continue_with(self, /, *args: Any, **kwargs: Any) -> NoReturn:
         """Starts the job again with these arguments for its task, and without its steps and checkpoint. Also for coroutines.
@@ -175,7 +203,8 @@ class Context:
 
     async def aversion(self, name: str) -> bool:
         """`version` for coroutines."""
-        return await self._workflow.aversion(name)
+        async with self._steps:
+            return await self._workflow.aversion(name)
 
     @property
     def fence(self) -> int:
@@ -207,19 +236,24 @@ class Context:
         await in_thread(self.save_checkpoint, value)
 
     def step(
-        self, name: str, function: Callable[[], _T], *, returns: Any = None, keep_on: Exceptions = (), stand_in: bool = True
+        self,
+        name: str,
+        function: Callable[[], _T],
+        *,
+        returns: Any = None,
+        keep_on: Exceptions = (),
+        stand_in: bool = True,
+        **options: Unpack[StepOptions],
     ) -> _T:
         """Calls the function and stores its result with the job. A later run gets that result without the call.
 
         The result comes back as JSON would give it, or converted to `returns`. With `convert`, the default for that is
         the function's return annotation, which a lambda lacks.
 
-        A step that raised can be tried again under its name, unless the error is one of `keep_on`: that is stored, and
-        this run and all later ones get `StepFailed`. Branch on its `details`, or test its `__cause__` with `isinstance`. In
-        later runs, that cause has the original's message, and the public attributes that are stored with it: numbers, truth
-        values, None, and a text of up to 64 bytes named `code`, also one level down, as in `response.status_code`. Any other
-        attribute may hold a secret, and comes back as an empty text, as do its attributes, its items and calls of it. With
-        `stand_in=False`, the error has no cause in later runs.
+        In a strict task, a function that fails is retried by the `StepOptions`. Its last error is recorded, and this run and all
+        later ones get `StepFailed`, without a cause. `Reject` is a last error, and so is one of `keep_on`; `Retry` is an attempt
+        with that delay. A step inside another has no attempts of its own. Without `strict`, only an error of `keep_on` is
+        recorded, and unless `stand_in` is false, later runs get a stand-in for its cause.
 
         Unless the task catches the error, the job is trashed after `StepFailed`, or if a name is used twice in one run, `post` is
         called inside a step, or the cluster is not finalized to format 3. A step needs the claim, so it raises `ClaimLost` in the
@@ -229,39 +263,32 @@ class Context:
         A result has up to 1 MiB. If the job has no room for another step, the step is refused before its function runs. A result
         that can't be stored trashes the job, and a restore doesn't repeat that step unless you rename it or pass `from_step`.
 
-        Before format 4, all results share the job's checkpoint. So do those of steps whose names have control characters or over
-        255 bytes; `Client.steps` doesn't list these.
-
         Steps can run concurrently, in threads or under `gather`. If the task raises an exception, no further step starts, and the
         job stays claimed until the open ones have ended. Coroutines among them are cancelled after 60 s, or when the claim ends;
-        only the task's `timeout` limits the wait for threads. But a thread that the task has given up gets 60 s, and may then
-        overlap with the next run. That is one under `wait_for` or `timeout` of asyncio, or the only open step when the task fails
-        with the timeout of `Future.result`. A task that returns normally must wait for its steps itself.
+        only a `timeout` limits the wait for threads. A task that returns normally must wait for its steps itself.
         """
-        result: _T = self._workflow.step(name, function, returns, keep_on, stand_in)
+        result: _T = self._workflow.step(name, function, returns, keep_on, stand_in, options)
         return result
 
     @overload
+    async def astep(self, name: str, function: Callable[[], Awaitable[_T]], **options: Unpack[_AstepOptions]) -> _T: ...
+
+    @overload
+    async def astep(self, name: str, function: Callable[[], _T], **options: Unpack[_AstepOptions]) -> _T: ...
+
     async def astep(
         self,
         name: str,
-        function: Callable[[], Awaitable[_T]],
+        function: Callable[[], Any],
         *,
         returns: Any = None,
         keep_on: Exceptions = (),
         stand_in: bool = True,
-    ) -> _T: ...
-
-    @overload
-    async def astep(
-        self, name: str, function: Callable[[], _T], *, returns: Any = None, keep_on: Exceptions = (), stand_in: bool = True
-    ) -> _T: ...
-
-    async def astep(
-        self, name: str, function: Callable[[], Any], *, returns: Any = None, keep_on: Exceptions = (), stand_in: bool = True
+        **options: Unpack[StepOptions],
     ) -> Any:
         """`step` for coroutines. It awaits what the function returns. Steps may run concurrently."""
-        return await self._workflow.astep(name, function, returns, keep_on, stand_in)
+        async with self._steps:
+            return await self._workflow.astep(name, function, returns, keep_on, stand_in, options)
 
     def parents(self) -> Parents:
         """The jobs that this one was posted after, with state and result, for `for` and `async for`.

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 import threading
 import time
 from collections.abc import Callable, Sequence
@@ -11,20 +10,18 @@ from typing import Any
 
 from jobboard._core import formats, values, workflows
 from jobboard._core.calls import TRANSIENT, Call, T, log
-from jobboard._core.steps import NewStep
-from jobboard._replay.history import ERRORS, STEPS, UNSTORED, NewWait, copied
+from jobboard._core.steps import PARTS, NewStep
+from jobboard._replay.history import ERRORS, INTERNAL, STEPS, UNSTORED, NewWait, copied
+from jobboard._replay.mismatches import KINDS, reason_of
 from jobboard._replay.notice import Notice
 from jobboard._replay.replay import Replay
-from jobboard._replay.wait import KINDS, Wait
-from jobboard._rules import warn_of_refusal
+from jobboard._replay.wait import Wait
+from jobboard._rules import warn_of_refusal, warn_once
 from jobboard._tasks.run_state import RunState
 from jobboard._workflows import recorder
 from jobboard._workflows.news import News
-from jobboard.errors import ClaimLost, JobboardError, QuotaExceeded, Unsupported
+from jobboard.errors import ClaimLost, InvalidArgument, JobboardError, QuotaExceeded, Unsupported
 from jobboard.models import Step
-
-#: The libraries' own steps, which the cluster doesn't count as progress.
-_INTERNAL = re.compile(r"\$(version:|schema:|refused outcome|retry#|retry\Z)")
 
 
 class Journal:
@@ -32,7 +29,7 @@ class Journal:
         self._state = state
         self.job = state.job
         self.client = state.client
-        self.replay = Replay(state.job, state.checkpoint.members)
+        self.replay = Replay(state.job, state.checkpoint.members, is_strict=state.rules.strict)
         self.history = self.replay.history
         self._news = News(state, self.history)
         #: When the task asked for its first step, by the monotonic clock.
@@ -47,7 +44,7 @@ class Journal:
         self._waits_lock = threading.Lock()
 
     def apply(self, change: Callable[..., T], *arguments: Any) -> T:
-        """Calls a method that changes the replay, and logs its warnings."""
+        """Calls a method that changes the replay, and logs its warnings. A mismatch unwinds a strict run."""
         notices: Sequence[Notice] = ()
         try:
             with self.lock:
@@ -57,9 +54,17 @@ class Journal:
                     if self.replay.notices:
                         notices = self.replay.notices.copy()
                         self.replay.notices.clear()
+        except InvalidArgument as error:
+            if self._state.rules.strict and (reason := reason_of(error)) is not None:
+                self._state.hold(reason)
+            raise
         finally:
             for notice in notices:
                 log.warning(notice.template, self.job.name, self.job.uuid, notice.argument)
+
+    def note_replayed(self) -> None:
+        if self._state.has_posted:
+            warn_once(f"{self.job.name} posts or signals between steps, and so at every resumption; use a step, and strict=True")
 
     def _run(self, call: Callable[[], Call[T]], *, needs_room: bool = True) -> T:
         result: T = self._state.insist(lambda: self.client._transport.run(call()), needs_room=needs_room)
@@ -102,7 +107,7 @@ class Journal:
         with self.lock:
             self.history.note_result(new, state)
             self.records += 1
-        self._state.note_step(not _INTERNAL.match(new.name))
+        self._state.note_step(not INTERNAL.match(new.name))
 
     def record(self, steps: list[NewStep], *, is_race: bool = False, needs_room: bool = True) -> None:
         record = workflows.record_race if is_race else workflows.record_without_answer
@@ -111,12 +116,27 @@ class Journal:
         except QuotaExceeded as error:
             warn_of_refusal(self.job, error, "has to wait")
             raise
+        except ClaimLost:
+            self._state.has_met_loss = True
+            raise
 
-    def store(self, name: str, state: str, value: Any, *, is_own: bool) -> None:
+    def record_handled(self) -> None:
+        """Before a strict run begins a step that may make up for an error."""
+        if names := list(self.history.raised):
+            self._run(lambda: workflows.record_handled(self.client._cluster, self.job, names))
+            self.apply(self.history.note_handled, names)
+
+    def allow_parts(self, requests: list[tuple[list[NewWait], bool]]) -> None:
+        """Before these requests. If only some succeed, the next run must not take the missing children for changed code."""
+        if self._state.rules.strict and sum(new[0].kind == "child" and not is_race for new, is_race in requests) > 1:
+            with suppress(JobboardError):
+                self.record([NewStep(PARTS)], needs_room=False)
+
+    def store(self, name: str, state: str, value: Any, *, is_own: bool, duration: float | None = None) -> None:
         """`state`: done, failed or unstored."""
         if is_own:
             try:
-                new = _new_step(name, state, value)
+                new = new_step(name, state, value)._with_duration(duration)
                 if not (recorder.is_shared(new) and recorder.record(self.client, self.job, new)):
                     self._record_alone(new, state)
                 self.note(new, state)
@@ -156,8 +176,9 @@ class Journal:
             except JobboardError:
                 self.apply(self.history.note_refusal, waits)
                 raise
-            self._state.note_step(True)
+            self._state.note_step(waits[0].name not in self.history.hidden)
             with self.lock:
+                self.history.note_handled(name for each in waits for name in each.step._handled)
                 self.history.note_waits(waits, is_race=is_race)
 
     def refresh(self) -> bool:
@@ -192,7 +213,7 @@ class Journal:
             self.apply(self.history.note_referenced, step)
 
 
-def _new_step(name: str, state: str, value: Any) -> NewStep:
+def new_step(name: str, state: str, value: Any) -> NewStep:
     if state == "failed":
         return NewStep._of(name, "error", {}, value=values.encode(value))
     return NewStep.unstored(name) if state == "unstored" else NewStep(name, value)

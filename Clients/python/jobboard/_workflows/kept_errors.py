@@ -26,6 +26,18 @@ def described(error: BaseException) -> dict[str, Any]:
     return kept | {ATTRIBUTES: attributes} if attributes else kept
 
 
+def described_strictly(error: BaseException, limit: int) -> dict[str, Any]:
+    """`limit`: the bytes for the message, and for the details."""
+    message = ""
+    with suppress(Exception):
+        message = values.failure_text(str(error)) or ""
+    kept: dict[str, Any] = {"type": type(error).__name__, "message": message.encode()[:limit].decode(errors="ignore")}
+    with suppress(Exception):
+        if (details := getattr(error, "details", None)) not in (None, {}):
+            kept["details"] = values.decode(values.encode(details, limit=limit))
+    return kept
+
+
 def _public(owner: object) -> list[tuple[str, object]]:
     found: list[tuple[str, object]] = []
     with suppress(Exception):

@@ -12,7 +12,8 @@ from jobboard._core.calls import log
 from jobboard._guesses import tracebacks
 from jobboard._replay.final_errors import is_group, with_members
 from jobboard._tasks.run_state import RunState
-from jobboard._workflows.step import StepCall
+from jobboard._waits import Suspended
+from jobboard._workflows.step import StepCall, current_step
 
 #: Seconds after a run's failure at which its open `astep`s are cancelled. They may be waiting for the part that has failed.
 #: A step that the task has given up gets as long.
@@ -35,6 +36,18 @@ class OpenSteps:
 
     def open(self) -> list[StepCall]:
         return [step for step in list(self.calls.values()) if step.is_open]
+
+    async def __aenter__(self) -> None:
+        pass
+
+    async def __aexit__(self, _: object, error: BaseException | None, __: object) -> None:
+        """Keeps `Suspended` from a strict run's coroutine until the open steps have ended, since a `TaskGroup` cancels them."""
+        state = self._state
+        if state.rules.strict and isinstance(error, Suspended) and current_step(state) is None:
+            import asyncio
+
+            while self.is_any_awaited() and not state.is_lost:
+                await asyncio.sleep(0.01)
 
     def is_stopped_by(self, errors: list[BaseException]) -> bool:
         """Whether a run that was unwound for its locks has failed in one of the steps that needed them."""
@@ -62,10 +75,11 @@ class OpenSteps:
         state = self._state
         state.has_failed = True
         began = time.monotonic()
+        is_strict = state.rules.strict
         # A TaskGroup cancels its other tasks when one fails, which says nothing about their steps.
-        self._awaits_all = is_group(error) and not any(map(tracebacks.is_from_timeout, with_members(error)))
+        self._awaits_all = is_strict or (is_group(error) and not any(map(tracebacks.is_from_timeout, with_members(error))))
         # Of several open steps, there is no telling which the task has waited for.
-        if len(steps := self.open()) == 1 and tracebacks.is_from_future(error):
+        if len(steps := self.open()) == 1 and not is_strict and tracebacks.is_from_future(error):
             steps[0].give_up()
         while steps := [step for step in list(self.calls.values()) if self._is_awaited(step)]:
             waited = time.monotonic() - began
@@ -73,6 +87,6 @@ class OpenSteps:
                 self._has_named_steps = True
                 text = "%s %s has ended, but stays claimed for its open steps: %s; the task's timeout limits that"
                 log.warning(text, state.job.name, state.job.uuid, ", ".join(repr(step.name) for step in steps[:5]))
-            for step in steps if state.is_lost or waited > _STEP_GRACE else ():
+            for step in steps if state.is_lost or (waited > _STEP_GRACE and not (is_strict and state.is_suspending)) else ():
                 step.cancel()
             yield 0.02

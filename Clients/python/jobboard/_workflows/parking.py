@@ -57,6 +57,8 @@ class Parking:
         self._run = run
         self._loop = asyncio.get_running_loop()
         self._order = run.journal.history.order
+        #: It doesn't look into coroutines, and gives those that are not in a step or wait a fixed time.
+        self._is_strict = run.state.rules.strict
         #: The run, or None in a thread that was started without its context.
         self._context = running.get()
         self._parked: dict[Any, _Parked] = {}
@@ -193,7 +195,7 @@ class Parking:
             # A callback has the context of the run that it is for. This is exact, and doesn't grow with the branches.
             is_calm = not any(each._context.get(running) is self._context for each in ready.copy())
         else:
-            self._calm = 0 if any(map(guess.is_runnable, self._others())) else self._calm + 1
+            self._calm = 0 if self._is_strict or any(map(guess.is_runnable, self._others())) else self._calm + 1
             is_calm = self._calm > _TURNS
         return is_calm or self._turns > _MAX_TURNS
 
@@ -221,12 +223,12 @@ class Parking:
     def _is_next(self, place: int, now: float) -> bool:
         """Whether no earlier step is still to be asked for or to arrive."""
         steps = self._run.steps.calls
-        asked = self._run.journal.replay.asked
+        asked, hidden = self._run.journal.replay.asked, self._run.journal.history.hidden
         has_gap = False
         for name in self._order.names[self._passed : place]:
             if (step := steps.get(name)) is not None and step.is_arriving:
                 return False
-            has_gap |= name not in asked and not name.startswith(PREFIX)
+            has_gap |= name not in asked and name not in hidden and not name.startswith(PREFIX)
         return not (has_gap and self._waits_for_branch(now))
 
     def _waits_for_branch(self, now: float) -> bool:
@@ -234,13 +236,20 @@ class Parking:
         if self._gap_seen is not None:
             self._gap_time -= now - self._gap_seen
         in_steps = {step.task for step in list(self._run.steps.calls.values()) if step.task and step.is_open}
-        is_waiting = self._gap_time > 0 and not all(task in in_steps or guess.waits_for_tasks(task) for task in self._others())
+        is_waiting = self._gap_time > 0 and self._may_any_ask([task for task in self._others() if task not in in_steps], now)
         is_waiting = is_waiting and not self._has_time_limit(self._gap_time + _GAP_TIMEOUT)
         self._gap_seen = now if is_waiting else None
         return is_waiting
 
+    def _may_any_ask(self, tasks: list[asyncio.Task[Any]], now: float) -> bool:
+        if self._is_strict:
+            return bool(tasks) and now - self._run.branches.active < self._run.quiet_time
+        return not all(map(guess.waits_for_tasks, tasks))
+
     def _has_time_limit(self, seconds: float) -> bool:
         """Whether a timeout of the run is due by then. Holding back a recorded step could make it expire."""
+        if self._is_strict:
+            return False
         return any(each.get(running) is self._context for each in guess.timeouts_before(self._loop, self._loop.time() + seconds))
 
     def _lacks_place(self) -> bool:
@@ -254,7 +263,10 @@ class Parking:
             return False
         if any(future.done() or future.wait is None for future in self._parked.values()):
             return False
-        return now - run.branches.active > _BRANCH_TIMEOUT or all(map(guess.waits_for_tasks, self._others()))
+        if now - run.branches.active > _BRANCH_TIMEOUT:
+            return True
+        # If the event loop was held up, a branch may be on its way although its time is over.
+        return not self._may_any_ask(others := self._others(), now) and not (self._is_strict and others and not self._is_calm())
 
     def _poll(self, now: float) -> None:
         def poll() -> None:

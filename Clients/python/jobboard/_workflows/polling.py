@@ -74,7 +74,11 @@ class Poller:
 
     def _start_early(self) -> None:
         """Lets clocks and children run while the claim goes on. The ending has to deal with any refusal."""
-        for new, is_race in in_requests(self._journal.apply(self._replay.start_early), self._journal.job.board):
+        requests = in_requests(self._journal.apply(self._replay.start_early), self._journal.job.board)
+        if not all(wait.was_sent for wait in list(self._replay.blocking)):
+            self._send_at = time.monotonic() + _EARLY
+        self._journal.allow_parts(requests)
+        for new, is_race in requests:
             with suppress(JobboardError):
                 self._journal.record_waits(new, is_race=is_race)
 

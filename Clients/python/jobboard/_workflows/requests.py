@@ -91,6 +91,10 @@ class Requests:
         skipped = min(sleeps, key=lambda each: _deadline(each.duration, each.until), default=None) if is_skipped else None
         return self._with_steps(wait, make)
 
+    def pause(self, _: Asking, name: str) -> Wait:
+        """For the recorded sleep between two attempts of a step."""
+        return Wait(self._replay.history, "sleep", [name], [])
+
     def _make_child(self, new: NewWait, job: NewJob, detach: bool) -> None:
         new.step = NewStep.child(new.name, job, board=self._state.app._board_of(job), detach=detach)
         new.subject = new.step._board or self._state.job.board
@@ -98,10 +102,11 @@ class Requests:
     def _with_steps(self, wait: Wait | None, make: Callable[[NewWait], None]) -> Wait | None:
         if wait is None or not wait.new:
             return wait
+        handled = list(self._replay.history.raised) if self._state.rules.strict else ()
         try:
             for new in wait.new:
                 make(new)
-                new.step._with_digest(new.digest)
+                new.step._with_digest(new.digest)._handled = handled
             if wait.kind == "race":
                 child_board([new.step for new in wait.new], self._state.job.board)
         except Exception:

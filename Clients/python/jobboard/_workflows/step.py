@@ -19,7 +19,7 @@ from jobboard._core.steps import NewStep
 from jobboard._guesses import threads as guess
 from jobboard._replay.final_errors import of_steps, summary
 from jobboard._replay.history import value_of
-from jobboard._rules import Exceptions, classes
+from jobboard._rules import Exceptions, StepOptions, classes, warn_once
 from jobboard._tasks.run_state import RunState
 from jobboard._waits import Suspended
 from jobboard._workflows import kept_errors, recorder
@@ -49,8 +49,12 @@ def current_step(state: RunState) -> StepCall | None:
     if (step := running_step.get()) is None or not _THREADS_INHERIT:
         return step
     # In free-threaded Python, a pool's thread keeps the context of the step that has started it.
-    is_stale = step._state is not state or (step._has_ended and not step.is_open and guess.pool_call() is not None)
+    is_stale = step._state is not state or (step._has_ended and not step.is_open and _may_be_in_pool(state))
     return None if is_stale else step
+
+
+def _may_be_in_pool(state: RunState) -> bool:
+    return state.rules.strict or guess.pool_call() is not None
 
 
 def begin_work(state: RunState, journal: Journal, branches: Branches) -> None:
@@ -66,7 +70,7 @@ def note_seen_loss(state: RunState, steps: Sequence[StepCall]) -> None:
     """The task has found `lost` true. Marks the steps that may therefore stop early."""
     own = current_step(state)
     thread = threading.current_thread()
-    is_in_pool = thread is not state.thread and guess.pool_call() is not None
+    is_in_pool = thread is not state.thread and _may_be_in_pool(state)
     for step in steps if own is None else [own]:
         # A pool's thread, or one that the step may have started, can work for it without its context.
         step.has_seen_loss |= step is own or is_in_pool or thread not in step.older_threads
@@ -94,6 +98,9 @@ class StepCall:
     kept: BaseException | None = None
     #: A replay of that error gets a cause that looks like the original.
     has_stand_in = True
+    #: In a strict run: the sleep that must end before the next attempt, and the seconds that the function has taken.
+    pause: str | None = None
+    _duration: float | None = None
 
     def __init__(self, state: RunState, journal: Journal, branches: Branches, calls: dict[str, StepCall], name: str) -> None:
         self._state = state
@@ -106,12 +113,15 @@ class StepCall:
         #: The step's calls in the event loop's threads, and its record while that is on its way.
         self.threads: set[object] = set()
 
-    def configure(self, function: Callable[[], Any], returns: Any, keep_on: Exceptions) -> None:
+    def configure(self, function: Callable[[], Any], returns: Any, keep_on: Exceptions, options: StepOptions) -> None:
         state = self._state
         name = self.name
         if not isinstance(name, str) or not name or not callable(function):
             usage = 'a step takes a name and a function, as in step("charge", lambda: charge(order))'
             raise self._finals.mark(InvalidArgument(usage))
+        if options:
+            with self._finals.marking():
+                self._take_options(options)
         if not keep_on and returns is None and not state.rules.convert:
             return
         with self._finals.marking():
@@ -121,7 +131,15 @@ class StepCall:
             if returns is None and state.rules.convert:
                 self._type = _convert.result_of(function, what)
             if self._type is not None:
-                self._type.reader = state.app._function_of(state.job.name)
+                self._type.reader, self._type.sends_defaults = state.app._function_of(state.job.name), state.rules.strict
+
+    def _take_options(self, options: StepOptions) -> None:
+        if given := [name for name, value in options.items() if value is not None]:
+            raise InvalidArgument(f"the option {given[0]} of the step {self.name!r} needs strict=True on the app or the task")
+
+    @property
+    def _keeps_errors(self) -> bool:
+        return bool(self.keep_on) or self._state.rules.strict
 
     def __enter__(self) -> StepCall:
         journal = self._journal
@@ -132,13 +150,16 @@ class StepCall:
         self.branch = self._branches.current()
         with journal.lock:
             try:
-                self.is_replayed = journal.replay.step(self.name, self.branch, bool(self.keep_on), self.is_nested) is not None
+                found = journal.apply(journal.replay.step, self.name, self.branch, self._keeps_errors, self.is_nested)
             except InvalidArgument as error:
                 self._finals.mark(error)
                 raise
+            self.is_replayed = found is not None
             # The threads of a try that has failed may still run.
             self.threads = self._calls.get(self.name, self).threads
             self._calls[self.name] = self
+        if self.is_replayed:
+            journal.note_replayed()
         if not self.is_nested:
             self.thread = threading.current_thread()
         self._outer = running_step.set(self)
@@ -149,7 +170,7 @@ class StepCall:
     def __exit__(self, *_: object) -> None:
         running_step.reset(self._outer)
         with self._journal.lock:
-            self.has_failed = self._journal.replay.end_step(self.name, self.branch, bool(self.keep_on), self.is_nested)
+            self.has_failed = self._journal.replay.end_step(self.name, self.branch, self._keeps_errors, self.is_nested)
             self._branches.active = time.monotonic()
             self._has_ended = True
         self.older_threads = ()
@@ -180,13 +201,18 @@ class StepCall:
 
     @property
     def _recorded(self) -> Step | None:
-        return self._journal.history.find(self.name, with_errors=bool(self.keep_on))
+        return self._journal.history.find(self.name, with_errors=self._keeps_errors)
 
     def cancel(self) -> None:
         """From any thread, and only once so that it can clean up."""
         if self.task and not (self._has_ended or self._is_cancelled or getattr(self.task, "cancelling", bool)()):
             self._is_cancelled = True
             self.task.get_loop().call_soon_threadsafe(self.task.cancel)
+
+    @property
+    def may_block(self) -> bool:
+        """Whether `prepare` may send a request."""
+        return not (self._journal.is_known_to_record and self._journal.history.has_own_place(self.name))
 
     def prepare(self) -> None:
         state = self._state
@@ -197,6 +223,28 @@ class StepCall:
             raise self._finals.mark(error) from None
         if state.is_lost or (state.has_failed and not self.is_nested):
             raise ClaimLost(f"the step {self.name!r} was not started, since the job's claim or run has ended")
+        if self.branch.failed not in (None, self.name) and self.branch.is_one_branch and not state.rules.strict:
+            fact = f"{state.job.name} has begun a step after another's error, which a later run may not meet, and so do both"
+            warn_once(f"{fact}; strict=True records such errors")
+
+    def call(self, function: Callable[[], Any]) -> Any:
+        """Returns what `record` takes."""
+        try:
+            return function()
+        except self.keep_on as error:
+            self.kept = error
+            return error
+
+    async def acall(self, function: Callable[[], Any]) -> Any:
+        try:
+            result = function()
+            return await result if inspect.isawaitable(result) else result
+        except self.keep_on as error:
+            self.kept = error
+            return error
+
+    def _described(self, error: BaseException) -> dict[str, Any]:
+        return kept_errors.described(error)
 
     def record(self, result: Any) -> None:
         if inspect.iscoroutine(result):
@@ -205,7 +253,7 @@ class StepCall:
         state = "done" if self.kept is None else "failed"
         kind = self._type if self.kept is None else None
         if self.kept is not None:
-            result = kept_errors.described(result)
+            result = self._described(result)
         try:
             if kind is not None:
                 with self._finals.marking():
@@ -215,9 +263,9 @@ class StepCall:
                 log.warning(text, self._state.job.name, self._state.job.uuid, self.name)
                 # After a timeout the claim still lasts, so the cluster would take the step for a finished one.
                 if self._is_own and self.kept is None:
-                    self._journal.wind_up(NewStep(self.name, result))
+                    self._journal.wind_up(NewStep(self.name, result)._with_duration(self._duration))
                 raise ClaimLost(f"the step {self.name!r} will run again, since it may have stopped early when its claim ended")
-            self._journal.store(self.name, state, result, is_own=self._is_own)
+            self._journal.store(self.name, state, result, is_own=self._is_own, duration=self._duration)
         except (InvalidArgument, TooLarge) as error:
             if is_proxy_limit(error):
                 raise
@@ -240,6 +288,7 @@ class StepCall:
             # `record` meets any error again, and handles it.
             with suppress(Exception):
                 new = NewStep(self.name, result if self._type is None else self._type.dump_loosely(result, omits_unset=True))
+                new._with_duration(self._duration)
         if new is None or not recorder.is_shared(new):
             return loop.run_in_executor(None, self.record, result)
 
@@ -275,6 +324,6 @@ class StepCall:
             return plain if self._type is None else self._type.load(plain)
         except Exception as error:
             if self.is_replayed and isinstance(error, InvalidArgument):
-                self._state.leave_to_another(str(error))
+                self._state.refuse_record(str(error))
             self._finals.mark(error)
             raise

@@ -26,6 +26,9 @@ _HOLD_UNTIL = 0.875
 _OLD_STEP = 1 / 6
 #: Seconds after which a step beside a wait gets a warning about locks.
 _LONG_STEP = 60
+#: Seconds without a step after which a strict run takes its other branches to be waiting; and while a recorded wait is missing.
+_QUIET = 0.25
+_LONG_QUIET = 2
 
 
 class Suspender:
@@ -53,6 +56,12 @@ class Suspender:
         """Whether a branch is in a step or a request, after which it goes on."""
         return bool(self.preparing or self.requests) or self.steps.is_any_awaited()
 
+    @property
+    def quiet_time(self) -> float:
+        """It counts towards the task's timeout."""
+        seconds = _QUIET if self.journal.replay.unasked_wait() is None else _LONG_QUIET
+        return min(seconds, (self.state.rules.timeout or math.inf) / 4)
+
     def note_waking(self) -> None:
         """In a branch whose wait has ended without a suspension."""
         self._has_woken = True
@@ -70,7 +79,7 @@ class Suspender:
         """For how many more seconds waits may be held; 0 if they aren't."""
         state = self.state
         now = time.monotonic()
-        limit: float = min(filter(None, (state.rules.timeout, state.job.max_run)), default=0)
+        limit: float = min(filter(None, (not state.rules.strict and state.rules.timeout, state.job.max_run)), default=0)
         if not (self._has_woken and limit and now - state.claimed >= _HOLD_FROM * limit):
             return 0
         steps = self.steps.open()
@@ -113,8 +122,10 @@ class Suspender:
         """Records the steps that don't fit into the suspension's own request."""
         job = self.state.job
         with self.journal.lock:
-            *earlier, (last, is_last_race) = in_requests(self._awaited, job.board) or [([], False)]
+            requests = in_requests(self._awaited, job.board)
             suspension = self.journal.replay.suspension()
+        self.journal.allow_parts(requests)
+        *earlier, (last, is_last_race) = requests or [([], False)]
         for new, is_race in earlier:
             try:
                 self.journal.record(batch := [each.step for each in new], is_race=is_race, needs_room=False)

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from jobboard._replay.branch import Asking, Branch
 from jobboard._replay.wait import Wait
+from jobboard._rules import warn_once
 from jobboard._tasks.run_state import in_thread
 from jobboard._waits import Suspended
 from jobboard._workflows.requests import Requests
@@ -66,7 +67,17 @@ class Waiting:
         self.check_outside_step("wait")
         asking = Asking(branch, self._branches.has_company(branch), may_defer)
         wait: Wait | None = self.checked(request, self._requests, asking, *arguments)
+        self._note_border()
+        if wait is not None and wait.names and not wait.new:
+            self._journal.note_replayed()
+            if wait.is_outdated:
+                fact = f"{self._state.job.name} has changed a race in which jobs wait, and those keep its old members"
+                warn_once(f"{fact}; strict=True holds such jobs")
         return wait
+
+    def _note_border(self) -> None:
+        if self._state.rules.strict:
+            self._state.deadlines.restart()
 
     def _prepare(self, wait: Wait) -> None:
         if wait.pending:
@@ -128,6 +139,7 @@ class Waiting:
         # The branch could do nothing with a signal now, and `continue_with` gives back only those that were not received.
         if self._state.is_suspending:
             raise Suspended
+        self._note_border()
         results: list[Any] = self.checked(self._journal.apply, wait.results)
         return results
 

@@ -1,6 +1,7 @@
 """Threads that wait for steps. Their run is suspended only when none of its other threads can go on.
 
-A task doesn't tell the worker of its threads, so they are found in the local variables of the known ones.
+A task doesn't tell the worker of its threads, so they are found in the local variables of the known ones. A strict run takes
+every thread that has started since its own start for one of them, and gives those that don't wait a fixed time.
 """
 
 from __future__ import annotations
@@ -24,6 +25,7 @@ _CALM = 0.02
 _PAUSE = 0.01
 #: Seconds after which steps that all wait for locks are taken to need those of the waiting threads.
 _DEADLOCK = 5
+_OWN_THREADS = "jobboard-"
 
 
 class WaitingThreads:
@@ -36,6 +38,8 @@ class WaitingThreads:
         self._behind: set[threading.Thread] = set()
         self._changed = threading.Condition()
         self._has_looker = False
+        #: For a strict run, by the thread that looks: the start of the quiet time, and the looks since.
+        self._quiet: dict[threading.Thread, tuple[float, int]] = {}
 
     def wait(self, wait: Wait) -> None:
         """Returns when the wait is settled, or raises `Suspended`."""
@@ -82,7 +86,7 @@ class WaitingThreads:
                 run.branches.active = looked = now
                 calm_since = None
                 if now - quiet_since > _DEADLOCK:
-                    if self._are_steps_locking():
+                    if not run.state.rules.strict and self._are_steps_locking():
                         return run.unwind_for_locks()
                     quiet_since = now
             elif (is_busy := self._is_any_busy(set(), run.branches.active)) is None:
@@ -113,6 +117,8 @@ class WaitingThreads:
         own = threading.current_thread()
         quiet = time.monotonic() - since
         known = branches.threads.copy()
+        if self._run.state.rules.strict:
+            return self._may_any_ask(known, {own, *excepted}, since)
         if known == {own} == {branches.handler} and not any(guess.threads_in(sys._getframe())):
             return None
         frames = sys._current_frames()
@@ -125,6 +131,19 @@ class WaitingThreads:
             others |= {each for thread in others for each in guess.threads_in(frames.get(thread.ident or 0))} & alive
         others -= {own, *excepted, *self.waits.copy()}
         return quiet < _BRANCH_TIMEOUT and not all(guess.is_idle(frames.get(thread.ident or 0)) for thread in others)
+
+    def _may_any_ask(self, known: set[threading.Thread], excepted: set[threading.Thread | None], since: float) -> bool | None:
+        run = self._run
+        alive = set(threading.enumerate())
+        new = {each for each in alive.difference(run.state.older_threads) if not each.name.startswith(_OWN_THREADS)}
+        others = ((known & alive) | new) - excepted
+        if run.branches.handler is not None and not others.difference(self.waits.copy()):
+            return False if others else None
+        # The looks count too, since a process that was held up has given no thread its time.
+        start, looks = self._quiet.get(own := threading.current_thread(), (since, 0))
+        looks = looks + 1 if start == since else 0
+        self._quiet[own] = since, looks
+        return min(time.monotonic() - since, 2 * looks * _PAUSE) < run.quiet_time
 
     def let_others_replay(self) -> None:
         """Returns when the other threads have had their chance to ask for recorded steps."""

@@ -2,24 +2,25 @@
 
 from __future__ import annotations
 
-import inspect
 import threading
 from collections.abc import Callable
 from typing import Any, NoReturn
 
 from jobboard._core.endings import Abandon, Ending
 from jobboard._core.posts import NewJob
-from jobboard._core.workflows import Continue
+from jobboard._core.workflows import Continue, HoldJob
 from jobboard._members import Call, Member
 from jobboard._replay.branch import Branch
-from jobboard._rules import Exceptions
+from jobboard._rules import Exceptions, StepOptions
 from jobboard._tasks.checkpoint import warn_of_transaction
 from jobboard._tasks.run_state import RunState
 from jobboard._waits import Suspended
 from jobboard._workflows.branches import Branches
 from jobboard._workflows.journal import Journal
 from jobboard._workflows.open_steps import OpenSteps
+from jobboard._workflows.requests import Requests
 from jobboard._workflows.step import StepCall, current_step
+from jobboard._workflows.strict_step import StrictStep
 from jobboard._workflows.suspender import Suspender
 from jobboard._workflows.waiting import Waiting
 from jobboard.errors import InvalidArgument, TooLarge, Unsupported
@@ -29,54 +30,56 @@ class Workflow:
     #: What `continue_with` has made of its arguments.
     _successor: NewJob | None = None
 
-    def __init__(self, state: RunState, steps: OpenSteps) -> None:
+    def __init__(self, state: RunState, steps: OpenSteps, journal: Journal) -> None:
         self._state = state
         self._steps = steps
         self.job = state.job
-        self.journal = Journal(state)
+        self.journal = journal
         self._versions = self.journal.replay.versions
-        self._branches = Branches(state.thread, state.tasks)
+        self._branches = Branches(state.thread, state.tasks, state.rules.strict)
         self.suspender = Suspender(state, steps, self.journal, self._branches)
         self.waiting = Waiting(self.suspender)
         self._version_lock = threading.Lock()
 
-    def _step_call(self, name: str, function: Callable[[], Any], returns: Any, keep_on: Exceptions, stand_in: bool) -> StepCall:
-        step = StepCall(self._state, self.journal, self._branches, self._steps.calls, name)
-        step.has_stand_in = stand_in
-        step.configure(function, returns, keep_on)
+    def _step_call(
+        self, name: str, function: Callable[[], Any], returns: Any, keep_on: Exceptions, stand_in: bool, options: StepOptions
+    ) -> StepCall:
+        kind = StrictStep if self._state.rules.strict else StepCall
+        step = kind(self._state, self.journal, self._branches, self._steps.calls, name)
+        step.has_stand_in &= bool(stand_in)
+        step.configure(function, returns, keep_on, options)
         return step
 
-    def step(self, name: str, function: Callable[[], Any], returns: Any, keep_on: Exceptions, stand_in: bool) -> Any:
-        with self._step_call(name, function, returns, keep_on, stand_in) as step:
-            if not step.is_replayed:
-                step.prepare()
-                try:
-                    result = function()
-                except step.keep_on as error:
-                    step.kept = result = error
-                step.record(result)
-                warn_of_transaction(self.job)
-            return step.result()
+    def step(self, name: str, function: Callable[[], Any], *options: Any) -> Any:
+        while True:
+            with self._step_call(name, function, *options) as step:
+                if not (step.is_replayed or step.pause):
+                    step.prepare()
+                    step.record(step.call(function))
+                    warn_of_transaction(self.job)
+                if step.pause is None:
+                    return step.result()
+            self.waiting.wait(Requests.pause, step.pause)
 
-    async def astep(self, name: str, function: Callable[[], Any], returns: Any, keep_on: Exceptions, stand_in: bool) -> Any:
+    async def astep(self, name: str, function: Callable[[], Any], *options: Any) -> Any:
         import asyncio
 
-        with self._step_call(name, function, returns, keep_on, stand_in) as step:
-            if not step.is_replayed:
-                if not step.is_nested:
-                    await self.waiting.after_replay(step.branch)
-                step.task = asyncio.current_task()
-                if self.journal.is_known_to_record and self.journal.history.has_own_place(name):
-                    step.prepare()
-                else:
-                    await asyncio.to_thread(step.prepare)
-                try:
-                    result = function()
-                    result = await result if inspect.isawaitable(result) else result
-                except step.keep_on as error:
-                    step.kept = result = error
-                # The work is done, so a cancel must not keep it from being recorded.
-                await asyncio.shield(step.start_recording(result))
+        while True:
+            with self._step_call(name, function, *options) as step:
+                if not (step.is_replayed or step.pause):
+                    if not step.is_nested:
+                        await self.waiting.after_replay(step.branch)
+                    step.task = asyncio.current_task()
+                    if step.may_block:
+                        await asyncio.to_thread(step.prepare)
+                    else:
+                        step.prepare()
+                    result = await step.acall(function)
+                    # The work is done, so a cancel must not keep it from being recorded.
+                    await asyncio.shield(step.start_recording(result))
+            if step.pause is None:
+                break
+            await self.waiting.await_(Requests.pause, step.pause)
         if not step.is_nested:
             await self.waiting.turn_of(name, step.branch)
         return step.result()
@@ -146,11 +149,15 @@ class Workflow:
         try:
             return [self._state.app._result_of(job, plain) for job, plain in zip(jobs, results, strict=True)]
         except InvalidArgument as error:
-            self._state.leave_to_another(str(error))
+            self._state.refuse_record(str(error))
             raise self._state.finals.mark(error) from None
 
     def interruption(self) -> Ending:
         """The ending of a run that `Suspended` has unwound."""
+        if (reason := self._state.hold_reason or self.journal.replay.reason_to_hold()) is not None:
+            return HoldJob(self.job, reason)
+        if self._state.is_leaving:
+            return Abandon(self.job, unstarted=True)
         if self._steps.locked is not None:
             # Otherwise a step that always fails would be repeated without a limit.
             failed = next((step.name for step in self._steps.locked if step.has_failed), None)

@@ -18,8 +18,8 @@ from django.utils import timezone
 from jobboard._client import Client
 from jobboard._context import Failure, Retry
 from jobboard._tasks.arguments import arguments
+from jobboard._worker.failures import cause_of
 from jobboard._worker.logs import log
-from jobboard._worker.run import cause_of
 from jobboard._workflows.context import Context
 from jobboard.django import _arguments, records
 from jobboard.errors import JobboardError

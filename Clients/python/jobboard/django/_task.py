@@ -88,8 +88,9 @@ class JobboardTask(_Base[_P, _R]):
 def _checked(function: Callable[..., Any], given: dict[str, Any], is_definition: bool) -> dict[str, Any]:
     """Options that can be kept, and used for many jobs."""
     options = dict(given)
-    if unknown := options.keys() - {*_FOR_JOBS, *RunOptions.__annotations__}:
-        known = ", ".join([*_DEFAULTS, *RunOptions.__annotations__, *_FOR_JOBS])
+    for_runs = [name for name in RunOptions.__annotations__ if name != "strict"]
+    if unknown := options.keys() - {*_FOR_JOBS, *for_runs}:
+        known = ", ".join([*_DEFAULTS, *for_runs, *_FOR_JOBS])
         raise TypeError(f"unknown option {min(unknown)!r}; the options of a Django task are {known}")
     # These may be iterators.
     for name in ("retry_on", "reject_on", "after"):

@@ -2,21 +2,31 @@
 
 import asyncio
 import contextvars
+import functools
 import os
 import time
+from collections import Counter
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import suppress
 
 import jobboard
-from jobboard.errors import StepFailed
+from jobboard.errors import InvalidArgument, StepFailed
 
-#: What a program can catch.
-FINAL = (StepFailed, TimeoutError, jobboard.JobFailed)
+IS_STRICT = os.environ.get("DRIVER_STRICT") == "1"
 _gates = {}
+_tries = Counter()
 
 
 class Declined(Exception):
     pass
+
+
+class Flaky(Exception):
+    pass
+
+
+#: What a program can catch.
+FINAL = (StepFailed, TimeoutError, jobboard.JobFailed, Flaky)
 
 
 def refuse():
@@ -38,8 +48,8 @@ def rotated(items, turn):
 class Run:
     """What both interpreters share."""
 
-    #: Which of `first`, `continue`, `version`, `added` and `remedy` it knows.
-    calls = ("first", "continue", "version", "added", "remedy")
+    #: Which of `first`, `continue`, `version`, `added`, `remedy` and `strict` it knows.
+    calls = ("first", "continue", "version", "added", "remedy", "strict")
 
     def __init__(self, task, say):
         self.task, self.say, self.run = task, say, jobboard.current()
@@ -56,7 +66,23 @@ class Run:
         return gate
 
     def child(self, details, given):
-        return (self.task.using(key=given["key"]) if "key" in given else self.task).job(**details)
+        options = {"key": given["key"]} if "key" in given else {}
+        if "hook" in given:
+            hook = {"at": given["hook"]} | ({"hold": True} if given.get("slow_hook") else {})
+            options["on_trash"] = self.task.app.tasks["compensate"].job(**hook)
+        return self.task.using(**options).job(**details)
+
+    def post(self, given):
+        self.task.post(**given["job"])
+        self.note("effect", given)
+        return self.token(given)
+
+    def current(self, instructions):
+        is_old = os.environ.get("DRIVER_OLD_CODE") == "1"
+        return [given.get("was", given) if is_old else given for given in instructions]
+
+    def step_options(self, given):
+        return {"keep_on": Declined} | ({"attempts": given["attempts"]} if IS_STRICT and "attempts" in given else {})
 
     def children(self, given):
         """In this run's order, and by how much that is rotated."""
@@ -83,6 +109,13 @@ class Run:
     def begin_step(self, given):
         if self.run.job.failures < given.get("fails", 0):
             raise RuntimeError("a passing error")
+        if _tries[given["at"]] < given.get("flaky", 0):
+            self.fail(given, "flaky")
+
+    def fail(self, given, word):
+        _tries[given["at"]] += 1
+        self.note("tried", given, self.token(given))
+        raise Flaky(f"{word} {self.token(given)}")
 
     def end_step(self, given):
         self.note("effect", given)
@@ -102,6 +135,8 @@ class Run:
     def after_error(self, given, error):
         if isinstance(error, StepFailed):
             self.note("saw", given, f"kept:{error.details['message']}")
+        elif isinstance(error, Flaky):
+            self.note("saw", given, f"kept:{error}")
         else:
             self.note("saw", given, "timed_out" if isinstance(error, TimeoutError) else "failed")
         if "catch" not in given:
@@ -111,9 +146,14 @@ class Run:
 
 class Threads(Run):
     def block(self, instructions):
-        for given in instructions:
+        for given in self.current(instructions):
             if given["do"] == "parallel":
                 self.parallel(given["branches"])
+            elif given["do"] == "post" and not self.is_old(given):
+                try:
+                    self.post(given)
+                except InvalidArgument:
+                    self.run.step(given["name"], functools.partial(self.post, given))
             elif given["do"] == "continue":
                 self.run.continue_with(**given["job"])
             elif self.is_old(given):
@@ -129,11 +169,14 @@ class Threads(Run):
                 future.result()
 
     def observe(self, given):
+        passed_on = None
         try:
             following = self.after_outcome(given, self.perform(given))
         except FINAL as error:
-            following = self.after_error(given, error)
+            following, passed_on = self.after_error(given, error), error if given.get("rethrow") else None
         self.block(following)
+        if passed_on is not None:
+            raise passed_on
 
     def perform(self, given):
         run, name = self.run, given["name"]
@@ -143,7 +186,7 @@ class Threads(Run):
                     return run.step(name, refuse)
                 except ConnectionError:
                     self.block(given["remedy"])
-            return run.step(name, lambda: self.work(given), keep_on=Declined)
+            return run.step(name, lambda: self.work(given), **self.step_options(given))
         if given["do"] == "version":
             return str(int(run.version(name)))
         self.note("asked", given)
@@ -164,6 +207,8 @@ class Threads(Run):
         raise jobboard.Reject(f"unknown instruction {given['do']}")
 
     def work(self, given):
+        if given.get("broken") and not self.gate(given).result():
+            self.fail(given, "broken")
         self.begin_step(given)
         if "ms" in given:
             time.sleep(seconds(given["ms"]))
@@ -182,9 +227,14 @@ class Coroutines(Run):
         return gate.result()
 
     async def block(self, instructions):
-        for given in instructions:
+        for given in self.current(instructions):
             if given["do"] == "parallel":
                 await self.parallel(given)
+            elif given["do"] == "post" and not self.is_old(given):
+                try:
+                    self.post(given)
+                except InvalidArgument:
+                    await self.run.astep(given["name"], functools.partial(self.post, given))
             elif given["do"] == "continue":
                 self.run.continue_with(**given["job"])
             elif self.is_old(given):
@@ -203,11 +253,14 @@ class Coroutines(Run):
             await asyncio.gather(*map(self.block, given["branches"]))
 
     async def observe(self, given):
+        passed_on = None
         try:
             following = self.after_outcome(given, await self.perform(given))
         except FINAL as error:
-            following = self.after_error(given, error)
+            following, passed_on = self.after_error(given, error), error if given.get("rethrow") else None
         await self.block(following)
+        if passed_on is not None:
+            raise passed_on
 
     async def perform(self, given):
         run, name = self.run, given["name"]
@@ -217,7 +270,7 @@ class Coroutines(Run):
                     return await run.astep(name, refuse)
                 except ConnectionError:
                     await self.block(given["remedy"])
-            return await run.astep(name, lambda: self.work(given), keep_on=Declined)
+            return await run.astep(name, lambda: self.work(given), **self.step_options(given))
         if given["do"] == "version":
             return str(int(await run.aversion(name)))
         self.note("asked", given)
@@ -256,6 +309,8 @@ class Coroutines(Run):
                 task.cancel()
 
     async def work(self, given):
+        if given.get("broken") and not await self.hold(given):
+            self.fail(given, "broken")
         self.begin_step(given)
         if "ms" in given:
             await asyncio.sleep(seconds(given["ms"]))
@@ -281,9 +336,14 @@ def define(app, say):
         await begin(at).block(body)
         return at
 
-    task = app.task(name="program")(in_threads if Interpreter is Threads else in_coroutines)
+    timeout = int(os.environ["DRIVER_TIMEOUT_MS"]) / 1000 if "DRIVER_TIMEOUT_MS" in os.environ else None
+    task = app.task(name="program", timeout=timeout)(in_threads if Interpreter is Threads else in_coroutines)
 
     @app.task(name="compensate")
-    def compensate(at):
-        names = [step.name for parent in jobboard.current().parents() for step in parent.steps or ()]
-        Run(task, say).note("compensated", {"at": at}, ",".join(names))
+    def compensate(at, hold=False):
+        run, given = Run(task, say), {"at": at}
+        if hold:
+            run.gate(given).result()
+        steps = [step for parent in run.run.parents() for step in parent.steps or () if not step.attempt_of]
+        run.note("undoes", given, ",".join(f"{step.name}={step.state}" for step in steps))
+        run.note("compensated", given, ",".join(step.name for step in steps))

@@ -1,0 +1,41 @@
+"""The failed attempts of a strict job's steps. Each is recorded as the sleep until the next attempt."""
+
+from __future__ import annotations
+
+import itertools
+from collections import defaultdict
+
+from jobboard._replay.history import History, NewWait
+
+#: Of the step's name, within that of its attempt.
+_NAME_BYTES = 200
+
+
+class Attempts:
+    def __init__(self, history: History) -> None:
+        self._history = history
+        #: By their steps' names, oldest first. A restore withdraws them.
+        self._names: dict[str, list[str]] = defaultdict(list)
+        for step in history.job.steps if history.hidden else ():
+            if step.attempt_of and step.state != "withdrawn":
+                self._names[step.attempt_of].append(step.name)
+
+    def count(self, name: str) -> int:
+        return len(self._names.get(name, ()))
+
+    def pending(self, name: str) -> str | None:
+        """The sleep that must end before the step's function runs again."""
+        names = self._names.get(name)
+        return names[-1] if names and names[-1] in self._history.order.pending else None
+
+    def new(self, name: str) -> NewWait:
+        """Keeps room for the sleep after one more failure. `note` follows when the cluster has it."""
+        history = self._history
+        short = name.encode()[:_NAME_BYTES].decode(errors="ignore")
+        free = next(each for number in itertools.count(1) if (each := f"$attempt:{short}:{number}") not in history.hidden)
+        history.room.reserve(free, name)
+        history.hidden.add(free)
+        return NewWait(free, "sleep", 0, None)
+
+    def note(self, name: str, sleep: NewWait) -> None:
+        self._names[name].append(sleep.name)

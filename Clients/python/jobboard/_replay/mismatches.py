@@ -1,0 +1,104 @@
+"""Code that doesn't fit a job's record. It holds a strict job, and some of it is an error in any other."""
+
+from __future__ import annotations
+
+import functools
+import re
+from collections.abc import Container, Sequence
+
+from jobboard._core.steps import PARTS
+from jobboard._replay.history import History
+from jobboard.errors import InvalidArgument
+from jobboard.models import Step
+
+KINDS = {
+    "value": "a result",
+    "sleep": "a sleep",
+    "signal": "a wait for a signal",
+    "child": "a call",
+    "children": "a call of several children",
+    "race": "a race",
+}
+#: The kind and the signal of each member of a race.
+Shape = list[tuple[str, str | None]]
+_MEMBER = re.compile(r"(.+)\[(0|[1-9][0-9]*)\]")
+_REASON = "_jobboard_mismatch"
+
+
+def has_changed(name: str, recorded: str, now: str) -> InvalidArgument:
+    reason = f"the step {name!r} was recorded as {recorded}, but is now {now}"
+    setattr(error := InvalidArgument(f"{reason}; rename it"), _REASON, reason)
+    return error
+
+
+def reason_of(error: InvalidArgument) -> str | None:
+    """None if the error is a mistake, and no mismatch."""
+    return getattr(error, _REASON, None)
+
+
+def check_kind(step: Step | None, kind: str) -> None:
+    if step is not None and (recorded := "race" if step.race else step.kind) != kind:
+        raise has_changed(step.name, KINDS.get(recorded, recorded), KINDS[kind])
+
+
+def described(kind: str, signal: str | None) -> str:
+    return f"a wait for the signal {signal!r}" if signal else KINDS[kind]
+
+
+def shape_of(race: Sequence[Step]) -> Shape:
+    return [(step.kind, step.signal) for step in race]
+
+
+def winner_of(race: Sequence[Step]) -> Step | None:
+    return next((step for step in race if step.state not in ("pending", "withdrawn", "reopened")), None)
+
+
+class Mismatches:
+    """Those that only a strict run looks for. `asked`: the names of the steps that it has asked for."""
+
+    def __init__(self, history: History, asked: Container[str]) -> None:
+        self._history = history
+        self._asked = asked
+
+    @functools.cached_property
+    def _members(self) -> dict[str, list[Step]]:
+        """The steps NAME[0], NAME[1] and so on, by NAME."""
+        found: dict[str, list[Step]] = {}
+        for step in self._history.job.steps:
+            if (step.race or step.kind == "child") and (match := _MEMBER.fullmatch(step.name)):
+                found.setdefault(match[1], []).append(step)
+        return found
+
+    def check_single(self, name: str, kind: str) -> None:
+        """For a step that the job lacks."""
+        if (found := self._members.get(name)) and found[0].name not in self._asked and found[0].state != "reopened":
+            raise has_changed(name, KINDS["race" if found[0].race else "children"], KINDS[kind])
+
+    def check_children(self, name: str, count: int) -> None:
+        history = self._history
+        if not (recorded := self._members.get(name)):
+            return check_kind(None if name in self._asked or not count else history.find(name), "children")
+        if recorded[0].race:
+            raise has_changed(name, KINDS["race"], KINDS["children"])
+        # Runs without strict don't say when they call children in parts.
+        may_lack_some = PARTS in history.steps or history.job.strict is None
+        if len(recorded) > count or (len(recorded) < count and not (may_lack_some and not history.is_passed(recorded[-1]))):
+            raise has_changed(name, f"a call of {len(recorded)} children", f"one of {count}")
+        return None
+
+    def check_race(self, name: str, recorded: Sequence[Step], asked: Shape) -> None:
+        """A race that the job has passed only needs a member for its winner."""
+        shape, winner = shape_of(recorded), winner_of(recorded)
+        is_passed = winner is not None and self._history.is_passed(winner) and (winner.kind, winner.signal) in asked
+        if recorded and shape != asked and not is_passed:
+            old, new = (", ".join(repr(signal) if signal else KINDS[kind] for kind, signal in each) for each in (shape, asked))
+            raise has_changed(name, f"a race of {old}", f"one of {new}")
+
+    @functools.cached_property
+    def _open_waits(self) -> list[Step]:
+        """The recorded waits for signals that the job has not passed."""
+        steps = (step for step in self._history.job.steps if step.kind == "signal")
+        return [step for step in steps if step.state in ("pending", "done", "timed_out") and not self._history.is_passed(step)]
+
+    def unasked_wait(self) -> Step | None:
+        return next((step for step in self._open_waits if step.name not in self._asked), None)

@@ -1,0 +1,160 @@
+"""The check of a deployment: replays jobs with this code, and finds those that it would hold."""
+
+from __future__ import annotations
+
+import dataclasses
+import functools
+import json
+import os
+from collections.abc import Iterable, Iterator, Mapping
+from pathlib import Path
+from typing import Any, NamedTuple, cast
+
+from jobboard._app import App
+from jobboard._client import Client, Session
+from jobboard._core.endings import Abandon, Ending
+from jobboard._core.running import checked
+from jobboard._core.steps import NewStep
+from jobboard._core.workflows import HoldJob
+from jobboard._replay.final_errors import summary
+from jobboard._replay.history import copied
+from jobboard._tasks.checkpoint import VALUE
+from jobboard._tasks.run_state import RunState
+from jobboard._worker.logs import log
+from jobboard._worker.run import Run
+from jobboard._workflows.context import Context
+from jobboard._workflows.journal import Journal, new_step
+from jobboard._workflows.open_steps import OpenSteps
+from jobboard._workflows.workflow import Workflow
+from jobboard.errors import InvalidArgument, NotFound
+from jobboard.models import Job
+
+Source = str | os.PathLike[str] | Iterable[Job | Mapping[str, Any]]
+
+
+class Misfit(NamedTuple):
+    uuid: str
+    name: str
+    reason: str
+
+
+class _State(RunState):
+    is_check = True
+
+    @property
+    def is_lost(self) -> bool:
+        return False
+
+
+class _Journal(Journal):
+    """Stands in for a cluster that accepts every record, and settles nothing."""
+
+    @property
+    def is_known_to_record(self) -> bool:
+        return True
+
+    def record(self, steps: list[NewStep], *, is_race: bool = False, needs_room: bool = True) -> None:
+        pass
+
+    def store(self, name: str, state: str, value: Any, *, is_own: bool, duration: float | None = None) -> None:
+        self.note(new_step(name, state, value), state)
+
+    def refresh(self) -> bool:
+        with self.lock:
+            for name in list(self.history.order.unplaced):
+                self.history.order.place(name)
+        return True
+
+
+class _Context(Context):
+    """Progress and checkpoints are dropped, since an error would end the replay early."""
+
+    def __init__(self, job: Job, client: Client) -> None:
+        super().__init__(job, client, cast(Session, None))
+        self._state = _State(job, client, cast(Session, None))
+        self._steps = OpenSteps(self._state)
+
+    @functools.cached_property
+    def _workflow(self) -> Workflow:
+        workflow: Workflow = vars(self).setdefault("_workflow", Workflow(self._state, self._steps, _Journal(self._state)))
+        return workflow
+
+    def progress(self, value: Any) -> None:
+        pass
+
+    def save_checkpoint(self, value: Any) -> None:
+        self._state.checkpoint.members = self._state.checkpoint.members | {VALUE: copied(value, "the checkpoint")}
+
+
+class _Run(Run):
+    def _raised(self, error: BaseException) -> Ending:
+        if isinstance(error, KeyboardInterrupt):
+            raise error
+        if self.state.is_suspending:
+            return self.context._workflow.interruption()
+        log.warning("the replay of %s %s has ended with an error: %s", self.job.name, self.job.uuid, summary(error))
+        return Abandon(self.job)
+
+
+def find_misfits(app: App, boards: list[str], source: Source | None) -> list[Misfit]:
+    from jobboard._worker.loop import Loop
+
+    found, loop = [], functools.cache(Loop)
+    try:
+        for job in _live_jobs(app, boards) if source is None else _given_jobs(source):
+            if not (_is_strict(app, job) and job.state in ("UNCLAIMED", "CLAIMED")):
+                continue
+            if job.omitted_steps:
+                raise InvalidArgument(f"job {job.uuid} lacks its steps; take it from 'jobboard list --with-steps -o json'")
+            if not (job.steps or job.checkpoint):
+                continue
+            # A claim drops the late steps.
+            steps = tuple(step for step in job.steps if not step.late)
+            claimed = dataclasses.replace(job, steps=steps, owner="check", fence=job.fence or 0, steps_version=3)
+            checked.add(context := _Context(claimed, app._connection()))
+            try:
+                ending = _Run(app, context).call(loop)
+            finally:
+                checked.discard(context)
+            if isinstance(ending, HoldJob):
+                found.append(Misfit(job.uuid, job.name, ending.reason))
+    finally:
+        if loop.cache_info().currsize:
+            loop().close()
+    return found
+
+
+def _is_strict(app: App, job: Job) -> bool:
+    return job.strict == "required" or app._rules_for(job).strict
+
+
+def _live_jobs(app: App, boards: list[str]) -> Iterator[Job]:
+    for board in boards:
+        client = app._connection().using(board=board)
+        for job in client.jobs():
+            if (job.omitted_steps or job.checkpoint) and _is_strict(app, job):
+                try:
+                    yield client.get(job)
+                except NotFound:
+                    continue
+
+
+def _given_jobs(source: Source) -> Iterator[Job]:
+    for each in _values_in(Path(source)) if isinstance(source, str | os.PathLike) else source:
+        if not (isinstance(each, Job) or (isinstance(each, Mapping) and {"uuid", "name", "board", "state"} <= each.keys())):
+            raise InvalidArgument(f"a check takes jobs as 'jobboard list --with-steps -o json' prints them; got {each!r:.80}")
+        yield each if isinstance(each, Job) else Job.from_json(each)
+
+
+def _values_in(path: Path) -> list[Any]:
+    """The file has objects or arrays, one after another."""
+    found: list[Any] = []
+    try:
+        text = path.read_text(encoding="utf-8")
+        while text := text.lstrip():
+            value, end = json.JSONDecoder().raw_decode(text)
+            found += value if isinstance(value, list) else [value]
+            text = text[end:]
+    except (OSError, ValueError) as error:
+        raise InvalidArgument(f"can't read jobs from {path}: {error}") from None
+    return found

@@ -1,0 +1,100 @@
+"""Code that doesn't fit strict jobs: the check finds it, and if it is deployed anyway, it only holds them."""
+
+import json
+import subprocess
+
+import jobboard
+import pytest
+from jobboard import Sleep, WaitFor, current
+from jobboard.errors import InvalidArgument
+from jobboard.testing import find_program
+from workflow_support import STYLES, task
+
+
+def shop(effects, change=None, style="threads"):
+    app = jobboard.App(strict=True)
+    label = app.task(name="label")(lambda: "label")
+    refund = app.task(name="refund")(lambda **_: effects.append("refund"))
+
+    @task(app, style, on_trash=refund)
+    async def order(calls, number):
+        try:
+            calls.run.progress("begun")
+            if change == "kind":
+                await calls.call("charge", label.job())
+            else:
+                await calls.step("charge", lambda: effects.append("charge") or "paid", returns=int if change == "type" else None)
+            members = [WaitFor("approve"), Sleep("3d"), *([WaitFor("cancel")] if change == "race" else [])]
+            await calls.first("decision" if change == "name" else "reply", *members)
+        except Exception:
+            await calls.step("undo", lambda: effects.append("undo"))
+        await calls.step("ship", lambda: effects.append("ship"))
+
+    return app
+
+
+@STYLES
+@pytest.mark.parametrize("change", ["kind", "type", "race", "name"])
+def test_a_misfit_is_found_by_the_check_and_holds_its_jobs_until_it_is_rolled_back(job_board, direct, change, style):
+    direct.configure(first_backoff="1h", longest_backoff="1h")
+    effects = []
+    old, new = shop(effects, None, style), shop(effects, change, style)
+    woken, waiting = handles = [old.tasks["order"].post(number=number) for number in range(2)]
+    job_board.run_until_idle(old)
+    woken.signal("approve")
+    position = direct.page().position
+    assert jobboard.Worker(old).check() == []
+    misfits = {each.uuid: each.reason for each in jobboard.Worker(new).check()}
+    assert (misfits.keys(), direct.page().position) == ({woken.uuid, waiting.uuid}, position)
+
+    job_board.run_until_idle(new)
+    job = direct.get(woken)
+    assert (job.state, job.failures, job.held.reason, effects) == ("UNCLAIMED", 0, misfits[woken.uuid], ["charge"] * 2)
+
+    direct.change(woken, not_before="2020-01-01T00:00:00Z")
+    waiting.signal("approve")
+    job_board.run_until_idle(old)
+    assert ([each.result(0) for each in handles], effects) == ([None] * 2, ["charge"] * 2 + ["ship"] * 2)
+
+
+@pytest.mark.parametrize("convert", [False, True])
+def test_details_that_no_longer_fit_hold_a_job_that_has_steps(strict_app, job_board, direct, convert):
+    handle = strict_app.task(name="order")(lambda number: current().wait_for("go")).post(1)
+    job_board.run_until_idle(strict_app)
+    handle.signal("go")
+    new = jobboard.App(strict=True, convert=convert)
+    new.task(name="order")(lambda id: None)
+    job_board.run_until_idle(new)
+    assert "the details don't fit order" in direct.get(handle).held.reason
+
+
+def test_a_check_blocks_the_writes_of_a_task(strict_app, job_board, direct, caplog):
+    handle = strict_app.task(name="order")(lambda: current().wait_for("go")).post()
+    job_board.run_until_idle(strict_app)
+    new = jobboard.App(strict=True)
+    new.task(name="order")(lambda: direct.cancel(handle))
+    assert jobboard.Worker(new).check() == []
+    assert (direct.get(handle).state, "writes nothing" in caplog.text) == ("UNCLAIMED", True)
+
+
+def test_the_command_checks_a_board_or_a_file(jobboard_node, job_board, project):
+    handle = (old := shop([])).tasks["order"].post(number=1)
+    job_board.run_until_idle(old)
+    project.write("tasks.py", """
+        import jobboard
+        app = jobboard.App(strict=True)
+        app.task(name="order")(lambda number: jobboard.current().sleep("charge", 1))
+    """)
+    finding = f"{handle.uuid} order: the step 'charge' was recorded as a result, but is now a sleep\n"
+    assert project.run("-m", "jobboard", "tasks:app", "--check") == (1, finding)
+
+    def printed(*words):
+        options = ["-o", "json", "--board", job_board.name, "--nodes", jobboard_node._nodes.addresses]
+        return subprocess.check_output([find_program(), *words, *options], text=True)
+
+    project.write("jobs.json", printed("list", "--with-steps"))
+    assert project.run("-m", "jobboard", "tasks:app", "--check-file", "jobs.json") == (1, finding)
+    assert jobboard.Worker(old).check([json.loads(printed("show", handle.uuid))]) == []
+    project.write("jobs.json", printed("list"))
+    with pytest.raises(InvalidArgument, match="lacks its steps"):
+        jobboard.Worker(old).check(project.folder / "jobs.json")

@@ -1,0 +1,218 @@
+"""Strict tasks' posts, children and guesses, and the warnings that other tasks get instead."""
+
+import contextvars
+from concurrent.futures import ThreadPoolExecutor
+
+import jobboard
+import pydantic
+import pytest
+from jobboard import JobFailed, Reject, Sleep, WaitFor, current
+from jobboard._worker.run import Run
+from jobboard._workflows.context import Context
+from jobboard.errors import InvalidArgument, StepFailed
+from support import HOUR
+from test_guesses import Guessed, Omitted, guesses  # noqa: F401
+from workflow_support import STYLES, states, task, warnings
+
+
+@pytest.mark.parametrize("what", ["post", "signal"])
+def test_a_post_or_signal_needs_a_step(strict_app, job_board, direct, what):
+    @strict_app.task
+    def order(in_step):
+        def send():
+            return (direct.post("mail", delay=HOUR) if what == "post" else direct.signal(other, "hello")).uuid
+
+        return current().step("send", send) if in_step else send()
+
+    other = direct.post("other", delay=HOUR)
+    inside, outside = order.post(True), order.post(False)
+    job_board.run_until_idle(strict_app)
+    assert inside.result(0)
+    with pytest.raises(JobFailed, match=r"run\.step.*run\.post"):
+        outside.result(0)
+    assert len(direct.get(other).signals) + len(list(direct.jobs(name="mail"))) == 1
+
+
+def test_a_childs_compensation_comes_before_its_next_try(strict_app, job_board, direct):
+    events = []
+    direct.configure(first_backoff=HOUR, longest_backoff=HOUR)
+
+    @strict_app.task(priority="very_low")
+    def undo(number):
+        events.append("undo")
+
+    @strict_app.task(on_trash=undo)
+    def book(number):
+        events.append("book")
+        if not number:
+            raise Reject("full")
+
+    @strict_app.task
+    def trip():
+        try:
+            current().call("book", book.job(0))
+        except JobFailed:
+            current().call("again", book.job(1))
+
+    handle = trip.post()
+    job_board.run_until_idle(strict_app)
+    assert (handle.result(0), events) == (None, ["book", "undo", "book"])
+    assert next(direct.steps(handle)).handled
+
+
+def test_compensation_sees_the_result_of_a_child_that_has_finished_despite_the_cancel(strict_app, job_board, direct):
+    seen = []
+
+    @strict_app.task
+    def charge():
+        direct.cancel(handle)
+        return "payment"
+
+    @strict_app.task
+    def refund():
+        seen.extend((step.state, step.value) for parent in current().parents() for step in parent.steps)
+
+    handle = strict_app.task(name="order", on_trash=refund)(lambda: current().call("charge", charge.job())).post()
+    job_board.run_until_idle(strict_app)
+    assert seen == [("done", "payment")]
+
+
+def test_children_that_a_quota_splits_are_no_mismatch(strict_app, job_board, direct):
+    direct.set_group("few", max_jobs=2)
+    part = strict_app.task(name="part", group="few")(lambda number: number)
+    handle = strict_app.task(name="all")(lambda: current().call_all("parts", map(part.job, range(4)))).post()
+    job_board.run_until_idle(strict_app)
+    assert handle.result(0) == [0, 1, 2, 3]
+
+
+def test_continuing_starts_the_count_of_failures_again(strict_app, job_board):
+    failed = set()
+
+    @strict_app.task(max_failures=2)
+    def account(month):
+        if month not in failed:
+            failed.add(month)
+            raise ConnectionError
+        return month if month == 3 else current().continue_with(month + 1)
+
+    handle = account.post(0)
+    job_board.run_until_idle(strict_app)
+    assert handle.result(0) == 3
+
+
+def test_a_job_that_began_without_strict_keeps_its_steps_and_one_with_attempts_stays_strict(app, job_board, direct):
+    def decline():
+        raise KeyError("card")
+
+    def order():
+        run = current()
+        with pytest.raises(StepFailed):
+            run.step("card", decline, keep_on=KeyError)
+        run.wait_for("first")
+        with pytest.raises(StepFailed):
+            run.step("again", decline, attempts=2)
+        return run.wait_for("second")
+
+    strict, mixed = jobboard.App(strict=True), jobboard.App(strict=True)
+    handle = app.task(order).post()
+    strict.task(order)
+    mixed.task(strict=False)(order)
+    mixed.task(name="other")(lambda: None)
+    for each, signal in (app, "first"), (strict, "second"), (mixed, None):
+        job_board.run_until_idle(each)
+        if signal:
+            handle.signal(signal, 7)
+    assert handle.result(0) == 7
+
+
+def test_a_strict_task_is_not_run_before_format_6(strict_app, direct, caplog):
+    order = strict_app.task(name="order")(lambda: pytest.fail("it has run"))
+    order.post()
+    with direct.session() as session:
+        (job,) = session.claim_next()
+        ending = Run(strict_app, Context(job, direct, session)).call(None)
+    assert (ending._is_unstarted, ending._fields["delay_ms"]) == (True, 10_000)
+    assert warnings(caplog, "strict needs format 6")
+
+
+@STYLES
+def test_a_strict_app_reaches_no_guess(guesses, strict_app, job_board, direct, style):  # noqa: F811
+    @strict_app.task(convert=True, max_failures=None)
+    def pay(money: Guessed, update: Omitted) -> Guessed:
+        return money
+
+    @task(strict_app, style, convert=True, timeout=HOUR)
+    async def order(calls):
+        async def branch(name):
+            await calls.step(name, lambda: Guessed(cents=1), returns=Guessed)
+            await calls.sleep("nap", 0)
+            await calls.step(f"post {name}", lambda: direct.post("pay", {"money": 1}, max_failures=1).uuid)
+            with pytest.raises(JobFailed):
+                await calls.call(f"call {name}", jobboard.NewJob("pay", {}))
+            return await calls.first(f"race {name}", WaitFor("never"), Sleep(0))
+
+        await calls.together(branch("a"), branch("b"))
+        await calls.step("fail", lambda: 1 / 0, attempts=2)
+
+    handle = order.post()
+    assert pay.post(Guessed(cents=1), Omitted(cents=2)).job.details == {
+        "money": {"cents": 1, "currency": "EUR"},
+        "update": {"cents": 2},
+    }
+    with pytest.raises(InvalidArgument, match="set name= on each"):
+        for _ in range(2):
+            strict_app.task(name="twice")(lambda: None)
+    job_board.run_until_idle(strict_app)
+    assert (states(direct, handle)["fail"], guesses) == ("failed", set())
+
+
+def test_a_pools_call_gets_to_its_step_beside_a_wait_of_the_task(strict_app, job_board, direct):
+    @strict_app.task
+    def order():
+        run = current()
+        with ThreadPoolExecutor(1) as pool:
+            pool.submit(contextvars.copy_context().run, lambda: (run.sleep("nap", 0), run.step("mail", lambda: 1)))
+            run.wait_for("approval")
+
+    handle = order.post()
+    job_board.run_until_idle(strict_app)
+    assert states(direct, handle) == {"approval": "pending", "nap": "done", "mail": "done"}
+
+
+def test_a_strict_model_sends_its_defaults_without_a_warning(strict_app, caplog):
+    class Money(pydantic.BaseModel):
+        currency: str = "EUR"
+
+    def pay(money):
+        pass
+
+    pay.__annotations__["money"] = Money
+    assert strict_app.task(convert=True)(pay).post(Money()).job.details == {"money": {"currency": "EUR"}}
+    assert not caplog.records
+
+
+def test_other_tasks_are_warned_of_what_strict_prevents(app, job_board, direct, caplog):
+    members = [WaitFor("yes")]
+
+    @app.task
+    def surprised():
+        run = current()
+        try:
+            run.step("ship", lambda: 1 / 0)
+        except ZeroDivisionError:
+            direct.post("mail", delay=HOUR)
+            run.step("refund", lambda: 1)
+        run.sleep("nap", 0)
+        run.first("reply", *members)
+
+    handle = surprised.post()
+    job_board.run_until_idle(app)
+    assert [len(warnings(caplog, words)) for words in ("after another's error", "between steps", "changed a race")] == [1, 1, 0]
+    members.append(WaitFor("cancel"))
+    # As when another branch has woken the job.
+    with direct.session() as session:
+        job = direct.get(handle)
+        vars(job).update(owner="test", fence=1, steps_version=2)
+        session.holds = lambda _: True
+        Run(app, Context(job, direct, session)).call(None)
+    assert len(warnings(caplog, "changed a race")) == 1
