@@ -14,14 +14,18 @@ from jobboard._nodes import TIMEOUT, wait_for
 from test_result_commands import claim, post, show
 
 
+def on_path(cluster: Board) -> dict[str, str]:
+    return {"PATH": f"{Path(cluster.program).parent}:{os.environ['PATH']}"}
+
+
 @contextmanager
-def working(cluster: Board, script: str) -> Iterator[list[str]]:
+def working(cluster: Board, script: str, *options: object) -> Iterator[list[str]]:
     """Runs the script for each job. Afterwards the list has the worker's log lines."""
     log: list[str] = []
     temporary = cluster.folder / "tmp"
     temporary.mkdir(exist_ok=True)
-    variables = {"PATH": f"{Path(cluster.program).parent}:{os.environ['PATH']}", "TMPDIR": str(temporary)}
-    arguments = ["work", "--who", "script", "-n", 2, "--", "sh", "-c", script]
+    variables = on_path(cluster) | {"TMPDIR": str(temporary)}
+    arguments = ["work", "--who", "script", "-n", 2, *options, "--", "sh", "-c", script]
     worker = cluster.spawn(arguments, variables=variables, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE)
     yield log
     worker.terminate()

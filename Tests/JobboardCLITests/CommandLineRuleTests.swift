@@ -14,6 +14,7 @@ import Testing
         "secret new", "serve", "work", "certs ca", "certs gateway", "certs node", "tokens add", "tokens revoke",
         "resume-node", "retire-generation", "step call", "step call-all", "step run", "step sleep", "step wait", "check quorum",
         "check archive", "check memory", "check details", "step first", "step continue-with", "step version",
+        "clock now", "clock advance",
     ]
 
     /// They destroy something, take it away from others, or change very many jobs.
@@ -35,7 +36,7 @@ import Testing
         "members list", "group list", "group set", "group show", "schedule list", "schedule next", "schedule pause",
         "schedule resume", "schedule run", "schedule set", "schedule show", "resume-node", "signal", "steps", "step call",
         "step call-all", "step run", "step sleep", "step wait", "check quorum", "check archive", "step first",
-        "step continue-with", "step version", "check memory", "check details",
+        "step continue-with", "step version", "check memory", "check details", "clock now", "clock advance",
     ]
 
     /// The options that say where and how, by the names of their variables.

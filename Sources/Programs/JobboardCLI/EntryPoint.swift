@@ -6,6 +6,7 @@ enum EntryPoint {
     static func main() {
         // This must come first: it may replace the process's image, and with it threads, open files and signal handlers.
         if let name = CommandLine.arguments.dropFirst().first, AllocatorTuning.commands.contains(name) { AllocatorTuning.apply() }
+        DeploymentCheck.blockWrites()
         LegacyLabCommands.forward()
         CommandMain<RootCommand>.run()
     }

@@ -32,7 +32,8 @@ struct RootCommand: AsyncParsableCommand {
                     AbandonCommand.self, ConsumeCommand.self, OwnerCommand.self, HistoryCommand.self, CountCommand.self,
                     WaitCommand.self, ParentsCommand.self, DependantsCommand.self, ExplainCommand.self, ExplainClaimCommand.self,
                 ]),
-            CommandGroup(name: "Workflows", subcommands: [SignalCommand.self, StepsCommand.self, StepCommand.self]),
+            CommandGroup(
+                name: "Workflows", subcommands: [SignalCommand.self, StepsCommand.self, StepCommand.self, ClockCommand.self]),
             CommandGroup(
                 name: "Maintenance",
                 subcommands: [

@@ -55,7 +55,7 @@ struct SerialRestore {
             return try await client.restore(id, reset, withDependants: request.includesDependants, board: request.board)
         } catch {
             if error.code == .notFound || error.code == .notTrashed { return nil }
-            guard error.code == .duplicate || error.code == .invalidArgument else { throw error }
+            guard error.code == .duplicate || error.code == .invalidArgument || error.reason == .compensating else { throw error }
             refusals.tally(BulkNotice(job: id, kind: error.code.rawValue, text: error.message))
             return nil
         }

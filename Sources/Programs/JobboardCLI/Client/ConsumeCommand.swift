@@ -39,6 +39,7 @@ struct ConsumeCommand: AsyncParsableCommand, JobCommand {
     @OptionGroup var output: OutputOptions
 
     func run() async throws {
+        if let folder, folder.isStrict { try folder.requireNoEnding() }
         folder?.clear(.refused)
         do {
             try await consume()
@@ -58,11 +59,17 @@ struct ConsumeCommand: AsyncParsableCommand, JobCommand {
         var json: [UInt8]?
         if let result { json = try JSONArgument.read(result, option: "--result") { noteRefusal("--result is too large") } }
         let followUps = try followUps()
-        let job = try await cluster.withClient(finding: credential.job, board: board.board, key: idempotency.key) {
-            try await $0.consume(
-                credential.job, worker: credential.who, fence: credential.fence, resultJSON: json, followUps: followUps
-            )
-            .withLegacyBody(from: $0, key: idempotency.key, output.format)
+        let job: Job
+        do {
+            job = try await cluster.withClient(finding: credential.job, board: board.board, key: idempotency.key) {
+                try await $0.consume(
+                    credential.job, worker: credential.who, fence: credential.fence, resultJSON: json, followUps: followUps
+                )
+                .withLegacyBody(from: $0, key: idempotency.key, output.format)
+            }
+        } catch let error as JobboardError where error.code == .notClaimed && folder?.isStrict == true {
+            try folder?.add([json.map { String(decoding: JSONSyntax.compacted($0), as: UTF8.self) } ?? "null"], to: .lateResult)
+            throw error
         }
         try JobPrinter.printOne(job, output.format)
     }

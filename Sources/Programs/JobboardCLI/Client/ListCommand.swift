@@ -42,7 +42,7 @@ struct ListCommand: AsyncParsableCommand {
     @Flag(help: "List the complete jobs in the archive, with details and results, the most recently consumed first.")
     var stored = false
 
-    @Flag(help: "Include the jobs' steps and signals in JSON, for 'post --keep-state'.")
+    @Flag(help: "Include the jobs' steps and signals in JSON, for 'post --keep-state' and the checks of deployments.")
     var withSteps = false
 
     @Flag(help: "List the jobs of all boards, one board after another.")

@@ -128,6 +128,7 @@ struct PostCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
+        try RunFolder.requireStep(for: "post")
         let job = try newJob()
         if let from {
             let refused = try skipBad.map { path throws(CommandFailure) in try RefusedLines(path: path) }

@@ -9,7 +9,8 @@ struct RestoreCommand: AsyncParsableCommand, SelectingCommand {
         abstract: "Restore a job from the trash, or all matching jobs.",
         discussion: """
             The job returns to its original position, and keeps its steps. If its --on-trash job was posted, which may have \
-            undone those steps, you must choose --afresh, --from-step or --keep-steps.
+            undone those steps, or if it is strict and has gone on after a failed step, you must choose --afresh, \
+            --from-step or --keep-steps.
 
             Examples:
               jobboard restore 0b8a7a3e
@@ -36,10 +37,9 @@ struct RestoreCommand: AsyncParsableCommand, SelectingCommand {
             do {
                 return try await withDependants ? client.flowControl().restoreWithDependants(job) : client.restore(job)
             } catch var error as JobboardError where error.code == .invalidArgument {
-                if (try? await client.job(job))?.onTrashJob != nil {
-                    error.message += " (--afresh, --from-step NAME, --keep-steps)"
-                }
-                throw error
+                guard let found = try? await client.job(job) else { throw error }
+                if found.onTrashJob != nil { error.message += " (--afresh, --from-step NAME, --keep-steps)" }
+                throw JobboardError(restoring: found) ?? error
             }
         }
     }

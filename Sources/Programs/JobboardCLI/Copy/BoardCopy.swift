@@ -40,7 +40,7 @@ struct BoardCopy {
 
     /// Whether a worker of 0.3.0 could have left the job like this.
     private static func hasOnlyPlainSteps(_ job: Job) -> Bool {
-        guard job.signals.isEmpty, job.onTrash == nil, job.calledBy == nil else { return false }
+        guard job.signals.isEmpty, job.onTrash == nil, job.calledBy == nil, job.strictness == .off else { return false }
         let steps: [JobStep] = job.steps
         return !steps.isEmpty && steps.allSatisfy { $0.isPlain }
     }
@@ -108,12 +108,7 @@ struct BoardCopy {
             throw CommandFailure.cannotCopy(
                 held.id, "is held, since no reachable node has its details; cancel and purge it first")
         }
-        jobs = try await source.withSteps(jobs).filter { $0.state != .complete }
-        for (offset, job) in jobs.enumerated() where job.steps.contains(where: \.isReferenced) {
-            let steps = StepList(try await source.everyStep(of: job.id, board: board))
-            jobs[offset].changeWorkflow { $0.steps = steps }
-        }
-        return jobs
+        return try await source.withSteps(jobs).filter { $0.state != .complete }
     }
 
     /// Throws if a family spans boards, or if the target would refuse a part of the copy.
@@ -131,6 +126,7 @@ struct BoardCopy {
         if plan.steps.contains(where: { $0.steps != nil }) || posts.contains(where: \.needsWorkflows) {
             try await target.requireWorkflows(board: board)
         }
+        if plan.steps.contains(where: { $0.steps?.strictness ?? .off != .off }) { try await target.requireStrictRules() }
         for step in (plan.steps + resumed + Array(writer.children.values)).flatMap({ $0.steps?.steps ?? [] })
         where step.state == .done {
             guard let link = step.child, writer.completeChildren[link.id] == nil else { continue }

@@ -1,6 +1,7 @@
 import BoardRules
 import CommandSupport
 import Jobboard
+import WireFormat
 
 /// Gives posted copies their steps, signals and children. Only an owner can record steps, so it claims each copy for that.
 ///
@@ -52,7 +53,7 @@ struct StepWriter {
         guard Self.mayBeUnfinished(job) else { return }
         if let copy, !copy.steps.isEmpty {
             // Steps with an order come with their marks of unhandled errors, so the cluster must not guess at those.
-            let support: StepSupport = copy.steps.contains { $0.order > 0 } ? .races : .steps
+            let support: StepSupport = copy.strictness != .off ? .strict : copy.steps.contains { $0.order > 0 } ? .races : .steps
             if job.state == .unclaimed {
                 job = try await JobboardClient(sharing: client, stepSupport: support)
                     .claim(id, worker: Self.worker, lease: Self.lease, board: board)
@@ -69,8 +70,10 @@ struct StepWriter {
         }
         if trash.is {
             try await client.trash(id, worker: Self.worker, fence: job.fence, reason: trash.reason, board: board)
-        } else if let wait = copy?.wait, job.state == .claimed {
-            try await client.record([], of: id, worker: Self.worker, fence: job.fence, suspendingFor: wait, board: board)
+        } else if let copy, copy.wait != nil || copy.strictness.hold != nil, job.state == .claimed {
+            var last = request([], of: job, copy)
+            if let hold = copy.strictness.hold { last.hold = hold.reason } else { last.wait = copy.wait }
+            try await client.perform(.record(last))
         } else if job.state == .claimed {
             let left = max(0, (copy?.notBefore?.milliseconds ?? 0) - JobTimestamp.now.milliseconds)
             _ = try await client.abandonUnstarted(
@@ -78,13 +81,18 @@ struct StepWriter {
         }
     }
 
+    private func request(_ steps: [NewStep], of job: Job, _ copy: StepCopy) -> StepRequest {
+        var request = StepRequest(ClaimCredential(board: board, job: job.id, who: Self.worker, fence: job.fence), steps: steps)
+        request.isStrict = copy.strictness != .off
+        return request
+    }
+
     /// A wait that has taken a signal gets it from the inbox, so the signal is sent just before the wait is recorded.
     private func record(_ copy: StepCopy, of job: Job) async throws {
-        let claim = ClaimCredential(board: board, job: job.id, who: Self.worker, fence: job.fence)
         let recorded = Set(job.steps.map { Array($0.name.utf8) })
         var (gathered, unsettled, hasSignal) = ([NewStep](), [JobStep](), !job.signals.isEmpty)
         func flush() async throws {
-            for batch in NewStep.batches(gathered) { try await client.perform(.record(StepRequest(claim, steps: batch))) }
+            for batch in NewStep.batches(gathered) { try await client.perform(.record(request(batch, of: job, copy))) }
             gathered = []
         }
         func finishChildren(before order: UInt32) async throws {
@@ -100,7 +108,7 @@ struct StepWriter {
             let new = steps.filter { !recorded.contains(Array($0.name.utf8)) }
             let received = new.first { $0.signal != nil && $0.state == .done }
             guard received != nil || new.first?.race ?? 0 != 0 else {
-                gathered += new.map(newStep)
+                gathered += new.map { newStep($0, copy) }
                 continue
             }
             try await flush()
@@ -108,25 +116,37 @@ struct StepWriter {
                 if !hasSignal { try await client.signal(.job(job.id), name, json: received.value, board: board) }
                 hasSignal = false
             }
-            var want = StepRequest(claim, steps: new.map(newStep))
+            var want = request(new.map { newStep($0, copy) }, of: job, copy)
             want.isRace = new[0].race != 0
             try await client.perform(.record(want))
         }
         try await flush()
         try await finishChildren(before: .max)
         try await self.finishChildren(of: unsettled)
-        var last = StepRequest(claim, steps: [])
+        var handled = copy.steps.filter { $0.isHandled && copy.strictness != .off }.map(\.name)[...]
+        while !handled.isEmpty {
+            var marks = request([], of: job, copy)
+            marks.handled = Array(handled.prefix(BoardLimits().stepsAtOnce))
+            try await client.perform(.record(marks))
+            handled = handled.dropFirst(marks.handled.count)
+        }
+        var last = request([], of: job, copy)
         last.unhandled = copy.steps.filter(\.isUnhandled).map(\.name)
         if !last.unhandled.isEmpty { try await client.perform(.record(last)) }
     }
 
-    private func newStep(_ step: JobStep) -> NewStep {
+    private func newStep(_ step: JobStep, _ copy: StepCopy) -> NewStep {
         var new = NewStep(step.name, action(of: step))
         new.digest = step.digest
+        if copy.strictness != .off { new.runMilliseconds = step.runMilliseconds }
         return new
     }
 
     private func action(of step: JobStep) -> NewStep.Action {
+        if let name = step.attemptOf {
+            let left: Int64 = step.state == .pending ? (step.until?.milliseconds ?? 0) - JobTimestamp.now.milliseconds : 0
+            return .attempt(of: name, error: step.value, delayMilliseconds: UInt64(clamping: left))
+        }
         let end: StepDeadline? =
             switch step.state {
             case .pending: step.until.map { .at($0) }
@@ -192,7 +212,14 @@ extension JobboardClient {
             }
             rest = rest.dropFirst(some.count)
         }
-        return jobs.compactMap(\.self)
+        var whole: [Job] = []
+        for case let job? in jobs { whole.append(try await withResults(job)) }
+        return whole
+    }
+
+    /// Throws unless the cluster can take the steps of strict jobs.
+    func requireStrictRules() async throws {
+        guard try await status().formats.cluster >= 6 else { throw JobboardError.strictNeedsFormatSix }
     }
 
     func jobIfKnown(_ id: JobID, board: String) async throws(JobboardError) -> Job? {

@@ -59,6 +59,7 @@ struct JobSelection: ParsableArguments {
             for warning in warnings { Console.warn(warning) }
             if confirmation.dryRun || (isPurge && !confirmation.yes) {
                 let found = try await client.job(job)
+                if action == .restore, reset == nil, let refusal = JobboardError(restoring: found) { throw refusal }
                 let subject = "job \(found.id) (\(found.name), \(found.state.name))"
                 let deed = isPurge ? "permanently delete \(subject)" : "\(action.name) \(subject)"
                 guard try confirmation.allows(deed) else { return found }

@@ -31,3 +31,14 @@ struct ResetOptions: ParsableArguments {
         throw ValidationError("--from-step, --afresh and --keep-steps can't be used with --reason or --idempotency-key")
     }
 }
+
+extension JobboardError {
+    /// What a plain restore of a strict job is refused with if the job has gone on after a failed step.
+    init?(restoring job: Job) {
+        guard job.state == .trashed, job.onTrashJob == nil, job.strictness != .off,
+            let step = job.steps.last(where: { $0.state == .failed && $0.isHandled })
+        else { return nil }
+        self = StoredRefusal(.handledFailure, ["\(job.id)", step.name]).error
+        message += " (--from-step NAME, --keep-steps)"
+    }
+}

@@ -6,7 +6,7 @@ import WireFormat
 enum BoardPrinter {
     private static let columns: [TextTable.Column] = [
         .init("BOARD", .left, .cut), .init("UNCLAIMED", .right), .init("READY", .right), .init("SUSPENDED", .right),
-        .init("CLAIMED", .right),
+        .init("HELD", .right), .init("CLAIMED", .right),
         .init("TRASHED", .right, .optional), .init("COMPLETE", .right, .optional), .init("PAUSED", .left, .cut),
     ]
 
@@ -15,7 +15,7 @@ enum BoardPrinter {
             boards, format, columns: columns, id: { $0.name }, json: { $0.write($1) },
             cells: { board in
                 var counts = [board.unclaimed, board.ready, board.claimed, board.trashed, board.complete].map(String.init)
-                counts.insert(board.flow.suspended == 0 ? "" : "\(board.flow.suspended)", at: 2)
+                counts.insert(contentsOf: [board.flow.suspended, board.flow.held].map { $0 == 0 ? "" : "\($0)" }, at: 2)
                 return [board.name] + counts + [paused(board)]
             })
     }
@@ -46,6 +46,10 @@ enum BoardPrinter {
             ("groups", flow.groups == 0 ? nil : "\(flow.groups), holding back \(flow.limited) ready jobs"),
             ("dependent", flow.dependent == 0 ? nil : "\(flow.dependent) jobs wait for others"),
             ("suspended", flow.suspended == 0 ? nil : "\(flow.suspended) jobs wait for a time, a signal or children"),
+            (
+                "held",
+                flow.held == 0 ? nil : "\(flow.held) jobs that strict workers couldn't go on with; 'jobboard list' says why"
+            ),
             ("schedules", flow.schedules == 0 ? nil : "\(flow.schedules)"),
         ]
         for pause in status.pauses {

@@ -6,8 +6,8 @@ import WireFormat
 enum JobCard {
     /// The first and the last lines. The other fields of `JobField.outputs` go between them.
     private static let first = [
-        "uuid", "board", "name", "state", "priority", "lease_or_age", "suspended", "owner", "fence", "lease_until", "session",
-        "not_before",
+        "uuid", "board", "name", "state", "priority", "lease_or_age", "suspended", "held", "owner", "fence", "lease_until",
+        "session", "not_before",
         "expires_on", "key", "key_until", "book", "created_on", "last_modified", "position", "claims", "failures", "lost_claims",
         "last_failure", "tags", "progress", "last_progress",
     ]
@@ -29,6 +29,7 @@ enum JobCard {
         let lostLimit = job.maxLostClaims ?? NewJob.defaultMaxLostClaims
         values["lost_claims"] = job.lostClaims > 0 || job.maxLostClaims != nil ? count(job.lostClaims, of: lostLimit) : nil
         values["suspended"] = job.suspension.map { StepText.waitAtLength($0, now: now) }
+        values["held"] = job.hold.map(StepText.text(of:))
         values["called_by"] = job.calledBy.map(StepText.text(of:))
         var lines = values.mapValues { [$0] }
         lines["steps"] = StepText.lines(of: job.steps)

@@ -27,7 +27,8 @@ enum JobRow {
             return ["\(job.id)", "-", "GONE", "-", job.owner ?? "-", job.fence.map(String.init) ?? "-", "-", "", "", ""]
         }
         let isHeld: Bool = isRead && job.isPartial && job.state == .unclaimed
-        let wait: String? = isHeld ? "its lost details" : job.suspension.map { StepText.wait($0, now: now) }
+        let hold: String? = job.hold.map { "held: \($0.reason)" }
+        let wait: String? = isHeld ? "its lost details" : hold ?? job.suspension.map { StepText.wait($0, now: now) }
         return [
             "\(job.id)", job.name, job.state.name, job.priority.name, job.owner ?? "-", job.fence.map(String.init) ?? "-",
             time(of: job, now: now), wait ?? "", failures(of: job), job.lastFailure ?? "",

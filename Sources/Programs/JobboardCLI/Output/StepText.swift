@@ -21,14 +21,13 @@ enum StepText {
 
     /// The last steps, each in a line.
     static func lines(of steps: [JobStep]) -> [String] {
-        let earlier = steps.count > maxLines ? ["\(steps.count - maxLines) earlier ones; see 'jobboard steps'"] : []
-        return earlier
-            + steps.suffix(maxLines).map { step in
-                let kind = step.kind == .value ? "" : "\(step.kind.name) "
-                let subject: String? = step.child.map(text(of:)) ?? (step.signal == step.name ? nil : step.signal)
-                let rest = step.state == .pending ? deadline(of: step) : step.value.isEmpty ? "" : ", " + excerpt(step.value)
-                return "\(step.name): \(kind)\(subject.map { $0 + " " } ?? "")\(step.state.name)\(rest)"
-            }
+        let rows = ShownStep.fold(steps)
+        let earlier = rows.count > maxLines ? ["\(rows.count - maxLines) earlier ones; see 'jobboard steps'"] : []
+        return earlier + rows.suffix(maxLines).map(line(of:))
+    }
+
+    static func text(of hold: WorkflowHold) -> String {
+        "\(hold.reason) (since \(RFC3339.text(hold.since)), \(hold.count == 1 ? "once" : "\(hold.count) times"))"
     }
 
     /// The oldest signals, each in a line.
@@ -46,7 +45,26 @@ enum StepText {
         TextTable.printable(String(decoding: json.prefix(8 * TextTable.widest), as: UTF8.self))
     }
 
-    private static func subject(of step: JobStep) -> String { "\(step.kind.name) \(step.signal ?? step.name)" }
+    private static func line(of row: ShownStep) -> String {
+        let step = row.step
+        let kind = row.kind == .value ? "" : "\(step.kind.name) "
+        let subject: String? = step.child.map(text(of:)) ?? (step.signal == step.name ? nil : step.signal)
+        var line = "\(row.name): \(kind)\(subject.map { $0 + " " } ?? "")\(row.state)"
+        if row.kind == .value, !row.isRetrying, let took = row.took { line += " in \(took)" }
+        if let attempts = row.attempts { line += " after \(PostingTally.count(attempts, "attempt"))" }
+        if step.state == .pending { line += deadline(of: step) }
+        return step.value.isEmpty ? line : "\(line), \(excerpt(step.value))"
+    }
+
+    /// A suspension has only the name of an attempt's sleep.
+    private static func subject(of step: JobStep) -> String {
+        guard step.kind == .sleep, step.name.hasPrefix(JobStep.attemptMark) else {
+            return "\(step.kind.name) \(step.signal ?? step.name)"
+        }
+        let name = step.name.dropFirst(JobStep.attemptMark.count)
+        return "next attempt of \(name[..<(name.lastIndex(of: ":") ?? name.endIndex)])"
+    }
+
     private static func deadline(of step: JobStep) -> String { step.until.map { ", until \(RFC3339.text($0))" } ?? "" }
 }
 

@@ -7,24 +7,27 @@ extension ScriptRun {
     /// A sleep or a wait for a signal. In a loop, its step is `NAME#2` and so on.
     func settled(wait: NewStep) async throws -> JobStep {
         var wait = wait
-        if let failed = folder?.lines(of: .unhandled).last { wait.markAsPause(after: failed) }
+        if !isStrict, let failed = folder?.lines(of: .unhandled).last { wait.markAsPause(after: failed) }
         let isAfterRenaming = wait.signal != nil && folder?.lines(of: .renamed).contains(wait.name) == true
         var job = try await beginWaiting(wait.name, using: [])
         while true {
-            var names = WaitNames(job.stepList, passed: passed)
             // Without the worker, there is no telling which of the steps the run has passed.
-            var new = folder == nil ? wait : wait.named(names.take(wait.name, for: [wait], mayTakeRenamed: true).name)
+            var new = folder == nil ? wait : wait.named(name(of: wait, in: job))
+            try require(new.name, toBe: .init(new.stepKind), in: job)
             if isAfterRenaming { new.digest = WaitNames.digestAfterRenaming }
             let isMissing = try step(new.name, kind: new.stepKind, of: job) == nil
             if isMissing {
-                try prepare([new], in: job)
-                _ = try await recordWhatFits([new], childBoard: nil)
+                if new.signal != nil { try requireNoUnaskedWait(before: new.name, [new], in: job) }
+                _ = try await recordWhatFits([new], in: job, childBoard: nil)
                 job = try await claimedJob()
             }
             guard let step = job.stepList[named: new.name], step.kind == new.stepKind else { continue }
             let isRenamed = !(step.signal ?? "").hasSameBytes(as: new.signal ?? "")
             // A command in the background may just have taken the name.
             if isRenamed, isMissing { continue }
+            if isRenamed, isStrict {
+                throw hold("the wait '\(new.name)' was recorded for '\(step.signal ?? "")', but is now for '\(new.signal ?? "")'")
+            }
             guard step.isSettled else { throw try await suspend(for: [step.name]) }
             if isRenamed {
                 Console.warn("job \(id): \(wait.warningOfRenamedSignal)")
@@ -38,6 +41,8 @@ extension ScriptRun {
     /// - Parameter list: the name of a fan-out, whose calls get their steps' names here.
     func settled(calls: [NewStep], under list: String? = nil, childBoard: String?) async throws -> [JobStep] {
         var job = try await beginWaiting(calls.first?.name, using: list == nil ? calls.map(\.name) : [])
+        if let name = list ?? calls.first?.name { try require(name, toBe: list == nil ? .call : .callAll, in: job) }
+        if let list { try requireFit(job.stepList.misfit(ofCalls: calls, under: list, isStrict: job.strictness != .off)) }
         let wanted = list.map { job.stepList.placing(calls, under: $0) } ?? calls
         try requireUnused(wanted.map(\.name))
         if let mismatch = job.stepList.mismatch(among: wanted) { Console.warn("job \(id): \(mismatch)") }
@@ -45,8 +50,8 @@ extension ScriptRun {
         var refusal: JobboardError?
         if !missing.isEmpty {
             // Children can't be taken back, so none is posted unless all fit.
-            try prepare(missing, in: job)
-            refusal = try await recordWhatFits(missing, childBoard: childBoard)
+            let mark: NewStep? = isStrict ? list.map { StepList.markOfParts(of: $0, count: calls.count) } : nil
+            refusal = try await recordWhatFits(missing, in: job, childBoard: childBoard, markOfParts: mark)
             job = try await claimedJob()
         }
         let steps = try wanted.compactMap { try step($0.name, kind: .child, of: job) }
@@ -62,13 +67,22 @@ extension ScriptRun {
     func settled(race: String, of waits: [NewStep], childBoard: String?) async throws -> (index: Int, step: JobStep) {
         var job = try await beginWaiting(race, using: [])
         try requireRaces(of: job, for: "first")
-        var names = WaitNames(job.stepList, passed: passed)
-        let name = names.take(race, for: waits, isRace: true).name
+        let name = name(ofRace: race, waits, in: job)
+        try require(name, toBe: .race, in: job)
+        if let misfit = job.stepList.misfit(ofRace: name, waits) {
+            if let (index, step) = job.stepList.keptWinner(ofRace: name, among: waits) {
+                let winner = try await resolved([step], of: job)[0]
+                try pass(job.stepList.members(of: name).map(\.name))
+                return (index, winner)
+            }
+            try requireFit(misfit)
+            if !job.stepList.members(of: name).contains(where: \.isSettled) { folder?.advise(Self.changedRace) }
+        }
         let wanted = waits.indices.map { waits[$0].named("\(name)[\($0)]") }
         if let mismatch = job.stepList.mismatch(among: wanted) { Console.warn("job \(id): \(mismatch)") }
         if job.stepList.members(of: name).allSatisfy({ $0.state == .reopened }) {
-            try prepare(wanted, in: job)
-            if let refusal = try await recordWhatFits(wanted, childBoard: childBoard, isRace: true) {
+            try requireNoUnaskedWait(before: name, wanted, in: job)
+            if let refusal = try await recordWhatFits(wanted, in: job, childBoard: childBoard, isRace: true) {
                 throw try await postpone(after: refusal)
             }
             job = try await claimedJob()
@@ -86,6 +100,26 @@ extension ScriptRun {
         return (index, winner)
     }
 
+    private static let changedRace = "the waits of a race have changed while a job was waiting in it"
+
+    private func name(of wait: NewStep, in job: Job) -> String {
+        if isStrict { return job.stepList.nextName(of: wait.name, isRace: false, passed: passed) }
+        var names = WaitNames(job.stepList, passed: passed)
+        return names.take(wait.name, for: [wait], mayTakeRenamed: true).name
+    }
+
+    private func name(ofRace race: String, _ waits: [NewStep], in job: Job) -> String {
+        let next = job.stepList.nextName(of: race, isRace: true, passed: passed)
+        if isStrict { return next }
+        var names = WaitNames(job.stepList, passed: passed)
+        let found = names.take(race, for: waits, isRace: true).name
+        guard job.stepList.members(of: found).isEmpty else { return found }
+        // A race that the job has passed is not run again, whatever has become of its waits.
+        if job.stepList.keptWinner(ofRace: next, among: waits) != nil { return next }
+        if job.stepList.members(of: next).contains(where: { $0.state == .pending }) { folder?.advise(Self.changedRace) }
+        return found
+    }
+
     private func beginWaiting(_ name: String?, using names: [String]) async throws -> Job {
         if isInStep, let name { throw rejection("'\(name)' can't wait inside another step, whose work would be repeated") }
         if name != nil { folder?.clear(.failedChildren) }
@@ -100,12 +134,19 @@ extension ScriptRun {
     }
 
     /// Returns why some children have to wait. More children than a quota allows get through in parts, over several runs.
-    private func recordWhatFits(_ steps: [NewStep], childBoard: String?, isRace: Bool = false) async throws -> JobboardError? {
+    private func recordWhatFits(
+        _ steps: [NewStep], in job: Job, childBoard: String?, isRace: Bool = false, markOfParts: NewStep? = nil
+    ) async throws -> JobboardError? {
+        try prepare(steps, in: job)
+        let handled = try await errorsToMark(in: job)
         var batches = (isRace ? [steps] : NewStep.batches(steps))[...]
+        var mark = markOfParts
         while let batch = batches.popFirst() {
+            if batch.count < steps.count, let first = mark.take() { try await record([first]) }
             do {
-                try await record(batch, childBoard: childBoard, isRace: isRace)
+                try await record(batch, childBoard: childBoard, isRace: isRace, handled: handled)
             } catch let error as JobboardError {
+                if error.reason == .compensating { throw hold(error.message) }
                 if error.code == .invalidArgument || error.code == .tooLarge {
                     throw rejection("can't record the step: \(error.message)", code: error.code.rawValue)
                 }

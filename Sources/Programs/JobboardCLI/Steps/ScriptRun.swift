@@ -30,9 +30,9 @@ struct ScriptRun {
     /// The job, if this run may go on with these steps.
     func begin(_ names: [String]) async throws -> Job {
         // A step that has begun may finish, with the steps inside it.
-        if !isInStep { try requireNoWait() }
-        // The script has dealt with it.
-        folder?.clear(.rejected)
+        if !isInStep { try folder?.requireNoEnding() }
+        // The script has dealt with it. A strict one may still pass the error on, since that is recorded.
+        if !isStrict { folder?.clear(.rejected) }
         folder?.clear(.unhandled)
         try requireUnused(names)
         return try await claimedJob()
@@ -44,14 +44,8 @@ struct ScriptRun {
         throw rejection("the step name '\(name)' is used twice in one run")
     }
 
-    /// A script that ignores an exit code must not get past its wait.
-    private func requireNoWait() throws(CommandFailure) {
-        let endings: [RunFolder.Note] = [.awaited, .racing, .postponed, .continued]
-        guard let folder, endings.contains(where: { !folder.lines(of: $0).isEmpty }) else { return }
-        throw CommandFailure(.suspended, code: "suspended", "an earlier step has to wait; the script should end on exit code 9")
-    }
-
     func claimedJob() async throws -> Job {
+        if let folder, isCheck { return try folder.savedJob() }
         let job = try await repeating { try await client.job(id) }
         guard job.state == .claimed else { throw JobboardError(.notClaimed, "job \(id) is not claimed") }
         guard job.fence == fence else { throw JobboardError(.staleFence, "job \(id) is claimed under another fence") }
@@ -62,7 +56,7 @@ struct ScriptRun {
     /// For the commands whose jobs only the claims of today's workers can get again.
     func requireRaces(of job: Job, for command: String) throws {
         _ = try requireFolder(for: command)
-        guard job.ownerSeesRaces else { throw JobboardError.needsFormatFive("'jobboard step \(command)'") }
+        guard job.ownerSeesRaces || isCheck else { throw JobboardError.needsFormatFive("'jobboard step \(command)'") }
     }
 
     func requireFolder(for command: String) throws(CommandFailure) -> RunFolder {
@@ -72,13 +66,15 @@ struct ScriptRun {
 
     /// The step of this name, also if a worker has kept it in the checkpoint; nil if it has to be recorded.
     func step(_ name: String, kind: JobStep.Kind, of job: Job) throws(CommandFailure) -> JobStep? {
+        try requireFit(Self.misfit(ofCheckpointed: name, as: kind, of: job))
         let real: JobStep? = job.stepList[named: name]
         let saved: JobStep? = kind == .value ? Self.checkpointed(name, of: job) : nil
         // The Python worker keeps a result there if an error or a mark has taken the name.
         let isReplaced: Bool = real?.kind == .value && real?.state != .done && saved?.state == .done
         guard let step = isReplaced ? saved : (real ?? saved) else { return nil }
         guard step.kind == kind else {
-            throw rejection("step '\(name)' was recorded as a \(step.kind.name) step, not as a \(kind.name) step")
+            let reason = "step '\(name)' was recorded as a \(step.kind.name) step, not as a \(kind.name) step"
+            throw isStrict ? hold(reason) : rejection(reason)
         }
         return step.state == .reopened ? nil : step
     }
@@ -87,6 +83,11 @@ struct ScriptRun {
     static func checkpointedNames(of job: Job) -> [[UInt8]] {
         let steps = JSONMember.all(in: job.checkpoint ?? [])?.last { $0.name == Array("$steps".utf8) }
         return JSONMember.all(in: steps?.value ?? [])?.map(\.name) ?? []
+    }
+
+    private static func misfit(ofCheckpointed name: String, as kind: JobStep.Kind, of job: Job) -> String? {
+        guard kind != .value, job.stepList.offset(of: name) == nil, checkpointed(name, of: job) != nil else { return nil }
+        return "step '\(name)' was recorded as a step, but the script now has a \(StepList.Shape(kind).rawValue)"
     }
 
     private static func checkpointed(_ name: String, of job: Job) -> JobStep? {
@@ -129,7 +130,8 @@ struct ScriptRun {
 
     func note(errorsOf steps: [JobStep]) {
         try? folder?.add(steps.map(\.name), to: .unhandled)
-        try? folder?.add(steps.filter { $0.kind == .child }.map(\.name), to: .failedChildren)
+        let noted: [JobStep] = isStrict ? steps : steps.filter { $0.kind == .child }
+        try? folder?.add(noted.map(\.name), to: isStrict ? .raised : .failedChildren)
     }
 
     static func print(json: [UInt8]) throws(CommandFailure) { try print(JSONSyntax.compacted(json)) }
@@ -158,9 +160,10 @@ struct ScriptRun {
         throw rejection(StoredRefusal(.stepsFull, ["\(id)", "\(limits.steps)", "\(limits.stepBytes)"]).error.message)
     }
 
-    func record(_ steps: [NewStep], childBoard: String? = nil, isRace: Bool = false) async throws {
+    func record(_ steps: [NewStep], childBoard: String? = nil, isRace: Bool = false, handled: [String] = []) async throws {
+        try endIfCheck()
         var request = StepRequest(credential, steps: steps, childBoard: childBoard)
-        request.isRace = isRace
+        (request.isRace, request.isStrict, request.handled) = (isRace, isStrict, handled)
         _ = try await repeating { try await client.perform(.record(request)) }
     }
 
@@ -176,6 +179,8 @@ struct ScriptRun {
 
     /// It is refused unless the job was trashed while this run had it.
     func recordLate(_ step: NewStep) async {
+        var step = step
+        step.runMilliseconds = 0
         do {
             _ = try await repeating { try await client.perform(.windUp(credential, steps: [step], hasEnded: false)) }
         } catch {

@@ -41,6 +41,7 @@ struct SignalCommand: AsyncParsableCommand, JobCommand {
     }
 
     func run() async throws {
+        try RunFolder.requireStep(for: "signal")
         let json = try value.map { text throws(CommandFailure) in try JSONArgument.read(text, option: "--value") }
         let (target, board) = try await target()
         let job = try await cluster.withClient(board: board, key: idempotency.key) {

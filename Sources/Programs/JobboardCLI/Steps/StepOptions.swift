@@ -43,7 +43,7 @@ struct StepClaimOptions: ParsableArguments {
         }
         let folder = RunFolder.inherited(for: job, fence: fence)
         try await cluster.withClient(board: board.board) { client in
-            try await body(ScriptRun(client: client, id: job, who: who, fence: fence, folder: folder))
+            try await ScriptRun(client: client, id: job, who: who, fence: fence, folder: folder).perform(body)
         }
     }
 }

@@ -38,6 +38,8 @@ struct StepVersionCommand: AsyncParsableCommand {
             var job = try await run.begin([])
             if try run.step(step, kind: .value, of: job) == nil {
                 let new = NewStep(step, .value(Array("\(!Self.hasPassed(job, in: folder))".utf8)))
+                // The steps after it must still be compared.
+                if run.isCheck { return try ScriptRun.print(json: new.value) }
                 try run.requireRoom(for: [new], in: job)
                 try await run.record([new])
                 job = try await run.claimedJob()

@@ -11,7 +11,7 @@ struct StepsCommand: AsyncParsableCommand, JobCommand {
         abstract: "List the steps of a job, in the order in which they were recorded.",
         discussion: """
             Those of a complete job come from a node's disk, without the large results of its children. -o id prints the steps' \
-            names.
+            names. A table folds the failed attempts of a step into its row.
 
             Example:
               jobboard steps 0b8a7a3e
@@ -21,8 +21,8 @@ struct StepsCommand: AsyncParsableCommand, JobCommand {
 
     private static let columns: [TextTable.Column] = [
         .init("STEP", .left, .cut), .init("KIND", .left, .optional), .init("STATE"), .init("STARTED", .left, .optional),
-        .init("TOOK", .right), .init("UNTIL", .left, .optional), .init("SIGNAL", .left, .cut), .init("CHILD"),
-        .init("VALUE", .left, .cut),
+        .init("TOOK", .right), .init("ATTEMPTS", .right), .init("UNTIL", .left, .optional), .init("SIGNAL", .left, .cut),
+        .init("CHILD"), .init("VALUE", .left, .cut),
     ]
 
     @Argument(help: ArgumentHelp("The job's uuid.", valueName: "id"))
@@ -34,16 +34,17 @@ struct StepsCommand: AsyncParsableCommand, JobCommand {
 
     func run() async throws {
         let steps = try await cluster.withClient(board: board.board) { try await $0.everyStep(of: job) }
+        let rows: [ShownStep] = output.format == .table ? ShownStep.fold(steps) : steps.map { ShownStep(step: $0) }
         try RowPrinter.print(
-            steps, output.format, columns: Self.columns, id: { $0.name }, json: { $0.write($1) }, cells: Self.cells)
+            rows, output.format, columns: Self.columns, id: { $0.step.name }, json: { $0.write($1.step) }, cells: Self.cells)
     }
 
-    static func cells(of step: JobStep) -> [String] {
-        let took: String? = step.endedOn.map { DurationText.say(milliseconds: $0.milliseconds - step.startedOn.milliseconds) }
-        let (until, child): (String?, String?) = (step.until.map(RFC3339.text), step.child?.id.description)
+    private static func cells(of row: ShownStep) -> [String] {
+        let (until, child): (String?, String?) = (row.until.map(RFC3339.text), row.step.child?.id.description)
+        let attempts: String = row.attempts.map { "\($0)" } ?? ""
         return [
-            step.name, step.kind.name, step.state.name, RFC3339.text(step.startedOn),
-            step.kind == .value ? "" : took ?? "", until ?? "", step.signal ?? "", child ?? "", StepText.excerpt(step.value),
+            row.name, row.kind.name, row.state, RFC3339.text(row.step.startedOn), row.took ?? "", attempts, until ?? "",
+            row.step.signal ?? "", child ?? "", StepText.excerpt(row.step.value),
         ]
     }
 }
@@ -58,5 +59,14 @@ extension JobboardClient {
             next = page.next
         }
         return steps
+    }
+
+    /// The job with those results in its steps.
+    func withResults(_ job: Job) async throws(JobboardError) -> Job {
+        guard job.steps.contains(where: \.isReferenced) else { return job }
+        var job = job
+        let steps = StepList(try await everyStep(of: job.id, board: job.board))
+        job.changeWorkflow { $0.steps = steps }
+        return job
     }
 }

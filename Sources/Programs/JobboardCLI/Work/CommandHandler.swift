@@ -14,23 +14,32 @@ struct CommandHandler: Sendable {
     let thread: CommandThread
     /// Commands may finish after the worker has been told to end.
     var drains = false
+    /// Only a strict worker has one.
+    var client: JobboardClient?
+    let advice = StrictAdvice()
 
     /// How much later than a command the worker may get a signal that is sent to both.
     private static let signalDelay = Duration.milliseconds(500)
 
     /// - Throws: `CannotRun` if the command could not be started. Then nothing was done for the job, and it has not failed.
     func handle(_ claim: JobboardWorker.Context) async throws -> JobboardWorker.Verdict {
-        var command = command
-        let folder = RunFolder.random()
+        let folder = RunFolder.random(client == nil ? .plain : .strict)
         defer { folder.remove() }
-        command.environment += Self.environment(claim, folder)
         let result: JobProcess.Result
-        do throws(StartFailure) {
-            result = try await JobProcess(command: command, input: claim.job.details, limit: limit, thread: thread).run()
-        } catch {
+        do {
+            result = try await withGracefulShutdownHandler {
+                try await run(claim.job, worker: claim.worker, jobFile: Self.jobFile(claim, folder), in: folder)
+            } onGracefulShutdown: {
+                if folder.isStrict { folder.closeToSteps() }
+            }
+        } catch let error as StartFailure {
             throw JobboardWorker.CannotRun(error.description, isPassing: error.isPassing)
         }
-        if folder.exists { claim.noteSteps() }
+        if folder.exists {
+            claim.noteSteps()
+            advice.give(folder.lines(of: .advice), for: claim.job.name)
+            await reportLateResult(notedIn: folder, claim)
+        }
         if await wasInterrupted(result) {
             // Until it is shutting down, the worker would claim the job again.
             try? await gracefulShutdown()
@@ -38,16 +47,27 @@ struct CommandHandler: Sendable {
             if result.isSuccess { await thread.untilNoneIsLeft() }
             return .abandon()
         }
-        if folder.exists, let verdict = try await Self.verdict(notedIn: folder, result, claim) { return verdict }
-        let verdict = verdict(result)
+        let noted: JobboardWorker.Verdict? = folder.exists ? try await Self.verdict(notedIn: folder, result, claim) : nil
+        let verdict = noted ?? verdict(result)
         if case .abandon(_, let failure?) = verdict { Self.report(failure, of: claim) }
         return verdict
+    }
+
+    func run(_ job: Job, worker: String, jobFile: String, in folder: RunFolder) async throws -> JobProcess.Result {
+        var command = command
+        command.environment += Self.environment(job, worker, jobFile, folder)
+        if let limit, folder.isStrict {
+            command.environment.append(Array("\(RunFolder.limitVariable)=\(limit.inMilliseconds)ms".utf8))
+        }
+        let steps: RunFolder? = folder.isStrict ? folder : nil
+        return try await JobProcess(command: command, input: job.details, limit: limit, steps: steps, thread: thread).run()
     }
 
     /// What the command's steps and consumes have decided. A script that has to wait is not done, however it exits.
     private static func verdict(
         notedIn folder: RunFolder, _ result: JobProcess.Result, _ claim: JobboardWorker.Context
     ) async throws -> JobboardWorker.Verdict? {
+        if folder.isStrict, let verdict = try strictVerdict(notedIn: folder) { return verdict }
         if let details = folder.lines(of: .continued).first {
             let passed = folder.passed
             let unread = Set(folder.lines(of: .unread).filter { !passed.contains(Array($0.utf8)) }).sorted()
@@ -82,7 +102,7 @@ struct CommandHandler: Sendable {
         let isLarge = job.details.count + (job.checkpoint?.count ?? 0) > 64 << 10
         guard isLarge || (job.workflow?.values.entryCount ?? 0) > 0 else { return "" }
         do {
-            return try folder.save(job)
+            return try folder.save(job.printedJSON)
         } catch {
             // Commands that read only their input need no temporary folder.
             claim.logger.warning("JOBBOARD_JOB_FILE is empty", metadata: ["jobboard.error": "\(error.message)"])
@@ -111,19 +131,19 @@ struct CommandHandler: Sendable {
     }
 
     /// The variables for this job.
-    private static func environment(_ claim: JobboardWorker.Context, _ folder: RunFolder) -> [[UInt8]] {
-        let job = claim.job
+    private static func environment(_ job: Job, _ worker: String, _ jobFile: String, _ folder: RunFolder) -> [[UInt8]] {
         let scheduledFor: String = job.scheduledFor.map { RFC3339.text($0) } ?? ""
         let variables: [String] = [
-            "JOBBOARD_JOB=\(job.id)", "JOBBOARD_NAME=\(job.name)", "JOBBOARD_FENCE=\(claim.fence)",
-            "JOBBOARD_BOARD=\(job.board)", "JOBBOARD_WHO=\(claim.worker)",
+            "JOBBOARD_JOB=\(job.id)", "JOBBOARD_NAME=\(job.name)", "JOBBOARD_FENCE=\(job.fence ?? 0)",
+            "JOBBOARD_BOARD=\(job.board)", "JOBBOARD_WHO=\(worker)",
             "JOBBOARD_LAST_PROGRESS=\(String(decoding: job.lastProgress ?? [], as: UTF8.self))",
             "JOBBOARD_CHECKPOINT=\(String(decoding: job.checkpoint ?? [], as: UTF8.self))",
             "JOBBOARD_GROUP=\(job.group ?? "")", "JOBBOARD_CLAIMS=\(job.claims)", "JOBBOARD_FAILURES=\(job.failures)",
             "JOBBOARD_SCHEDULED_FOR=\(scheduledFor)", "TRACEPARENT=\(job.traceparent ?? "")",
-            "JOBBOARD_JOB_FILE=\(jobFile(claim, folder))", "\(RunFolder.variable)=\(folder.path)",
+            "JOBBOARD_JOB_FILE=\(jobFile)", "\(RunFolder.variable)=\(folder.path)",
         ]
-        return variables.map { Array($0.utf8) }
+        let mode: [String] = folder.isStrict ? ["\(RunFolder.modeVariable)=\(folder.mode.rawValue)"] : []
+        return (variables + mode).map { Array($0.utf8) }
     }
 
     /// The environment of this process, with what is needed to reach the cluster, and without the variables that are set for each
@@ -133,6 +153,7 @@ struct CommandHandler: Sendable {
             "JOBBOARD_JOB", "JOBBOARD_NAME", "JOBBOARD_FENCE", "JOBBOARD_BOARD", "JOBBOARD_WHO", "JOBBOARD_LAST_PROGRESS",
             "JOBBOARD_CHECKPOINT", "JOBBOARD_GROUP", "JOBBOARD_CLAIMS", "JOBBOARD_FAILURES", "JOBBOARD_SCHEDULED_FOR",
             "TRACEPARENT", "JOBBOARD_JOB_FILE", RunFolder.variable, ScriptRun.inStepVariable, ServiceManager.variable,
+            RunFolder.modeVariable, RunFolder.limitVariable,
         ]
         let own = names.map { Array("\($0)=".utf8) }
         return SystemText.environment(with: credentials.merging(["JOBBOARD_NODES": nodes]) { $1 }).filter { entry in

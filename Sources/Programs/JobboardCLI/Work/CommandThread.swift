@@ -20,6 +20,7 @@ final class CommandThread: Sendable {
         let input: [UInt8]
         /// The command is stopped if it runs longer.
         let limit: Duration?
+        let steps: RunFolder?
         let stop: StopButton
         let answer: @Sendable (Result<JobProcess.Result, StartFailure>) -> Void
     }

@@ -22,6 +22,8 @@ struct JobProcess: Sendable {
     let input: [UInt8]
     /// The command is stopped if it runs longer.
     var limit: Duration?
+    /// Of a strict run, whose limit is for the code between its steps, and whose open steps may outlast the command.
+    var steps: RunFolder?
     let thread: CommandThread
 
     /// Runs the command to its end. When the task is cancelled, the process group gets SIGTERM, and SIGKILL five seconds later.
@@ -30,7 +32,10 @@ struct JobProcess: Sendable {
         let stop = StopButton()
         let result: Swift.Result<Result, StartFailure> = await withTaskCancellationHandler {
             await withCheckedContinuation { continuation in
-                thread.run(.init(command: command, input: input, limit: limit, stop: stop) { continuation.resume(returning: $0) })
+                thread.run(
+                    .init(command: command, input: input, limit: limit, steps: steps, stop: stop) {
+                        continuation.resume(returning: $0)
+                    })
             }
         } onCancel: {
             stop.press()

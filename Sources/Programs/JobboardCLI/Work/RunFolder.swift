@@ -2,7 +2,6 @@ import BoardRules
 import CommandSupport
 import FoundationEssentials
 import Glibc
-import WireFormat
 
 /// The private folder through which `jobboard work` and the `step` and `consume` commands of one run talk to each other.
 ///
@@ -35,48 +34,106 @@ struct RunFolder: Sendable {
         case continued
         /// The waits whose signals it then gets again, unless the run has passed them.
         case unread
+        /// The steps whose commands have failed without a record.
+        case unrecorded
+        /// What has happened that strict would have prevented.
+        case advice
+        // The rest is for strict runs.
+        /// Why the job has to be held.
+        case held
+        /// Why a step command has failed without an outcome.
+        case broken
+        /// The steps whose recorded errors the script has got.
+        case raised
+        /// How steps inside others have failed or unwound, after the process id of the outer step.
+        case inner
+        /// When each step command ended.
+        case borders
+        /// The worker lets no further step begin.
+        case closed
+        /// A step has not begun for that reason, or because the run is a check.
+        case putOff
+        /// What the script would have consumed its job with, had it still owned that.
+        case lateResult
+    }
+
+    enum Mode: String {
+        case plain = ""
+        case strict, check
     }
 
     static let variable = "JOBBOARD_RUN_FOLDER"
+    static let modeVariable = "JOBBOARD_RUN_MODE"
+    /// The `--max-run` of a strict worker, which is the default of its steps.
+    static let limitVariable = "JOBBOARD_RUN_LIMIT"
+    private static let endings: [Note] = [.awaited, .racing, .postponed, .continued, .held, .broken, .putOff]
     private static let parent = FileManager.default.temporaryDirectory.path
 
     let path: String
+    let mode: Mode
 
-    static func random() -> RunFolder { RunFolder(path: "\(parent)/jobboard-run-\(JobID.random())") }
+    var isStrict: Bool { mode != .plain }
+
+    static func random(_ mode: Mode) -> RunFolder { RunFolder(path: "\(parent)/jobboard-run-\(JobID.random())", mode: mode) }
+
+    /// That of this process's run.
+    static var inherited: RunFolder? {
+        let environment = ProcessInfo.processInfo.environment
+        guard let path = environment[variable], !path.isEmpty else { return nil }
+        return RunFolder(path: path, mode: Mode(rawValue: environment[modeVariable, default: ""]) ?? .plain)
+    }
 
     /// That of this process's run, if the claim is the run's own.
     static func inherited(for job: JobID, fence: UInt64?) -> RunFolder? {
         let environment = ProcessInfo.processInfo.environment
+        guard let folder: RunFolder = inherited else { return nil }
+        // No claim is within reach of a check.
+        if folder.mode == .check { return folder }
         if let fence, environment["JOBBOARD_FENCE"] != "\(fence)" { return nil }
-        guard environment["JOBBOARD_JOB"] == "\(job)", let path = environment[variable], !path.isEmpty else { return nil }
-        return RunFolder(path: path)
+        return environment["JOBBOARD_JOB"] == "\(job)" ? folder : nil
     }
+
+    static var inheritedLimit: Duration? { ProcessInfo.processInfo.environment[limitVariable].flatMap(DurationText.parse) }
 
     var exists: Bool { access(path, F_OK) == 0 }
 
     func remove() { if exists { try? FileManager.default.removeItem(atPath: path) } }
 
-    /// Writes the job as JSON, and returns the file's path.
-    func save(_ job: Job) throws(CommandFailure) -> String {
-        var writer = JSONWriter()
-        writer.write(job, duplicate: false)
-        writer.endLine()
-        try append(writer.bytes, to: "job.json")
+    /// Writes the job's JSON, and returns the file's path.
+    func save(_ json: [UInt8]) throws(CommandFailure) -> String {
+        try append(json, to: "job.json")
         return "\(path)/job.json"
     }
+
+    func savedJob() throws(JobboardError) -> Job {
+        try Job(listed: FileManager.default.contents(atPath: "\(path)/job.json").map { [UInt8]($0) } ?? [])
+    }
+
+    func path(of note: Note) -> String { "\(path)/\(note.rawValue)" }
 
     func add(_ lines: [String], to note: Note) throws(CommandFailure) {
         try append(lines.flatMap { Array($0.utf8) + [0x0a] }, to: note.rawValue)
     }
 
-    func clear(_ note: Note) { unlink("\(path)/\(note.rawValue)") }
+    func clear(_ note: Note) { unlink(path(of: note)) }
+
+    func advise(_ text: String) { try? add([text], to: .advice) }
 
     func lines(of note: Note) -> [String] {
-        let bytes = FileManager.default.contents(atPath: "\(path)/\(note.rawValue)").map { [UInt8]($0) } ?? []
+        let bytes = FileManager.default.contents(atPath: path(of: note)).map { [UInt8]($0) } ?? []
         return bytes.split(separator: 0x0a).map { String(decoding: $0, as: UTF8.self) }
     }
 
     var passed: Set<[UInt8]> { Set(lines(of: .passed).map { Array($0.utf8) }) }
+
+    /// Whether a step has told the script to end.
+    var hasEnding: Bool { Self.endings.contains { !lines(of: $0).isEmpty } }
+
+    /// A script that ignores an exit code must not get past its wait.
+    func requireNoEnding() throws(CommandFailure) {
+        guard hasEnding else { return }
+        throw CommandFailure(.suspended, code: "suspended", "an earlier step has to wait; the script should end on exit code 9")
+    }
 
     private func append(_ bytes: [UInt8], to name: String) throws(CommandFailure) {
         let isThere = mkdir(path, 0o700) == 0 || errno == EEXIST

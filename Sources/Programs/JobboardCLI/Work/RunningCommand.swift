@@ -46,12 +46,15 @@ struct RunningCommand {
 
     private enum Phase: Equatable {
         case running
+        /// The command's process has exited, but a step of its strict run is still open.
+        case lingering
         /// The command's process was reaped, and its result waits for the rest of the group.
         case ended(JobProcess.Result)
         case answered
     }
 
-    private var hasEnded: Bool { phase != .running }
+    private var hasEnded: Bool { phase != .running && !lingers }
+    private var lingers: Bool { phase == .lingering }
 
     init(_ order: CommandThread.Order) throws(StartFailure) {
         let program = order.command.words[0]
@@ -85,7 +88,11 @@ struct RunningCommand {
         if isStopped || order.stop.isPressed { stop(because: .interrupted, now) }
         slots = Slots()
         if !hasEnded {
-            if let ending { slots.ending = round.add(ending, POLLIN) } else { round.add(deadline: now + Self.pollInterval) }
+            if let ending, !lingers {
+                slots.ending = round.add(ending, POLLIN)
+            } else {
+                round.add(deadline: now + Self.pollInterval)
+            }
             if let input { slots.input = round.add(input, POLLOUT) }
             if let stopAt, killAt == nil { round.add(deadline: stopAt) }
         } else {
@@ -107,8 +114,17 @@ struct RunningCommand {
         if round.isReady(slots.error) { sayMore() }
         if round.isReady(slots.output) { listen(atMost: Self.pieceBytes) }
         if !hasEnded {
-            if let stopAt, now >= stopAt { stop(because: .ranTooLong, now) }
-            if round.isReady(slots.ending) || (ending == nil && isZombie) { end(now) }
+            if let stopAt, let limit = order.limit, now >= stopAt {
+                if let left = order.steps?.timeLeft(of: limit) {
+                    self.stopAt = now + left
+                } else {
+                    stop(because: .ranTooLong, now)
+                }
+            }
+            if lingers || round.isReady(slots.ending) || (ending == nil && isZombie) {
+                phase = killAt == nil && order.steps?.hasOpenStep == true ? .lingering : .running
+                if lingers { order.steps?.closeToSteps() } else { end(now) }
+            }
         }
         if let killAt, now >= killAt {
             _ = kill(-pid, SIGKILL)
@@ -124,7 +140,7 @@ struct RunningCommand {
     private mutating func stop(because reason: JobProcess.StopReason, _ now: ContinuousClock.Instant) {
         guard killAt == nil else { return }
         // A command that has already exited does not count as stopped.
-        if !isZombie { stopReason = reason }
+        if !isZombie || lingers { stopReason = reason }
         _ = kill(-pid, SIGTERM)
         killAt = now + Self.grace
     }

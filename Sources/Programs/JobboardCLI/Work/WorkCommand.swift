@@ -17,18 +17,36 @@ struct WorkCommand: AsyncParsableCommand {
 
             On SIGTERM or SIGINT, the worker stops its commands in the same way, and abandons their jobs without a failure.
 
+            With --strict, which new workflows should use, a script's steps have their own attempts, and a script that doesn't \
+            fit a job's steps holds the job. --check finds such jobs beforehand, and exits with 1 if there are any. It runs no \
+            step and blocks the writes of 'jobboard', but the code between the steps does run.
+
             Examples:
               jobboard work --who worker-1 -- ./resize.sh
               jobboard work --who worker-2 -n 8 --name send-email -- \\
                 sh -c 'jq -r .to | xargs ./send'
+              jobboard work --check --name order -- ./order.sh
 
             Manual: Docs/CommandLine.md#work, Docs/Commands/Workers.md#jobboard-work
             """)
 
     @Option(
         help: ArgumentHelp(
-            "The worker's name; each worker needs its own.", valueName: "name", variable: "JOBBOARD_WHO"))
-    var who: String
+            "The worker's name; each worker needs its own. Required, except with --check.", valueName: "name",
+            variable: "JOBBOARD_WHO"))
+    var who: String?
+
+    @Flag(help: "Follow the rules of strict apps. It needs format 6.")
+    var strict = false
+
+    @Flag(help: "Claim nothing: replay the unfinished jobs that have steps, and print those that --strict would hold.")
+    var check = false
+
+    @Option(
+        help: ArgumentHelp(
+            "With --check: take the jobs from this output of 'jobboard list --with-steps'.", valueName: "file",
+            variable: "JOBBOARD_WORK_FROM"), completion: .file())
+    var from: String?
 
     @Option(
         name: [.customShort("n"), .long],
@@ -52,13 +70,15 @@ struct WorkCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Stop commands that run longer than this, as a failure.", valueName: "duration",
+            "Stop commands that run longer than this, as a failure. With --strict, it limits each step and the code between two.",
+            valueName: "duration",
             variable: "JOBBOARD_WORK_MAX_RUN"))
     var maxRun: Duration?
 
     @Option(
         help: ArgumentHelp(
-            "After a signal, let running commands finish for this long. Send the signal to the worker only.",
+            "After a signal, let running commands finish for this long. Send the signal to the worker only. "
+                + "Default with --strict: 30s.",
             valueName: "duration", variable: "JOBBOARD_WORK_DRAIN"))
     var drain: Duration?
 
@@ -85,9 +105,14 @@ struct WorkCommand: AsyncParsableCommand {
     private var sources: [(board: String, name: String?)] {
         boards.flatMap { board in names.isEmpty ? [(board, nil)] : names.map { (board, $0) } }
     }
-    private var drains: Bool { drain ?? .zero > .zero }
+    private var drainTime: Duration { drain ?? (strict ? .seconds(30) : .zero) }
+    private var drains: Bool { drainTime > .zero }
+    private var owner: String { who ?? "" }
 
     func validate() throws {
+        if who == nil, !check { throw ValidationError("Missing expected argument '--who <name>'") }
+        if justConsume, strict || check { throw ValidationError("--strict and --check can't be combined with --just-consume") }
+        if from != nil, !check { throw ValidationError("--from requires --check") }
         if command.isEmpty != justConsume { throw ValidationError("specify either a command after -- or --just-consume") }
         if maxRun != nil, justConsume { throw ValidationError("--max-run can't be combined with --just-consume") }
         if let maxRun, maxRun <= .zero { throw ValidationError("--max-run must be greater than 0") }
@@ -114,8 +139,8 @@ struct WorkCommand: AsyncParsableCommand {
         let client = try cluster.makeClient(board: boards[0], credentials: credentials)
         let idle = untilIdle.map { limit in
             IdleMonitor(limit: limit) { [sources] in
-                for (board, name) in sources where try await client.explainClaim(worker: who, name: name, board: board).job != nil
-                {
+                for (board, name) in sources
+                where try await client.explainClaim(worker: owner, name: name, board: board).job != nil {
                     return true
                 }
                 return false
@@ -128,7 +153,8 @@ struct WorkCommand: AsyncParsableCommand {
                 environment: CommandHandler.environment(nodes: nodes, credentials: credentials.variables),
                 diesWithThread: true,
                 ignoresHangup: ignoresHangup),
-            limit: maxRun, thread: thread, drains: drains)
+            limit: maxRun, thread: thread, drains: drains, client: strict ? client : nil)
+        if check { return try await runCheck(handler, client) }
         let signals = try StopSignals(ignoringHangup: ignoresHangup, first: announceDrain, again: thread.stopAll)
         defer { withExtendedLifetime(signals) {} }
         var services = [
@@ -155,9 +181,21 @@ struct WorkCommand: AsyncParsableCommand {
         }
     }
 
+    private func runCheck(_ handler: CommandHandler, _ client: JobboardClient) async throws {
+        let deployment = DeploymentCheck(handler: handler, names: names, concurrency: concurrency)
+        do {
+            try await deployment.run(boards: boards, file: from, client: client)
+        } catch {
+            await client.shutdown()
+            throw error
+        }
+        await client.shutdown()
+    }
+
     @Sendable private func announceDrain() {
-        guard drains, let drain else { return }
-        Console.report("draining: running jobs have \(drain.defaultValueDescription) to finish; signal again to stop them", .info)
+        guard drains else { return }
+        let time = drainTime.defaultValueDescription
+        Console.report("draining: running jobs have \(time) to finish; signal again to stop them", .info)
     }
 
     private func service(
@@ -167,17 +205,18 @@ struct WorkCommand: AsyncParsableCommand {
             let recorder = try record.map { path throws(CommandFailure) in try JobRecorder(path: path) }
             return .init(
                 service: JustConsume(
-                    client: client, who: who, concurrency: concurrency, lease: lease, wait: .seconds(30), sources: sources,
+                    client: client, who: owner, concurrency: concurrency, lease: lease, wait: .seconds(30), sources: sources,
                     recorder: recorder, idle: idle))
         }
         var configuration = JobboardWorker.Configuration()
         configuration.runsScripts = true
+        configuration.strict = strict
         configuration.otherBoards = Array(boards.dropFirst())
         configuration.concurrency = min(concurrency, 1000)
         configuration.lease = Self.sessionTime(forLease: lease)
-        configuration.shutdown = drains ? .finish(within: drain ?? .zero) : .cancel
+        configuration.shutdown = drains ? .finish(within: drainTime) : .cancel
         if let idle { configuration.isBusy = { $0 ? idle.began() : idle.ended() } }
-        let worker = JobboardWorker(board: client, name: who, configuration: configuration, logger: logger)
+        let worker = JobboardWorker(board: client, name: owner, configuration: configuration, logger: logger)
         let gate = GroupGate(client: client) { try await worker.claims() }
         let gated: JobboardWorker.Handler = { claim in try await gate.admit(claim.job) { try await handler.handle(claim) } }
         worker.register(names: names, handler: gated)
