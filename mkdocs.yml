@@ -40,7 +40,6 @@ nav:
       - Example: ../Examples/Shop/README.md
   - Other languages:
       - TypeScript.md
-      - TypeScript without strict: Compatibility/TypeScript.md
       - TypeScript example: ../Examples/TypeScript/README.md
       - Go.md
       - Swift.md

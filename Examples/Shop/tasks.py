@@ -8,7 +8,7 @@ import services
 from pydantic import BaseModel, Field
 
 # With convert=True, arguments and results are converted to and from JSON by their annotations.
-app = jobboard.App(convert=True)
+app = jobboard.App(strict=True, convert=True)
 APPROVAL_ABOVE = 50
 APPROVAL_DEADLINE = os.environ.get("APPROVAL_DEADLINE", "3d")
 
@@ -61,6 +61,7 @@ def checkout(order: Order) -> Receipt:
     total = sum((line.amount for line in lines), Decimal(0))
 
     # A step's result is stored with the job. If the job runs again, it gets that result without the call.
+    # A step that fails is tried again by the task's rules, and its last error trashes the job.
     payment = run.step("charge", lambda: services.charge(order.customer, total))
 
     if total > APPROVAL_ABOVE:
