@@ -7,6 +7,7 @@ import jobboard
 import pydantic
 import pytest
 from jobboard import JobFailed, Reject, Sleep, WaitFor, current
+from jobboard._nodes import wait_for
 from jobboard._worker.run import Run
 from jobboard._workflows.context import Context
 from jobboard.errors import InvalidArgument, StepFailed
@@ -60,13 +61,18 @@ def test_a_childs_compensation_comes_before_its_next_try(strict_app, job_board, 
     assert next(direct.steps(handle)).handled
 
 
-def test_compensation_sees_the_result_of_a_child_that_has_finished_despite_the_cancel(strict_app, job_board, direct):
+@pytest.mark.parametrize("in_step", [False, True])
+def test_compensation_sees_the_result_of_a_child_that_has_finished_despite_the_cancel(strict_app, job_board, direct, in_step):
     seen = []
+
+    def pay():
+        direct.cancel(handle)
+        wait_for(lambda: direct.get(current().job).state == "TRASHED")
+        return "payment"
 
     @strict_app.task
     def charge():
-        direct.cancel(handle)
-        return "payment"
+        return current().step("pay", pay) if in_step else pay()
 
     @strict_app.task
     def refund():

@@ -108,12 +108,10 @@ class _Series:
                     break
         return number
 
-    def for_other_signal(self, want: Want) -> Step | None:
-        """The next recorded wait, if it is for another signal."""
+    def misfit(self, want: Want) -> Step | None:
+        """The next recorded wait, if it is of another kind or for another signal."""
         each = self.recorded.get(self.position)
-        if each is None or each.fits(want) or not want.kind == each.wants[0].kind == "signal" or each.step.state == "reopened":
-            return None
-        return each.step
+        return None if each is None or each.fits(want) or each.step.state == "reopened" else each.step
 
     def use(self, number: int) -> int:
         self.used.add(number)
@@ -190,10 +188,11 @@ class Matching:
         is_alone = not (has_own or asking.has_company)
         if alike and self._has_other_members(series.recorded.get(series.position), want, asking, alike[0]):
             return series.position
-        if self._is_strict and not alike and (other := series.for_other_signal(want)) is not None:
+        if self._is_strict and not alike and (other := series.misfit(want)) is not None:
             if asking.has_company and asking.may_defer:
                 return None
-            raise has_changed(other.name, described("signal", other.signal), f"one for {want.key!r}")
+            recorded = described("race", None) if other.race else described(other.kind, other.signal)
+            raise has_changed(other.name, recorded, described(want.kind, str(want.key) if want.kind == "signal" else None))
         if is_alone and self._is_passed(series.recorded.get(series.position), want, branch, has_alike=bool(alike)):
             self.renamed.add(name)
             problem = f"the wait {name!r} is now for the signal {want.key!r}, but the job has passed it with another"

@@ -79,7 +79,7 @@ class RunState:
     tell_of_ending: Callable[[int], None] = staticmethod(lambda fence: None)
     #: How many of the task's calls are waiting for other jobs.
     waits = 0
-    #: The task has raised an exception, so no further step starts.
+    #: The task has raised an exception, or a strict run's record has failed, so no further step starts.
     has_failed = False
     #: The task is being unwound, and the job will be suspended.
     is_suspending = False

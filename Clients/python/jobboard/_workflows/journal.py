@@ -159,14 +159,20 @@ class Journal:
         except JobboardError as error:
             self.apply(self.history.order.unplaced.discard, new.name)
             if is_worth_keeping and isinstance(error, (ClaimLost, *TRANSIENT)):
-                self.wind_up(new)
+                is_late = self.wind_up(new)
+                if is_late and state == "done" and self._state.rules.strict and self.job.called_by is not None:
+                    # A child that needs no further step can still return its result, for its caller's `on_trash`.
+                    self._state.has_failed = True
+                    return
             raise
 
-    def wind_up(self, new: NewStep) -> None:
-        """If the job was cancelled, its compensation must see the work."""
+    def wind_up(self, new: NewStep) -> bool:
+        """If the job was cancelled, its compensation must see the work. Returns whether the cluster has taken it."""
         if self.history.is_format_5:
             with suppress(JobboardError):
                 self.client._transport.run(workflows.wind_up(self.client._cluster, self.job, [new]))
+                return True
+        return False
 
     def record_waits(self, waits: list[NewWait], *, is_race: bool, needs_room: bool = False) -> None:
         with self._waits_lock:
