@@ -98,10 +98,8 @@ def claim(entries):
         steps = [step | {"order": None, "digest": None} for step in steps]
     signals = [{"name": words[0], "value": json.loads(options["value"])} for verb, words, options in lines if verb == "inbox"]
     fields = {"uuid": "1", "name": "flow", "board": "main", "fence": 1, "owner": "worker"}
-    job = Job.from_json(fields | {"steps": steps, "signals": signals, "steps_version": 2 if is_format_5 else 1})
-    if strict := next((words or ["begun"] for verb, words, _ in lines if verb == "strict"), None):
-        vars(job).update(strict=None if strict == ["old"] else "begun", steps_version=3)
-    return job
+    version = 3 if ("strict", [], {}) in lines else 2 if is_format_5 else 1
+    return Job.from_json(fields | {"steps": steps, "signals": signals, "steps_version": version})
 
 
 def value_text(values):

@@ -222,3 +222,12 @@ def test_other_tasks_are_warned_of_what_strict_prevents(app, job_board, direct, 
         session.holds = lambda _: True
         Run(app, Context(job, direct, session)).call(None)
     assert len(warnings(caplog, "changed a race")) == 1
+
+
+@pytest.mark.parametrize("strict", [True, False])
+def test_a_worker_with_a_strict_task_reports_the_end_of_any_cancelled_run(strict_app, job_board, direct, strict):
+    strict_app.task(name="other")(lambda: None)
+    plain = strict_app.task(name="plain", strict=strict)(lambda: current().job.claims > 1 or direct.cancel(current().job).state)
+    handle = plain.post()
+    job_board.run_until_idle(strict_app)
+    assert direct.restore(handle).not_before is None

@@ -18,8 +18,6 @@ from jobboard.errors import InvalidArgument
 MAX_AT_ONCE = 1000
 #: A request takes no further step beyond this, which is what proxies accept.
 _MAX_BYTES = 1 << 20
-#: A strict job's step that says that it has called children in parts, so that a call may lack some of them.
-PARTS = "$parts"
 _UNFIT = re.compile("[\x00-\x1f\x7f-\x9f\ud800-\udfff]")
 
 

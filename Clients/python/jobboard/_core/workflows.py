@@ -12,7 +12,7 @@ from jobboard._core.claims import credential
 from jobboard._core.cluster import Cluster
 from jobboard._core.endings import Ending
 from jobboard._core.running import check_post
-from jobboard._core.steps import MAX_AT_ONCE, PARTS, NewStep, child_board, new_steps
+from jobboard._core.steps import MAX_AT_ONCE, NewStep, child_board, new_steps
 from jobboard.errors import (
     Forbidden,
     InvalidArgument,
@@ -84,8 +84,7 @@ class Suspend(Ending):
         dropped = {step.name for step in self._children[kept:]}
         others = [] if self._needs_all else [name for name in self._names if name not in dropped]
         names = dict.fromkeys([self._children[kept - 1].name, *others][:MAX_AT_ONCE])
-        steps = [step for step in self._steps if step.name not in dropped and step.name != PARTS]
-        return Suspend(self.claim, names, [*steps, NewStep(PARTS)] if is_strict(self.claim) else steps, needs_all=False)
+        return Suspend(self.claim, names, [step for step in self._steps if step.name not in dropped], needs_all=False)
 
 
 class SuspendForRace(Suspend):

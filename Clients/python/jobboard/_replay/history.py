@@ -12,7 +12,7 @@ from datetime import datetime
 from typing import Any
 
 from jobboard._core import values
-from jobboard._core.steps import PARTS, NewStep, is_name
+from jobboard._core.steps import NewStep, is_name
 from jobboard._replay.order import Order
 from jobboard._replay.room import Room
 from jobboard.models import Job, Step
@@ -22,7 +22,7 @@ STEPS = "$steps"
 ERRORS = "$errors"
 UNSTORED = "$unstored"
 #: The libraries' own steps, which are no progress.
-INTERNAL = re.compile(r"\$(version:|schema:|attempt:|refused outcome|retry#|retry\Z|parts\Z)")
+INTERNAL = re.compile(r"\$(version:|schema:|attempt:|refused outcome|retry#|retry\Z)")
 
 
 @dataclass(slots=True, eq=False)
@@ -78,8 +78,8 @@ class History:
         self.sent: dict[str, NewWait] = {}
         #: The steps whose errors the task has been given, and that the cluster doesn't know as handled.
         self.raised: dict[str, None] = {}
-        #: The sleeps after failed attempts, and the mark of parts. The task never asks for these.
-        self.hidden = {step.name for step in job.steps if step.attempt_of or (step.name == PARTS and job.strict)}
+        #: The sleeps after failed attempts, which the task never asks for.
+        self.hidden = {step.name for step in job.steps if step.attempt_of}
 
     def claimed_steps(self) -> list[Step]:
         """The steps that earlier runs have recorded, oldest first."""

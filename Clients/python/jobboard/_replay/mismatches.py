@@ -6,7 +6,8 @@ import functools
 import re
 from collections.abc import Container, Sequence
 
-from jobboard._core.steps import PARTS
+from jobboard._core import digests
+from jobboard._core.posts import NewJob
 from jobboard._replay.history import History
 from jobboard.errors import InvalidArgument
 from jobboard.models import Step
@@ -74,17 +75,20 @@ class Mismatches:
         if (found := self._members.get(name)) and found[0].name not in self._asked and found[0].state != "reopened":
             raise has_changed(name, KINDS["race" if found[0].race else "children"], KINDS[kind])
 
-    def check_children(self, name: str, count: int) -> None:
-        history = self._history
+    def check_children(self, name: str, jobs: list[NewJob]) -> None:
+        history, count = self._history, len(jobs)
         if not (recorded := self._members.get(name)):
             return check_kind(None if name in self._asked or not count else history.find(name), "children")
         if recorded[0].race:
             raise has_changed(name, KINDS["race"], KINDS["children"])
-        # Runs without strict don't say when they call children in parts.
-        may_lack_some = PARTS in history.steps or history.job.strict is None
-        if len(recorded) > count or (len(recorded) < count and not (may_lack_some and not history.is_passed(recorded[-1]))):
+        if len(recorded) > count or (len(recorded) < count and not self._is_part(recorded, jobs)):
             raise has_changed(name, f"a call of {len(recorded)} children", f"one of {count}")
         return None
+
+    def _is_part(self, recorded: list[Step], jobs: list[NewJob]) -> bool:
+        """A quota, a request's size or a restore from one child may leave the job with only some of a call's children."""
+        known = {None, *map(digests.of_child, jobs)}
+        return all(step.digest in known for step in recorded) and not all(map(self._history.is_passed, recorded))
 
     def check_race(self, name: str, recorded: Sequence[Step], asked: Shape) -> None:
         """A race that the job has passed only needs a member for its winner."""

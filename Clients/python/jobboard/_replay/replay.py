@@ -126,7 +126,7 @@ class Replay:
 
     def children(self, asking: Asking, name: str, jobs: list[NewJob]) -> Wait:
         if self._mismatches is not None:
-            self._mismatches.check_children(checked_name(name), len(jobs))
+            self._mismatches.check_children(checked_name(name), jobs)
         names = self._matching.names_of_children(checked_name(name), jobs)
         self._take(names, asking)
         asking.branch.previous = name

@@ -147,6 +147,8 @@ def warn_of_signals(ending: Ending) -> None:
 
 def may_be_awaited(job: Job, has_recorded: bool) -> bool:
     """Whether the cluster waits for the end of the job's run if it is cancelled."""
+    if (job.steps_version or 0) >= 3:
+        return True
     return bool(job.steps_version and (job.on_trash or job.called_by or job.steps or has_recorded))
 
 

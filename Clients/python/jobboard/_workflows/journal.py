@@ -10,7 +10,7 @@ from typing import Any
 
 from jobboard._core import formats, values, workflows
 from jobboard._core.calls import TRANSIENT, Call, T, log
-from jobboard._core.steps import PARTS, NewStep
+from jobboard._core.steps import NewStep
 from jobboard._replay.history import ERRORS, INTERNAL, STEPS, UNSTORED, NewWait, copied
 from jobboard._replay.mismatches import KINDS, reason_of
 from jobboard._replay.notice import Notice
@@ -125,12 +125,6 @@ class Journal:
         if names := list(self.history.raised):
             self._run(lambda: workflows.record_handled(self.client._cluster, self.job, names))
             self.apply(self.history.note_handled, names)
-
-    def allow_parts(self, requests: list[tuple[list[NewWait], bool]]) -> None:
-        """Before these requests. If only some succeed, the next run must not take the missing children for changed code."""
-        if self._state.rules.strict and sum(new[0].kind == "child" and not is_race for new, is_race in requests) > 1:
-            with suppress(JobboardError):
-                self.record([NewStep(PARTS)], needs_room=False)
 
     def store(self, name: str, state: str, value: Any, *, is_own: bool, duration: float | None = None) -> None:
         """`state`: done, failed or unstored."""

@@ -77,7 +77,6 @@ class Poller:
         requests = in_requests(self._journal.apply(self._replay.start_early), self._journal.job.board)
         if not all(wait.was_sent for wait in list(self._replay.blocking)):
             self._send_at = time.monotonic() + _EARLY
-        self._journal.allow_parts(requests)
         for new, is_race in requests:
             with suppress(JobboardError):
                 self._journal.record_waits(new, is_race=is_race)

@@ -122,10 +122,8 @@ class Suspender:
         """Records the steps that don't fit into the suspension's own request."""
         job = self.state.job
         with self.journal.lock:
-            requests = in_requests(self._awaited, job.board)
+            *earlier, (last, is_last_race) = in_requests(self._awaited, job.board) or [([], False)]
             suspension = self.journal.replay.suspension()
-        self.journal.allow_parts(requests)
-        *earlier, (last, is_last_race) = requests or [([], False)]
         for new, is_race in earlier:
             try:
                 self.journal.record(batch := [each.step for each in new], is_race=is_race, needs_room=False)
