@@ -12,10 +12,15 @@ INTERRUPTED = 13
 
 
 @pytest.fixture
+def job_board(timed_job_board):
+    return timed_job_board
+
+
+@pytest.fixture
 def page(job_board):
     """What the page defines. Its calls to the outside are collected in `effects`."""
     effects = []
-    names = {"jobboard": jobboard, "app": jobboard.App(), "effects": effects, "__name__": "recipes"}
+    names = {"jobboard": jobboard, "app": jobboard.App(strict=True), "effects": effects, "__name__": "recipes"}
     payments = {}
 
     def charge(id, idempotency_key):
@@ -25,7 +30,8 @@ def page(job_board):
             raise jobboard.Reject("the answer is lost")
 
     names |= {"charge": charge, "refund_if_charged": lambda key: effects.append(("refund", payments[key]))}
-    for name in ("publish", "send_sms", "send_mail"):
+    names["ask"] = lambda action, reply_with: effects.append(("ask", action, reply_with))
+    for name in ("publish", "send_sms", "send_mail", "perform"):
         names[name] = lambda value, name=name: effects.append((name, value))
     exec("\n".join(re.findall(r"(?s)```python\n(.*?)```", PAGE.read_text())), names)
     return SimpleNamespace(**names)
@@ -38,7 +44,7 @@ def test_a_race_has_one_winner(page, job_board):
         job.signal(first, "ann")
         job.signal(second, "bob")
     ignored = page.review.post(3)
-    job_board.run_until_idle(page.app, skip_timeouts=True)
+    job_board.advance(page.app, "4d")
     assert [job.result(timeout=0) for job in (approved, refused, ignored)] == ["approved by ann", "refused by ann", "no answer"]
 
 
@@ -50,13 +56,20 @@ def test_a_workflow_ends_before_its_deadline(page, job_board):
     assert (job.result(timeout=0), page.effects) == ("shipped", [("charge", 7)])
 
 
-def test_a_workflow_is_compensated_at_its_deadline(page, job_board, monkeypatch):
-    # The child must charge before the deadline, also on a busy machine.
-    monkeypatch.setitem(page.deposit.__globals__, "Sleep", lambda _: jobboard.Sleep("10s"))
+def test_a_workflow_is_compensated_at_its_deadline(page, job_board):
     job = page.order_within_a_week.post(7)
-    while len(page.effects) < 2:
-        job_board.run_until_idle(page.app, idle=0.2)
+    job_board.advance(page.app, "8d")
     assert (job.result(timeout=0), page.effects) == ("too late", [("charge", 7), ("refund", 7)])
+
+
+def test_a_late_answer_does_not_approve_the_next_action(page, job_board):
+    job = page.ask_first.post(["delete", "archive", "mail"])
+    job_board.advance(page.app, "25h")
+    job.signal("answer 0", True)
+    job_board.advance(page.app, "24h")
+    job.signal("answer 2", True)
+    job_board.run_until_idle(page.app)
+    assert (job.result(timeout=0), [effect for effect in page.effects if effect[0] == "perform"]) == (None, [("perform", "mail")])
 
 
 def test_a_signal_starts_a_job_that_keeps_all_later_ones(page, job_board):
@@ -86,7 +99,7 @@ def test_a_charge_that_was_not_recorded_is_refunded_too(page, job_board):
 
 
 def test_a_job_keeps_the_path_that_it_has_passed(page, job_board):
-    before = jobboard.App()
+    before = jobboard.App(strict=True)
 
     @before.task(name=page.sign_up.name)
     def sign_up(id):

@@ -2,7 +2,7 @@
 import { App } from "jobboard";
 
 // tab worker
-const app = new App();
+const app = new App({ strict: true });
 const resize = app.task("resize", async ({ file }: { file: string }) => `small-${file}`);
 // end
 
