@@ -51,8 +51,6 @@ def test_the_clock_survives_a_restart_and_its_folder_serves_nothing_else(timed: 
     before = clock(timed, "now")
     after = clock(timed, "advance", "400d")
     assert timedelta(days=400) <= after - before < timedelta(days=401) and timed.get(1, "/v1/clock")[0] == 200
-    # A restarted node goes on from the time of its last write.
-    post(timed, "mark")
     timed.kill()
     assert "belongs to a test node" in refusal(timed)
     assert after <= clock(start(timed), "now") < after + timedelta(days=1)
