@@ -5,7 +5,8 @@ extension InMemoryJobBoard {
     /// The board's date.
     public var now: JobTimestamp { state.withLock { $0.date } }
 
-    /// Moves the board's date ahead, and runs the workers until they are idle: at first, at each timer on the way, and at the end.
+    /// Moves the board's date ahead, and runs the workers until they are idle: at first, at each timer on the way, and at the
+    /// end.
     ///
     /// ```swift
     /// try await board.advance(by: .seconds(30 * 86_400), running: worker)

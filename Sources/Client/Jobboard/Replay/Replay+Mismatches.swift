@@ -34,8 +34,8 @@ extension Replay {
         throw mismatch("step '\(name)' has called \(recorded.count) children, but the code now calls \(calls.count)")
     }
 
-    /// A quota, or the size of a request, may have let an earlier run call only some of the children. That run left a mark, unless
-    /// it wasn't strict.
+    /// A quota, or the size of a request, may have let an earlier run call only some of the children. That run left a mark,
+    /// unless it wasn't strict.
     private func isCalledInParts(_ name: String, _ recorded: [JobStep], of calls: [NewStep]) -> Bool {
         guard recorded.count < calls.count else { return false }
         if let mark = claim[SuspensionPlan.mark(ofParts: name)] { return mark.value.elementsEqual("\(calls.count)".utf8) }
@@ -66,7 +66,8 @@ extension Replay {
         throw mismatch("step '\(winner.name)' has won, but first no longer has such a wait")
     }
 
-    /// Why the job must not be suspended for the halted waits: a new one has taken the place of a wait whose signal would be lost.
+    /// Why the job must not be suspended for the halted waits: a new one has taken the place of a wait whose signal would be
+    /// lost.
     var skippedWait: String? {
         guard strict?.hasBegunNewStep == false else { return nil }
         let new = gate.waits.flatMap { wait in wait.new.filter { wait.isRace || $0.signal != nil } }

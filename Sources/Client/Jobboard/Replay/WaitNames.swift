@@ -128,7 +128,8 @@ package struct WaitNames: Sendable {
     ///   - wanted: one sleep or wait, or the members of a race. Their names don't matter.
     ///   - branch: the digest of the branch that asks; 0 if it has none.
     ///   - isConcurrent: if false, the waits for one signal keep their order whatever their timeouts.
-    ///   - mayTakeRenamed: no other branch is on its way to a step, so a wait for another signal may be this one before a deployment.
+    ///   - mayTakeRenamed: no other branch is on its way to a step, so a wait for another signal may be this one before a
+    ///     deployment.
     package mutating func take(
         _ name: String, for wanted: [NewStep], isRace: Bool = false, branch: UInt64 = 0, isConcurrent: Bool = false,
         mayTakeRenamed: Bool = false

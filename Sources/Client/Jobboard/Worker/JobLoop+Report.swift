@@ -131,7 +131,9 @@ extension JobLoop {
         case .trash(let reason):
             guard error.code == .unsupported else { return nil }
             return Report.verdict(.abandon(failure: reason))
-        case .verdict(.abandon), .unstarted, .held: return nil
+        // Before format 4, every claim counts.
+        case .unstarted(let delay): return error.code == .unsupported ? Report.verdict(.abandon(delay: delay)) : nil
+        case .verdict(.abandon), .held: return nil
         }
     }
 

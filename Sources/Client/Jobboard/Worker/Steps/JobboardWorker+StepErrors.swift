@@ -50,8 +50,8 @@ extension JobboardWorker {
         public var description: String { "child '\(step)' (job \(child.id)) was trashed" + (failure.map { ": \($0)" } ?? "") }
     }
 
-    /// The last error of a strict step, or the error that a step has kept. Every later run gets this too, so the job is trashed if its handler throws it. Branch on
-    /// its `type` and `message`, which are the same in each run.
+    /// The last error of a strict step, or the error that a step has kept. Every later run gets this too, so the job is trashed
+    /// if its handler throws it. Branch on its `type` and `message`, which are the same in each run.
     public struct StepFailed: Error, Sendable, Equatable, CustomStringConvertible {
         /// The name of the step.
         public let step: String

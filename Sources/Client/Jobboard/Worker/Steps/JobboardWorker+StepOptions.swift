@@ -35,8 +35,8 @@ extension JobboardWorker {
         }
     }
 
-    /// Asks for another try after a delay. In a step of a strict handler that is a failed attempt. Elsewhere the job is given back
-    /// without a failure.
+    /// Asks for another try after a delay. In a step of a strict handler that is a failed attempt. Elsewhere the job is given
+    /// back without a failure.
     public struct Retry: Error, Sendable, Equatable, CustomStringConvertible {
         /// The delay.
         public var after: Duration

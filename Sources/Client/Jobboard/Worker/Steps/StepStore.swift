@@ -35,7 +35,8 @@ final class StepStore: Sendable {
     let isStrict: Bool
     /// In a strict run, the reasons for holding the job without waiting for its handler.
     let overdue: (stream: AsyncStream<String>, continuation: AsyncStream<String>.Continuation)?
-    /// The handler's timeout or the job's `maxRun`, whichever is shorter, on the worker's clock. In a strict run, only the latter.
+    /// The handler's timeout or the job's `maxRun`, whichever is shorter, on the worker's clock. In a strict run, only the
+    /// latter.
     let timeLimit: (start: Duration, length: Duration)?
 
     init(_ job: Job, loop: JobLoop) {
