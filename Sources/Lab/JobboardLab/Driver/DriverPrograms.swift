@@ -4,14 +4,21 @@ import Jobboard
 
 /// Interprets one run of a generated program. Tests/Conformance/programs/README.md defines the instructions.
 struct DriverPrograms: Sendable {
-    /// Which of `first`, `continue` and `version` it knows.
-    static let calls = ["first", "continue", "version"]
+    /// Which of the optional instructions it knows.
+    static let calls = ["first", "continue", "version", "strict"]
+    static let isStrict = ProcessInfo.processInfo.environment["DRIVER_STRICT"] == "1"
     static let gates = Gates()
     private static let hasOldCode = ProcessInfo.processInfo.environment["DRIVER_OLD_CODE"] == "1"
 
     /// Where steps wait for the harness. Like a request that has been sent, they ignore a cancellation.
     actor Gates {
         private var waiting: [String: CheckedContinuation<Bool, Never>] = [:]
+        private var tries: [String: Int] = [:]
+
+        func countTry(at label: String) -> Int {
+            tries[label, default: 0] += 1
+            return tries[label, default: 0]
+        }
 
         func pass(_ name: String, announce: @Sendable () -> Void) async -> Bool {
             await withCheckedContinuation { (continuation: CheckedContinuation<Bool, Never>) in
@@ -27,19 +34,30 @@ struct DriverPrograms: Sendable {
         let description: String
     }
 
-    private let context: JobboardWorker.Context
+    /// The error of a flaky or broken step, which a program can catch.
+    private struct Planned: Error, CustomStringConvertible {
+        let description: String
+    }
 
-    static func register(with worker: JobboardWorker) {
-        worker.register("program", DriverValue.self) { details, context -> DriverValue in
-            let run = DriverPrograms(context: context)
+    private let context: JobboardWorker.Context
+    private let client: JobboardClient
+
+    static func register(with worker: JobboardWorker, client: JobboardClient) {
+        let timeout = ProcessInfo.processInfo.environment["DRIVER_TIMEOUT_MS"].flatMap { Int($0) }
+        let options = JobboardWorker.HandlerOptions(timeout: timeout.map { Duration.milliseconds($0) })
+        worker.register("program", DriverValue.self, options: options) { details, context -> DriverValue in
+            let run = DriverPrograms(context: context, client: client)
             run.note("began", details)
             try await run.block(details["body"])
             return details["at"]
         }
         worker.register("compensate", DriverValue.self) { details, context -> DriverValue in
-            var names: [String] = []
-            for try await parent in context.parents() { names += parent.steps.map { $0.name } }
-            DriverPrograms(context: context).note("compensated", details, names.joined(separator: ","))
+            let run = DriverPrograms(context: context, client: client)
+            if details["hold"].isTrue { _ = await run.hold(details) }
+            var steps: [JobStep] = []
+            for try await parent in context.parents() { steps += parent.steps.filter { $0.attemptOf == nil } }
+            run.note("undoes", details, steps.map { "\($0.name)=\($0.state.name)" }.joined(separator: ","))
+            run.note("compensated", details, steps.map(\.name).joined(separator: ","))
             return .null
         }
     }
@@ -56,8 +74,10 @@ struct DriverPrograms: Sendable {
     private func hold(_ given: DriverValue) async -> Bool { await Self.gates.pass(token(given)) { note("held", given) } }
 
     private func block(_ instructions: DriverValue) async throws {
-        for given in instructions.items {
+        for current in instructions.items {
+            let given = Self.hasOldCode && current["was"] != .null ? current["was"] : current
             switch given["do"].string {
+            case "post": try await post(given)
             case "parallel": try await parallel(given["branches"].items)
             case "reject":
                 if given["once"].isTrue, await hold(given) { continue }
@@ -69,6 +89,18 @@ struct DriverPrograms: Sendable {
                 try await block(given["sides"].items[0])
             default: try await observe(given)
             }
+        }
+    }
+
+    private func post(_ given: DriverValue) async throws {
+        func send() async throws {
+            try await client.post("program", details: given["job"])
+            note("effect", given)
+        }
+        do {
+            try await send()
+        } catch let error as JobboardError where error.code == .invalidArgument {
+            try await context.step(given["name"].string ?? "") { try await send() }
         }
     }
 
@@ -86,12 +118,14 @@ struct DriverPrograms: Sendable {
         } catch {
             switch error {
             case let kept as JobboardWorker.StepFailed: note("saw", given, "kept:\(kept.message)")
+            case let planned as Planned: note("saw", given, "kept:\(planned)")
             case is JobboardWorker.SignalTimedOut: note("saw", given, "timed_out")
             case is JobboardWorker.ChildFailed: note("saw", given, "failed")
             default: throw error
             }
-            if given["catch"] == .null { throw error }
-            return try await block(given["catch"])
+            try await block(given["catch"])
+            if given["catch"] == .null || given["rethrow"].isTrue { throw error }
+            return
         }
         note("saw", given, outcome)
         if let side = Int(outcome) { try await block(given["sides"].items[side]) }
@@ -137,17 +171,36 @@ struct DriverPrograms: Sendable {
     private func child(_ details: DriverValue, _ given: DriverValue) throws -> NewJob {
         var job = try NewJob("program", details: details)
         job.key = given["key"].string
+        if given["hook"].string != nil {
+            var hook: [String: DriverValue] = ["at": given["hook"]]
+            if given["slow_hook"].isTrue { hook["hold"] = .bool(true) }
+            job.onTrash = try NewJob("compensate", details: hook)
+        }
         return job
     }
 
     private func step(_ name: String, _ given: DriverValue) async throws -> String {
-        try await context.step(name, keepsError: given["keep"].isTrue) { () async throws -> String in
-            if context.job.failures < given["fails"].int ?? 0 { throw Failure(description: "a passing error") }
-            if let pause = given["ms"].milliseconds { try await Task.sleep(for: pause) }
-            if given["hold"].isTrue { _ = await hold(given) }
-            note("effect", given)
-            if given["keep"].isTrue { throw Failure(description: token(given)) }
-            return token(given)
+        guard Self.isStrict, let attempts = given["attempts"].int else {
+            return try await context.step(name, keepsError: given["keep"].isTrue) { try await work(given) }
         }
+        return try await context.step(name, options: JobboardWorker.StepOptions(attempts: attempts)) { try await work(given) }
+    }
+
+    private func work(_ given: DriverValue) async throws -> String {
+        if context.job.failures < given["fails"].int ?? 0 { throw Failure(description: "a passing error") }
+        if given["broken"].isTrue, await !hold(given) { throw tried("broken", given) }
+        if let times = given["flaky"].int, await Self.gates.countTry(at: given["at"].string ?? "") <= times {
+            throw tried("flaky", given)
+        }
+        if let pause = given["ms"].milliseconds { try await Task.sleep(for: pause) }
+        if given["hold"].isTrue { _ = await hold(given) }
+        note("effect", given)
+        if given["keep"].isTrue { throw Failure(description: token(given)) }
+        return token(given)
+    }
+
+    private func tried(_ word: String, _ given: DriverValue) -> Planned {
+        note("tried", given, token(given))
+        return Planned(description: "\(word) \(token(given))")
     }
 }

@@ -21,7 +21,7 @@ struct DriverTasks: Sendable {
     let client: JobboardClient
 
     func worker(_ request: DriverValue, logger: Logger) -> JobboardWorker {
-        var configuration = JobboardWorker.Configuration()
+        var configuration = JobboardWorker.Configuration(strict: DriverPrograms.isStrict)
         configuration.concurrency = request["concurrency"].int ?? configuration.concurrency
         configuration.lease = request["ttl_ms"].milliseconds ?? configuration.lease
         if let grace = request["grace_ms"].milliseconds { configuration.shutdown = .finish(within: grace) }
@@ -60,7 +60,7 @@ struct DriverTasks: Sendable {
             for try await parent in context.parents() { results.append(try parent.result(as: DriverValue.self) ?? .null) }
             return .consume(resultJSON: try DriverValue.list(results).json())
         }
-        DriverPrograms.register(with: worker)
+        DriverPrograms.register(with: worker, client: client)
         return worker
     }
 
