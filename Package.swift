@@ -157,6 +157,9 @@ package.targets += [
         packageAccess: false, swiftSettings: rules),
     // The snippets of the library's documentation, for the same reason.
     .target(name: "DocumentationSnippets", dependencies: ["Jobboard"], path: "Examples/Thumbnails/Sources/Thumbnails"),
+    .target(
+        name: "SubscriptionExample", dependencies: ["Jobboard"], path: "Examples/Subscription", packageAccess: false,
+        swiftSettings: rules),
     // Every decoder as a fuzz target; tests replay what is in Tests/Fuzz/Corpus.
     .target(
         name: "FuzzTargets", dependencies: node + ["DiskSimulation", "HTTPGateway", "NodeServer", "Simulation", crypto],
@@ -174,7 +177,9 @@ package.targets += [
     tests("FuzzTests", node + ["DiskSimulation", "FuzzTargets"]),
     tests("TidyTests", exclude: ["Exceptions"]),
     tests(
-        "JobboardTests", values + ["Jobboard", "JobboardTesting", "Transport", logging, lifecycle, metrics, testMetrics] + nio),
+        "JobboardTests",
+        values + ["Jobboard", "JobboardTesting", "SubscriptionExample", "Transport", logging, lifecycle, metrics, testMetrics]
+            + nio),
     tests("HTTPGatewayTests", node + ["FuzzTargets", "HTTPGateway", "NodeServer", crypto, logging, lifecycle, http1] + nio),
     tests("NodeServerTests", node + ["DiskSimulation", "NodeServer", "Transport", crypto, logging, embedded] + nio),
     tests("TransportTLSTests", ["CertificateIssuing", "Transport", "TransportTLS", "WireFormat", embedded] + nio),

@@ -28,7 +28,8 @@ import Testing
     func `each line of the Swift code stands in one example, in this order`(page: String) throws {
         let examples = try [
             "HelloJobboard/Sources/HelloJobboard/HelloJobboard.swift", "Thumbnails/Sources/Thumbnails/Thumbnails.swift",
-            "Thumbnails/Tests/ThumbnailsTests/ThumbnailsTests.swift",
+            "Thumbnails/Tests/ThumbnailsTests/ThumbnailsTests.swift", "Subscription/Subscription.swift",
+            "../Tests/JobboardTests/SubscriptionTests.swift",
         ].map { Self.lines(of: try Self.text("Examples/\($0)")) }
         let blocks = try Self.text(page).components(separatedBy: "```swift\n").dropFirst().map {
             Self.lines(of: $0.components(separatedBy: "```")[0])

@@ -38,7 +38,7 @@ private struct TranscriptRun {
 
     init(_ job: TranscriptJob) {
         self.job = job
-        replay = Replay(job.values, hasRaces: job.hasFormatFive)
+        replay = Replay(job.values, hasRaces: job.hasFormatFive, isStrict: job.isStrict)
     }
 
     mutating func answers(to event: ReplayTranscript.Line) throws -> [String] {
@@ -73,7 +73,7 @@ private struct TranscriptRun {
             let ticket = try #require(halted.first { $0.value.request.branch == branch }?.key)
             let (request, wait) = try resume(ticket, as: .cancelled)
             replay.cancelled(request, haltedFor: wait)
-        case "idle": unwind(try #require(halted.keys.min()))
+        case "idle": unwind(halted.keys.min() ?? 0)
         default: Issue.record("unknown event: \(event.text)")
         }
     }
@@ -173,6 +173,7 @@ private struct TranscriptRun {
             let mode = plan.wait.names.count == 1 ? [] : [plan.wait.needsAll ? "all" : "any"]
             said.append((["suspend"] + mode + plan.wait.names).joined(separator: " "))
         case .continueWith(_, let unread): said.append((["continue"] + unread).joined(separator: " "))
+        case .ending: said.append("hold")
         case nil: break
         }
     }

@@ -7,6 +7,7 @@ struct TranscriptJob: Sendable {
     private(set) var values = JobWorkflow.Values()
     private(set) var checkpoint = StepEnvelope([])
     private(set) var hasFormatFive = true
+    private(set) var isStrict = false
     /// The lines that don't describe the claim.
     private(set) var events: [ReplayTranscript.Line] = []
     /// Later than all steps of the claim.
@@ -15,6 +16,7 @@ struct TranscriptJob: Sendable {
     init(_ transcript: ReplayTranscript) {
         for line in transcript.lines {
             switch line.words[0] {
+            case "strict": (isStrict, values.strictness) = (true, .begun)
             case "format": hasFormatFive = line.words[1] == "5"
             case "has" where line.words[3] == "checkpoint": checkpoint.add(line.value, of: line.words[1])
             case "has": values.steps.append(step(line))
