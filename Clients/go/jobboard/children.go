@@ -34,6 +34,11 @@ func CallAll[R any](ctx context.Context, name string, jobs []NewJob) ([]R, error
 func callChildren[R any](ctx context.Context, name string, jobs []NewJob, isList bool) ([]R, error) {
 	trace := traceOfChildren(ctx)
 	reply, err := await(ctx, "child", func(s *scope, core *replay.Core, b *replay.Branch) (*replay.Wait, error) {
+		if isSure := func() bool { return core.IsSureOfList(name, len(jobs)) }; isList && !isSure() {
+			if err := s.letOthersReplay(ctx, b, isSure); err != nil {
+				return nil, err
+			}
+		}
 		children := make([]replay.NewStep, len(jobs))
 		for i := range jobs {
 			children[i] = childStep(&jobs[i], s.run.job, trace)

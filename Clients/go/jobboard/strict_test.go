@@ -230,6 +230,27 @@ func TestAStrictListOfChildrenThatAQuotaSplitsIsNoMismatch(t *testing.T) {
 	equal(t, string(job.Result), "4")
 }
 
+func TestARestoreFromTheMiddleOfAStrictListCallsTheRest(t *testing.T) {
+	t.Parallel()
+	ctx, client := setUp(t)
+	var e effects
+	worker := strictWorker(client, func(ctx context.Context, _ *job) (any, error) {
+		return jobboard.CallAll[any](ctx, "all", []jobboard.NewJob{undo.Job("a"), undo.Job("b")})
+	})
+	undo.Handle(worker, func(_ context.Context, job *job) (any, error) {
+		if e.add(fmt.Sprint(job.Details)) == 1 && job.Details == "b" {
+			return nil, jobboard.Reject(errBoom)
+		}
+		return job.Details, nil
+	})
+	start(t, worker)
+	handle := must(echo.Post(ctx, client, nil))
+	trashed(ctx, t, handle)
+	equal(t, client.Restore(ctx, handle.UUID, jobboard.RestoreOptions{FromStep: "all[1]"}), nil)
+	job := when(ctx, t, handle, func(job *jobboard.JobInfo) bool { return isHeld(job) || job.State == jobboard.Complete })
+	equal(t, string(job.Result), `["a","b"]`)
+}
+
 func TestAHandlerGoesOnAfterAFailedBranchOnlyOnceTheOthersStepsHaveEnded(t *testing.T) {
 	var e effects
 	ctx, handle := runStrict(t, func(ctx context.Context, _ *job) (any, error) {

@@ -74,7 +74,6 @@ func (f *workflow) makeCore() {
 	job := f.claim.job
 	claimed := replay.Claim{Steps: stepsToReplay(job.Steps), Kept: keptSteps(job.Checkpoint), HasFormat5: job.hasFormat5()}
 	claimed.IsStrict = f.claim.held.IsStrict
-	claimed.WasStrict = job.Strict != ""
 	for _, signal := range job.Signals {
 		claimed.Signals = append(claimed.Signals, replay.Signal{Name: signal.Name, Value: signal.Value})
 	}

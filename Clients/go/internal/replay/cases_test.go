@@ -133,7 +133,7 @@ func claimOf(events []event) (claim replay.Claim, rest []event) {
 		case "format":
 			claim.HasFormat5 = e.words[0] != "4"
 		case "strict":
-			claim.IsStrict, claim.WasStrict = true, len(e.words) > 0
+			claim.IsStrict = true
 		case "has":
 			claim.Steps = append(claim.Steps, stepOf(e, len(claim.Steps)+1))
 		case "inbox":

@@ -29,7 +29,7 @@ func (c *Core) Call(b *Branch, name string, children []NewStep, isList bool) (*W
 	} else if step, ok := c.journal.lookUp(name); ok {
 		recorded = append(recorded, step)
 	}
-	if err := c.checkCall(name, len(children), recorded, isList); err != nil {
+	if err := c.checkCall(name, digests, recorded, isList); err != nil {
 		return nil, err
 	}
 	for i, index := range matchChildren(digests, recorded) {
@@ -37,9 +37,6 @@ func (c *Core) Call(b *Branch, name string, children []NewStep, isList bool) (*W
 		step.Name = name
 		if isList {
 			step.Name = memberName(name, index)
-		}
-		if isList && c.isStrict {
-			step.List = name
 		}
 		if index < len(recorded) && recorded[index].Race != 0 {
 			return nil, refuse(Changed, "the step %q was recorded as a race, but is now a call; rename it", name)

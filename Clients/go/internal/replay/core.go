@@ -18,8 +18,7 @@ type Claim struct {
 	// Kept has the steps that other libraries keep in the checkpoint: before format 4, and when a kept error has used the name.
 	Kept       []Step
 	HasFormat5 bool
-	// IsStrict is set for a strict run, and WasStrict if the job's steps come from such runs.
-	IsStrict, WasStrict bool
+	IsStrict   bool
 }
 
 // Core decides for one run of a job. It is not safe for concurrent use.

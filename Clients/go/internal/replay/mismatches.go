@@ -69,20 +69,50 @@ func ambiguous(name string) error {
 	return refuse(Ambiguous, "concurrent waits have the name %q, and could be swapped between runs; give each its own", name)
 }
 
-// checkCall takes the number of children, and the steps that the job has for them.
-func (c *Core) checkCall(name string, count int, recorded []Step, isList bool) error {
+// checkCall takes the digests of the children, and the steps that the job has for them.
+func (c *Core) checkCall(name string, digests []string, recorded []Step, isList bool) error {
 	if len(recorded) == 0 && isList {
 		return c.checkKind(name, listKind)
 	} else if len(recorded) == 0 {
 		return c.checkKind(name, "child")
 	}
-	// A quota or the size of a request can split a list. Only strict runs say so.
-	_, mayBePart := c.journal.steps[PartStep]
-	mayBePart = mayBePart || !c.claim.WasStrict
-	if !c.claim.IsStrict || len(recorded) == count || (len(recorded) < count && mayBePart) {
+	count := len(digests)
+	if !c.claim.IsStrict || len(recorded) == count {
+		return nil
+	}
+	wanted := map[string]bool{"": true}
+	for _, digest := range digests {
+		wanted[digest] = true
+	}
+	// A quota, the size of a request or a restore may have left out the rest of the same list.
+	isOther := func(step Step) bool { return !wanted[step.Digest] }
+	if len(recorded) < count && !slices.ContainsFunc(recorded, isOther) && !c.hasPassedAll(recorded) {
 		return nil
 	}
 	return refuse(Changed, "the step %q was recorded with %d children, but now has %d", name, len(recorded), count)
+}
+
+// IsSureOfList is false while the job seems to have passed a part of a list. The later steps may be other branches', so the
+// caller should give those time to ask for them.
+func (c *Core) IsSureOfList(name string, count int) bool {
+	if !c.claim.IsStrict {
+		return true
+	}
+	recorded := c.journal.members(name)
+	return len(recorded) == 0 || len(recorded) >= count || !c.hasPassedAll(recorded)
+}
+
+// hasPassedAll takes the children of a call. A step that this run has asked for already can't have come from the code after it.
+func (c *Core) hasPassedAll(children []Step) bool {
+	last := children[0]
+	for _, step := range children {
+		if !step.isSettled() {
+			return false
+		} else if !step.EndedOn.Before(last.EndedOn) {
+			last = step
+		}
+	}
+	return slices.ContainsFunc(c.claim.Steps, func(step Step) bool { return !c.journal.used[step.Name] && c.follows(step, last) })
 }
 
 // checkMembers takes the steps that the job has for a race.
@@ -108,12 +138,14 @@ func (c *Core) checkMembers(name string, members []NewStep, recorded []Step) err
 
 // hasPassed reports whether an earlier run has recorded a step after this one was settled.
 func (c *Core) hasPassed(settled Step) bool {
-	return settled.isSettled() && slices.ContainsFunc(c.claim.Steps, func(step Step) bool {
-		isRival := step.Name == settled.Name || (step.Race != 0 && step.Race == settled.Race)
-		isLater := step.StartedOn.After(settled.EndedOn) ||
-			(step.StartedOn.Equal(settled.EndedOn) && c.journal.places[step.Name] > c.journal.places[settled.Name])
-		return isLater && !isRival && !IsInternal(step.Name) && step.State != "reopened"
-	})
+	return settled.isSettled() && slices.ContainsFunc(c.claim.Steps, func(step Step) bool { return c.follows(step, settled) })
+}
+
+func (c *Core) follows(step, settled Step) bool {
+	isRival := step.Name == settled.Name || (step.Race != 0 && step.Race == settled.Race)
+	isLater := step.StartedOn.After(settled.EndedOn) ||
+		(step.StartedOn.Equal(settled.EndedOn) && c.journal.places[step.Name] > c.journal.places[settled.Name])
+	return isLater && !isRival && !IsInternal(step.Name) && step.State != "reopened"
 }
 
 // CheckAbandoned takes waits that are about to be recorded. If the code has renamed or removed a wait that the job is in,

@@ -24,11 +24,8 @@ type NewStep struct {
 	// Race names the race that the step is in, and Body is the step's JSON. The core sets both.
 	Race string
 	Body []byte
-	// In a strict run, Handled has the errors that the handler had got when it asked for the step. List names the call of
-	// several children that the step belongs to, of which ListSize were not recorded then.
-	Handled  []string
-	List     string
-	ListSize int
+	// In a strict run, Handled has the errors that the handler had got when it asked for the step.
+	Handled []string
 }
 
 func stepBody(name, kind string) jsontext.Object {
@@ -60,9 +57,7 @@ func Batches(steps []NewStep) [][]NewStep {
 	for _, step := range steps {
 		if last := batches[len(batches)-1]; len(last) > 0 {
 			isOtherBoard := step.Board != "" && step.Board != last[0].Board
-			// A part of a list needs room for its mark.
-			isFull := len(last) == MaxStepsAtOnce || (len(last) == MaxStepsAtOnce-1 && slices.ContainsFunc(last, isInList))
-			isFull = isFull || size+len(step.Body) > wire.MaxValueBytes
+			isFull := len(last) == MaxStepsAtOnce || size+len(step.Body) > wire.MaxValueBytes
 			if step.Race != last[0].Race || (step.Race == "" && (isOtherBoard || isFull)) {
 				batches = append(batches, nil)
 				size = 0
@@ -72,19 +67,6 @@ func Batches(steps []NewStep) [][]NewStep {
 		size += len(step.Body)
 	}
 	return batches
-}
-
-func isInList(step NewStep) bool { return step.List != "" }
-
-// SplitsList reports whether a request has only some of the new children of a strict run's list.
-func SplitsList(steps []NewStep) bool {
-	missing := map[string]int{}
-	for _, step := range steps {
-		if isInList(step) {
-			missing[step.List] = cmp.Or(missing[step.List], step.ListSize) - 1
-		}
-	}
-	return slices.ContainsFunc(steps, func(step NewStep) bool { return missing[step.List] > 0 })
 }
 
 // Deadline is when a sleep or a wait ends: after a delay, at a time, or never.

@@ -34,9 +34,7 @@ type Signal struct {
 const (
 	VersionPrefix = "$version:"
 	// OutcomeStep takes a refused outcome that the checkpoint can't hold.
-	OutcomeStep = "$refused outcome"
-	// PartStep says that a strict run has recorded only some children of a list.
-	PartStep      = "$parts"
+	OutcomeStep   = "$refused outcome"
 	retryStep     = "$retry"
 	attemptPrefix = "$attempt:"
 )
@@ -48,7 +46,7 @@ func IsInternal(name string) bool {
 	}
 	base, _ := splitNumber(name)
 	hasPrefix := strings.HasPrefix(name, VersionPrefix) || strings.HasPrefix(name, "$schema:")
-	return hasPrefix || strings.HasPrefix(name, attemptPrefix) || base == retryStep || name == OutcomeStep || name == PartStep
+	return hasPrefix || strings.HasPrefix(name, attemptPrefix) || base == retryStep || name == OutcomeStep
 }
 
 // isSettled is false for the zero value, and for the losers of a race.

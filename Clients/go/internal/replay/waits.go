@@ -114,9 +114,6 @@ func (c *Core) begun(w *Wait, err error) (*Wait, error) {
 		handled := c.Handled()
 		for i := range w.Unrecorded {
 			w.Unrecorded[i].Handled = handled
-			if w.Unrecorded[i].List != "" {
-				w.Unrecorded[i].ListSize = len(w.Unrecorded)
-			}
 		}
 	}
 	return w, err

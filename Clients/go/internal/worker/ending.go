@@ -186,9 +186,6 @@ func WithSteps(body jsontext.Object, job *Job, steps []replay.NewStep) jsontext.
 	slices.Sort(handled)
 	handled = slices.Compact(handled)
 	body = body.Strings("handled", handled[:min(len(handled), replay.MaxStepsAtOnce)])
-	if replay.SplitsList(steps) {
-		items = append(items, replay.Result(replay.PartStep, "value", nil).Body)
-	}
 	if board != job.Board {
 		body = body.String("child_board", board)
 	}
