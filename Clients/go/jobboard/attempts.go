@@ -110,11 +110,15 @@ func (s *scope) attempt(ctx context.Context, name string, rules *handler, functi
 		}
 	}
 	outcome, err := r.callWithin(ctx, name, rules.timeLimit, function)
+	var isHalted bool
+	f.locked(func() { isHalted = f.hasHaltedInStep })
 	switch {
 	case err == nil:
 		return outcome, nil
 	case r.ctx.Err() != nil:
 		return outcome, wire.Interruption(r.ctx).Public()
+	case isHalted:
+		return outcome, ErrSuspended
 	case errors.Is(err, ErrSuspended):
 		return outcome, err
 	}

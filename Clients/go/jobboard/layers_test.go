@@ -14,7 +14,7 @@ import (
 
 // layers has the module's folders from the bottom up. A folder may import only those of lower layers.
 var layers = [][]string{
-	{"expect", "history", "jsontext", "marked", "node", "pace", "testmode", "wire"},
+	{"expect", "handling", "history", "jsontext", "marked", "node", "pace", "testmode", "wire"},
 	{"guess", "replay"},
 	{"transport", "worker"},
 	{"jobboard"},

@@ -130,6 +130,7 @@ func (r *run) decide(err, cause error) *worker.Ending {
 		r.logVerdict(cause)
 		return r.verdict(cause)
 	}
+	r.flow.holdIfMisread(err)
 	if e := r.flow.haltedEnding(); e != nil {
 		return e
 	}

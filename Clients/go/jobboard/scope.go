@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"jobboard.example/jobboard.git/Clients/go/internal/handling"
 	"jobboard.example/jobboard.git/Clients/go/internal/replay"
 	"jobboard.example/jobboard.git/Clients/go/internal/transport"
 	"jobboard.example/jobboard.git/Clients/go/internal/wire"
@@ -23,7 +24,7 @@ type scope struct {
 	goroutines map[string]*replay.Branch
 }
 
-type scopeKey struct{}
+type scopeKey = handling.Key
 
 func scopeOf(ctx context.Context) *scope {
 	s, _ := ctx.Value(scopeKey{}).(*scope)
@@ -41,7 +42,7 @@ func handlerScope(ctx context.Context, function string) (*scope, error) {
 func (s *scope) admit(ctx context.Context) (err error) {
 	f := &s.run.flow
 	switch {
-	case f.halted != nil && s.step == "":
+	case f.hasHaltedInStep || (f.halted != nil && s.step == ""):
 		err = ErrSuspended
 	case f.continuation != nil && s.step == "":
 		err = errContinued

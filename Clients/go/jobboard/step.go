@@ -87,6 +87,7 @@ func StepWith[T any](
 		if f.core != nil {
 			f.core.HasStepFailed = step.State != "done"
 		}
+		f.hasHaltedInStep = f.hasHaltedInStep || (f.halted != nil && s.step != "" && err == ErrSuspended)
 	})
 	untyped := stepFunction(func(ctx context.Context) (any, error) { return function(ctx) })
 	if s.run.held.IsStrict {
@@ -124,6 +125,9 @@ func (f *workflow) readValue(step replay.Step, into any) error {
 	switch {
 	case step.Kind == "signal":
 		err.cause = errors.Join(problem, ErrSignalType)
+		if f.claim.held.IsStrict {
+			f.locked(func() { f.misreadSignals = append(f.misreadSignals, failedSteps{err, []string{step.Name}}) })
+		}
 		return Reject(err)
 	case step.StartedOn.IsZero():
 		return Reject(err)

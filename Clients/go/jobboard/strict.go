@@ -56,6 +56,22 @@ func (f *workflow) unrecorded(err error) error {
 	return f.halt(worker.Fail(&f.claim.held, "the cluster refused a step: "+err.Error(), worker.BoardsDelay))
 }
 
+// holdIfMisread takes the handler's error. A signal of the wrong type is its sender's mistake, unless an earlier run has gone
+// on from it where this one gives up: then the type has changed.
+func (f *workflow) holdIfMisread(err error) {
+	var misread []failedSteps
+	f.locked(func() { misread = f.misreadSignals })
+	for _, each := range misread {
+		if errors.Is(err, each.err) {
+			f.locked(func() {
+				if f.core.HasGoneFurther(each.names[0]) {
+					_ = f.hold(each.err.Error())
+				}
+			})
+		}
+	}
+}
+
 // haltedEnding returns the ending of a strict run that must not go by what its handler has returned, or nil.
 func (f *workflow) haltedEnding() *worker.Ending {
 	f.mu.Lock()
@@ -126,17 +142,25 @@ func (c *claim) warnOfPitfall(what string) {
 	}
 }
 
+// CheckPost is exported for the outbox, which finds it through the package handling.
+func (s *scope) CheckPost() error {
+	if s.step != "" || !s.run.held.IsStrict {
+		return nil
+	}
+	return Reject(invalid("a strict handler can't post or signal outside a step, since each run would do it again; " +
+		"do it inside Step, with the context of the step's function, or use FollowUp"))
+}
+
 // checkEffect takes the context of a post or a signal, and whether a repeat of that would do nothing.
 func checkEffect(ctx context.Context, isRepeatable bool) error {
 	s := scopeOf(ctx)
 	if s == nil || s.step != "" {
 		return nil
 	}
-	r := s.run
-	if r.held.IsStrict {
-		return Reject(invalid("a strict handler can't post or signal outside a step, since each run would do it again; " +
-			"do it inside Step, with the context of the step's function, or use FollowUp"))
+	if err := s.CheckPost(); err != nil {
+		return err
 	}
+	r := s.run
 	if !isRepeatable && len(r.job.Steps) > 0 {
 		r.flow.locked(func() {
 			if r.flow.makeCore(); !r.flow.core.IsReplayed() {

@@ -35,6 +35,10 @@ type workflow struct {
 	hasReturned  bool
 	// halted is the ending of a strict run that is being unwound.
 	halted *worker.Ending
+	// hasHaltedInStep is set once the function of a step has been interrupted by that. Its error then says nothing of the step.
+	hasHaltedInStep bool
+	// misreadSignals has the errors for signals whose values don't fit, in a strict run.
+	misreadSignals []failedSteps
 	// hasLateRequest is set if a scope has asked for a step after its suspension. A strict run can't tell whether that came
 	// from another goroutine. So from then on, the task's runs have awaitsGoroutines set, and give those time.
 	hasLateRequest, awaitsGoroutines bool

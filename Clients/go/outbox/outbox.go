@@ -17,6 +17,7 @@ import (
 	"sync"
 	"time"
 
+	"jobboard.example/jobboard.git/Clients/go/internal/handling"
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 	"jobboard.example/jobboard.git/Clients/go/internal/marked"
 	"jobboard.example/jobboard.git/Clients/go/jobboard"
@@ -128,6 +129,9 @@ func (o Outbox) CreateTables(ctx context.Context, db Execer) error {
 // only if it has the option [jobboard.Traceparent]. To know its id beforehand, give it a [jobboard.UUID].
 func (o Outbox) Post(ctx context.Context, tx Execer, jobs ...jobboard.NewJob) error {
 	if err := o.check(); err != nil {
+		return err
+	}
+	if err := handling.CheckPost(ctx); err != nil {
 		return err
 	}
 	rows := make([]row, len(jobs))

@@ -141,6 +141,13 @@ func (c *Core) hasPassed(settled Step) bool {
 	return settled.isSettled() && slices.ContainsFunc(c.claim.Steps, func(step Step) bool { return c.follows(step, settled) })
 }
 
+// HasGoneFurther reports whether an earlier run has passed a step, and this one has asked for nothing that came after it.
+func (c *Core) HasGoneFurther(name string) bool {
+	settled := c.journal.steps[name]
+	isAsked := func(step Step) bool { return c.journal.used[step.Name] && c.follows(step, settled) }
+	return !settled.EndedOn.IsZero() && c.hasPassed(settled) && !slices.ContainsFunc(c.claim.Steps, isAsked)
+}
+
 func (c *Core) follows(step, settled Step) bool {
 	isRival := step.Name == settled.Name || (step.Race != 0 && step.Race == settled.Race)
 	isLater := step.StartedOn.After(settled.EndedOn) ||

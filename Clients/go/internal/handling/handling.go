@@ -1,0 +1,15 @@
+// Package handling lets the packages that post jobs ask whether a handler's context allows that.
+package handling
+
+import "context"
+
+// Key finds the part of a handler's run that a context belongs to.
+type Key struct{}
+
+// CheckPost returns an error if the context is that of a strict handler, outside its steps.
+func CheckPost(ctx context.Context) error {
+	if scope, ok := ctx.Value(Key{}).(interface{ CheckPost() error }); ok {
+		return scope.CheckPost()
+	}
+	return nil
+}

@@ -1,0 +1,105 @@
+package jobboard_test
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"testing"
+
+	"jobboard.example/jobboard.git/Clients/go/jobboard"
+	"jobboard.example/jobboard.git/Clients/go/jobboardtest"
+	"jobboard.example/jobboard.git/Clients/go/outbox"
+)
+
+func isHeldOrFailed(job *jobboard.JobInfo) bool {
+	return isHeld(job) || job.Failures > 0 || job.State == jobboard.Trashed
+}
+
+// payment reads an amount, and later waits again.
+func payment[T any](ctx context.Context, _ *job) (any, error) {
+	if _, err := jobboard.WaitFor[T](ctx, "amount"); err != nil {
+		return nil, err
+	}
+	return jobboard.WaitFor[any](ctx, "done")
+}
+
+func TestAnotherTypeForAPassedSignalHoldsTheJobButASendersMistakeDoesNot(t *testing.T) {
+	t.Parallel()
+	ctx, client := setUp(t)
+	passed := must(echo.Post(ctx, client, nil))
+	equal(t, passed.Signal(ctx, "amount", "five"), nil)
+	jobboardtest.RunUntilIdle(t, strictWorker(client, payment[string]))
+	changed := strictWorker(client, payment[int])
+	equal(t, len(must(changed.Check(ctx))), 1)
+
+	mistaken := must(echo.Post(ctx, client, nil))
+	equal(t, errors.Join(mistaken.Signal(ctx, "amount", "five"), passed.Signal(ctx, "done", nil)), nil)
+	start(t, changed)
+	equal(t, when(ctx, t, passed, isHeldOrFailed).Held != nil, true)
+	equal(t, when(ctx, t, mistaken, isHeldOrFailed).State, jobboard.Trashed)
+}
+
+func TestAStepsFunctionCannotTurnAMismatchIntoItsFailure(t *testing.T) {
+	var e effects
+	ctx, handle := runStrict(t, func(ctx context.Context, _ *job) (any, error) {
+		return jobboard.StepWith(ctx, "outer", func(ctx context.Context) (any, error) {
+			if e.add("outer") == 1 {
+				must(jobboard.Step(ctx, "inner", func(context.Context) (int, error) { return 5, nil }))
+				return nil, errBoom
+			}
+			_, err := jobboard.Step(ctx, "inner", func(context.Context) (string, error) { return "", nil })
+			_ = e.step(ctx, "fallback", 0)
+			return nil, fmt.Errorf("no label: %v", err)
+		}, jobboard.Attempts(2), noBackoff)
+	})
+	var names []string
+	for _, step := range when(ctx, t, handle, isHeldOrFailed).Steps {
+		names = append(names, step.Name)
+	}
+	equal(t, names, []string{"inner", "$attempt:outer:1"})
+}
+
+type notingTransaction struct{ *effects }
+
+func (n notingTransaction) ExecContext(context.Context, string, ...any) (sql.Result, error) {
+	n.add("insert")
+	return nil, nil
+}
+
+func TestAStrictHandlerPostsToAnOutboxOnlyInsideSteps(t *testing.T) {
+	var e effects
+	post := func(ctx context.Context) (any, error) {
+		return nil, outbox.Outbox{Dialect: outbox.SQLite}.Post(ctx, notingTransaction{&e}, undo.Job(nil))
+	}
+	ctx, handle := runStrict(t, func(ctx context.Context, _ *job) (any, error) {
+		must(jobboard.Step(ctx, "mail", post))
+		return post(ctx)
+	})
+	job := when(ctx, t, handle, func(job *jobboard.JobInfo) bool { return isHeldOrFailed(job) || job.State == jobboard.Complete })
+	contains(t, job.LastFailure, "inside Step")
+	equal(t, e.String(), "insert")
+}
+
+func TestALaterStepPassesASplitListUnlessAnotherBranchAsksForIt(t *testing.T) {
+	t.Parallel()
+	ctx, client := setUp(t)
+	listing := []byte(`{"uuid": "u", "name": "echo", "steps": [
+		{"name": "all[0]", "kind": "child", "state": "done", "ended_on": "2026-01-01T00:00:00Z"},
+		{"name": "ship", "kind": "value", "state": "done", "started_on": "2026-01-02T00:00:00Z"}]}`)
+	var e effects
+	ship := func(ctx context.Context) error { return e.step(ctx, "ship", 0) }
+	call := func(ctx context.Context) error {
+		_, err := jobboard.CallAll[any](ctx, "all", []jobboard.NewJob{undo.Job(1), undo.Job(2)})
+		return err
+	}
+	beside := strictWorker(client, func(ctx context.Context, _ *job) (any, error) {
+		// Go tends to start the last goroutine first.
+		return nil, jobboard.Parallel(ctx, ship, call)
+	})
+	equal(t, len(must(beside.CheckListing(ctx, listing))), 0)
+	before := strictWorker(client, func(ctx context.Context, _ *job) (any, error) {
+		return nil, errors.Join(call(ctx), ship(ctx))
+	})
+	contains(t, must(before.CheckListing(ctx, listing))[0].Reason, "with 1 children, but now has 2")
+}
