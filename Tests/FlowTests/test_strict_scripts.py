@@ -211,9 +211,12 @@ def test_a_check_finds_each_misfit_and_writes_nothing(node: Board) -> None:
     for reason, change in MISFITS.items():
         done = check(node, OLD.replace(*change), "--from", "jobs.json")
         assert done.returncode == 1 and done.stdout.startswith(f"{job}\torder\t") and reason in done.stdout, done
-    for first in ("jobboard step run new -- touch new", "jobboard cancel $JOBBOARD_JOB", "jobboard step call new part"):
+    for first in ("jobboard step run new -- touch new", "jobboard step call new part"):
         done = check(node, f"{first}; {OLD}")
         assert (done.returncode, done.stdout) == (0, "") and "checked 1 job" in done.stderr, done
+    for first in ("jobboard cancel $JOBBOARD_JOB || exit", "exit 3"):
+        done = check(node, f"{first}; {OLD}")
+        assert done.returncode == 1 and "it can't be checked" in done.stdout, done
     assert check(node, OLD.replace("vote sleep:0s", "vote signal:maybe sleep:0s")).returncode == 0
     assert json.loads(text(node, "vote"))["index"] == 1
     assert show(node, job) == before and not (node.folder / "new").exists()
@@ -241,16 +244,32 @@ def test_a_misfit_that_is_deployed_anyway_holds_its_jobs_until_it_is_rolled_back
     assert text(node, "charged").split().count(job) == 1
 
 
-def test_a_race_that_a_job_has_passed_keeps_its_winner_without_strict_too(node: Board) -> None:
+def test_a_race_that_a_job_has_passed_keeps_its_winner(node: Board) -> None:
     script = "set -e; jobboard step first vote {} signal:yes >vote; jobboard step wait end"
     job = post(node, "order")
     node.succeed("signal", job, "yes")
-    with working(node, script.format("")):
+    with strictly(node, script.format("")):
         awaited(node, job, "end")
     node.succeed("signal", job, "end")
-    with working(node, script.format("sleep:0s")):
+    with strictly(node, script.format("sleep:0s")):
         node.succeed("wait", job)
     assert json.loads(text(node, "vote"))["index"] == 1
+
+
+def test_without_strict_a_race_does_not_get_the_winner_of_a_skipped_one_of_its_name(node: Board) -> None:
+    fetch = "jobboard step run fetch -- sh -c '[ -e ok ] || { touch ok; exit 1; }'"
+    remedy = "{ [ $? = 10 ] || exit; jobboard step first pause signal:retry sleep:200ms; exit 1; }"
+    job = post(node, "order")
+    with working(node, f"set -e; {fetch} || {remedy}; jobboard step first pause signal:approval sleep:3d"):
+        awaited(node, job, "pause#2[0]")
+
+
+def test_an_inner_step_is_tried_again_although_a_wrapper_changes_its_exit_code(node: Board) -> None:
+    once = "sh -c '[ -e ok ] || { touch ok; exit 1; }'"
+    (node.folder / "in.sh").write_text(f"jobboard step run in --backoff 1s -- {once} || exit 1")
+    job = post(node, "order")
+    with strictly(node, "jobboard step run outer --attempts 1 -- sh in.sh"):
+        node.succeed("wait", job)
 
 
 @pytest.mark.long

@@ -70,7 +70,7 @@ extension ScriptRun {
         let name = name(ofRace: race, waits, in: job)
         try require(name, toBe: .race, in: job)
         if let misfit = job.stepList.misfit(ofRace: name, waits) {
-            if let (index, step) = job.stepList.keptWinner(ofRace: name, among: waits) {
+            if isStrict, let (index, step) = job.stepList.keptWinner(ofRace: name, among: waits) {
                 let winner = try await resolved([step], of: job)[0]
                 try pass(job.stepList.members(of: name).map(\.name))
                 return (index, winner)
@@ -114,8 +114,7 @@ extension ScriptRun {
         var names = WaitNames(job.stepList, passed: passed)
         let found = names.take(race, for: waits, isRace: true).name
         guard job.stepList.members(of: found).isEmpty else { return found }
-        // A race that the job has passed is not run again, whatever has become of its waits.
-        if job.stepList.keptWinner(ofRace: next, among: waits) != nil { return next }
+        // The recorded race may be another one of this name, in the handling of an error that has passed. So it isn't taken.
         if job.stepList.members(of: next).contains(where: { $0.state == .pending }) { folder?.advise(Self.changedRace) }
         return found
     }

@@ -145,10 +145,12 @@ struct StepRunCommand: AsyncParsableCommand {
     /// A command that only passes on the exit code of a step inside it has no failure of its own to retry.
     private func isLast(_ outcome: StepProcess.Outcome, earlier: Int, _ run: ScriptRun, _ job: Job) throws -> Bool {
         let inner: [String] = run.folder?.lines(of: .inner) ?? []
-        if inner.contains("\(getpid()) \(outcome.end.text)") {
-            if outcome.end == .exited(ExitStatus.stepFailed.rawValue) { return true }
-            throw CommandFailure(.suspended, code: "", "")
+        func hasInnerStep(endedWith status: ExitStatus) -> Bool {
+            inner.contains("\(getpid()) \(RunningProcess.End.exited(status.rawValue).text)")
         }
+        // A wrapper may have changed the exit code.
+        if hasInnerStep(endedWith: .suspended) { throw CommandFailure(.suspended, code: "", "") }
+        if hasInnerStep(endedWith: .stepFailed), outcome.end == .exited(ExitStatus.stepFailed.rawValue) { return true }
         return keepError || policy.isLast(outcome, earlier: earlier, of: job)
     }
 

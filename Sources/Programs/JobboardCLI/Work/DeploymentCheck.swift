@@ -9,7 +9,7 @@ struct DeploymentCheck: Sendable {
     /// The commands that a script may run in a check. `step`, `post` and `signal` look after themselves.
     private static let allowed: Set<String> = [
         "", "step", "post", "signal", "steps", "show", "list", "count", "parents", "dependants", "history", "owner", "explain",
-        "status", "board list", "board show", "group list", "group show", "schedule list", "schedule show",
+        "status", "clock now", "board list", "board show", "group list", "group show", "schedule list", "schedule show",
     ]
 
     let handler: CommandHandler
@@ -25,7 +25,8 @@ struct DeploymentCheck: Sendable {
         guard !allowed.contains(words.first ?? ""), !allowed.contains(words.joined(separator: " ")) else { return }
         // Reports of progress must not hide the steps after them.
         if words == ["extend"] { exit(ExitStatus.ok.rawValue) }
-        try? folder.add(["check"], to: .putOff)
+        let command = Console.printable(words.joined(separator: " "))
+        try? folder.add(["it can't be checked, since the script runs 'jobboard \(command)' between steps"], to: .held)
         exit(ExitStatus.suspended.rawValue)
     }
 
@@ -50,7 +51,7 @@ struct DeploymentCheck: Sendable {
         }
         await handler.thread.untilNoneIsLeft()
         let all = PostingTally.count(checked, "job")
-        guard held == 0 else { throw CommandFailure.failed("the script would hold \(held) of \(all) with steps") }
+        guard held == 0 else { throw CommandFailure.failed("the script doesn't fit \(held) of \(all) with steps") }
         Console.note("checked \(all) with steps; the script would hold none")
     }
 
@@ -58,11 +59,11 @@ struct DeploymentCheck: Sendable {
         let folder = RunFolder.random(.check)
         defer { folder.remove() }
         let result = try await handler.run(job, worker: "check", jobFile: try folder.save(json), in: folder)
-        if let reason = folder.lines(of: .held).first { return "\(job.id)\t\(Console.printable(job.name))\t\(reason)\n" }
-        if !result.isSuccess, !folder.hasEnding || !folder.lines(of: .broken).isEmpty {
-            Console.warn("job \(job.id): the script failed with \(handler.failure(result))")
+        var reason = folder.lines(of: .held).first
+        if reason == nil, !result.isSuccess, !folder.hasEnding || !folder.lines(of: .broken).isEmpty {
+            reason = Console.printable("it can't be checked, since the script failed with \(handler.failure(result))")
         }
-        return nil
+        return reason.map { "\(job.id)\t\(Console.printable(job.name))\t\($0)\n" }
     }
 }
 
