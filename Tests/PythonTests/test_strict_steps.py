@@ -8,6 +8,7 @@ import jobboard
 import pytest
 from jobboard import Reject, Retry, current
 from jobboard._nodes import TIMEOUT, wait_for
+from jobboard._workflows.journal import Journal
 from jobboard.errors import StepFailed
 from support import HOUR
 from workflow_support import STYLES, states, task, warnings
@@ -140,6 +141,56 @@ def test_a_step_inside_another_fails_that_one_and_is_not_repeated_once_it_has_su
     handle = order.post()
     job_board.run_until_idle(strict_app)
     assert (handle.result(0), first.calls, handle.job.claims) == (["done", "done"], 1, 1)
+
+
+@pytest.mark.parametrize("attempts", [1, 2])
+def test_a_failed_attempt_ends_after_its_inner_steps_and_starts_no_more_of_them(strict_app, job_board, attempts):
+    card, events = failing(1), []
+
+    @strict_app.task
+    async def order():
+        run = current()
+
+        async def pack():
+            while not card.calls:
+                await asyncio.sleep(0)
+            # Long enough for the handler or the next attempt to overtake it.
+            await asyncio.sleep(0.3)
+            events.append("pack")
+
+        async def chain():
+            await run.astep("pack", pack)
+            await run.astep("ship", lambda: events.append("ship"))
+
+        async def outer():
+            events.append("attempt")
+            await asyncio.gather(chain(), run.astep("card", card))
+
+        try:
+            await run.astep("outer", outer, attempts=attempts)
+        except StepFailed:
+            await run.astep("refund", lambda: events.append("refund"))
+
+    handle = order.post()
+    job_board.run_until_idle(strict_app)
+    assert (handle.result(0), events) == (None, ["attempt", "pack", *(["refund"] if attempts == 1 else ["attempt", "ship"])])
+
+
+def test_a_step_does_not_start_if_the_worker_stops_while_an_error_is_marked_as_handled(strict_app, direct, monkeypatch):
+    record, refund = Journal.record_handled, failing(0)
+    monkeypatch.setattr(Journal, "record_handled", lambda journal: (record(journal), worker.stop()))
+
+    @strict_app.task
+    def order():
+        try:
+            current().step("ship", failing(1), attempts=1)
+        except StepFailed:
+            current().step("refund", refund)
+
+    handle = order.post()
+    (worker := jobboard.Worker(strict_app)).run()
+    job = direct.get(handle)
+    assert (job.state, job.failures, refund.calls) == ("UNCLAIMED", 0, 0)
 
 
 def test_the_options_of_a_step_need_strict(app, job_board):

@@ -6,7 +6,7 @@ import dataclasses
 import inspect
 import math
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from jobboard._context import Retry
@@ -16,6 +16,7 @@ from jobboard._core.default_limit import MAX_FAILURES
 from jobboard._core.steps import NewStep, checked_name
 from jobboard._replay.final_errors import FINAL
 from jobboard._rules import Rules, StepOptions
+from jobboard._tasks.deadlines import STEP_CLEANUP
 from jobboard._waits import Suspended
 from jobboard._workflows import kept_errors
 from jobboard._workflows.step import StepCall, current_step
@@ -45,6 +46,8 @@ class StrictStep(StepCall):
     _deadline = math.inf
     #: It has been asked, and has noticed.
     _was_stopped = False
+    #: The function has failed, so no further step starts inside it.
+    _is_over = False
 
     def _take_options(self, options: StepOptions) -> None:
         if unknown := options.keys() - StepOptions.__annotations__.keys():
@@ -67,10 +70,15 @@ class StrictStep(StepCall):
         return Exception, *self.keep_on, *self.rules.reject_on
 
     def __enter__(self) -> StepCall:
-        #: The step that this one is inside, and the names of those inside this one.
+        #: The step that this one is inside, and those that have begun inside this one.
         self._parent = current_step(self._state)
-        self._inner: list[str] = []
-        super().__enter__()
+        self._inner: list[StrictStep] = []
+        with self._journal.lock:
+            if isinstance(self._parent, StrictStep) and self._parent._is_over:
+                raise ClaimLost(f"the step {self.name!r} was not started, since the step around it has failed")
+            super().__enter__()
+            if isinstance(self._parent, StrictStep):
+                self._parent._inner.append(self)
         replay = self._journal.replay
         if not self.is_replayed:
             self.pause = _NEVER if self._state.is_check else replay.attempts.pending(self.name)
@@ -80,8 +88,24 @@ class StrictStep(StepCall):
     def __exit__(self, *error: object) -> None:
         super().__exit__(*error)
         self._state.deadlines.restart(self.name)
-        if isinstance(self._parent, StrictStep):
-            self._parent._inner += [self.name, *self._inner]
+
+    def _all_inner(self) -> Iterator[StrictStep]:
+        for step in list(self._inner):
+            yield step
+            yield from step._all_inner()
+
+    def _unfinished(self) -> Iterator[float]:
+        """After a failure, yields pauses until the attempt's work has ended. Nothing that follows may overlap with it."""
+        if self.kept is None:
+            return
+        with self._journal.lock:
+            self._is_over = True
+        began = time.monotonic()
+        while (steps := [step for step in self._all_inner() if step.is_open]) or (self.task is not None and self.threads):
+            # They may be waiting for the part that has failed.
+            for step in steps if self._state.is_lost or time.monotonic() - began > STEP_CLEANUP else ():
+                step.cancel()
+            yield _PAUSE
 
     @property
     def may_block(self) -> bool:
@@ -99,6 +123,7 @@ class StrictStep(StepCall):
         journal.replay.has_run_step = True
         if journal.history.raised and not (self.is_nested or journal.replay.attempts.count(self.name)):
             self._or_fail(journal.record_handled)
+            self._state.check_stop()
 
     def _or_fail(self, write: Callable[..., None], *arguments: Any) -> None:
         """The next run would not meet an error of the request, so this one must do nothing about it."""
@@ -147,6 +172,8 @@ class StrictStep(StepCall):
             self._deadline = math.inf
         except self._failures as error:
             self._keep(error)
+        for pause in self._unfinished():
+            time.sleep(pause)
         return self._end(result)
 
     def _keep(self, error: BaseException) -> None:
@@ -187,9 +214,8 @@ class StrictStep(StepCall):
                 timer.cancel()
             if has_cancelled:
                 getattr(self.task, "uncancel", int)()
-        # The next attempt must not overlap with this one.
-        while self.kept is not None and self.threads:
-            await asyncio.sleep(_PAUSE)
+        for pause in self._unfinished():
+            await asyncio.sleep(pause)
         return self._end(result)
 
     def _described(self, error: BaseException, limit: int = _ERROR_BYTES) -> dict[str, Any]:
@@ -236,7 +262,7 @@ class StrictStep(StepCall):
         new.deadline = math.inf if delay is None else time.time() + delay / 1000
         journal.record_waits([new], is_race=False, needs_room=True)
         journal.apply(attempts.note, self.name, new)
-        journal.apply(journal.replay.free, self._inner)
+        journal.apply(journal.replay.free, [step.name for step in self._all_inner()])
         self.pause = new.name
 
     def result(self) -> Any:
