@@ -1,12 +1,14 @@
 """Code that doesn't fit strict jobs: the check finds it, and if it is deployed anyway, it only holds them."""
 
+import asyncio
+import contextvars
 import json
 import subprocess
 
 import jobboard
 import pytest
 from jobboard import Sleep, WaitFor, current
-from jobboard.errors import InvalidArgument
+from jobboard.errors import Forbidden, InvalidArgument
 from jobboard.testing import find_program
 from workflow_support import STYLES, task
 
@@ -57,6 +59,28 @@ def test_a_misfit_is_found_by_the_check_and_holds_its_jobs_until_it_is_rolled_ba
     assert ([each.result(0) for each in handles], effects) == ([None] * 2, ["charge"] * 2 + ["ship"] * 2)
 
 
+@pytest.mark.parametrize("change", ["signal", "type", "kind"])
+def test_no_sibling_starts_after_a_mismatch(strict_app, job_board, direct, change):
+    direct.configure(first_backoff="1h", longest_backoff="1h")
+    handle = strict_app.task(name="order")(lambda: (current().step("charge", lambda: "paid"), current().wait_for("go"))).post()
+    job_board.run_until_idle(strict_app)
+    handle.signal("go")
+    new = jobboard.App(strict=True)
+
+    @new.task
+    async def order():
+        run = current()
+        if change == "signal":
+            misfit = run.await_for("go", signal="other")
+        else:
+            misfit = run.astep("charge", lambda: 1, returns=int) if change == "type" else run.asleep("charge", 1)
+        await asyncio.gather(misfit, run.astep("ship", lambda: 1), run.acall("label", jobboard.NewJob("label", delay="1h")))
+
+    job_board.run_until_idle(new)
+    job = direct.get(handle)
+    assert (job.held is not None, [step.name for step in job.steps]) == (True, ["charge", "go"])
+
+
 @pytest.mark.parametrize("convert", [False, True])
 def test_details_that_no_longer_fit_hold_a_job_that_has_steps(strict_app, job_board, direct, convert):
     handle = strict_app.task(name="order")(lambda number: current().wait_for("go")).post(1)
@@ -68,13 +92,37 @@ def test_details_that_no_longer_fit_hold_a_job_that_has_steps(strict_app, job_bo
     assert "the details don't fit order" in direct.get(handle).held.reason
 
 
-def test_a_check_blocks_the_writes_of_a_task(strict_app, job_board, direct, caplog):
+@pytest.mark.parametrize("write", ["cancel", "post", "caught", "last"])
+def test_a_check_blocks_a_write_and_reports_the_job_if_that_cuts_its_replay_short(strict_app, job_board, direct, write):
     handle = strict_app.task(name="order")(lambda: current().wait_for("go")).post()
     job_board.run_until_idle(strict_app)
     new = jobboard.App(strict=True)
-    new.task(name="order")(lambda: direct.cancel(handle))
-    assert jobboard.Worker(new).check() == []
-    assert (direct.get(handle).state, "writes nothing" in caplog.text) == ("UNCLAIMED", True)
+
+    @new.task
+    def order():
+        try:
+            if write == "last":
+                current().wait_for("go")
+        finally:
+            try:
+                direct.post("mail") if write == "post" else direct.cancel(handle)
+            except jobboard.JobboardError:
+                if write != "caught":
+                    raise
+
+    reasons = [each.reason for each in jobboard.Worker(new).check()]
+    expected = "it writes outside a step, so the check has not come to the step 'go'"
+    assert (reasons, [job.state for job in direct.jobs()]) == ([] if write == "last" else [expected], ["UNCLAIMED"])
+
+
+def test_what_a_task_leaves_running_cannot_write_after_its_check(strict_app, job_board, direct):
+    handle = strict_app.task(name="order")(lambda: current().wait_for("go")).post()
+    job_board.run_until_idle(strict_app)
+    new, left = jobboard.App(strict=True), []
+    new.task(name="order")(lambda: left.append(contextvars.copy_context()))
+    jobboard.Worker(new).check()
+    with pytest.raises(Forbidden, match="writes nothing"):
+        left[0].run(direct.cancel, handle)
 
 
 def test_the_command_checks_a_board_or_a_file(jobboard_node, job_board, project):

@@ -7,13 +7,18 @@ from jobboard.errors import Forbidden
 
 #: The `Context` of the job that this thread or coroutine is running. That class belongs to a higher layer.
 running: ContextVar[Any] = ContextVar("jobboard", default=None)
-#: The contexts that a check of a deployment is replaying. None stands for all code outside runs.
-checked: set[object] = set()
+#: While the process does nothing but check a deployment, this has an entry for each write that was refused outside runs.
+stray_writes: list[None] | None = None
 
 
 def check_write() -> None:
-    if checked and running.get() in checked:
-        raise Forbidden("a check of a deployment writes nothing")
+    if (context := running.get()) is not None and context._state.is_check:
+        context._state.has_tried_write = True
+    elif context is None and stray_writes is not None:
+        stray_writes.append(None)
+    else:
+        return
+    raise Forbidden("a check of a deployment writes nothing")
 
 
 def check_post(what: str) -> None:

@@ -54,8 +54,8 @@ class RunState:
     has_free_slot: Callable[[], bool] = staticmethod(lambda: False)
     #: Whether the worker has been told to stop.
     is_stopping: Callable[[], bool] = staticmethod(lambda: False)
-    #: It only replays, for the check of a deployment.
-    is_check = False
+    #: It only replays, for the check of a deployment; and a write of the task has been refused.
+    is_check = has_tried_write = False
     #: A strict run's time limits, from its start; and the earliest, unless no step or timeout has set one.
     deadlines: Deadlines
     deadline: Deadline | None = None

@@ -6,18 +6,18 @@ import dataclasses
 import functools
 import json
 import os
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from pathlib import Path
-from typing import Any, NamedTuple, cast
+from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
 from jobboard._app import App
 from jobboard._client import Client, Session
+from jobboard._core import running
 from jobboard._core.endings import Abandon, Ending
-from jobboard._core.running import checked
 from jobboard._core.steps import NewStep
 from jobboard._core.workflows import HoldJob
 from jobboard._replay.final_errors import summary
-from jobboard._replay.history import copied
+from jobboard._replay.history import INTERNAL, copied
 from jobboard._tasks.checkpoint import VALUE
 from jobboard._tasks.run_state import RunState
 from jobboard._worker.logs import log
@@ -28,6 +28,9 @@ from jobboard._workflows.open_steps import OpenSteps
 from jobboard._workflows.workflow import Workflow
 from jobboard.errors import InvalidArgument, NotFound
 from jobboard.models import Job
+
+if TYPE_CHECKING:
+    from jobboard._worker.loop import Loop
 
 Source = str | os.PathLike[str] | Iterable[Job | Mapping[str, Any]]
 
@@ -111,17 +114,25 @@ def find_misfits(app: App, boards: list[str], source: Source | None) -> list[Mis
             # A claim drops the late steps.
             steps = tuple(step for step in job.steps if not step.late)
             claimed = dataclasses.replace(job, steps=steps, owner="check", fence=job.fence or 0, steps_version=3)
-            checked.add(context := _Context(claimed, app._connection()))
-            try:
-                ending = _Run(app, context).call(loop)
-            finally:
-                checked.discard(context)
-            if isinstance(ending, HoldJob):
-                found.append(Misfit(job.uuid, job.name, ending.reason))
+            if (reason := _finding(app, claimed, loop)) is not None:
+                found.append(Misfit(job.uuid, job.name, reason))
     finally:
         if loop.cache_info().currsize:
             loop().close()
     return found
+
+
+def _finding(app: App, job: Job, loop: Callable[[], Loop]) -> str | None:
+    context = _Context(job, app._connection())
+    strays = len(running.stray_writes or ())
+    if isinstance(ending := _Run(app, context).call(loop), HoldJob):
+        return ending.reason
+    if context._state.has_tried_write or len(running.stray_writes or ()) > strays:
+        # The refusal may have ended the replay, or led it elsewhere.
+        last = next((step.name for step in reversed(job.steps) if not INTERNAL.match(step.name)), None)
+        if last is not None and last not in context._workflow.journal.replay.asked:
+            return f"it writes outside a step, so the check has not come to the step {last!r}"
+    return None
 
 
 def _is_strict(app: App, job: Job) -> bool:

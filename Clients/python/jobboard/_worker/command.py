@@ -16,9 +16,8 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from jobboard._app import App
-from jobboard._core import durations
+from jobboard._core import durations, running
 from jobboard._core.calls import DENIED, TRANSIENT
-from jobboard._core.running import checked
 from jobboard._core.security import CA_VARIABLE, TOKEN_VARIABLE, _load_authorities, _load_token
 from jobboard._worker import isolation, logs, processes, supervisor
 from jobboard._worker.actions import WorkerSettings
@@ -118,11 +117,11 @@ def check(load: Callable[[], App], set_up_logs: Callable[[], None], options: Nam
     set_up_logs()
     _prefer_credentials(options, app)
     # A task's threads may lack its context.
-    checked.add(None)
+    running.stray_writes = []
     try:
         misfits = Worker(app, _weights(options.board) if options.board else None).check(options.check_file)
     finally:
-        checked.discard(None)
+        running.stray_writes = None
     for misfit in misfits:
         print(f"{misfit.uuid} {misfit.name}: {misfit.reason}")
     return 1 if misfits else 0

@@ -118,8 +118,9 @@ class Worker:
     def check(self, jobs: Source | None = None) -> list[Misfit]:
         """Replays the unfinished strict jobs of its boards, and returns those that this code would hold. It needs the role read.
 
-        Each has a `uuid`, a `name` and a `reason`. No step's function runs, and the library writes nothing for a task. But the
-        code between steps does run. `jobs` replaces the boards: a file with the output of
+        Each has a `uuid`, a `name` and a `reason`. No step's function runs, and the library writes nothing for a task; a job
+        whose replay that cuts short is returned too. But the code between steps does run, and a thread that lacks the run's
+        context can write, unlike with `jobboard-worker --check`. `jobs` replaces the boards: a file with the output of
         `jobboard list --with-steps -o json`, or the jobs in it.
         """
         return find_misfits(self._app, list(self._boards), jobs)

@@ -20,7 +20,7 @@ from jobboard._tasks.run_state import RunState, in_thread
 from jobboard._workflows.journal import Journal
 from jobboard._workflows.open_steps import OpenSteps
 from jobboard._workflows.requests import Requests
-from jobboard._workflows.step import current_step, note_seen_loss
+from jobboard._workflows.step import current_step, note_seen_loss, running_step
 from jobboard._workflows.strict_step import StrictStep
 from jobboard._workflows.workflow import Workflow
 from jobboard.errors import InvalidArgument
@@ -89,10 +89,13 @@ class Context:
 
     def _check_post(self, what: str) -> None:
         state = self._state
-        if current_step(state) is None and state.rules.strict:
+        if running_step.get() is not None:
+            return
+        if state.rules.strict:
+            state.has_tried_write = True
             advice = 'put it into run.step("name", ...), or add a follow-up with run.post(task, ...)'
             raise state.finals.mark(InvalidArgument(f"every run of a strict task would repeat {what} outside a step; {advice}"))
-        state.has_posted |= current_step(state) is None
+        state.has_posted = True
 
     def sleep(self, name: str, duration: values.Duration | None = None, *, until: values.Time | None = None) -> None:
         """Suspends the job for a duration, or until a time. It holds no worker meanwhile, and then runs again from the top.

@@ -113,6 +113,11 @@ class Parking:
     def is_replaying(self) -> bool:
         return self._passed < self._order.claimed
 
+    @property
+    def has_deferred(self) -> bool:
+        """Whether a branch waits for all others to replay, and will then ask again."""
+        return any(self._behind.values())
+
     async def replayed(self, *, by_all: bool = False) -> None:
         """Returns when the other branches have got their recorded steps. `by_all`: also those that are slow to ask."""
         self._behind[future := _Parked(loop=self._loop)] = by_all

@@ -119,6 +119,8 @@ class Waiting:
             await self.parking().replayed(by_all=True)
             wait = self._ask(request, arguments, branch, may_defer=False)
             assert wait is not None
+        if wait.new:
+            await self._after_deferred()
         if self._journal.may_block(wait):
             await self.after_replay(branch)
             await self.aside(self._prepare, wait)
@@ -165,6 +167,14 @@ class Waiting:
         """New work waits, since an earlier run may have cancelled its branch, as this run is about to."""
         if self._state.job.steps and self._branches.has_company(branch) and (parking := self.parking()).is_replaying:
             await parking.replayed()
+        await self._after_deferred()
+
+    async def _after_deferred(self) -> None:
+        """In a strict run, a wait that was deferred may turn out to be a mismatch, after which nothing new begins."""
+        if self._state.rules.strict and self._parkings and (parking := self.parking()).has_deferred:
+            await parking.replayed(by_all=True)
+            if self._state.is_suspending:
+                raise Suspended
 
     async def turn_of(self, name: str, branch: Branch) -> None:
         if self._journal.history.is_format_5 and not self._state.is_suspending and self._branches.has_company(branch):
