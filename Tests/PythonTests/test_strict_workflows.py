@@ -231,3 +231,50 @@ def test_a_worker_with_a_strict_task_reports_the_end_of_any_cancelled_run(strict
     handle = plain.post()
     job_board.run_until_idle(strict_app)
     assert direct.restore(handle).not_before is None
+
+
+@pytest.mark.parametrize("is_recorded", [True, False])
+def test_without_strict_a_race_does_not_get_the_winner_of_one_that_the_run_has_skipped(app, job_board, is_recorded):
+    errors = [ConnectionError()] * 2
+
+    def ship():
+        if errors:
+            raise errors.pop()
+
+    @app.task
+    def order():
+        run = current()
+        try:
+            run.step("ship", ship)
+        except ConnectionError:
+            run.step("tell", lambda: 1)
+            run.first("reply", WaitFor("retry"), Sleep(0))
+            run.step("ship", ship if not errors else lambda: pytest.fail("it has not waited"))
+        if not is_recorded:
+            run.sleep("nap", 0)
+        return run.first("reply", Sleep(HOUR), WaitFor("approve"))
+
+    handle = order.post()
+    job_board.run_until_idle(app)
+    if is_recorded:
+        handle.signal("approve", "ann")
+        job_board.run_until_idle(app)
+        assert handle.result(0) == [1, "ann"]
+    else:
+        with pytest.raises(JobFailed, match="rename it"):
+            handle.result(0)
+
+
+def test_a_pools_thread_that_has_inherited_an_earlier_steps_context_can_post(strict_app, job_board, direct, monkeypatch):
+    monkeypatch.setattr("jobboard._workflows.step._THREADS_INHERIT", True)
+
+    @strict_app.task
+    def order():
+        run, inherited = current(), []
+        with ThreadPoolExecutor(1) as pool:
+            run.step("start", lambda: inherited.append(contextvars.copy_context()))
+            return run.step("mail", lambda: pool.submit(inherited[0].run, direct.post, "mail", delay=HOUR).result().name)
+
+    handle = order.post()
+    job_board.run_until_idle(strict_app)
+    assert handle.result(0) == "mail"

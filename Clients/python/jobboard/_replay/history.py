@@ -110,6 +110,11 @@ class History:
         began, offset, last = self._last_begun
         return (began, offset) > (step.ended_on, self._offsets[step.name]) and not (step.race and step.race == last.race)
 
+    def has_later(self, step: Step, names: Iterable[str]) -> bool:
+        """Whether one of these steps was settled after that one."""
+        places = self.order.places
+        return any(places.get(name, -1) > places.get(step.name, math.inf) for name in names)
+
     def find(self, name: str, *, with_errors: bool = True) -> Step | None:
         """The step that a run must not repeat."""
         step = self.steps.get(name)

@@ -123,8 +123,9 @@ class _Series:
 class Matching:
     """For one run. It adds its warnings to `notices`."""
 
-    def __init__(self, history: History, notices: list[Notice], is_strict: bool) -> None:
+    def __init__(self, history: History, notices: list[Notice], asked: Mapping[str, Branch], is_strict: bool) -> None:
         self._history = history
+        self._asked = asked
         self._job = history.job
         self._is_strict = is_strict
         self._notices = notices
@@ -226,7 +227,12 @@ class Matching:
         winner = winner_of(list(members(self.steps, race.step.name[:-3])))
         if old == new or winner is None or not self._history.is_passed(winner):
             return False
-        return self._is_strict or (winner.kind, winner.signal) in new
+        return self._is_strict or ((winner.kind, winner.signal) in new and not self.has_skipped(winner, asking.branch))
+
+    def has_skipped(self, winner: Step, branch: Branch) -> bool:
+        """Without `strict`, unchanged code goes past a race that was part of handling an error which no longer occurs."""
+        own = (name for name, each in self._asked.items() if each is branch)
+        return not self._is_strict and self._history.has_later(winner, own)
 
     def _is_passed(self, wait: _Recorded | None, want: Want, branch: Branch, *, has_alike: bool) -> bool:
         """Whether only the recorded wait's signal differs. If another wait fits, the job must also have gone on from this one."""

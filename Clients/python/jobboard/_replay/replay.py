@@ -17,7 +17,7 @@ from jobboard._replay.attempts import Attempts
 from jobboard._replay.branch import Asking, Branch
 from jobboard._replay.history import History, NewWait
 from jobboard._replay.matching import AFTER_RENAMING, NEW_THREAD, Matching, Want, members
-from jobboard._replay.mismatches import Mismatches, check_kind, shape_of
+from jobboard._replay.mismatches import Mismatches, check_kind, shape_of, winner_of
 from jobboard._replay.notice import Notice
 from jobboard._replay.versions import Versions
 from jobboard._replay.wait import Race, Wait, used_twice
@@ -50,7 +50,7 @@ class Replay:
         #: The names that no step with a function can have. One that fails frees its name.
         self._taken: set[str] = set()
         self.versions = Versions(self.history, self.asked, self.notices)
-        self._matching = Matching(self.history, self.notices, is_strict)
+        self._matching = Matching(self.history, self.notices, self.asked, is_strict)
         self._mismatches = Mismatches(self.history, self.asked) if is_strict and job.steps else None
         #: The waits that branches are blocked in, oldest first.
         self.blocking: dict[Wait, None] = {}
@@ -157,6 +157,8 @@ class Replay:
             self._mismatches.check_race(numbered, recorded, asked)
         names = [f"{numbered}[{index}]" for index in range(len(recorded) or len(waits))]
         digest = self._digest(asking)
+        winner = winner_of(recorded) if shape_of(recorded) != asked else None
+        is_skipped = winner is not None and self._matching.has_skipped(winner, asking.branch)
         self._take(names, asking)
         for step, wait in zip(recorded, waits, strict=False):
             if isinstance(wait, Call):
@@ -166,6 +168,7 @@ class Replay:
             for index, (kind, signal) in enumerate(() if recorded else asked)
         ]
         race = Race(history, names, new, asked)
+        race.is_skipped = is_skipped
         race.is_outdated = bool(recorded and race.pending) and shape_of(recorded) != asked
         return race
 

@@ -89,6 +89,9 @@ class Wait:
 class Race(Wait):
     """A race is over when one of its steps is settled. `asked`: each member's kind and signal in this run's code."""
 
+    #: The recorded race is one that the run has gone past, and not an older form of this one.
+    is_skipped = False
+
     def __init__(self, history: History, names: list[str], new: list[NewWait], asked: Shape) -> None:
         super().__init__(history, "race", names, new)
         self._asked = asked
@@ -107,7 +110,7 @@ class Race(Wait):
         step = self._history.steps[self.deciding[0]]
         index = self.names.index(step.name)
         if self._asked[index : index + 1] != [member := (step.kind, step.signal)]:
-            if member not in self._asked or not self._history.is_passed(step):
+            if self.is_skipped or member not in self._asked or not self._history.is_passed(step):
                 raise has_changed(step.name, f"{described(*member)} that has won its race", "something else")
             index = self._asked.index(member)
         return [index, *super().results()]
