@@ -5,6 +5,8 @@ import shutil
 from pathlib import Path
 
 import jobboard
+import pytest
+from jobboard.testing import LocalCluster, TestBoard
 
 ROOT = Path(__file__).resolve().parents[2]
 
@@ -28,3 +30,10 @@ def test_a_late_answer_does_not_approve_the_next_action(timed_job_board):
     handle.signal(asked["deploy"], True)
     timed_job_board.advance(app, "2d")
     assert (handle.result(0), done) == (None, ["deploy"])
+
+
+@pytest.mark.long
+def test_a_test_clock_answers_as_soon_as_its_node_has_started():
+    for _ in range(10):
+        with LocalCluster(test_clock=True) as cluster:
+            assert TestBoard(cluster).now().year > 2000

@@ -31,7 +31,7 @@ from jobboard._handle import JobHandle
 from jobboard._model import _time
 from jobboard._nodes import Failure, Nodes, find_executable, inherited_environment, wait_for
 from jobboard._worker.worker import MAX_BOARDS, Worker
-from jobboard.errors import JobboardError, NotFound, Unauthorized, Unavailable
+from jobboard.errors import JobboardError, NotFound, Unauthorized, Unavailable, Unsupported
 
 _TIMEOUT = 60
 
@@ -86,6 +86,9 @@ class LocalCluster:
                 self.tls_ca, self.token_file = str(self.folder / "ca.pem"), self.add_token("admin", "admin")
             self.urls = [nodes.url(node) for node in nodes.nodes]
             self.start()
+            if self.test_clock:
+                with _failing_with(JobboardError):
+                    wait_for(self._has_clock, "starting the test clock")
         except BaseException:
             nodes.close()
             raise
@@ -95,6 +98,12 @@ class LocalCluster:
         # Also those that the caller has put into `processes`.
         self._nodes.kill()
         self._nodes.close()
+
+    def _has_clock(self) -> bool:
+        """A new node is ready a moment before it has chosen its format."""
+        with self._client(self.urls, 30) as client, suppress(Unsupported):
+            return bool(client._transport.run(calls.send(client._cluster, calls.Request("GET", "/v1/clock"))))
+        return False
 
     def _current_nodes(self) -> Nodes:
         """The caller may have changed `program` or the environment, for example to test an upgrade."""
