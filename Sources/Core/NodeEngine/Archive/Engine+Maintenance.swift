@@ -8,6 +8,8 @@ extension Engine {
     private static let declarationTime: UInt64 = 600_000
 
     mutating func answer(_ step: MaintenanceStep) -> Response {
+        // A new test node is ready a moment before it has its format.
+        if settings.hasTestClock, !state.machine.hasArchive { return .ready(false) }
         guard state.machine.hasArchive else {
             let text = "this needs format 4: upgrade all nodes, then run 'jobboard upgrade finalize'"
             return .failed(JobboardError(.unsupported, text))
