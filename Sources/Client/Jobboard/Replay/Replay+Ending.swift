@@ -13,7 +13,7 @@ extension Replay {
     /// Whether other branches may be on their way to a step, so that the run should not unwind at once.
     var mayHaveBranches: Bool { branches.isConcurrent || claim.steps.hasUnasked(besides: names, reached: branches.reached) }
 
-    var hasSteps: Bool { !claim.steps.isEmpty || hasBegunSteps }
+    var hasSteps: Bool { !claim.steps.isEmpty || progress.hasBegun }
 
     /// The handler asks to start again. The request then halts at the gate, and nothing releases it.
     mutating func requestContinuation(from origin: Origin) throws(Refusal) {

@@ -49,7 +49,9 @@ extension Replay {
             recorded.count != members.count || !zip(members, recorded).allSatisfy({ $0.isLike($1) }),
             recorded.first(where: \.isSettled).map(claim.steps.hasPassed) != true
         else { return }
-        guard isStrict else { return hint = "a race has changed while a job waits in it, and the job doesn't hear the new waits" }
+        guard isStrict else {
+            return warnings.hint = "a race has changed while a job waits in it, and the job doesn't hear the new waits"
+        }
         let (was, now) = (recorded.map { $0.signal ?? $0.kind.name }, members.map { $0.signal ?? $0.stepKind.name })
         throw mismatch("race '\(name)' was recorded with \(was), but the code now has \(now)")
     }

@@ -15,7 +15,7 @@ extension Replay {
     mutating func step(_ name: String, in branch: Branches.ID, checkpoint: StepEnvelope) throws(Refusal) -> StepAnswer {
         let failed = branch == branches.root && !isStrict ? branches.failedStep : nil
         if let failed, failed != name, thrown.groups[failed] == nil, claim[name] == nil, checkpoint.result(of: name) == nil {
-            hint = "a step has begun after another step's error was caught, and a later run may take the other path too"
+            warnings.hint = "a step has begun after another step's error was caught, and a later run may take the other path too"
         }
         branches.note(branch, running: name, recordedAt: claim.offset(of: name))
         try checkForm(of: name, hasMembers: false)
@@ -64,7 +64,7 @@ extension Replay {
 
     /// The cluster has accepted the outcome of a step's function.
     mutating func recorded(_ step: NewStep) {
-        if !JobStep.isInternal(name: step.name) { hasProgressed = true }
+        if !JobStep.isInternal(name: step.name) { progress.hasRecorded = true }
     }
 
     /// The handler gets the step's result, or this error.
@@ -79,7 +79,7 @@ extension Replay {
     /// The handler posts or signals. That is a repeat if earlier runs have got further.
     mutating func noteWriteOutsideStep() {
         guard claim.steps.hasUnasked(besides: names, reached: branches.reached) else { return }
-        hint = "a handler posts or signals between steps, which it repeats whenever its job resumes"
+        warnings.hint = "a handler posts or signals between steps, which it repeats whenever its job resumes"
     }
 
     // MARK: Versions
@@ -105,8 +105,8 @@ extension Replay {
     /// - Parameter replayed: how many of the claim's steps the run had asked for at the last call; nil at the first.
     /// - Returns: the step to store; nil if other branches may yet ask for the job's steps, and should get time to.
     mutating func choosePath(_ step: String, in branch: Branches.ID, checkpoint: StepEnvelope, replayed: inout Int?) -> NewStep? {
-        // A strict run doesn't tell its other branches apart.
-        let own: [Int] = isStrict && branch != branches.root ? [] : branches.offsets[branch] ?? []
+        // A strict run doesn't tell branches apart.
+        let own: [Int] = isStrict ? [] : branches.offsets[branch] ?? []
         let hasPassed =
             claim.steps.hasPassed(besides: names, own: own, isConcurrent: branches.isConcurrent)
             || checkpoint.stepNames.contains { !JobStep.isInternal(name: $0) && !names.contains(Array($0.utf8)) }

@@ -20,7 +20,7 @@ extension Replay {
     mutating func recorded(_ request: SuspensionPlan.Request, at now: JobTimestamp) {
         let (count, bytes) = size(of: request.steps, on: request.childBoard)
         space.add(count: count, bytes: bytes)
-        hasProgressed = true
+        progress.hasRecorded = true
         reported(handled: request.handled)
         for new in request.steps { news.learn(JobStep(pending: new, at: now)) }
     }

@@ -75,9 +75,8 @@ struct Replay: Sendable {
     var space: StepSpace
     /// The steps that this run has begun, except for those that threw. Names compare by bytes.
     var names: Set<[UInt8]> = []
-    var hasBegunSteps = false
-    /// Whether this run has recorded a step that is not a library's own.
-    var hasProgressed = false
+    /// Whether this run has begun any step, and whether it has recorded one that is not a library's own.
+    var progress = (hasBegun: false, hasRecorded: false)
     /// Nil until the first wait.
     var waitNames: WaitNames?
     /// The branch of each step whose function is running, or whose outcome is being stored.
@@ -89,9 +88,8 @@ struct Replay: Sendable {
     var versions: [[UInt8]: (answer: Bool, isStored: Bool)] = [:]
     /// Nil unless the run follows the rules of strict apps.
     var strict: Strict?
-    /// A fault of this run that strict would have prevented, until it is logged.
-    var hint: String?
-    private var warnings: (untaken: [Warning], texts: Set<String>) = ([], [])
+    /// `hint`: a fault of this run that strict would have prevented, until it is logged.
+    var warnings: (untaken: [Warning], texts: Set<String>, hint: String?) = ([], [], nil)
 
     init(_ values: JobWorkflow.Values, hasRaces: Bool, isStrict: Bool = false) {
         claim = Claim(values, hasRaces: hasRaces)
@@ -115,7 +113,7 @@ struct Replay: Sendable {
 
     /// Takes the name for this run, and returns the step that an earlier run has recorded under it.
     mutating func take(_ name: String, for kind: JobStep.Kind, checkpoint: StepEnvelope) throws(Refusal) -> JobStep? {
-        hasBegunSteps = true
+        progress.hasBegun = true
         guard names.insert(Array(name.utf8)).inserted else { throw .usedTwice(step: name) }
         if kind == .signal { unread.insert(Array(name.utf8)) }
         let step: JobStep? = step(named: name)

@@ -100,7 +100,7 @@ extension JobLoop {
             defer { configuration.isBusy(false) }
             let lacksFormat = isStrict(job) && !job.ownerKnowsStrict
             guard isAbandoning || lacksFormat else { return await handle(job, session) }
-            if lacksFormat, !hasWarnedOfFormat.withLockedValue({ exchange(&$0, with: true) }) {
+            if lacksFormat, isFirstWarning(JobboardError.strictNeedsFormatSix.message) {
                 logger.error("\(JobboardError.strictNeedsFormatSix.message)")
             }
             await abandon(unstarted: job, delay: lacksFormat ? .seconds(5) : nil)

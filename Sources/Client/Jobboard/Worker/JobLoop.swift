@@ -18,16 +18,17 @@ struct JobLoop: Sendable {
     let handler: JobboardWorker.Handler
     /// What the claims say that the worker knows.
     let support: StepSupport
-    /// The loop only replays jobs, to find those that it would hold.
-    var isChecking = false
     /// Whether the board is known to store checkpoints, which steps need unless it records them.
     let hasCheckpoints = NIOLockedValueBox<Bool>(false)
     let records = NIOLockedValueBox<Records>(.unknown)
     let lastWarningOfRoom = NIOLockedValueBox<Duration?>(nil)
-    let hasWarnedOfFormat = NIOLockedValueBox<Bool>(false)
     let isStopping = NIOLockedValueBox<Bool>(false)
-    /// The `Replay.hint`s that are logged.
-    let hints = NIOLockedValueBox<Set<String>>([])
+    let warnings = NIOLockedValueBox<Set<String>>([])
+
+    var isChecking: Bool { configuration.isChecking }
+
+    /// For what is logged only once.
+    func isFirstWarning(_ text: String) -> Bool { warnings.withLockedValue { $0.insert(text).inserted } }
 
     func handles(_ job: Job) -> Bool { jobNames.isEmpty || jobNames.contains(job.name) }
 

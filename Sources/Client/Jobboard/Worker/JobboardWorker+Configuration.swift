@@ -38,6 +38,8 @@ extension JobboardWorker {
         package var checksClaims = true
         /// Whether the handlers run scripts, which record their steps themselves.
         package var runsScripts = false
+        /// The worker only replays jobs, to find those that it would hold.
+        var isChecking = false
         var guesses: any Guesses = RuntimeGuesses()
 
         /// The defaults.

@@ -149,6 +149,8 @@ public final class JobboardWorker: Service, Sendable {
     func makeLoops(isChecking: Bool) throws(JobboardError) -> [JobLoop] {
         let registered = registered.withLockedValue { $0 }
         for entry in registered { try entry.options.validate() }
+        var configuration = self.configuration
+        configuration.isChecking = isChecking
         let sessions = SessionKeeper(
             board: board, ttl: configuration.lease, checksClaims: configuration.checksClaims,
             entity: entity(names: registered.flatMap(\.names)), clock: clock,
@@ -158,8 +160,7 @@ public final class JobboardWorker: Service, Sendable {
             JobLoop(
                 board: board, worker: name, jobNames: registered.names, configuration: configuration, sessions: sessions,
                 clock: clock, logger: logger, options: registered.options,
-                handler: isChecking ? registered.handler : wrapped(registered.handler), support: isStrict ? .strict : .races,
-                isChecking: isChecking)
+                handler: isChecking ? registered.handler : wrapped(registered.handler), support: isStrict ? .strict : .races)
         }
         guard !loops.isEmpty else { throw JobboardError(.invalidArgument, "no handler is registered") }
         guard !isStrict || board is any RacingJobBoard else { throw loops[0].lackOfRaces("strict") }

@@ -25,7 +25,7 @@ extension StepStore {
 
     /// The job as the backoff must see it: a new step has overcome the failures so far.
     var jobWithProgress: Job {
-        guard job.isMaxFailuresDefault, withReplay({ $0.hasProgressed }) else { return job }
+        guard job.isMaxFailuresDefault, withReplay({ $0.progress.hasRecorded }) else { return job }
         var changed = job
         changed.changeWorkflow { $0.overcome.failures = job.failureCount }
         return changed
@@ -125,7 +125,7 @@ extension JobboardWorker.Context {
     public var isStrict: Bool { steps.isStrict }
 
     /// For a handler that records its steps in another way.
-    package func noteSteps() { steps.withReplay { $0.hasBegunSteps = true } }
+    package func noteSteps() { steps.withReplay { $0.progress.hasBegun = true } }
 
     /// For such a handler, before it fails with the errors of these steps.
     package func report(unhandled names: [String]) async { await steps.report(unhandled: names) }

@@ -12,7 +12,7 @@ extension StepStore {
     }
 
     /// How long a step has to return after its timeout has cancelled it.
-    private static let patience = Duration.seconds(60)
+    private static let grace = Duration.seconds(60)
 
     /// Runs the work to its end, and cancels it at the timeout. Returns the timeout if it has come to that.
     func limit(
@@ -43,7 +43,7 @@ extension StepStore {
             group.cancelAll()
             guard isLate else { return false }
             let waiting = Task {
-                guard await self.sleep(until: end + Self.patience) else { return }
+                guard await self.sleep(until: end + Self.grace) else { return }
                 let reason = "step '\(name)' still runs a minute after its timeout of \(timeout)"
                 _ = self.halt(.hold(reason))
                 self.overdue?.continuation.yield(reason)

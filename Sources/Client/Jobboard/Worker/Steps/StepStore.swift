@@ -12,8 +12,7 @@ final class StepStore: Sendable {
         var watcher: Watcher?
         /// Work that is done, and could not be recorded yet after the claim was lost.
         var late: [NewStep] = []
-        /// In a strict run: the task that has called the handler, and why an outcome could not be recorded.
-        var rootTask: Int?
+        /// In a strict run, why an outcome could not be recorded.
         var lossOfClaim: (any Error)?
         /// In a strict run with a timeout: when the last request ended, and whether the code after it has run for too long.
         var startOfStretch = Duration.zero
@@ -58,11 +57,8 @@ final class StepStore: Sendable {
         Replay.Origin(branch: currentBranch, isInsideStep: Self.enclosing.get() == ObjectIdentifier(self))
     }
 
-    /// A strict run only tells the handler's own task from all others. That is certain, since that task outlives the run.
-    private var currentBranch: Branches.ID {
-        guard isStrict else { return guesses.currentBranch }
-        return state.withLockedValue { $0.rootTask } == withUnsafeCurrentTask { $0?.hashValue } ? 0 : 1
-    }
+    /// A strict run doesn't tell tasks apart, so any request may come from beside the root.
+    private var currentBranch: Branches.ID { isStrict ? 1 : guesses.currentBranch }
 
     /// Whether earlier runs have recorded steps.
     var hasRecord: Bool { withReplay { !$0.claim.steps.isEmpty } || !checkpoints.envelope.stepNames.isEmpty }
@@ -70,8 +66,7 @@ final class StepStore: Sendable {
     var failedRead: JobboardError? { state.withLockedValue { $0.failedRead } }
 
     func call(_ handler: JobboardWorker.Handler, with context: JobboardWorker.Context) async throws -> JobboardWorker.Verdict {
-        if isStrict { state.withLockedValue { $0.rootTask = withUnsafeCurrentTask { $0?.hashValue } } }
-        withReplay { [branch = currentBranch] in $0.branches.root = branch }
+        if !isStrict { withReplay { [branch = currentBranch] in $0.branches.root = branch } }
         guard isStrict || job.workflow != nil else { return try await handler(context) }
         return try await Self.handling.withValue(self) { try await handler(context) }
     }
@@ -84,10 +79,10 @@ final class StepStore: Sendable {
     /// Calls the replay under the lock, and logs its warnings.
     func withReplay<Answer>(_ body: (inout Replay) -> Answer) -> Answer {
         let (answer, warnings, hint) = state.withLockedValue {
-            (body(&$0.replay), $0.replay.takeWarnings(), $0.replay.hint.take())
+            (body(&$0.replay), $0.replay.takeWarnings(), $0.replay.warnings.hint.take())
         }
         for warning in warnings { warn(warning.text) }
-        if let hint, loop.hints.withLockedValue({ $0.insert(hint).inserted }) { warn("\(hint); strict prevents that") }
+        if let hint, loop.isFirstWarning(hint) { warn("\(hint); strict prevents that") }
         return answer
     }
 
