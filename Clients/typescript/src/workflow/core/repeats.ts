@@ -115,12 +115,11 @@ export class Repeats {
     if (hasOldSignal || (isChangedRace && this.#journal.progress.keptWinner(next.steps, wanted) !== undefined)) entry = next;
     let number = entry?.number ?? series.lowest;
     // By position, since a duration may be computed. But another signal's step is never this wait's: a strict run
-    // takes it only to hold the job, unless its digest shows that it is from elsewhere in the code.
+    // takes it only to hold the job.
     for (; !entry; number++) {
       if (taken.has(number)) continue;
       const there = unused.find((each) => each.number === number);
-      const mayDiffer = this.#journal.isStrict && (isRace || !there?.steps[0]?.digest);
-      if (there && hasKinds(there) && !fits(there) && !mayDiffer) continue;
+      if (there && hasKinds(there) && !fits(there) && !this.#journal.isStrict) continue;
       entry = there;
       break;
     }
