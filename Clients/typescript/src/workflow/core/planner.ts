@@ -152,7 +152,7 @@ export class Planner {
     if (choice.isRenamed && !this.#journal.isStrict)
       this.#warnOnce("renamed", `has passed the wait ${shown(choice.name)} with another signal, and keeps that`);
     const isOwnPause = !isRace && choice.twin?.digest && choice.twin.digest === wanted[0]?.digest?.();
-    if (!isOwnPause && this.#isAmbiguous(choice, hasOtherBranches)) {
+    if (!isOwnPause && !this.#journal.isStrict && this.#isAmbiguous(choice, hasOtherBranches)) {
       const text = `has ambiguous waits named ${shown(given)}, which its branches may swap; give each branch its own name`;
       this.#warnOnce("ambiguous", text, `#${given}`);
     }
