@@ -1,8 +1,8 @@
 import { afterRealTime } from "../values/time.js";
-import { ignore } from "../values/waiting.js";
+import { abortable, ignore } from "../values/waiting.js";
 import type { Plan } from "./core/planner.js";
 import type { Replay } from "./core/replay.js";
-import { batches, type Continue, type Hold, recordMembers, type Suspend } from "./core/steps.js";
+import { batches, type Continue, type Hold, type NewStep, recordMembers, type Suspend } from "./core/steps.js";
 import type { Host } from "./host.js";
 import type { Recorder } from "./recorder.js";
 
@@ -22,6 +22,7 @@ export class Parking {
   /** A wait has begun since the last call of `attend`. */
   #hasNew = false;
   #isAsking = false;
+  #innerWaits = 0;
   #pause = FIRST_PAUSE;
   #cancelTimer: (() => void) | undefined;
 
@@ -34,6 +35,21 @@ export class Parking {
   add(plan: Plan, onOver: () => void): void {
     this.#parked.set(plan, onOver);
     this.#hasNew = true;
+  }
+
+  /** Waits for the next attempt of a step inside another. */
+  async insideStep(over: Promise<unknown>, signal: AbortSignal): Promise<void> {
+    this.#innerWaits++;
+    try {
+      await abortable(over, signal);
+    } finally {
+      this.#innerWaits--;
+    }
+  }
+
+  /** Whether an open step may need a wait to end. The run's ending waits for that step, so polling outlasts the handler. */
+  get holdsUpStep(): boolean {
+    return this.#innerWaits > 0 && this.#host.isBusy;
   }
 
   /** The journal has changed. */
@@ -50,11 +66,13 @@ export class Parking {
     if (this.#hasNew) {
       this.#hasNew = false;
       this.#pause = FIRST_PAUSE;
-      this.#host.heldUp();
+      if (!this.#host.isPastHandler) this.#host.heldUp();
       this.stop();
-      if (this.#replay.missing.length > 0) this.#ask();
+      if (this.#missing.length > 0) this.#ask();
     }
-    if (!this.#isAsking && this.#recorder.canRead) this.#cancelTimer ??= afterRealTime(this.#nextPause(), () => this.#ask());
+    if (this.#isAsking) return;
+    if (this.#recorder.canRead) this.#cancelTimer ??= afterRealTime(this.#nextPause(), () => this.#ask());
+    else if (this.holdsUpStep) this.#host.fail(new Error("it can't read its steps to learn when an inner step's backoff ends"));
   }
 
   stop(): void {
@@ -86,10 +104,16 @@ export class Parking {
     return next.value;
   }
 
+  /** The waits and calls that a strict handler has left behind must not begin. */
+  get #missing(): NewStep[] {
+    const isLeft = this.#host.isStrict && (this.#host.isPastHandler || this.#replay.next !== undefined);
+    return isLeft ? this.#replay.attempts.missing : this.#replay.missing;
+  }
+
   #nextPause(): number {
     const pause = this.#pause;
     this.#pause = Math.min(2 * pause, MAX_PAUSE);
-    let next = this.#replay.missing.length > 0 ? MAX_PAUSE : MAX_SLEEP;
+    let next = this.#missing.length > 0 ? MAX_PAUSE : MAX_SLEEP;
     for (const name of this.#replay.journal.pending) {
       const { kind, until, due = until ? Date.parse(until) : Infinity } = this.#replay.journal.recorded(name);
       const rest = due - Date.now();
@@ -105,11 +129,11 @@ export class Parking {
   /** The ending has to deal with a refusal that lasts. */
   #ask(): void {
     this.stop();
-    if (this.#host.isPastHandler || this.#host.abortReason) return;
+    if ((this.#host.isPastHandler && !this.holdsUpStep) || this.#host.abortReason) return;
     const ask = async () => {
-      const all = batches(this.#replay.missing);
+      const all = batches(this.#missing);
       for (const batch of all) await this.#recorder.record(batch).catch(ignore);
-      if (all.length === 0 || this.#replay.missing.length > 0) await this.#recorder.refresh();
+      if (all.length === 0 || this.#missing.length > 0) await this.#recorder.refresh();
       this.#isAsking = false;
     };
     this.#isAsking = true;

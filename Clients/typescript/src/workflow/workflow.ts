@@ -11,7 +11,7 @@ import type { Duration } from "../values/durations.js";
 import { final, invalid, isFinal, withFinalErrors } from "../values/error.js";
 import { members } from "../values/json.js";
 import { shown } from "../values/text.js";
-import { abortable, handled, ignore } from "../values/waiting.js";
+import { handled, ignore } from "../values/waiting.js";
 import type { Wait } from "../wait.js";
 import { type Children, childMaker, raceOf, signalOf, sleepOf } from "./arguments.js";
 import type { Member } from "./core/members.js";
@@ -126,7 +126,7 @@ export class Workflow {
       if (pause) {
         this.replay.advance(pause);
         const over = this.#parked(pause, () => undefined);
-        await (step.outer ? abortable(over, step.outer.signal ?? this.#host.signal) : over);
+        await (step.outer ? this.parking.insideStep(over, step.outer.signal ?? this.#host.signal) : over);
         if (this.#host.isPastHandler && !step.outer) return never();
       }
       if (this.#host.abortReason) throw this.#host.abortReason;
@@ -228,15 +228,15 @@ export class Workflow {
       this.#isConsidering = false;
       if (!this.replay.turns.isEmpty) this.#turns.release();
       else if (seen !== this.#activity) this.consider();
-      else if (!this.#host.isPastHandler) this.#onIdle();
+      else this.#onIdle();
     });
   }
 
   #onIdle(): void {
-    const answer = this.replay.idle(this.#host.isBusy);
+    const answer = this.#host.isPastHandler ? undefined : this.replay.idle(this.#host.isBusy);
     this.#logWarnings();
     if (answer === "suspend") this.#host.suspend();
-    else if (answer === "attend") this.parking.attend();
+    else if (answer === "attend" || this.parking.holdsUpStep) this.parking.attend();
   }
 
   cancelTimers(): void {
