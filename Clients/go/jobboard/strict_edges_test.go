@@ -103,3 +103,17 @@ func TestALaterStepPassesASplitListUnlessAnotherBranchAsksForIt(t *testing.T) {
 	})
 	contains(t, must(before.CheckListing(ctx, listing))[0].Reason, "with 1 children, but now has 2")
 }
+
+func TestAWaitOfAnotherKindIsNoMismatchIfAnotherBranchAsksForIt(t *testing.T) {
+	t.Parallel()
+	ctx, client := setUp(t)
+	listing := []byte(`{"uuid": "u", "name": "echo", "steps": [
+		{"name": "reply", "kind": "signal", "signal": "reply", "state": "pending"}]}`)
+	wait := func(ctx context.Context) error { _, err := jobboard.WaitFor[any](ctx, "reply"); return err }
+	sleep := func(ctx context.Context) error { return jobboard.Sleep(ctx, "reply", timeout) }
+	check := func(branches ...func(context.Context) error) []jobboard.Mismatch {
+		handler := func(ctx context.Context, _ *job) (any, error) { return nil, jobboard.Parallel(ctx, branches...) }
+		return must(strictWorker(client, handler).CheckListing(ctx, listing))
+	}
+	equal(t, []int{len(check(wait, sleep)), len(check(sleep, wait)), len(check(sleep))}, []int{0, 0, 1})
+}

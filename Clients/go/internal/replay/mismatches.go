@@ -42,7 +42,8 @@ func (c *Core) checkWait(s *series, r *Request) error {
 	}
 	index, found, _ := s.best(r)
 	for i, step := range s.unused {
-		isInItsPlace := (r.isSequential && i == 0) || step.Digest == r.digest
+		// Another library's digest says nothing, so the first one counts in a branch too.
+		isInItsPlace := i == 0 || step.Digest == r.digest
 		isOther := step.Kind != r.kind || step.Signal != r.signal
 		// A later one that fits may be the request's if the two were begun side by side.
 		hasOwn := found != unlike && (step.EndedOn.IsZero() || s.unused[index].StartedOn.Before(step.EndedOn) || !r.isSequential)

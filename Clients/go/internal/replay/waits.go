@@ -74,7 +74,12 @@ func (c *Core) ask(b *Branch, r *Request) *Request {
 
 // IsSure reports whether no other branch has a better right to the recorded wait that the request would get.
 func (c *Core) IsSure(r *Request) bool {
-	_, _, isSure := c.journal.seriesOf(r.name).best(r)
+	s := c.journal.seriesOf(r.name)
+	_, found, isSure := s.best(r)
+	if c.isStrict && found == unlike && len(s.unused) > 0 {
+		// That wait would hold the job, unless another branch asks for it.
+		return false
+	}
 	return isSure
 }
 
