@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"fmt"
 	"io"
 	"log/slog"
 	"maps"
@@ -72,6 +73,8 @@ func (c *Client) jobWithValues(ctx context.Context, uuid string) (*JobInfo, erro
 
 // CheckListing is [Worker.Check] for the output of "jobboard list --with-steps", as JSON or JSON lines. It needs no cluster,
 // so a test can keep old jobs in a file.
+//
+// A listing only refers to a child's large result. A job whose handler needs one is returned too, since it can't be checked.
 func (w *Worker) CheckListing(ctx context.Context, listing []byte) (found []Mismatch, err error) {
 	var jobs []*JobInfo
 	if bytes.HasPrefix(bytes.TrimSpace(listing), []byte("[")) {
@@ -133,4 +136,11 @@ func (w *Worker) checkJob(ctx context.Context, job *JobInfo, found []Mismatch) (
 			return found, nil
 		}
 	}
+}
+
+// leaveUnchecked ends the check of a job at a step whose result the listing lacks, and makes that the job's finding.
+func (f *workflow) leaveUnchecked(step string) error {
+	f.mu.Lock()
+	defer f.unlock()
+	return f.hold(fmt.Sprintf("not checked, since the listing only refers to the result of the step %q; use Worker.Check", step))
 }

@@ -98,6 +98,9 @@ func (f *workflow) resolve(ctx context.Context, steps []replay.Step) error {
 	c := f.claim
 	read := map[string]replay.Step{}
 	for i, step := range steps {
+		if step.IsReferenced && c.loop.isCheck {
+			return f.leaveUnchecked(step.Name)
+		}
 		if _, isRead := read[step.Name]; step.IsReferenced && !isRead {
 			offset := slices.IndexFunc(c.job.Steps, func(each StepInfo) bool { return each.Name == step.Name })
 			parameters := query{"cursor": strconv.Itoa(offset), "limit": strconv.Itoa(len(steps) - i)}

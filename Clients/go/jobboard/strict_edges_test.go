@@ -117,3 +117,16 @@ func TestAWaitOfAnotherKindIsNoMismatchIfAnotherBranchAsksForIt(t *testing.T) {
 	}
 	equal(t, []int{len(check(wait, sleep)), len(check(sleep, wait)), len(check(sleep))}, []int{0, 0, 1})
 }
+
+func TestACheckReportsAJobWhoseListingOnlyRefersToAResult(t *testing.T) {
+	t.Parallel()
+	ctx, client := setUp(t)
+	listing := []byte(`
+		{"uuid": "large", "name": "echo", "steps": [{"name": "a", "kind": "child", "state": "done", "referenced": true}]}
+		{"uuid": "small", "name": "echo", "steps": [{"name": "a", "kind": "child", "state": "done", "value": 1}]}`)
+	worker := strictWorker(client, func(ctx context.Context, _ *job) (any, error) { return undo.Call(ctx, "a", nil) })
+	found := must(worker.CheckListing(ctx, listing))
+	equal(t, len(found), 1)
+	equal(t, found[0].UUID, "large")
+	contains(t, found[0].Reason, "not checked", `the step "a"`)
+}
