@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"slices"
 	"sync/atomic"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
@@ -147,7 +148,11 @@ func (c *claim) windUp(ctx context.Context, body jsontext.Object) *wire.Error {
 func (c *claim) reportEnd(ctx context.Context) {
 	body := jsontext.Object{}.Flag("ended", true)
 	if c.returned != nil {
-		body = body.AnyRaw("result", c.returned)
+		err := c.windUp(ctx, slices.Clone(body).AnyRaw("result", c.returned))
+		// If the result is refused, say for its size, the cluster still waits for the end.
+		if err == nil || err.IsTransient() || err.Has(wire.ReadOnly, wire.BadAnswer, wire.Interrupted, wire.Closed) {
+			return
+		}
 	}
 	c.windUp(ctx, body)
 }

@@ -1,10 +1,15 @@
 package jobboard_test
 
 import (
+	"bytes"
 	"context"
 	"database/sql"
 	"errors"
 	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"sync/atomic"
 	"testing"
 
 	"jobboard.example/jobboard.git/Clients/go/jobboard"
@@ -129,4 +134,39 @@ func TestACheckReportsAJobWhoseListingOnlyRefersToAResult(t *testing.T) {
 	equal(t, len(found), 1)
 	equal(t, found[0].UUID, "large")
 	contains(t, found[0].Reason, "not checked", `the step "a"`)
+}
+
+func TestACancelledChildReportsItsEndAlthoughItsResultIsRefused(t *testing.T) {
+	t.Parallel()
+	var withResult, without atomic.Int64
+	ctx, client := setUp(t, throughLater(t, func(w http.ResponseWriter, r *http.Request, node http.Handler) {
+		if strings.HasSuffix(r.URL.Path, "/wind-up") {
+			body := must(io.ReadAll(r.Body))
+			r.Body = io.NopCloser(bytes.NewReader(body))
+			if bytes.Contains(body, []byte(`"result"`)) {
+				withResult.Add(1)
+				w.Header().Set("Content-Type", "application/json")
+				w.WriteHeader(http.StatusRequestEntityTooLarge)
+				fmt.Fprint(w, `{"error": {"code": "too_large", "outcome": "not_applied", "message": "too large"}}`)
+				return
+			}
+			if withResult.Load() > 0 && bytes.Contains(body, []byte(`"ended":true`)) {
+				without.Add(1)
+			}
+		}
+		node.ServeHTTP(w, r)
+	}))
+	charge := jobboard.NewTask[any, any]("charge")
+	worker := strictWorker(client, func(ctx context.Context, _ *job) (any, error) { return charge.Call(ctx, "charge", nil) })
+	charge.Handle(worker, func(_ context.Context, job *job) (any, error) {
+		err := client.Cancel(ctx, job.CalledBy.UUID)
+		trashed(ctx, t, charge.Lookup(client, job.UUID))
+		return "receipt", err
+	})
+	isCompensated := make(chan bool, 1)
+	undo.Handle(worker, func(context.Context, *job) (any, error) { isCompensated <- true; return nil, nil })
+	start(t, worker)
+	must(echo.Post(ctx, client, nil, jobboard.OnTrash(undo.Job(nil))))
+	<-isCompensated
+	equal(t, []int64{withResult.Load(), without.Load()}, []int64{1, 1})
 }
