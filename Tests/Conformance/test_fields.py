@@ -61,6 +61,15 @@ def add_interrupted_workflows(board):
     board.act(hasty, "consume")
 
 
+def add_held_workflow(board):
+    uuid, strict = board.post({"name": "held"}), JUDGE | {"strict": True}
+    board.ask(f"jobs/{uuid}/claim", JUDGE | {"lease_ms": HOUR_MS}, steps_version=3)
+    error = {"value": {"type": "Declined", "message": "no"}, "duration_ms": 1234}
+    attempt = {"name": "$attempt:ship:1", "kind": "attempt", "attempt_of": "ship", "delay_ms": 0}
+    board.ask(f"jobs/{uuid}/record", strict | {"steps": [attempt | error, {"name": "ship", "kind": "error"} | error]})
+    board.ask(f"jobs/{uuid}/record", strict | {"handled": ["ship"], "hold": "step 'refund' is now a call"})
+
+
 def add_schedules(board):
     cron = {"cron": "0 2 29 2 *", "tz": "Europe/Berlin", "catch_up": "all", "jitter_ms": 1500}
     board.ask("schedules/leap/set", cron | {"job": HOOK})
@@ -77,7 +86,7 @@ def add_schedules(board):
 def exhibit(node):
     """A board that no longer changes, on which every field is set somewhere."""
     board = Board(node)
-    for add in (add_ordinary_jobs, add_workflow, add_interrupted_workflows, add_schedules):
+    for add in (add_ordinary_jobs, add_workflow, add_interrupted_workflows, add_held_workflow, add_schedules):
         add(board)
     board.post({"name": "bulk"})
     board.ask("bulk", {"action": "trash", "filter": "name=bulk"})

@@ -43,7 +43,7 @@ def loop(times: int, *body: Json) -> Json:
 
 def generate(seed: int, features: frozenset[str]) -> Json:
     """`features`: what the batch's runtimes and cluster can do; see `Setting.features`."""
-    return {"seed": seed} | _Generator(seed, features).program()
+    return {"seed": seed} | Generator(seed, features).program()
 
 
 def crowded(seed: int) -> Json:
@@ -51,7 +51,7 @@ def crowded(seed: int) -> Json:
     return {"seed": seed, "body": [call_all([[call_all([[call()]] * 7)]] * 7)]}
 
 
-class _Generator:
+class Generator:
     def __init__(self, seed: int, features: frozenset[str]) -> None:
         self.random, self.features = random.Random(seed), features
         self.is_format_5 = "format 5" in features
@@ -82,7 +82,7 @@ class _Generator:
         # A run that waits for a gate outside a step is suspended if the loser of a race is still pending.
         self.features -= {"race"}
         once = [reject(once=True), step()]
-        failures = [reject(once=True), call(*once), call(call(*once)), call_all([once, [step()], once]), step(keep=True)]
+        failures = [reject(once=True), call(*once), call(call(*once)), call_all([once, [step()], once]), self.step_error()]
         failure = self.random.choice(failures + [wait("restored", timeout_ms=10, once=True)] * self.is_format_5)
         handled = [call(*once, catch=[step()])] * (self.is_format_5 and self.chance(0.4))
         program = {"body": [*self.block(1, least=0), *handled, failure, step()], "hook": self.chance(0.5)}
@@ -131,6 +131,9 @@ class _Generator:
             deposit = wait(self.random.choice(["early", "early", "asked"]), name="deposit", signal="deposit")
             body = [deposit, *self.block(self.random.randrange(2), most=2), *onward]
         return {"body": [call(*body)] if self.chance(0.3) else body}
+
+    def step_error(self) -> Json:
+        return step(keep=True)
 
     # Parts that end without an error
 

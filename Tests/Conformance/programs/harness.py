@@ -1,6 +1,7 @@
 """Runs a batch of programs at once, on a board and workers of their own."""
 
 import functools
+import itertools
 import re
 import time
 from collections import defaultdict
@@ -8,12 +9,13 @@ from collections.abc import Iterator
 from contextlib import ExitStack, suppress
 from datetime import UTC, datetime, timedelta
 
-from Conformance.board import Board, Refusal
+from Conformance.board import TIMEOUT, Board, Refusal
 from Conformance.driver import Driver
 from Conformance.programs.generator import Json
 from Conformance.programs.plan import Plan
 from Conformance.programs.record import Record
 from Conformance.programs.settings import Setting, start_driver
+from Conformance.programs.strict_surroundings import StrictSurroundings
 from Conformance.programs.surroundings import Surroundings
 from Conformance.samples import instant
 from Harness.cluster import Cluster
@@ -27,6 +29,10 @@ _ROUNDS_FOR_A_WAIT = 150
 _ROUNDS_TO_GIVE_UP, _ROUNDS_IF_CROWDED = 900, 150
 #: The cluster cancels children a moment after their caller.
 _ROUNDS_AT_REST = 15
+#: For workers to notice their SIGTERM.
+_ROUNDS_TO_NOTICE = 8
+#: A job that is held this often in a row doesn't just wait for a compensation.
+_HOLDS_AT_REST = 25
 _UUID = re.compile(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}")
 
 
@@ -39,15 +45,20 @@ class _Batch:
     def __init__(self, cluster: Cluster, setting: Setting, programs: list[Json], stack: ExitStack) -> None:
         self.board, self.setting, self.stack = Board(cluster), setting, stack
         self.killed: set[str] = set()
-        records = [Record(Plan(each, f"p{index}"), setting.format, killed=self.killed) for index, each in enumerate(programs)]
-        self.programs = {record.plan.label: Surroundings(record, self.board) for record in records}
+        self.generations: dict[str, int] = {}
+        plans = [Plan(each, f"p{index}") for index, each in enumerate(programs)]
+        records = [Record(plan, setting.format, killed=self.killed, generations=self.generations) for plan in plans]
+        surroundings = StrictSurroundings if setting.is_strict else Surroundings
+        self.programs = {record.plan.label: surroundings(record, self.board) for record in records}
+        #: The programs that are posted after the change of workers.
+        self.postponed = [each for each in self.programs.values() if setting.is_stopped and each.needs_calm]
         self.owners = {each.root: each for each in self.programs.values()}
         #: All workers by name, and how many lines of each have been read.
         self.workers: dict[str, Driver] = {}
         self.read: dict[str, int] = defaultdict(int)
         #: The events of jobs whose program isn't known yet.
         self.unowned: dict[str, list[Json]] = defaultdict(list)
-        self.cursor, self.is_changed = "0", not setting.second
+        self.cursor, self.is_changed, self.generation = "0", not setting.second, 0
         #: The different things that runs have printed.
         self.facts: set[tuple[str, str]] = set()
         #: The programs that may have something to do.
@@ -55,30 +66,45 @@ class _Batch:
 
     def run(self) -> list[Record]:
         setting, programs = self.setting, self.programs.values()
-        options = {"first_backoff_ms": 2, "longest_backoff_ms": 4} | ({"keep_complete": 0} if setting.is_forgetful else {})
+        # Held jobs are offered again with this backoff.
+        options = {"first_backoff_ms": 2, "longest_backoff_ms": 800 if setting.is_strict else 4}
+        options |= {"keep_complete": 0} if setting.is_forgetful else {}
         self.board.ask("set", options | ({"max_jobs": len(programs)} if setting.is_crowded else {}))
-        self.board.ask("jobs", [each.job() for each in programs])
-        for each in programs:
-            each.begin()
+        self.post([each for each in programs if each not in self.postponed])
         self.start(setting.first, has_old_code=bool(setting.second))
-        for job in self.follow():
+        unfinished = self.follow()
+        if unfinished and setting.is_strict and setting.second:
+            self.roll_back(unfinished)
+            unfinished = self.follow()
+        for job in unfinished:
             self.program_of(job["details"]["at"]).record.unfinished.append(job["details"]["at"])
         self.finish()
         return [each.record for each in programs]
+
+    def post(self, programs: list[Surroundings]) -> None:
+        if programs:
+            self.board.ask("jobs", [each.job() for each in programs])
+        for each in programs:
+            each.begin()
 
     def program_of(self, label: str) -> Surroundings:
         return self.programs[label.partition(".")[0]]
 
     @property
     def living(self) -> list[Driver]:
-        return [driver for name, driver in self.workers.items() if name not in self.killed]
+        return [driver for name, driver in self.workers.items() if self.generations[name] == self.generation]
 
     def start(self, runtimes: tuple[str, ...], *, has_old_code: bool) -> None:
         # Held steps must leave slots for the others.
         slots = 16 if self.setting.is_crowded else len(self.programs) + 16
+        is_strict = self.setting.is_strict and not self.setting.is_as_before
+        # The end of the grace period would cut off a step on a busy machine.
+        options = {"concurrency": slots, "quiet": True, "grace_ms": TIMEOUT * 100 if self.setting.is_strict else 2000}
         for runtime in runtimes:
-            name, driver = f"{runtime}-{len(self.workers)}", start_driver(runtime, self.board, has_old_code=has_old_code)
-            self.workers[name] = self.stack.enter_context(driver).work(who=name, concurrency=slots, quiet=True, grace_ms=2000)
+            name = f"{runtime}-{len(self.workers)}"
+            driver = start_driver(runtime, self.board, has_old_code=has_old_code, is_strict=is_strict)
+            self.generations[name] = self.generation
+            self.workers[name] = self.stack.enter_context(driver).work(who=name, **options)
 
     def follow(self) -> list[Json]:
         """Returns the jobs that are unfinished when nothing more can happen."""
@@ -114,8 +140,8 @@ class _Batch:
         return bool(self.active)
 
     def gather(self) -> bool:
-        """Takes the new lines and events, and returns whether there were any."""
-        before, events = sum(self.read.values()), []
+        """Takes the new lines and events. Returns whether there was more than a held job has each time that it is offered."""
+        before, events = len(self.facts), []
         while page := self.board.ask(f"events?from={self.cursor}&limit=1000"):
             events += page["events"]
             self.cursor = page["cursor"]
@@ -137,12 +163,12 @@ class _Batch:
             self.active.add(program := self.owners[uuid])
             for event in self.unowned.pop(uuid):
                 program.see_event(event)
-        return bool(events) or before != sum(self.read.values())
+        return before != len(self.facts) or any(event["event"] not in ("CLAIMED", "ABANDONED") for event in events)
 
     def see_line(self, line: Json, worker: str) -> None:
         self.active.add(program := self.program_of(line["at"]))
         self.facts.add((line["event"], line["at"]))
-        if line["event"] in ("began", "compensated"):
+        if line["event"] in ("began", "compensated", "undoes"):
             program.record.labels[line["uuid"]] = line["at"]
         program.see_line(line)
         if line["event"] == "held" and worker not in self.killed:
@@ -153,16 +179,56 @@ class _Batch:
         driver.send("open", name=f"{line['at']}@{line['fence']}", value=is_restored)
 
     def change_workers(self) -> None:
+        assert all(driver.process.poll() is None for driver in self.living), [driver.report() for driver in self.living]
+        if self.setting.is_stopped:
+            self.stop_workers()
+        else:
+            self.kill_workers()
+        self.generation += 1
+        self.post(self.postponed)
+        self.start(self.setting.second, has_old_code=False)
+        self.is_changed, self.active = True, set(self.programs.values())
+
+    def roll_back(self, unfinished: list[Json]) -> None:
+        for each in self.programs.values():
+            if own := [job for job in unfinished if self.program_of(job["details"]["at"]) is each]:
+                each.see_rollback(own)
+        self.stop_workers()
+        self.generation += 1
+        self.start(self.setting.first, has_old_code=True)
+
+    def stop_workers(self) -> None:
+        end = time.monotonic() + TIMEOUT
+        for driver in self.living:
+            driver.process.terminate()
+        for number in itertools.count():
+            if all(driver.process.poll() is not None for driver in self.living):
+                break
+            assert time.monotonic() < end, [driver.report() for driver in self.living]
+            self.gather()
+            for driver in self.living:
+                # It may have ended meanwhile.
+                with suppress(AssertionError, BrokenPipeError):
+                    driver.catch_up()
+            for each in self.programs.values() if number >= _ROUNDS_TO_NOTICE else ():
+                each.see_stop()
+                with suppress(AssertionError, BrokenPipeError):
+                    each.open_gates()
+            time.sleep(_QUIET_PAUSE)
+        for driver in self.living:
+            assert driver.status() == 0, driver.report()
+        self.gather()
+        for each in self.programs.values():
+            each.gates.clear()
+
+    def kill_workers(self) -> None:
         for name, driver in self.workers.items():
-            assert driver.process.poll() is None, driver.report()
             driver.process.kill()
             driver.status()
             self.killed.add(name)
         for each in self.programs.values():
             each.gates.clear()
         self.release_claims_of_killed()
-        self.start(self.setting.second, has_old_code=False)
-        self.is_changed, self.active = True, set(self.programs.values())
 
     def release_claims_of_killed(self) -> None:
         """A session that is short enough to wait for would also expire on a busy machine."""
@@ -180,6 +246,9 @@ class _Batch:
             yield from page["jobs"]
 
     def can_advance(self, job: Json) -> bool:
+        if hold := job.get("held"):
+            is_misfit = self.generation == 1 and self.program_of(job["details"]["at"]).record.plan.change
+            return not is_misfit and hold["count"] < _HOLDS_AT_REST
         if not job.get("suspended"):
             return True
         soon = datetime.now(UTC) + timedelta(hours=1)

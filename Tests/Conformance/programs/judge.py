@@ -3,7 +3,7 @@
 import itertools
 import math
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
 from Conformance.board import ms_between
@@ -22,24 +22,26 @@ class Violation(NamedTuple):
     #: Names the check.
     kind: str
     text: str
+    #: Whether `law` is the number of a rule of strict apps.
+    is_rule: bool = False
+
+    @property
+    def title(self) -> str:
+        return f"{'rule' if self.is_rule else 'law'} {self.law}"
 
 
 Violations = Iterator[Violation]
 
 
 def judge(record: Record) -> list[Violation]:
-    it = _Judge(record)
-    checks = it.trashings, it.outcomes, it.agreement, it.effects, it.late_steps, it.versions, it.waits, it.signals
-    checks += (it.compensation,)
-    # Any other fault can leave a job waiting.
-    return [violation for check in checks for violation in check()] or list(it.endings())
+    return Judge(record).violations()
 
 
-def _is_error(value: str) -> bool:
+def is_error(value: str) -> bool:
     return value in ("failed", "timed_out") or value.startswith("kept:")
 
 
-class _Judge:
+class Judge:
     def __init__(self, record: Record) -> None:
         self.record, self.plan, self.places, self.runs = record, record.plan, record.plan.places, Runs(record)
         self.is_format_5, self.was_cancelled = record.format >= 5, bool(record.lines("cancelled"))
@@ -52,6 +54,11 @@ class _Judge:
             is_noticed = line["value"] == "failed" and self.runs.of(line).is_cancelled and "catch" not in self.given(line)
             if not (is_noticed or self.is_late(line)):
                 self.seen[line["at"]].append(line)
+
+    def violations(self, *more: Callable[[], Violations]) -> list[Violation]:
+        checks = self.trashings, self.outcomes, self.agreement, self.effects, self.late_steps, self.versions, self.waits
+        # Any other fault can leave a job waiting.
+        return [each for check in (*checks, self.signals, self.compensation, *more) for each in check()] or list(self.endings())
 
     def given(self, line: Json) -> Json:
         return self.places[line["at"]].given
@@ -92,8 +99,9 @@ class _Judge:
     def is_rightly_trashed(self, label: str, event: Json) -> bool:
         if not is_cancel(event):
             run = self.runs.ended_by.get(event["position"])
-            errors = [line for line in self.record.lines("saw") if _is_error(line["value"]) and "catch" not in self.given(line)]
-            return any(self.runs.of(line) is run for line in errors + self.record.lines("rejected"))
+            errors = [line for line in self.record.lines("saw") if is_error(line["value"])]
+            passed_on = [line for line in errors if "catch" not in self.given(line) or "rethrow" in self.given(line)]
+            return any(self.runs.of(line) is run for line in passed_on + self.record.lines("rejected"))
         for call in self.plan.calls_above(label):
             if call.given.get("detach") or "key" in call.given:
                 return False
@@ -127,7 +135,8 @@ class _Judge:
                 break
 
     def can_fail(self, given: Json) -> bool:
-        return any(place.given["do"] == "reject" and at.startswith(f"{given['at']}.") for at, place in self.places.items())
+        below = [place.given for at, place in self.places.items() if at.startswith(f"{given['at']}.")]
+        return any(each["do"] == "reject" or "broken" in each for each in below)
 
     def is_possible(self, given: Json, value: str) -> bool:
         match given["do"]:
@@ -272,7 +281,7 @@ class _Judge:
 
     def compensation(self) -> Violations:
         record, root = self.record, self.plan.label
-        trashings, lines = record.history(root, "TRASHED"), record.lines("compensated")
+        trashings, lines = record.history(root, "TRASHED"), record.lines("compensated", f"{root}.hook")
         count = len({line["uuid"] for line in lines})
         if count != len(trashings) * bool(self.plan.program.get("hook")):
             yield Violation(5, "count", f"the job was trashed {len(trashings)} times, and compensated {count} times")

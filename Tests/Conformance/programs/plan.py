@@ -29,6 +29,10 @@ class Plan:
         self.places: dict[str, Place] = {}
         #: For each child, the call that posts it.
         self.children: dict[str, Place] = {}
+        #: For each child's compensation, that child's call.
+        self.hooks: dict[str, Place] = {}
+        #: The instruction that differs in the old code. There is at most one.
+        self.change: Place | None = None
         self._failures: Counter[str] = Counter()
         self.details = {"at": label, "body": self._block(program["body"], label, Place(label, site="s"))}
         #: The label and details of a job that calls the same child.
@@ -83,9 +87,27 @@ class Plan:
             given["job"] = {"at": place.job, "body": self._block(given["job"]["body"], f"{at}.next", onward)}
         elif kind == "call":
             given["job"] = self._child(given["job"], f"{at}.j", place)
+        elif kind == "post":
+            given["job"] = {"at": f"{at}.j", "body": []}
         elif kind == "call_all":
             given["jobs"] = [self._child(job, f"{at}.j{index}", place) for index, job in enumerate(given["jobs"])]
+        if given.get("hook"):
+            given["hook"], self.hooks[f"{at}.hook"] = f"{at}.hook", place
+        if given.keys() & {"was", "renamed", "old"}:
+            given["was"], self.change = self._old_code(given, place), place
         return given
+
+    def _old_code(self, given: Json, place: Place) -> Json:
+        at = f"{given['at']}.was"
+        if "renamed" in given:
+            return given | {"name": f"{given['name']}-was"}
+        if "was" in given:
+            return self._instruction(given["was"] | {"at": at, "name": given["name"]}, replace(place, site=f"{place.site}.was"))
+        # Both races have the same labels for the same waits and sides.
+        old, new = ({key: [given[key][index] for index in given[code]] for key in ("waits", "sides")} for code in ("old", "new"))
+        given |= new
+        self.places[at] = replace(place, given={"do": "first", "at": at, "name": given["name"], **old})
+        return self.places[at].given
 
     def _child(self, job: Json, label: str, call: Place) -> Json:
         self.children[label] = call

@@ -7,6 +7,7 @@ import sys
 import time
 from collections import Counter, defaultdict
 from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
 from typing import NamedTuple
 
 from Conformance.board import leader
@@ -17,9 +18,11 @@ from Conformance.programs.judge import Violation, judge
 from Conformance.programs.record import Record
 from Conformance.programs.settings import RUNTIMES, Setting, setting_for
 from Conformance.programs.shrinker import shrink, size
+from Conformance.programs.strict_generator import generate_strict
+from Conformance.programs.strict_judge import judge_strict
 from Harness.cluster import Cluster
 
-LAWS = range(1, 8)
+_TITLES = [f"law {number}" for number in range(1, 8)], [f"rule {number}" for number in range(1, 10)]
 _BATCH, _CROWD = 200, 24
 
 
@@ -28,14 +31,19 @@ class Failure(NamedTuple):
     record: Record
     violation: Violation
 
+    @property
+    def check(self) -> tuple[str, str]:
+        return self.violation.title, self.violation.kind
+
 
 def failures_of(cluster: Cluster, setting: Setting, programs: list[Json]) -> list[Failure]:
-    return [Failure(setting, record, each) for record in execute(cluster, setting, programs) for each in judge(record)]
+    violations = judge_strict if setting.is_strict else judge
+    return [Failure(setting, record, each) for record in execute(cluster, setting, programs) for each in violations(record)]
 
 
 def programs_for(cluster: Cluster, setting: Setting, seeds: range) -> list[Json]:
-    features = setting.features(cluster)
-    return [crowded(seed) if setting.is_crowded else generate(seed, features) for seed in seeds]
+    features, make = setting.features(cluster), generate_strict if setting.is_strict else generate
+    return [crowded(seed) if setting.is_crowded else make(seed, features) for seed in seeds]
 
 
 def shrunk(cluster: Cluster, failure: Failure) -> Failure:
@@ -44,7 +52,7 @@ def shrunk(cluster: Cluster, failure: Failure) -> Failure:
     def failing(candidates: list[Json]) -> list[Json]:
         # Several copies, since a fault may depend on timing.
         failures = failures_of(cluster, failure.setting, candidates * 3)
-        alike = [each for each in failures if each.violation[:2] == failure.violation[:2]]
+        alike = [each for each in failures if each.check == failure.check]
         found.update((json.dumps(each.record.plan.program), each) for each in alike)
         return [each.record.plan.program for each in alike]
 
@@ -55,7 +63,7 @@ def shrunk(cluster: Cluster, failure: Failure) -> Failure:
 def described(failure: Failure, *, is_full: bool = False) -> str:
     record, violation = failure.record, failure.violation
     program = json.dumps(record.plan.program) if size(record.plan.program) < 2000 else f"seed {record.plan.program['seed']}"
-    lines = [f"law {violation.law} ({violation.kind}) on {failure.setting}: {violation.text}", program]
+    lines = [f"{violation.title} ({violation.kind}) on {failure.setting}: {violation.text}", program]
     if is_full:
         lines += [" ".join(str(line.get(key, "")) for key in ("event", "at", "fence", "value")) for line in record.ledger]
         for event in record.events:
@@ -66,28 +74,41 @@ def described(failure: Failure, *, is_full: bool = False) -> str:
 
 
 def batches(options: argparse.Namespace) -> list[tuple[Setting, range]]:
-    runtimes, seeds = options.languages, range(options.seed, options.seed + options.programs)
-    crowds = runtimes if options.format >= 5 and options.programs >= 200 * len(runtimes) else []
+    seeds = range(options.seed, options.seed + options.programs)
+    count = {"all": 0, "half": len(seeds) // 2, "none": len(seeds)}[options.strict]
+    strict = batches_of(seeds[count:], options, is_strict=True)
+    as_asked = [(replace(setting, is_as_before=options.as_before), part) for setting, part in strict]
+    return batches_of(seeds[:count], options, is_strict=False) + as_asked
+
+
+def batches_of(seeds: range, options: argparse.Namespace, *, is_strict: bool) -> list[tuple[Setting, range]]:
+    runtimes = options.languages
+    crowds = runtimes if options.format >= 5 and len(seeds) >= 200 * len(runtimes) else []
     seeds, others = seeds[: len(seeds) - _CROWD * len(crowds)], seeds[len(seeds) - _CROWD * len(crowds) :]
-    each = min(_BATCH, -(-len(seeds) // (2 * len(runtimes))))
+    each = min(_BATCH, -(-len(seeds) // (2 * len(runtimes)))) or 1
     parts = [seeds[start : start + each] for start in range(0, len(seeds), each)]
-    usual = [(setting_for(number, part[0], runtimes, options.format), part) for number, part in enumerate(parts)]
-    return usual + [(Setting((name,), is_crowded=True), others[index :: len(crowds)]) for index, name in enumerate(crowds)]
+    settings = [setting_for(number, part[0], runtimes, options.format, is_strict=is_strict) for number, part in enumerate(parts)]
+    settings += [Setting((name,), is_crowded=True, is_strict=is_strict) for name in crowds]
+    return list(zip(settings, parts + [others[index :: len(crowds)] for index in range(len(crowds))], strict=True))
 
 
-def print_table(counts: Counter[str], failures: list[Failure]) -> None:
+def print_tables(counts: Counter[str], failures: list[Failure]) -> None:
     broken = defaultdict(set)
     for failure in failures:
-        broken[row_of(failure.setting), failure.violation.law].add(failure.record.plan.program["seed"])
-    print(f"{'runtime':12}{'programs':>9}" + "".join(f"{f'law {law}':>7}" for law in LAWS))
-    for row in [row for row in (*RUNTIMES, "mixed") if counts[row]]:
-        print(f"{row:12}{counts[row]:9}" + "".join(f"{len(broken[row, law]):7}" for law in LAWS))
-    for (law, kind), count in sorted(Counter(failure.violation[:2] for failure in failures).items()):
-        print(f"law {law} ({kind}): {count}")
+        broken[row_of(failure.setting), failure.violation.title].add(failure.record.plan.program["seed"])
+    plain = [*RUNTIMES, "mixed"]
+    strict = [f"{row}, strict" for row in plain]
+    for titles, rows in zip(_TITLES, (plain + strict, strict), strict=True):
+        if rows := [row for row in rows if counts[row]]:
+            print(f"{'runtime':20}{'programs':>9}" + "".join(f"{title:>7}" for title in titles))
+        for row in rows:
+            print(f"{row:20}{counts[row]:9}" + "".join(f"{len(broken[row, title]):7}" for title in titles))
+    for (title, kind), count in sorted(Counter(failure.check for failure in failures).items()):
+        print(f"{title} ({kind}): {count}")
 
 
 def row_of(setting: Setting) -> str:
-    return setting.runtimes[0] if len(setting.runtimes) == 1 else "mixed"
+    return (setting.runtimes[0] if len(setting.runtimes) == 1 else "mixed") + ", strict" * setting.is_strict
 
 
 def start_cluster(format: int) -> Cluster:
@@ -108,9 +129,12 @@ def parsed() -> argparse.Namespace:
     parser.add_argument("--languages", nargs="+", choices=[*RUNTIMES, "python"], default=RUNTIMES, help="python means two")
     parser.add_argument("--seed", type=int, default=1, help="of the first program")
     parser.add_argument("--format", type=int, choices=(4, 5), default=5)
+    parser.add_argument("--strict", choices=("all", "none", "half"), default="half", help="how many programs are strict")
+    parser.add_argument("--as-before", action="store_true", help="run only strict programs, on workers that are not strict")
     parser.add_argument("--no-shrink", action="store_true", help="print an example of each kind of violation, as it was found")
     parser.add_argument("--verbose", action="store_true", help="print each example's ledger, events and log lines")
     options = parser.parse_args()
+    options.strict = "none" if options.format < 5 else "all" if options.as_before else options.strict
     chosen = {*options.languages, *(("threads", "asyncio") if "python" in options.languages else ())}
     options.languages = [runtime for runtime in RUNTIMES if runtime in chosen]
     return options
@@ -121,16 +145,17 @@ def main() -> int:
     counts: Counter[str] = Counter()
     # Batches spend much of their time waiting.
     with start_cluster(options.format) as cluster, ThreadPoolExecutor(8) as pool:
-        work = [(setting, programs_for(cluster, setting, seeds)) for setting, seeds in batches(options)]
+        supported = [(setting.supported(cluster), seeds) for setting, seeds in batches(options)]
+        work = [(setting, programs_for(cluster, setting, seeds)) for setting, seeds in supported]
         for setting, programs in work:
             counts[row_of(setting)] += len(programs)
         failures = [each for found in pool.map(lambda batch: failures_of(cluster, *batch), work) for each in found]
         seconds = time.monotonic() - began
-        print_table(counts, failures)
+        print_tables(counts, failures)
         sys.stdout.flush()
         # The smallest comes last, and stays.
         failures.sort(key=lambda failure: -size(failure.record.plan.program))
-        examples = {failure.violation[: 2 if options.no_shrink else 1]: failure for failure in failures}
+        examples = {failure.check[: 2 if options.no_shrink else 1]: failure for failure in failures}
         chosen = [examples[key] for key in sorted(examples)]
         for failure in chosen if options.no_shrink else pool.map(lambda each: shrunk(cluster, each), chosen):
             print(described(failure, is_full=options.verbose), flush=True)

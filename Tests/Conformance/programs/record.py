@@ -20,6 +20,8 @@ class Record:
     logs: list[str] = field(default_factory=list)
     #: The names of the workers that were killed.
     killed: set[str] = field(default_factory=set)
+    #: For each worker's name: 0 at the start, 1 after the change of workers, and 2 after the rollback.
+    generations: dict[str, int] = field(default_factory=dict)
     #: The labels of the jobs that have not ended.
     unfinished: list[str] = field(default_factory=list)
 

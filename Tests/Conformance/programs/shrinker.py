@@ -7,7 +7,7 @@ from Conformance.programs.generator import Block, Json
 
 _MAX_CANDIDATES = 60
 #: A program is as valid without these.
-_OPTIONAL = ("hook", "after", "copies", "shuffle", "group", "fails")
+_OPTIONAL = ("hook", "after", "copies", "shuffle", "group", "fails", "slow_hook", "setback")
 
 
 def size(program: Json) -> int:
@@ -37,7 +37,7 @@ def _smaller(part: Json) -> Iterator[Json]:
             yield from (part | {key: job} for job in _smaller(value))
         elif key == "times" and value > 1:
             yield from (part | {key: times} for times in (1, value - 1))
-        elif key in ("branches", "sides", "jobs"):
+        elif key in ("branches", "sides", "jobs") and "old" not in part:
             for index, item in enumerate(value):
                 for smaller in _smaller(item) if key == "jobs" else _smaller_blocks(item):
                     yield part | {key: [*value[:index], smaller, *value[index + 1 :]]}

@@ -72,9 +72,10 @@ class Surroundings:
             is_late = time.monotonic() - self._cancelled_at > _MAX_SECONDS_HELD
             self._rounds_since_cancel += _HELD_AFTER_CANCEL if is_late and self._rounds_since_cancel else 1
         if is_changed:
+            self._done.add("changed")
             self._cancel()
             self._follow_trashing()
-        times = {"early", "asked", "late", *self._done} | ({"changed"} if is_changed else set())
+        times = {"early", "asked", "late", *self._done}
         due, self._unsent = self._unsent, []
         for when, uuid, wait in due:
             if when in times:
@@ -90,7 +91,7 @@ class Surroundings:
 
     def give_up_gates(self) -> bool:
         """Lets go of the steps that wait for another branch's wait to end. Returns whether there were any."""
-        hopeless = [gate for gate in self.gates if "until" in self._plan.places[gate[0]["at"]].given]
+        hopeless = [gate for gate in self.gates if "until" in self._given(gate[0])]
         for gate in hopeless:
             self._note("gave_up", at=gate[0]["at"])
             self._open(gate)
@@ -102,8 +103,13 @@ class Surroundings:
             self._note("held_too_long", at=gate[0]["at"])
         gate[1]("restoring" in self._done)
 
+    def _given(self, line: Json) -> Json:
+        """Empty for a line of a compensation."""
+        place = self._plan.places.get(line["at"])
+        return place.given if place else {}
+
     def _may_pass(self, line: Json) -> bool:
-        given = self._plan.places[line["at"]].given
+        given = self._given(line)
         if given["do"] != "step" or self._rounds_since_cancel > _HELD_AFTER_CANCEL:
             return True
         if "until" in given:
@@ -158,7 +164,7 @@ class Surroundings:
             return
         if after != "restore" and program.get("hook") and not record.history(self._hook_label, "CONSUMED"):
             return
-        if after != "restore" and self.is_busy:
+        if (after != "restore" and self.is_busy) or not self._may_restore():
             return
         if after == "purge":
             self._board.ask(f"jobs/{self.root}/purge", {})
@@ -166,9 +172,15 @@ class Surroundings:
             return
         else:
             self._done |= {"restoring", "restored"}
-            action, body = ("restore-steps", {"keep_steps": True}) if program.get("hook") else ("restore", {})
-            self._board.ask(f"jobs/{self.root}/{action}", body)
+            self._restore()
         self._done.add("after")
+
+    def _may_restore(self) -> bool:
+        return True
+
+    def _restore(self) -> None:
+        action, body = ("restore-steps", {"keep_steps": True}) if self._plan.program.get("hook") else ("restore", {})
+        self._board.ask(f"jobs/{self.root}/{action}", body)
 
     def _has_restored_child(self) -> bool:
         """Restores the child that has failed last. Returns whether that has ended, or there is none."""

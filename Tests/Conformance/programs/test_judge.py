@@ -1,70 +1,10 @@
 """Each of the judge's checks can fail, and accepts the nearest history that keeps the laws."""
 
-from datetime import UTC, datetime, timedelta
-
 import pytest
 from Conformance.programs.generator import DAY_MS, call, call_all, generate, parallel, reject, sleep, step, wait
-from Conformance.programs.judge import judge
 from Conformance.programs.plan import Plan
-from Conformance.programs.record import Record
 from Conformance.programs.shrinker import shrink
-
-
-class Story:
-    """Writes the record of the program "p". A job's id is its label, and a line belongs to the latest claim."""
-
-    def __init__(self, *body, format=5, **keys):
-        self.record = Record(Plan({"body": list(body), **keys}, "p"), format)
-        self.seconds = 0
-        self.claim()
-
-    def event(self, kind, job="p", **keys):
-        self.record.labels[job] = job
-        at = (datetime(2030, 1, 1, tzinfo=UTC) + timedelta(seconds=self.seconds)).isoformat()
-        self.record.events.append({"event": kind, "uuid": job, "position": len(self.record.events), "at": at, **keys})
-        return self
-
-    def claim(self, job="p", worker="w"):
-        self.run = {"uuid": job, "fence": len(self.record.events)}
-        return self.event("CLAIMED", job, owner=worker, fence=self.run["fence"])
-
-    def line(self, event, at="p.0", value=""):
-        self.record.ledger.append({"event": event, "at": at, "value": value, **self.run})
-        return self
-
-    def saw(self, value, at="p.0"):
-        return self.line("saw", at, value)
-
-    def did(self, at="p.0"):
-        return self.line("effect", at).saw(f"{at}@1", at)
-
-    def resume(self):
-        return self.event("SUSPENDED").claim()
-
-    def cancel(self):
-        return self.line("cancelling").line("cancelled").event("TRASHED", failure="cancelled")
-
-    def restore(self):
-        return self.event("RESTORED").claim()
-
-    def signal(self, value, at="p.0"):
-        return self.event("SIGNALLED").line("signalled", at, value)
-
-    def compensate(self, names, after=0):
-        self.seconds += after
-        return self.claim("p.hook").line("compensated", "p.hook", names).event("CONSUMED", "p.hook")
-
-    def warn(self, words):
-        self.record.logs.append(f"p: {words}")
-        return self
-
-    def kill(self):
-        self.record.killed.add("w")
-        return self
-
-    @property
-    def verdict(self):
-        return {violation[:2] for violation in judge(self.record)}
+from Conformance.programs.story import Story
 
 
 def test_runs_must_agree():

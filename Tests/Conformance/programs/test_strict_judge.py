@@ -1,0 +1,185 @@
+"""Each of the strict judge's checks can fail, and accepts the nearest history that keeps the rules."""
+
+import pytest
+from Conformance.programs.generator import DAY_MS, call, parallel, reject, sleep, step, wait
+from Conformance.programs.plan import Plan
+from Conformance.programs.story import Story
+from Conformance.programs.strict_generator import CHAIN, generate_strict
+from Conformance.programs.strict_judge import judge_strict
+
+
+class StrictStory(Story):
+    """The worker "w" has the old code, "new" the new code, and "again" the old code after the rollback."""
+
+    def __init__(self, *body, **keys):
+        super().__init__(*body, **keys)
+        self.record.generations = {"w": 0, "new": 1, "again": 2}
+
+    def note(self, event, **keys):
+        self.record.ledger.append({"event": event, **keys})
+        return self
+
+    def tried(self, times=1):
+        for _ in range(times):
+            self.line("tried")
+        return self
+
+    def deploy(self):
+        return self.event("SUSPENDED").claim(worker="new").line("began", "p")
+
+    def roll_back(self, held=("p",)):
+        return self.event("ABANDONED").note("rolled_back", unfinished=["p"], held=held).claim(worker="again")
+
+    @property
+    def verdict(self):
+        return {f"{violation.title} {violation.kind}" for violation in judge_strict(self.record)}
+
+
+def test_a_cancel_excuses_no_step_but_a_kill_does():
+    def story():
+        return StrictStory(step()).cancel().line("effect").restore().did()
+
+    assert story().kill().verdict == set()
+    assert story().verdict == {"law 5 repeated"}
+
+
+def test_an_order_is_not_both_shipped_and_refunded():
+    def story():
+        return StrictStory(step(flaky=1, catch=[step()], rethrow=True)).tried()
+
+    assert story().resume().did().verdict == set()
+    assert story().did("p.0.catch.0").resume().did().verdict == {"rule 1 both"}
+
+
+@pytest.mark.parametrize(("times", "verdict"), [(1, {"rule 1 early error"}), (2, set()), (3, {"rule 2 attempts"})])
+def test_the_handler_gets_the_error_of_the_last_attempt(times, verdict):
+    assert StrictStory(step(flaky=9, attempts=2, catch=[])).tried(times).saw("kept:flaky p.0@0").verdict == verdict
+
+
+def test_attempts_start_again_after_a_restore_and_a_kill_may_lose_one():
+    def story():
+        return StrictStory(step(broken=True, attempts=1)).tried()
+
+    assert story().saw("kept:broken p.0@0").event("TRASHED").restore().tried().verdict == set()
+    assert story().event("ABANDONED").claim(worker="new").tried().kill().verdict == set()
+    assert story().event("ABANDONED").claim(worker="new").tried().verdict == {"rule 2 attempts"}
+
+
+def test_no_strict_job_fails():
+    def failed(story):
+        return story.event("FAILED", failure="boom").verdict
+
+    assert failed(StrictStory(step(broken=True, attempts=1)).tried().saw("kept:broken p.0@0")) == {"rule 1 failure"}
+    assert failed(StrictStory(step(flaky=1)).tried()) == {"rule 2 failure"}
+    assert failed(StrictStory(sleep(1, was=step())).deploy()) == {"rule 3 failure"}
+    assert failed(StrictStory(step())) == {"rule 4 failure"}
+    assert failed(StrictStory(step()).claim(worker="judge")) == set()
+
+
+def test_code_that_does_not_fit_holds_the_job():
+    def story():
+        return StrictStory(step(was=sleep(1)), step()).line("asked", "p.0.was").deploy()
+
+    assert story().roll_back().saw("slept", "p.0.was").did("p.1").verdict == set()
+    assert story().verdict == story().roll_back(held=[]).verdict == {"rule 3 not held"}
+    assert story().line("effect").roll_back().verdict == {"rule 3 effect"}
+    assert story().event("TRASHED").verdict == {"law 1 trashed", "rule 3 trashed"}
+
+
+def test_code_that_fits_holds_no_job():
+    assert StrictStory(step(was=sleep(1))).deploy().did().verdict == set()
+    assert StrictStory(step(was=sleep(1))).deploy().roll_back().verdict == {"rule 3 held"}
+    assert StrictStory(step()).deploy().roll_back().verdict == {"rule 3 held"}
+
+
+def test_a_changed_race_holds_only_the_jobs_that_have_not_passed_it():
+    def story():
+        waits = [wait("asked", signal="a"), sleep(DAY_MS), sleep(0)]
+        race = {"do": "first", "waits": waits, "sides": [[step()]] * 3, "old": [0, 1], "new": [2, 0, 1]}
+        return StrictStory(race).line("asked", "p.0.was")
+
+    def passed():
+        return story().saw("a/0", "p.0.w.0").saw("0", "p.0.was").did("p.0.s0.0").deploy()
+
+    assert story().deploy().roll_back().verdict == passed().saw("a/0", "p.0.w.0").saw("1").verdict == set()
+    assert story().deploy().verdict == {"rule 3 not held"}
+    assert passed().roll_back().verdict == passed().saw("slept", "p.0.w.2").verdict == {"rule 3 passed race"}
+
+
+@pytest.mark.parametrize(("steps", "verdict"), [(1, set()), (1 + CHAIN, {"rule 4 went on"})])
+def test_a_stopping_worker_does_not_go_on(steps, verdict):
+    story = StrictStory(*[step()] * (1 + CHAIN)).note("held_at_stop", at="p.0", fence=0)
+    for index in range(1 + CHAIN):
+        (story.event("ABANDONED").claim(worker="new") if index == steps else story).did(f"p.{index}")
+    assert story.verdict == verdict
+
+
+def test_no_worker_guesses():
+    assert StrictStory(step()).warn("ambiguous").verdict == {"rule 5 guess"}
+
+
+def test_a_post_is_made_once():
+    def story(ending):
+        return StrictStory({"do": "post"}).event(ending).claim("one").line("began", "p.0.j")
+
+    assert story("SUSPENDED").verdict == story("ABANDONED").kill().claim("two").line("began", "p.0.j").verdict == set()
+    assert story("SUSPENDED").claim("two").line("began", "p.0.j").verdict == {"rule 6 posts"}
+
+
+def test_limits_follow_the_code():
+    def verdict(event, failures=0, max_run=None):
+        return StrictStory().event(event).note("limits", at="p", failures=failures, max_run=max_run).verdict
+
+    assert verdict("CONTINUED") == verdict("SUSPENDED", failures=1) == set()
+    assert verdict("CONTINUED", failures=1) == {"rule 7 counts"}
+    assert verdict("SUSPENDED", max_run=1000) == {"rule 7 timeout"}
+
+
+def test_a_restore_does_not_ship_a_refunded_order():
+    def story():
+        order = step(broken=True, attempts=1, catch=[step()], rethrow=True)
+        return StrictStory(order).tried().saw("kept:broken p.0@0").did("p.0.catch.0").event("TRASHED")
+
+    assert story().note("refused").restore().saw("kept:broken p.0@0").event("TRASHED").verdict == set()
+    assert story().note("accepted").verdict == {"rule 8 not refused"}
+    assert story().note("refused").restore().did().verdict == {"law 6 handled", "rule 8 both"}
+
+
+def test_one_restore_reopens_all_that_failed_side_by_side():
+    def story():
+        return StrictStory(parallel(*[[call(reject(once=True))]] * 2)).saw("failed", "p.0.b0.0").event("TRASHED")
+
+    def restored():
+        return story().note("gathered").note("accepted").restore().saw("p.0.b0.0.j", "p.0.b0.0")
+
+    assert restored().saw("p.0.b1.0.j", "p.0.b1.0").verdict == story().note("refused").verdict == set()
+    assert restored().saw("failed", "p.0.b1.0").verdict == {"rule 8 not reopened"}
+    assert story().note("gathered").note("refused").verdict == {"rule 8 refused"}
+
+
+def test_a_child_is_compensated_before_its_next_try():
+    def story():
+        retried = StrictStory(call(reject(), hook=True, catch=[call()])).event("SUSPENDED")
+        return retried.claim("p.0.j").line("rejected", "p.0.j.0").event("TRASHED", "p.0.j")
+
+    def compensated(story):
+        return story.claim("p.0.hook").line("compensated", "p.0.hook").event("CONSUMED", "p.0.hook")
+
+    assert compensated(story()).claim("p.0.catch.0.j").verdict == set()
+    assert compensated(story().claim("p.0.catch.0.j")).verdict == {"rule 9 too early"}
+    assert story().verdict == {"law 5 count"}
+
+
+@pytest.mark.parametrize(("state", "verdict"), [("done", set()), ("failed", {"rule 9 late result"})])
+def test_a_compensation_sees_a_child_that_finished_despite_the_cancel(state, verdict):
+    story = StrictStory(call(step(hold=True, cancel=True)), hook=True).event("SUSPENDED").claim("p.0.j").cancel()
+    story.event("TRASHED", "p.0.j", failure="cancelled").line("effect", "p.0.j.0")
+    assert story.compensate("p.0").line("undoes", "p.hook", f"p.0={state}").verdict == verdict
+
+
+def test_strict_programs_have_all_their_keys_and_none_that_needs_a_guess():
+    features = frozenset({"format 5", "first", "continue", "version", "remedy", "identical waits", "rollback", "stop"})
+    plans = [Plan(generate_strict(seed, features), "p") for seed in range(300)]
+    keys = {key for plan in plans for place in plan.places.values() for key in place.given}
+    assert keys >= {"flaky", "broken", "rethrow", "was", "renamed", "old", "stop", "slow_hook", "together"}
+    assert not keys & {"fails", "keep", "remedy", "identical"}
