@@ -294,7 +294,8 @@ class Judge:
         effects = [line for line in record.lines("effect") if self.places[line["at"]].job == root]
         before = [line for line in effects if begun < self.runs.of(line).position < trashed]
         charged = {line["at"] for line in before if not self.is_excused(line)}
-        later = {line["at"] for line in effects} - {line["at"] for line in before}
+        failed = [line for line in record.lines("tried") if self.runs.of(line).position < trashed]
+        later = {line["at"] for line in effects} - {line["at"] for line in before + failed}
         for line in lines:
             names = set(line["value"].split(","))
             if charged - names:

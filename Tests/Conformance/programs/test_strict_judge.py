@@ -177,6 +177,11 @@ def test_a_compensation_sees_a_child_that_finished_despite_the_cancel(state, ver
     assert story.compensate("p.0").line("undoes", "p.hook", f"p.0={state}").verdict == verdict
 
 
+def test_a_compensation_may_see_the_error_of_a_step_that_succeeds_after_a_restore():
+    story = StrictStory(step(broken=True, attempts=1), hook=True).tried().saw("kept:broken p.0@0").event("TRASHED")
+    assert story.compensate("p.0").restore().did().verdict == set()
+
+
 def test_strict_programs_have_all_their_keys_and_none_that_needs_a_guess():
     features = frozenset({"format 5", "first", "continue", "version", "remedy", "identical waits", "rollback", "stop"})
     plans = [Plan(generate_strict(seed, features), "p") for seed in range(300)]
