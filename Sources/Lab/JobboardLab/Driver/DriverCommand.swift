@@ -24,9 +24,10 @@ struct DriverCommand: AsyncParsableCommand {
         let logger = Logger(label: "driver", factory: { StreamLogHandler.standardError(label: $0) })
         let (workers, start) = AsyncStream.makeStream(of: JobboardWorker.self)
         let requests = DriverRequests(client: client, logger: logger, workers: start)
+        // They stop in reverse order, so that the harness can still open the gates of a stopping worker.
         let services: [ServiceGroupConfiguration.ServiceConfiguration] = [
-            .init(service: Working(workers: workers)),
             .init(service: Reading(requests: requests), successTerminationBehavior: .gracefullyShutdownGroup),
+            .init(service: Working(workers: workers)),
         ]
         var failure: (any Error)?
         do {
