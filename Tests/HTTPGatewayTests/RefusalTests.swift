@@ -7,7 +7,7 @@ import WireFormat
 
 /// What routes refuse, over real HTTP.
 @Suite(.alone, .timeLimit(.minutes(5))) struct RefusalTests {
-    private static let id = "0192f0c1-2f7a-4c3e-9d7b-5a1e0b6c4d21"
+    static let id = "0192f0c1-2f7a-4c3e-9d7b-5a1e0b6c4d21"
     /// Of no session.
     private static let token = "0123456789abcdef0123456789abcdef"
 

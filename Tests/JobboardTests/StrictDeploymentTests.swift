@@ -109,11 +109,10 @@ import WireFormat
         #expect(try await bench.run(id, for: hour, worker).state == .complete)
     }
 
-    @Test(arguments: [false, true])
-    func `a race that the job has passed keeps its winner, also in a loop`(isStrict: Bool) async throws {
+    @Test func `a race that the job has passed keeps its winner, also in a loop`() async throws {
         let id = try await bench.post()
         func deploy(_ signals: [String]) -> JobboardWorker {
-            let worker = JobboardWorker(board: board, name: "w", configuration: .init(strict: isStrict))
+            let worker = JobboardWorker(board: board, name: "w", configuration: .init(strict: true))
             worker.register("flow", Int.self) { (_: Int, context: Context) -> [String] in
                 var winners: [String] = []
                 for round in 1...2 {

@@ -36,7 +36,7 @@ struct DocumentTests {
             #expect(expected != nil, "ARCHITECTURE has a row for \(name), and Package.swift no such target")
             #expect(Set(named).subtracting(["–", ""]) == expected ?? [], "the imports of \(name)")
         }
-        let examples = ["HelloJobboard", "DocumentationSnippets"]
+        let examples = ["HelloJobboard", "SubscriptionExample", "DocumentationSnippets"]
         let missing = Set(targets.keys).subtracting(rows.compactMap { $0[0].quoted.first }).subtracting(examples)
         #expect(missing.isEmpty, "ARCHITECTURE's table of modules lacks a row")
     }

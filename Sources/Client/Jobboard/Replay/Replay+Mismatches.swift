@@ -34,13 +34,13 @@ extension Replay {
         throw mismatch("step '\(name)' has called \(recorded.count) children, but the code now calls \(calls.count)")
     }
 
-    /// A quota, or the size of a request, may have let an earlier run call only some of the children. That run left a mark,
-    /// unless it wasn't strict.
+    /// A quota, or the size of a request, may have let an earlier run call only some of the children. A strict Swift run
+    /// leaves a mark then, but other libraries and a restore from one of the children don't.
     private func isCalledInParts(_ name: String, _ recorded: [JobStep], of calls: [NewStep]) -> Bool {
         guard recorded.count < calls.count else { return false }
-        if let mark = claim[SuspensionPlan.mark(ofParts: name)] { return mark.value.elementsEqual("\(calls.count)".utf8) }
+        if let mark = claim[SuspensionPlan.mark(ofParts: name)], mark.value.elementsEqual("\(calls.count)".utf8) { return true }
         let digests = Set(calls.map(\.digest) + [0])
-        return !claim.isBegunStrictly && recorded.allSatisfy { digests.contains($0.digest) && !claim.steps.hasPassed($0) }
+        return recorded.allSatisfy { digests.contains($0.digest) && !claim.steps.hasPassed($0) }
     }
 
     /// A race that the job has passed may change, since it keeps its winner.

@@ -125,7 +125,8 @@ extension Replay {
         var names = waitNames.take() ?? WaitNames(claim.steps)
         let choice = names.take(
             name, for: wanted, isRace: isRace, branch: digest, isConcurrent: branches.isConcurrent,
-            mayTakeRenamed: isRace ? !branches.isConcurrent : isOfRoot)
+            // Without strict, the recorded race may be another one of this name, in the handling of an error that has passed.
+            mayTakeRenamed: isRace ? strict != nil && !branches.isConcurrent : isOfRoot)
         waitNames = names
         if isRace, branch == branches.root, names.renamed.contains(Array(name.utf8)) { digest = WaitNames.digestAfterRenaming }
         if isOfRoot {

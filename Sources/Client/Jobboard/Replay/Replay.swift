@@ -14,13 +14,10 @@ struct Replay: Sendable {
         let hasRaces: Bool
         /// The names of the versions whose new path the job has taken.
         let trueVersions: [[UInt8]]
-        /// Whether strict runs have recorded steps of the job.
-        let isBegunStrictly: Bool
         private var offsets: [[UInt8]: Int] = [:]
 
         init(_ values: JobWorkflow.Values, hasRaces: Bool) {
             steps = values.steps
-            isBegunStrictly = values.strictness != .off
             self.hasRaces = hasRaces
             trueVersions = steps.filter(\.isTrueVersion).map { Array($0.name.utf8) }
             for (offset, step) in steps.enumerated() { offsets[Array(step.name.utf8)] = offset }

@@ -42,7 +42,7 @@ extension ScriptRun {
     func settled(calls: [NewStep], under list: String? = nil, childBoard: String?) async throws -> [JobStep] {
         var job = try await beginWaiting(calls.first?.name, using: list == nil ? calls.map(\.name) : [])
         if let name = list ?? calls.first?.name { try require(name, toBe: list == nil ? .call : .callAll, in: job) }
-        if let list { try requireFit(job.stepList.misfit(ofCalls: calls, under: list, isStrict: job.strictness != .off)) }
+        if let list { try requireFit(job.stepList.misfit(ofCalls: calls, under: list)) }
         let wanted = list.map { job.stepList.placing(calls, under: $0) } ?? calls
         try requireUnused(wanted.map(\.name))
         if let mismatch = job.stepList.mismatch(among: wanted) { Console.warn("job \(id): \(mismatch)") }

@@ -40,13 +40,13 @@ extension StepList {
         NewStep("$retry#parts:\(start(of: name))", .value(Array("\(count)".utf8)))
     }
 
-    /// `isStrict`: strict runs have recorded the job's steps. Others leave no mark.
-    func misfit(ofCalls calls: [NewStep], under name: String, isStrict: Bool) -> String? {
+    /// A list that the job hasn't passed may be longer than its record, since the libraries and a restore leave no mark.
+    func misfit(ofCalls calls: [NewStep], under name: String) -> String? {
         let (recorded, mark) = (members(of: name), Self.markOfParts(of: name, count: calls.count))
         guard let last = recorded.last, recorded.count != calls.count, self[named: mark.name]?.value != mark.value else {
             return nil
         }
-        guard isStrict || recorded.count > calls.count || hasGoneOn(after: last) else { return nil }
+        guard recorded.count > calls.count || hasGoneOn(after: last) else { return nil }
         return "call-all '\(name)' has called \(recorded.count) children, but the script now has \(calls.count)"
     }
 
