@@ -15,17 +15,13 @@ struct WorkCommand: AsyncParsableCommand {
             The command gets the job's details on its standard input, and its uuid in JOBBOARD_JOB. Exit code 0 consumes the \
             job; any other is a failure. If the claim is lost, the command gets SIGTERM, and SIGKILL five seconds later.
 
-            On SIGTERM or SIGINT, the worker stops its commands in the same way, and abandons their jobs without a failure.
-
-            With --strict, which new workflows should use, a script's steps have their own attempts, and a script that doesn't \
-            fit a job's steps holds the job. --check finds such jobs beforehand, and exits with 1 if there are any. It runs no \
-            step and blocks the writes of 'jobboard', but the code between the steps does run.
+            On SIGTERM or SIGINT, the worker stops its commands in the same way, and abandons their jobs without a failure. \
+            Use --strict for workflows. --check runs the code between steps, but no step.
 
             Examples:
               jobboard work --who worker-1 -- ./resize.sh
               jobboard work --who worker-2 -n 8 --name send-email -- \\
                 sh -c 'jq -r .to | xargs ./send'
-              jobboard work --check --name order -- ./order.sh
 
             Manual: Docs/CommandLine.md#work, Docs/Commands/Workers.md#jobboard-work
             """)
