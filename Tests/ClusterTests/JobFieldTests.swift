@@ -11,6 +11,7 @@ import WireFormat
     let kin = ["parents", "parent_group", "after_unknown_group", "posted_by"]
     let progress = [
         "steps", "signals", "suspended", "called_by", "on_trash_job", "omitted_steps", "lost_signals", "overcome_failures",
+        "strict", "held",
     ]
 
     @Test func `the table has every stored property of a new job and of a job`() {
@@ -40,6 +41,7 @@ import WireFormat
             "hookJob": ["on_trash_job"], "omitted": ["omitted_steps"], "overcome": ["overcome_failures"], "rank": [],
             "needsRaces": [], "movedResultBytes": [], "referencedBytes": [],
             "cancelledRun": [], "undone": [], "ownerSeesRaces": ["steps_version"],
+            "ownerKnowsStrict": ["steps_version"], "strictness": ["strict", "held"],
             "isFailureLimitDefault": ["max_failures_is_default"], "isMaxFailuresDefault": ["max_failures_is_default"],
         ]
         let names = values.flatMap { Mirror(reflecting: $0).children.compactMap(\.label) }
@@ -67,6 +69,7 @@ import WireFormat
             try await fillTheBoardsFields(&interfaces)
             try await fillTheWorkflowsFields(&interfaces)
             try await fillTheFieldsOfFormatFive(&interfaces)
+            try await fillTheStrictFields(&interfaces)
             // The mark needs a loss, which Tests/FlowTests/test_lost_ranges.py makes. WorkflowRouteTests has the other two.
             let elsewhere = ["may_be_outdated", "steps_version", "warnings"]
             #expect(interfaces.keysWithValues == Set(JobField.outputs.map(\.key)).subtracting(elsewhere))
@@ -113,6 +116,16 @@ import WireFormat
         let flow = client.flowControl(board: board)
         try await flow.set(Schedule("yearly", .cron("@yearly"), job: NewJob("n")))
         _ = try await interfaces.read(flow.runSchedule("yearly").id, on: board)
+    }
+
+    private func fillTheStrictFields(_ interfaces: inout Interfaces) async throws {
+        let client = interfaces.client
+        let job = try await client.post(NewJob("order"), board: "strict").job
+        _ = try await client.claim(job.id, worker: "ann", board: "strict")
+        var want = StepRequest(ClaimCredential(board: "strict", job: job.id, who: "ann"), steps: [])
+        (want.isStrict, want.hold) = (true, "changed")
+        _ = try await client.perform(.record(want))
+        #expect(try await interfaces.read(job.id, on: "strict").job.hold?.reason == "changed")
     }
 
     private func fillTheWorkflowsFields(_ interfaces: inout Interfaces) async throws {

@@ -179,6 +179,8 @@ struct ReferenceBoard {
                 facts[job] = ((facts[job]?.lost ?? 0) + 1, facts[job]?.place)
             }
             if event.kind == .consumed { gone.insert(job) }
+            // A strict job starts its counts again.
+            if event.kind == .continued, state.machine.job(job, on: event.board)?.strictness != .off { facts[job]?.lost = 0 }
             // An owner gives no other reason when it abandons a job.
             if event.kind == .abandoned, let reason = event.failure {
                 coverage.add(reason == JobEvent.unstarted ? .unstartedAbandons : .claimsReleased)

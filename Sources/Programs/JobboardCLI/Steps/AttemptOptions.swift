@@ -26,7 +26,7 @@ struct AttemptOptions: ParsableArguments {
     @Option(help: ArgumentHelp("With strict: don't retry after these exit codes, such as 3,4.", valueName: "numbers"))
     var rejectOn: NumberList?
 
-    @Option(help: ArgumentHelp("How long a stopped attempt has to end.", valueName: "duration", visibility: .hidden))
+    @Option(help: ArgumentHelp("With strict: hold the job if a stopped attempt lasts this much longer.", valueName: "duration"))
     var grace: Duration = .seconds(60)
 
     var areGiven: Bool { attempts != nil || backoff != nil || maxRun != nil || rejectOn != nil }
