@@ -113,6 +113,11 @@ def _without_exchanges(hello):
     return _without_last_extension(hello, len(hello) - 2) if hello.endswith(b"\x05\x00") else hello
 
 
+def _without_strict(hello):
+    """Since 0.6.0, the last one is for the requests of strict workers."""
+    return _without_last_extension(hello, len(hello) - 2) if hello.endswith(b"\x07\x00") else hello
+
+
 def _without_hints(hello):
     """Since 0.5.0, another follows, for the requests of format 5."""
     return _without_last_extension(hello, len(hello) - 2) if hello.endswith(b"\x06\x00") else hello
@@ -128,6 +133,7 @@ def _without_last_extension(hello, start):
 def described(body, data_format=2):
     """A node's frame without what varies: times, ports, measurements and the wording of errors."""
     if body.startswith(_HELLO):
+        body = _without_strict(body)
         plain = _without_exchanges(earlier := _without_hints(body))
         hello = {"number": "hello", "body": _text(_without_history(plain, data_format))}
         hello |= {"knows exchanges": plain != earlier} if data_format >= 4 else {}

@@ -7,7 +7,7 @@ import math
 import random
 import time
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any, TypedDict, cast
 
 from jobboard._core import values
@@ -118,7 +118,8 @@ class Rules:
     retry_on: tuple[type[BaseException], ...] | None = None
     reject_on: tuple[type[BaseException], ...] = ()
     convert: bool = False
-    strict: bool = False
+    #: Left out of the text, which is part of the released signature of `Task`.
+    strict: bool = field(default=False, repr=False)
 
     @staticmethod
     def take(options: dict[str, Any], convert: bool = False, strict: bool = False) -> Rules:
