@@ -288,10 +288,7 @@ class Judge:
         if not self.is_format_5 or len(trashings) != 1 or not lines:
             return
         trashed = trashings[0]["position"]
-        # A restore unlinks the job from its compensation, which then doesn't hear of the end of a child's run.
-        cancelled_runs = [each for each in record.events if is_cancel(each) and each["position"] in self.runs.ended_by]
-        is_excused = record.lines("held_too_long") or (len(cancelled_runs) > 1 and record.history(root, "RESTORED"))
-        if self.has_waited_out_bound() and not (self.runs.ended_by[trashed].is_cut_off or is_excused):
+        if self.has_waited_out_bound() and not (self.runs.ended_by[trashed].is_cut_off or record.lines("held_too_long")):
             yield Violation(5, "unreported end", "the compensation waited out the bound, although the worker was alive")
         begun = max((each["position"] for each in record.history(root, "CONTINUED") if each["position"] < trashed), default=-1)
         effects = [line for line in record.lines("effect") if self.places[line["at"]].job == root]
