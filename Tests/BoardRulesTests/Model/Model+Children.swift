@@ -124,7 +124,7 @@ extension Model {
 
     func restore(_ item: Item, _ reset: StepReset) throws {
         if case .fromStep(let name) = reset { try require(item.run.entry(name) != nil, else: .invalidArgument) }
-        unfinishedHook(of: item)?.run.fifth.undone = item.run.entries.map(\.name)
+        if let hook = unfinishedHook(of: item) { leaveSteps(of: item, to: hook) }
         if reset != .keepSteps { item.run.fifth.cancelled?.isReset = true }
         switch reset {
         case .keepSteps: break

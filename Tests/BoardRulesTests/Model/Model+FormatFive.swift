@@ -19,6 +19,8 @@ extension Model {
         var cancelled: Cancelled?
         /// The names of the steps that a hook's job keeps.
         var undone: [String]?
+        /// Format 6: in a job that was restored while children were at work, its hook's jobs, each with those children.
+        var earlierHooks: [(job: Item, children: [Item])] = []
     }
 
     // MARK: Recording
@@ -168,28 +170,39 @@ extension Model {
         if item.delayedUntil == run.until { rearrange(item, delayedUntil: now) }
         for case let hook? in [hook, unfinishedHook(of: item)] where hook.delayedUntil == run.until { reschedule(hook, of: item) }
         for job in sequence(first: item, next: { $0.run.caller?.goneAs == nil ? $0.run.caller : nil }) {
-            guard let hook = unfinishedHook(of: job), hook.delayedUntil == hook.postedAt + limits.windUpMilliseconds else {
-                continue
+            for case let hook? in job.run.fifth.earlierHooks.map(\.job) + [unfinishedHook(of: job)]
+            where hook.goneAs == nil && hook.delayedUntil == hook.postedAt + limits.windUpMilliseconds {
+                reschedule(hook, of: job)
             }
-            reschedule(hook, of: job)
         }
+    }
+
+    func leaveSteps(of item: Item, to hook: Item) {
+        hook.run.fifth.undone = item.run.entries.map(\.name)
+        guard format >= .six, hasRunsBelow(item) else { return }
+        let unfinished = item.run.fifth.earlierHooks.filter { $0.job.goneAs == nil }
+        item.run.fifth.earlierHooks = (unfinished + [(hook, unfinishedChildren(of: item))]).suffix(HookJobs.maxEarlier)
     }
 
     private func reschedule(_ hook: Item, of item: Item) {
         let own = hook.postedAt + Int64(item.run.hook?.delayMilliseconds ?? 0)
-        let moment = max(own, endOfRuns(before: item, hookPostedAt: hook.postedAt) ?? 0)
+        let kept = item.run.fifth.earlierHooks.first { $0.job === hook }?.children
+        let moment = max(own, endOfRuns(before: item, hookPostedAt: hook.postedAt, kept: kept) ?? 0)
         if moment != hook.delayedUntil { rearrange(hook, delayedUntil: moment) }
     }
 
-    func endOfRuns(before item: Item, hookPostedAt start: Int64) -> Int64? {
-        hasRunsBelow(item) ? start + limits.windUpMilliseconds : unendedRun(of: item)?.until
+    func endOfRuns(before item: Item, hookPostedAt start: Int64, kept: [Item]? = nil) -> Int64? {
+        hasRunsBelow(item, among: kept, isRestored: kept != nil) ? start + limits.windUpMilliseconds : unendedRun(of: item)?.until
     }
 
-    private func hasRunsBelow(_ item: Item) -> Bool {
+    private func unfinishedChildren(of item: Item) -> [Item] { item.run.entries.filter { $0.state != .done }.compactMap(\.child) }
+
+    private func hasRunsBelow(_ item: Item, among kept: [Item]? = nil, isRestored: Bool = false) -> Bool {
         let others = boards.flatMap(\.items).filter { $0.isOnBoard && $0 !== item }.flatMap(\.run.pending)
-        return item.run.entries.filter { $0.state != .done }.compactMap(\.child).contains { child in
+        return (kept ?? unfinishedChildren(of: item)).contains { child in
             child.goneAs == nil && child.run.caller === item && !child.run.isDetached && !others.contains { $0.child === child }
-                && (child.claim?.seesRaces == true || unendedRun(of: child) != nil || hasRunsBelow(child))
+                && (child.claim?.seesRaces == true && !(isRestored && item.state != .trashed) || unendedRun(of: child) != nil
+                    || hasRunsBelow(child, isRestored: isRestored))
         }
     }
 

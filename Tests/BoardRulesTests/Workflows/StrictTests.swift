@@ -151,6 +151,29 @@ import Testing
         try board.restart()
     }
 
+    @Test(arguments: [StepReset.keepSteps, .afresh], [1, 2])
+    mutating func `on_trash hears of a child's end although the caller is restored first`(reset: StepReset, cancels: Int) throws {
+        board.post(newJob(1) { $0.onTrash = newJob(0, "refund") })
+        #expect(record(.call(2), waits: true).error == nil && board.start(2, stepSupport: .strict) != nil)
+        var hooks: [JobID] = []
+        for _ in 0..<cancels {
+            _ = board.runAndCheck(.cancel(board: "default", job: jobID(1)))
+            board.wait(1)
+            hooks.append(try #require(board[1]?.onTrashJob))
+            #expect(board.restore(1, reset).error == nil)
+            try board.restart()
+        }
+        let reasons = { [hooks] (board: BoardFixture) in
+            Explainer(board.machine).explain(hooks[0], on: "default")?.reasons.map(\.kind) ?? []
+        }
+        #expect(reasons(board) == [.cancelledRun])
+        #expect(board.runAndCheck(.workflow(.windUp(board.owner(2), steps: [], hasEnded: true, result: [52]))).error == nil)
+        try board.restart()
+        #expect(Set(claims(with: .strict)) == Set(hooks.map(\.low) + [1]))
+        let seen = hooks.map { board.machine.parents(of: $0, on: "default")?.first?.steps.map(\.summary) }
+        #expect(seen[0] == ["c2 done 4"] && !seen.dropFirst().contains(["c2 done 4"]))
+    }
+
     @Test mutating func `a restore waits for a strict run that was cancelled in its first step`() {
         board.start(1, stepSupport: .strict)
         _ = board.runAndCheck(.cancel(board: "default", job: jobID(1)))

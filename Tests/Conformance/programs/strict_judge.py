@@ -202,8 +202,7 @@ class _StrictJudge(Judge):
     def late_results(self) -> Violations:
         """The root's compensation must see the result of a child whose last step has had its effect."""
         views = self.record.lines("undoes", f"{self.plan.label}.hook")
-        # A caller that is restored before then calls its child again.
-        if not views or self.is_after_restore(views[0]):
+        if not views:
             return
         for at, given in self.instructions("cancel"):
             call = self.plan.children.get(self.places[at].job)

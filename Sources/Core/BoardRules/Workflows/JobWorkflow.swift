@@ -8,8 +8,7 @@ package final class JobWorkflow: Sendable, Equatable {
         package var caller: JobCaller?
         /// Posted when the job is trashed. Its id means nothing.
         package var hook: NewJob?
-        /// The job that the hook has posted since the last restore. A post that names one makes a job whose hook won't fire.
-        package var hookJob: JobID?
+        package var hookJobs = HookJobs()
         /// The job has suspended, or has recorded a sleep, a wait or a call. It then counts as running between its claims.
         package var hasWaited = false
         /// Only in a list: the number of steps and signals that the job has, if its checkpoint doesn't show them all.
@@ -30,6 +29,11 @@ package final class JobWorkflow: Sendable, Equatable {
         package var strictness = Strictness.off
 
         package init() {}
+
+        package var hookJob: JobID? {
+            get { hookJobs.current }
+            set { hookJobs.current = newValue }
+        }
 
         /// What counts towards `BoardLimits.steps` and `BoardLimits.stepBytes`.
         package var entryCount: Int { steps.count + inbox.count }
@@ -69,6 +73,7 @@ package final class JobWorkflow: Sendable, Equatable {
             + (values.hook.map { StateCost.job + $0.textBytes } ?? 0) + values.undoneBytes
             + (values.cancelledRun.map { StateCost.parent + $0.owner.utf8.count } ?? 0)
             + (values.strictness.hold.map { StateCost.parent + $0.reason.utf8.count } ?? 0)
+            + values.hookJobs.earlier.count * StateCost.parent
     }
 
     package static func changing(_ workflow: JobWorkflow?, _ change: (inout Values) -> Void) -> JobWorkflow? {

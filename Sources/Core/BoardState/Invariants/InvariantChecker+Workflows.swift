@@ -83,6 +83,7 @@ extension Mixer {
             combine(hold.since)
             combine(UInt64(hold.count))
         }
+        for id in values.hookJobs.earlier { combine(id) }
         if let undone = values.undone { combine(UInt64(undone.count)) }
         for step in values.undone ?? [] { combine(step) }
         guard let run = values.cancelledRun else { return }

@@ -21,7 +21,7 @@ extension BoardRestorer {
         try require(Set(values.steps.map { Array($0.name.utf8) }).count == values.steps.count, "\(job.id) has a step twice")
         for step in values.steps { try require(isPossible(step), "\(job.id) has an impossible step") }
         try checkFormatFive(of: job, values)
-        let isKnown = values.strictness == .off || machine.format.has(.strictRules)
+        let isKnown = values.strictness == .off && values.hookJobs.earlier.isEmpty || machine.format.has(.strictRules)
         let fits = values.strictness.hold?.reason.utf8.count ?? 0 <= limits.failureBytes
         try require(isKnown && fits && values.isStrictnessSound(in: job.state), "\(job.id) has an impossible hold or attempt")
         if let caller = values.caller {

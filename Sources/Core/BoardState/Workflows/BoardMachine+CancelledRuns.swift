@@ -40,37 +40,41 @@ extension BoardMachine {
     /// Whether the job's delay is there for a cancelled run: its own, its parent's, or one below its parent.
     func waitsForCancelledRun(_ slot: Slot) -> Bool {
         let parent = slots[slot].extras?.values.parents?.poster.flatMap { slots.find($0.id, on: slots[slot].board) }
-        if let parent, heldHookJob(of: parent) == slot, hasRunsBelow(parent) { return true }
+        if let parent, heldHookJobs(of: parent).contains(slot), hasRunsBelow(parent, for: slot) { return true }
         return [slot, parent].contains { $0.flatMap(unendedRun).map { $0.until == slots[slot].notBefore } == true }
     }
 
     /// Until when the job's compensation, posted at `start`, must wait for runs; nil if it needn't.
-    func endOfRuns(before slot: Slot, hookPostedAt start: JobTimestamp) -> JobTimestamp? {
-        hasRunsBelow(slot) ? start.adding(milliseconds: limits.windUpMilliseconds) : unendedRun(of: slot)?.until
+    func endOfRuns(before slot: Slot, hookPostedAt start: JobTimestamp, as hook: Slot? = nil) -> JobTimestamp? {
+        hasRunsBelow(slot, for: hook) ? start.adding(milliseconds: limits.windUpMilliseconds) : unendedRun(of: slot)?.until
     }
 
     /// Whether a child that is cancelled with the job, or a child of such a child, may still be at work.
-    private func hasRunsBelow(_ slot: Slot) -> Bool {
+    func hasRunsBelow(_ slot: Slot, for hook: Slot? = nil) -> Bool {
+        // An earlier hook undoes the steps that it has kept, and doesn't wait for what has begun since the restore.
+        let earlier = hook.flatMap { earlierHookJobs(of: slot).contains($0) ? slots[$0].workflow?.values.undone : nil }
         var (callers, left) = ([slot], limits.steps + limits.pageScan)
         while let caller = callers.popLast(), left > 0 {
-            let steps = slots[caller].steps
+            let steps = caller == slot ? earlier.map { StepList($0) } ?? slots[caller].steps : slots[caller].steps
             guard !steps.arePlain else { continue }
             left -= steps.count
             for step in steps where step.state != .done {
                 guard let child = step.child.flatMap(self.slot(of:)), calls.isOnlyCalled(child, by: caller, in: slots) else {
                     continue
                 }
-                if slots[child].ownerSeesRaces || unendedRun(of: child) != nil { return true }
+                let willBeCancelled = slots[child].ownerSeesRaces && (earlier == nil || slots[caller].state == .trashed)
+                if willBeCancelled || unendedRun(of: child) != nil { return true }
                 callers.append(child)
             }
         }
         return false
     }
 
-    /// The job that the hook has posted, if it has the longest delay for runs.
-    private func heldHookJob(of slot: Slot) -> Slot? {
-        guard let hook = unfinishedHookJob(of: slot), slots[hook].state == .unclaimed else { return nil }
-        return slots[hook].notBefore == slots[hook].createdOn.adding(milliseconds: limits.windUpMilliseconds) ? hook : nil
+    /// Those of the hook's jobs that have the longest delay for runs.
+    private func heldHookJobs(of slot: Slot) -> [Slot] {
+        (earlierHookJobs(of: slot) + [unfinishedHookJob(of: slot)].compactMap(\.self)).filter {
+            isDelayed($0, until: slots[$0].createdOn.adding(milliseconds: limits.windUpMilliseconds))
+        }
     }
 
     /// The job that waits for this run to end.
@@ -112,7 +116,7 @@ extension BoardMachine {
         for case let hook? in [hook, unfinishedHookJob(of: slot)] where isDelayed(hook, until: run.until) {
             reschedule(hook: hook, of: slot)
         }
-        for job in lineage(of: slot) { if let hook = heldHookJob(of: job) { reschedule(hook: hook, of: job) } }
+        for job in lineage(of: slot) { for hook in heldHookJobs(of: job) { reschedule(hook: hook, of: job) } }
         return job(in: slot).withoutOwnerOrBody
     }
 
@@ -136,8 +140,8 @@ extension BoardMachine {
     /// A run has ended, so the hook's job waits only for the others, and for its own delay.
     private mutating func reschedule(hook: Slot, of parent: Slot) {
         let start = slots[hook].createdOn
-        let moments = [slots[parent].workflow?.values.hook?.moment(at: start), endOfRuns(before: parent, hookPostedAt: start)]
-        let moment = moments.compactMap(\.self).max()
+        let own = slots[parent].workflow?.values.hook?.moment(at: start)
+        let moment = [own, endOfRuns(before: parent, hookPostedAt: start, as: hook)].compactMap(\.self).max()
         if moment != slots[hook].notBefore { reschedule(hook, to: moment) }
     }
 

@@ -42,6 +42,19 @@ extension BoardMachine {
         return slots.find(id, on: slots[slot].board).flatMap { slots[$0].state == .complete ? nil : $0 }
     }
 
+    func earlierHookJobs(of slot: Slot) -> [Slot] {
+        let ids = slots[slot].workflow?.values.hookJobs.earlier ?? []
+        return ids.compactMap { slots.find($0, on: slots[slot].board) }.filter { slots[$0].state != .complete }
+    }
+
+    /// To be called before a restore changes the job. Its hook's job still needs the steps, and to hear of cancelled children.
+    mutating func leaveSteps(of slot: Slot, to hook: Slot) {
+        keep(Array(slots[slot].steps), for: hook)
+        guard format.has(.strictRules), hasRunsBelow(slot) else { return }
+        let ids = (earlierHookJobs(of: slot) + [hook]).suffix(HookJobs.maxEarlier).map { slots[$0].id }
+        changeWorkflow(of: slot) { $0.hookJobs.earlier = ids }
+    }
+
     /// Gives a hook's job its own copy of the steps that it is to undo, unless the job would outgrow a frame.
     mutating func keep(_ steps: [JobStep], for hook: Slot) {
         let bytes = steps.reduce(slots[hook].workflow?.values.entryBytes ?? 0) { $0 + $1.byteCount }

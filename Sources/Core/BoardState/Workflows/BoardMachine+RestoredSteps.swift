@@ -17,7 +17,7 @@ extension BoardMachine {
     }
 
     mutating func restore(_ slot: Slot, _ reset: StepReset, revives: Bool, into events: inout [JobEvent]) -> Job {
-        if let hook = unfinishedHookJob(of: slot) { keep(Array(slots[slot].steps), for: hook) }
+        if let hook = unfinishedHookJob(of: slot) { leaveSteps(of: slot, to: hook) }
         if reset != .keepSteps, slots[slot].cancelledRun != nil { changeWorkflow(of: slot) { $0.cancelledRun?.isReset = true } }
         switch reset {
         case .keepSteps: break

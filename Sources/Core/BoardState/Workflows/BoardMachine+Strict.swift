@@ -66,18 +66,24 @@ extension BoardMachine {
     /// A cancelled child has finished after all, so the `on_trash` job of its caller has that to undo. A child with an `on_trash`
     /// of its own stays failed, or its work would be undone twice.
     mutating func passLate(_ result: [UInt8], toCallerOf child: Slot) {
-        guard slots[child].state == .trashed, let own = slots[child].workflow?.values, own.hook == nil,
-            let caller = own.caller.flatMap({ slot(of: $0.link) }), slots[caller].state == .trashed,
-            var values = slots[caller].workflow?.values, values.strictness != .off,
-            let offset = values.steps.firstIndex(where: { $0.state == .failed && $0.child?.position == slots[child].position })
+        guard let own = slots[child].workflow?.values, own.hook == nil, let caller = own.caller.flatMap({ slot(of: $0.link) })
+        else { return }
+        // A caller that has made up for the failure must keep it, so that a restore knows that.
+        let position = slots[child].position
+        let isOpen = { (step: JobStep) in step.state == .failed && !step.isHandled && step.child?.position == position }
+        // The oldest hook that lacks the result undoes it. Any later one would undo it again.
+        for hook in earlierHookJobs(of: caller) {
+            guard let values = slots[hook].workflow?.values, var steps = values.undone, let at = steps.firstIndex(where: isOpen)
+            else { continue }
+            steps[at].finishLate(with: result, room: limits.undoBytes - values.undoneBytes - values.entryBytes, at: now)
+            return keep(steps, for: hook)
+        }
+        guard slots[child].state == .trashed, slots[caller].state == .trashed, var values = slots[caller].workflow?.values,
+            values.strictness != .off, let offset = values.steps.firstIndex(where: isOpen)
         else { return }
         var step = values.steps[offset]
-        // The caller has made up for the failure, and a restore must know that.
-        guard !step.isHandled else { return }
-        let fits = values.entryBytes + result.count <= min(limits.stepBytes, limits.undoBytes - values.undoneBytes)
-        step.settle(as: fits ? .done : .unstored, value: fits ? result : [], at: now)
-        step.isLate = true
-        step.isUnhandled = false
+        let room = min(limits.stepBytes, limits.undoBytes - values.undoneBytes) - values.entryBytes
+        step.finishLate(with: result, room: room, at: now)
         store(step, at: offset, of: caller, in: &values)
         changeWorkflow(of: caller) { $0 = values }
     }
@@ -127,6 +133,12 @@ extension JobStep {
     func isRepeatedAttempt(among steps: StepList, reopened: Set<Int>) -> Bool {
         guard let name = attemptOf, state != .withdrawn else { return false }
         return steps.offset(of: name).map { reopened.contains($0) || steps[$0].isLate } ?? true
+    }
+
+    fileprivate mutating func finishLate(with result: [UInt8], room: Int, at now: JobTimestamp) {
+        let fits = result.count <= room
+        settle(as: fits ? .done : .unstored, value: fits ? result : [], at: now)
+        (isLate, isUnhandled) = (true, false)
     }
 
     /// The error stays, for people to read.

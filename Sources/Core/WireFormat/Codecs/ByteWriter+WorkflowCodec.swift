@@ -10,7 +10,8 @@ extension ByteWriter {
                 | flag(!values.inbox.isEmpty, 3) | flag(values.suspension != nil, 4) | flag(values.caller != nil, 5)
                 | flag(values.hasWaited, 6) | flag(values.omitted > 0, 7) | flag(values.rank > 0, 8)
                 | flag(values.needsRaces, 9) | flag(values.overcome != Setbacks(), 10) | flag(values.cancelledRun != nil, 11)
-                | flag(values.lostSignals > 0, 12) | flag(values.undone != nil, 13) | values.strictness.flags)
+                | flag(values.lostSignals > 0, 12) | flag(values.undone != nil, 13) | values.strictness.flags
+                | flag(!values.hookJobs.earlier.isEmpty, 17))
         if let hook = values.hook { newJob(hook) }
         if let id = values.hookJob { jobID(id) }
         if !values.steps.isEmpty { varint(UInt64(values.steps.count)) }
@@ -44,6 +45,8 @@ extension ByteWriter {
         // Likewise for format 6.
         for value in values.steps { strictRest(of: value) }
         for value in values.undone ?? [] { strictRest(of: value) }
+        if !values.hookJobs.earlier.isEmpty { varint(UInt64(values.hookJobs.earlier.count)) }
+        for id in values.hookJobs.earlier { jobID(id) }
         guard let hold = values.strictness.hold else { return }
         string(hold.reason)
         timestamp(hold.since)
@@ -104,7 +107,7 @@ extension ByteWriter {
 extension ByteReader {
     /// `isPosted`: it belongs to a post, which can only have a hook.
     mutating func workflow(isPosted: Bool) throws(WireError) -> JobWorkflow? {
-        let flags = try flags(known: isPosted ? 0b11 : 0x1_ffff)
+        let flags = try flags(known: isPosted ? 0b11 : 0x3_ffff)
         var values = JobWorkflow.Values()
         if flags.has(0) { values.hook = try newJob(mayHaveHook: false) }
         if flags.has(1) { values.hookJob = try jobID() }
@@ -122,9 +125,12 @@ extension ByteReader {
         try readRests(of: &undone)
         values.steps = StepList(try withStrictRests(steps))
         if flags.has(13) { values.undone = try withStrictRests(undone) }
+        for _ in 0..<(flags.has(17) ? try count(minimumSize: 16, maximum: HookJobs.maxEarlier) : 0) {
+            values.hookJobs.earlier.append(try jobID())
+        }
         values.strictness = try strictness(flags)
         guard flags != 0, flags.has(2) != values.steps.isEmpty, flags.has(3) != values.inbox.isEmpty,
-            flags.has(7) == (values.omitted > 0)
+            flags.has(7) == (values.omitted > 0), flags.has(17) != values.hookJobs.earlier.isEmpty
         else {
             throw WireError("a field for no steps or no signals")
         }
