@@ -2,8 +2,9 @@
 
 import pytest
 from jobboard._core import calls
+from jobboard.celery._settings import Settings
 from jobboard.testing import LocalCluster
-from PythonTests.support import HOUR, Interrupted, deadline, frozen
+from PythonTests.support import HOUR, Interrupted, deadline, frozen, once_unanswered
 
 
 def test_the_publish_after_an_interrupted_one_succeeds(broker, monkeypatch, stays_put):
@@ -18,7 +19,7 @@ def test_the_publish_after_an_interrupted_one_succeeds(broker, monkeypatch, stay
         app = broker.app(options={"timeout": HOUR}, broker_url=";".join(url.replace("http", "jobboard") for url in urls))
         app.send_task("before")
         with frozen(cluster, leader):
-            with pytest.raises(Interrupted), deadline(0.5):
+            with pytest.raises(Interrupted), once_unanswered(Settings(app.connection_for_write()).client, urls[0]):
                 app.send_task("interrupted")
             with deadline(30):
                 app.send_task("next")

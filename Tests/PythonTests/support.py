@@ -12,12 +12,14 @@ import signal
 import socket
 import ssl
 import threading
+import time
 from concurrent.futures import ThreadPoolExecutor
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from unittest import mock
 from urllib.parse import urlsplit
 
 import jobboard
+from jobboard._core import silence
 from jobboard._core.calls import Request
 from jobboard._nodes import TIMEOUT
 
@@ -49,11 +51,13 @@ class Interrupted(BaseException):
 
 
 @contextlib.contextmanager
-def deadline(seconds):
-    """Interrupts the block from a signal handler, as Airflow does with a publish."""
+def deadline(seconds, once=lambda: True):
+    """Interrupts the block from a signal handler, as Airflow does with a publish. `once`: a condition to wait for first."""
 
     def interrupt(*_):
-        raise Interrupted
+        if once():
+            raise Interrupted
+        signal.setitimer(signal.ITIMER_REAL, 0.05)
 
     handler = signal.signal(signal.SIGALRM, interrupt)
     timer = signal.setitimer(signal.ITIMER_REAL, seconds)
@@ -63,6 +67,16 @@ def deadline(seconds):
         # pytest's own timeout uses the same timer.
         signal.setitimer(signal.ITIMER_REAL, *timer)
         signal.signal(signal.SIGALRM, handler)
+
+
+def once_unanswered(client, url):
+    """Sends the client's next call to this address, and interrupts it there. A busy machine may take a while to get so far.
+
+    A node that was late for the client's survey would not get the call otherwise.
+    """
+    client._cluster.nodes.current = url
+    silence.settle(url, 0, 0, is_answered=True)
+    return deadline(0.05, once=lambda: silence.overdue(url, time.monotonic()))
 
 
 @contextlib.contextmanager

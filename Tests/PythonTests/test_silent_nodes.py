@@ -63,8 +63,13 @@ def follower(cluster):
     return cluster.leader() % 3 + 1
 
 
+def is_any_overdue():
+    """A busy machine may take a while to get a call as far as its request."""
+    return any(0 < due < time.monotonic() for due in silence._times)
+
+
 def interrupted(call, seconds):
-    with suppress(Interrupted), deadline(seconds):
+    with suppress(Interrupted), deadline(seconds, once=is_any_overdue):
         call()
         return True
     return False
@@ -72,8 +77,7 @@ def interrupted(call, seconds):
 
 def join(task, seconds):
     task.join(seconds)
-    # A busy machine may take a while to get it as far as its request.
-    wait_for(lambda: not task.is_alive() or any(0 < due < time.monotonic() for due in silence._times))
+    wait_for(lambda: not task.is_alive() or is_any_overdue())
 
 
 def forked(call, seconds):

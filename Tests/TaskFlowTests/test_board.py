@@ -12,7 +12,7 @@ import jobboard
 import pytest
 from jobboard._core import sharing
 from jobboard._nodes import TIMEOUT, wait_for
-from PythonTests.support import Interrupted, deadline, frozen
+from PythonTests.support import Interrupted, deadline, frozen, once_unanswered
 from taskflow import exceptions, states
 from taskflow.jobs import backends, base
 from taskflow.persistence import models
@@ -242,7 +242,7 @@ def test_the_post_after_an_interrupted_one_avoids_the_frozen_node(cluster, open_
     leader = cluster.leader()
     board = open_board(hosts=sorted(cluster.urls, key=lambda url: url != cluster.urls[leader - 1]))
     with frozen(cluster, leader):
-        with pytest.raises(Interrupted), deadline(0.5):
+        with pytest.raises(Interrupted), once_unanswered(board._client, cluster.urls[leader - 1]):
             board.post("interrupted")
         with deadline(25):
             assert board.post("next").state == states.UNCLAIMED
