@@ -10,6 +10,15 @@ from stored_programs import CELERY, Programs
 # These change whenever a schedule runs.
 COUNTERS = {"next", "last_run", "runs", "missed", "skipped", "live"}
 
+in_both_modes = pytest.mark.parametrize("is_strict", [False, True], ids=["as written", "strict"])
+
+
+def started(cluster, is_strict):
+    cluster.start()
+    if is_strict:
+        cluster.succeed("upgrade", "finalize", "--yes")
+    return cluster
+
 
 def each_of(releases):
     """The short tier has only the last release."""
@@ -28,24 +37,26 @@ def test_a_worker_resumes_tasks_without_repeating_a_recorded_step(release):
     assert resumed == load(release / "programs/tasks.expected.json.xz")
 
 
+@in_both_modes
 @each_of(SINCE_0_4)
-def test_a_worker_finishes_suspended_workflows_without_repeating_a_step_or_a_child(release):
+def test_a_worker_finishes_suspended_workflows_without_repeating_a_step_or_a_child(release, is_strict):
     with Cluster.stored(program(), release / "programs/workflows.tar.xz") as cluster:
-        programs = Programs(cluster.start())
-        before, resumed = programs.calls(), programs.resume_workflows()
+        programs = Programs(started(cluster, is_strict))
+        before, resumed = programs.calls(), programs.resume_workflows(is_strict)
     assert before and not set(before) & set(resumed["calls"])
     assert resumed == load(release / "programs/workflows.expected.json.xz")
 
 
 @pytest.mark.long
 @pytest.mark.parametrize("language", LANGUAGES)
+@in_both_modes
 @each_of(SINCE_0_4)
-def test_a_worker_finishes_the_workflows_that_each_library_has_suspended(release, language):
+def test_a_worker_finishes_the_workflows_that_each_library_has_suspended(release, language, is_strict):
     expected = load(release / "programs/languages.expected.json.xz")
-    waiting = expected["waiting"]
+    waiting, variables = expected["waiting"], {"DRIVER_STRICT": "1" * is_strict}
     assert {f"{each}: {wait}" for each in LANGUAGES for wait in ("sleep", "signal", "children")} <= waiting.keys()
     with Cluster.stored(program(), release / "programs/languages.tar.xz") as cluster:
-        finished = finish(cluster.start(), lambda board: Driver(language, board), waiting)
+        finished = finish(started(cluster, is_strict), lambda board: Driver(language, board, **variables), waiting)
     for name, end in finished["ends"].items():
         assert waiting[name]["run"] and (end["run"], end["failures"]) == (["ship"], 0), name
     assert finished == expected["finished"]
