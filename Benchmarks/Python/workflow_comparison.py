@@ -22,7 +22,12 @@ from workflow_jobboard import Jobboard
 from workflow_system import System
 from workflow_temporal import Temporal
 
-SYSTEMS: dict[str, Callable[[list[int]], System]] = {"jobboard": Jobboard, "dbos": Dbos, "temporal": lambda _: Temporal()}
+SYSTEMS: dict[str, Callable[[list[int]], System]] = {
+    "jobboard": Jobboard,
+    "strict": lambda levels: Jobboard(levels, is_strict=True),
+    "dbos": Dbos,
+    "temporal": lambda _: Temporal(),
+}
 OTHERS = "The commands `suspended` and `long` measure jobboard alone; each has its own --help."
 
 
