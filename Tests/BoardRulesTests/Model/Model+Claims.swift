@@ -194,7 +194,11 @@ extension Model {
         board.complete.append(item)
         move(item, to: .complete)
         (item.details, item.lastProgress, item.checkpoint) = ([], nil, nil)
-        item.run = Run(caller: item.run.caller, result: result ?? [], depth: item.run.depth)
+        let old = item.run
+        item.run = Run(caller: old.caller, result: result ?? [], depth: old.depth)
+        if old.fifth.earlierHooks.map(\.job).contains(where: isBeforeStart) {
+            (item.run.hook, item.run.fifth.earlierHooks) = (old.hook, old.fifth.earlierHooks)
+        }
         record(.complete, of: item)
         tellCallers(of: item)
         for step in steps { _ = carryOut(step, poster: item) }

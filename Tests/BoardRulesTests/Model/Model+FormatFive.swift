@@ -177,6 +177,10 @@ extension Model {
         }
     }
 
+    func isBeforeStart(_ hook: Item) -> Bool {
+        hook.state == .unclaimed && !hook.isReady && hook.claims == 0 && now < hook.postedAt + limits.windUpMilliseconds
+    }
+
     func leaveSteps(of item: Item, to hook: Item) {
         hook.run.fifth.undone = item.run.entries.map(\.name)
         guard format >= .six, hasRunsBelow(item) else { return }

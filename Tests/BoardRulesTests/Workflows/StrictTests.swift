@@ -174,6 +174,47 @@ import Testing
         #expect(seen[0] == ["c2 done 4"] && !seen.dropFirst().contains(["c2 done 4"]))
     }
 
+    private mutating func cancelAndRestore(_ reset: StepReset) throws -> JobID {
+        _ = board.runAndCheck(.cancel(board: "default", job: jobID(1)))
+        board.wait(1)
+        let hook = try #require(board[1]?.onTrashJob)
+        #expect(board.restore(1, reset).error == nil)
+        return hook
+    }
+
+    private mutating func seenAfterLateResult(by hook: JobID) throws -> [String]? {
+        #expect(board.runAndCheck(.workflow(.windUp(board.owner(2), steps: [], hasEnded: true, result: [52]))).error == nil)
+        try board.restart()
+        #expect(claims(with: .strict).contains(hook.low))
+        return board.machine.parents(of: hook, on: "default")?.first?.steps.map(\.summary)
+    }
+
+    @Test mutating func `a late result passes over an on_trash job that was cancelled`() throws {
+        board.post(newJob(1) { $0.onTrash = newJob(0, "refund") })
+        #expect(record(.call(2), waits: true).error == nil && board.start(2, stepSupport: .strict) != nil)
+        _ = board.runAndCheck(.cancel(board: "default", job: try cancelAndRestore(.keepSteps)))
+        #expect(board.runAndCheck(.workflow(.windUp(board.owner(2), steps: [], hasEnded: true))).error == nil)
+        #expect(record(.call(2), waits: true).error == nil && board.start(2, stepSupport: .strict) != nil)
+        #expect(try seenAfterLateResult(by: cancelAndRestore(.keepSteps)) == ["c2 done 4"])
+    }
+
+    @Test mutating func `on_trash hears of a child that outlasts its restored caller`() throws {
+        board.post(newJob(1) { $0.onTrash = newJob(0, "refund") })
+        #expect(record(.call(2), waits: true).error == nil && board.start(2, stepSupport: .strict) != nil)
+        let hook = try cancelAndRestore(.afresh)
+        board.start(1, stepSupport: .strict)
+        #expect(board.runAndCheck(.consume(board.owner(1), result: nil, followUps: [])).error == nil)
+        #expect(try seenAfterLateResult(by: hook) == ["c2 done 4"])
+    }
+
+    @Test mutating func `without strict, a restored caller's on_trash starts at the child's end, and sees it as failed`() throws {
+        board.post(newJob(1) { $0.onTrash = newJob(0, "refund") })
+        board.start(1, stepSupport: .races)
+        let call = StepRequest(board.owner(1), steps: [.call(2)], wait: StepWait(["c2"]))
+        #expect(board.runAndCheck(.workflow(.record(call))).error == nil && board.start(2, stepSupport: .strict) != nil)
+        #expect(try seenAfterLateResult(by: cancelAndRestore(.keepSteps)) == ["c2 failed \"cancelled\""])
+    }
+
     @Test mutating func `a restore waits for a strict run that was cancelled in its first step`() {
         board.start(1, stepSupport: .strict)
         _ = board.runAndCheck(.cancel(board: "default", job: jobID(1)))

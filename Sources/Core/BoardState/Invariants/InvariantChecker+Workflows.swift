@@ -84,6 +84,7 @@ extension Mixer {
             combine(UInt64(hold.count))
         }
         for id in values.hookJobs.earlier { combine(id) }
+        if values.hookJobs.getLateResults { combine(1 as UInt64) }
         if let undone = values.undone { combine(UInt64(undone.count)) }
         for step in values.undone ?? [] { combine(step) }
         guard let run = values.cancelledRun else { return }

@@ -39,11 +39,13 @@ extension BoardMachine {
         return job(in: slot).withoutBody
     }
 
-    /// To be called before the CONSUMED event. A complete job keeps only its caller.
+    /// To be called before the CONSUMED event. A complete job keeps only what other jobs need.
     mutating func endWorkflow(of slot: Slot, into events: inout [JobEvent]) {
         let old = slots[slot].workflow?.values ?? JobWorkflow.Values()
         var rest = JobWorkflow.Values()
         (rest.caller, rest.hookJob) = (old.caller, old.hookJob)
+        // A child from before a restore may outlast the job.
+        if earlierHookJobs(of: slot).contains(where: isBeforeStart) { (rest.hook, rest.hookJobs) = (old.hook, old.hookJobs) }
         if let first = old.inbox.first, format.has(.stepOrder) {
             rest.lostSignals = UInt32(old.inbox.count)
             let others = old.inbox.count > 1 ? " and \(old.inbox.count - 1) more were" : " was"

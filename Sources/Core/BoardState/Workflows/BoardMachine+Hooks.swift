@@ -47,12 +47,19 @@ extension BoardMachine {
         return ids.compactMap { slots.find($0, on: slots[slot].board) }.filter { slots[$0].state != .complete }
     }
 
+    /// Whether a hook's job has not been offered yet, and may still be waiting for runs.
+    func isBeforeStart(_ hook: Slot) -> Bool {
+        let job = slots[hook]
+        return job.state == .unclaimed && !job.isReady && job.claimCount == 0
+            && now < job.createdOn.adding(milliseconds: limits.windUpMilliseconds)
+    }
+
     /// To be called before a restore changes the job. Its hook's job still needs the steps, and to hear of cancelled children.
     mutating func leaveSteps(of slot: Slot, to hook: Slot) {
         keep(Array(slots[slot].steps), for: hook)
         guard format.has(.strictRules), hasRunsBelow(slot) else { return }
         let ids = (earlierHookJobs(of: slot) + [hook]).suffix(HookJobs.maxEarlier).map { slots[$0].id }
-        changeWorkflow(of: slot) { $0.hookJobs.earlier = ids }
+        changeWorkflow(of: slot) { ($0.hookJobs.earlier, $0.hookJobs.getLateResults) = (ids, $0.strictness != .off) }
     }
 
     /// Gives a hook's job its own copy of the steps that it is to undo, unless the job would outgrow a frame.

@@ -71,8 +71,9 @@ extension BoardMachine {
         // A caller that has made up for the failure must keep it, so that a restore knows that.
         let position = slots[child].position
         let isOpen = { (step: JobStep) in step.state == .failed && !step.isHandled && step.child?.position == position }
-        // The oldest hook that lacks the result undoes it. Any later one would undo it again.
-        for hook in earlierHookJobs(of: caller) {
+        // The oldest waiting hook undoes it. Any later one would undo it again.
+        let getsResult = slots[caller].workflow?.values.hookJobs.getLateResults == true
+        for hook in earlierHookJobs(of: caller) where getsResult && isBeforeStart(hook) {
             guard let values = slots[hook].workflow?.values, var steps = values.undone, let at = steps.firstIndex(where: isOpen)
             else { continue }
             steps[at].finishLate(with: result, room: limits.undoBytes - values.undoneBytes - values.entryBytes, at: now)

@@ -11,7 +11,7 @@ extension ByteWriter {
                 | flag(values.hasWaited, 6) | flag(values.omitted > 0, 7) | flag(values.rank > 0, 8)
                 | flag(values.needsRaces, 9) | flag(values.overcome != Setbacks(), 10) | flag(values.cancelledRun != nil, 11)
                 | flag(values.lostSignals > 0, 12) | flag(values.undone != nil, 13) | values.strictness.flags
-                | flag(!values.hookJobs.earlier.isEmpty, 17))
+                | flag(!values.hookJobs.earlier.isEmpty, 17) | flag(values.hookJobs.getLateResults, 18))
         if let hook = values.hook { newJob(hook) }
         if let id = values.hookJob { jobID(id) }
         if !values.steps.isEmpty { varint(UInt64(values.steps.count)) }
@@ -107,7 +107,7 @@ extension ByteWriter {
 extension ByteReader {
     /// `isPosted`: it belongs to a post, which can only have a hook.
     mutating func workflow(isPosted: Bool) throws(WireError) -> JobWorkflow? {
-        let flags = try flags(known: isPosted ? 0b11 : 0x3_ffff)
+        let flags = try flags(known: isPosted ? 0b11 : 0x7_ffff)
         var values = JobWorkflow.Values()
         if flags.has(0) { values.hook = try newJob(mayHaveHook: false) }
         if flags.has(1) { values.hookJob = try jobID() }
@@ -128,9 +128,11 @@ extension ByteReader {
         for _ in 0..<(flags.has(17) ? try count(minimumSize: 16, maximum: HookJobs.maxEarlier) : 0) {
             values.hookJobs.earlier.append(try jobID())
         }
+        values.hookJobs.getLateResults = flags.has(18)
         values.strictness = try strictness(flags)
         guard flags != 0, flags.has(2) != values.steps.isEmpty, flags.has(3) != values.inbox.isEmpty,
-            flags.has(7) == (values.omitted > 0), flags.has(17) != values.hookJobs.earlier.isEmpty
+            flags.has(7) == (values.omitted > 0), flags.has(17) != values.hookJobs.earlier.isEmpty,
+            flags.has(17) || !flags.has(18)
         else {
             throw WireError("a field for no steps or no signals")
         }
