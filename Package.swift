@@ -158,8 +158,9 @@ package.targets += [
     // The snippets of the library's documentation, for the same reason.
     .target(name: "DocumentationSnippets", dependencies: ["Jobboard"], path: "Examples/Thumbnails/Sources/Thumbnails"),
     .target(
-        name: "SubscriptionExample", dependencies: ["Jobboard"], path: "Examples/Subscription", packageAccess: false,
-        swiftSettings: rules),
+        name: "SubscriptionExample", dependencies: ["Jobboard"], path: "Examples/Subscription",
+        exclude: ["README.md", "billing.py", "subscription.py", "test_subscription.py"], sources: ["Subscription.swift"],
+        packageAccess: false, swiftSettings: rules),
     // Every decoder as a fuzz target; tests replay what is in Tests/Fuzz/Corpus.
     .target(
         name: "FuzzTargets", dependencies: node + ["DiskSimulation", "HTTPGateway", "NodeServer", "Simulation", crypto],
