@@ -12,12 +12,24 @@ extension Replay {
         case failure(any Error)
     }
 
+    /// What a step inside another has ended with.
+    struct InnerOutcome: Sendable {
+        let outer: String
+        /// How many attempts of the outer step had failed when it last asked.
+        let failedAttempts: Int
+        let result: Result<[UInt8], any Error>
+    }
+
     struct Strict: Sendable {
         /// The first reason stays.
         fileprivate(set) var ending: Ending?
         /// The steps whose errors the handler has got, and that the cluster doesn't know to be handled.
         var raised: [String] = []
         var hasBegunNewStep = false
+        /// Whether the handler has got a cancellation in place of an outcome.
+        var hasCancelledRequest = false
+        /// By the name of the inner step.
+        fileprivate var inner: [[UInt8]: InnerOutcome] = [:]
         /// How many sleeps, waits and races of each name the run has asked for.
         fileprivate var counts: [[UInt8]: Int] = [:]
         /// The names of those that are still waiting.
@@ -44,6 +56,13 @@ extension Replay {
     func backoff(of name: String) -> SuspensionPlan.Wait? {
         guard let last = strict?.attempts[Array(name.utf8)]?.last, step(named: last)?.state == .pending else { return nil }
         return SuspensionPlan.Wait(names: [last])
+    }
+
+    /// Whether an earlier run has gone on after an error, and this one hasn't got as far. That error may have cancelled the
+    /// task that now asks for new work.
+    var mayReplayCancellation: Bool {
+        strict?.hasBegunNewStep == false && claim.steps.contains(where: \.isHandled)
+            && claim.steps.hasUnasked(besides: names, reached: -1)
     }
 
     /// The step's function is about to run. Returns the errors that the cluster must first know to be handled.
@@ -77,6 +96,21 @@ extension Replay {
     mutating func recorded(attempt: NewStep, of step: String, at now: JobTimestamp) {
         strict?.attempts[Array(step.utf8), default: []].append(attempt.name)
         news.learn(JobStep(pending: attempt, at: now))
+    }
+
+    /// Beside a working step, the next attempt comes in the same run, and asks again for the steps inside it.
+    mutating func keep(_ result: Result<[UInt8], any Error>, of name: String, inside outer: String) {
+        let outcome = InnerOutcome(outer: outer, failedAttempts: failedAttempts(of: outer), result: result)
+        strict?.inner[Array(name.utf8)] = outcome
+    }
+
+    /// What an earlier attempt in this run has got. Each attempt may ask once.
+    mutating func takeKept(_ name: String, inside outer: String) -> Result<[UInt8], any Error>? {
+        guard let kept = strict?.inner[Array(name.utf8)], kept.outer.hasSameBytes(as: outer),
+            kept.failedAttempts < failedAttempts(of: outer)
+        else { return nil }
+        keep(kept.result, of: name, inside: outer)
+        return kept.result
     }
 
     // MARK: The names of waits

@@ -197,6 +197,7 @@ extension JobLoop {
             }
             return .suspended(report)
         }
+        if claim.steps.isCutShort { return .answered(.abandon()) }
         if case .answered(.consume) = part, !Task.isCancelled { await claim.steps.warnOfLostSignals() }
         if case .answered(.abandon(_, _?)) = part { await claim.steps.fail(with: nil) }
         guard case .threw(let error) = part else { return part }

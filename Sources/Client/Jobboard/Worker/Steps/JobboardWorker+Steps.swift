@@ -102,6 +102,9 @@ extension JobboardWorker.Context {
             throw reject
         } catch is StepStore.Halted {
             throw await steps.unwind()
+        } catch let error as CancellationError {
+            steps.noteCancellation()
+            throw error
         }
     }
 }

@@ -28,6 +28,12 @@ extension StepStore {
     }
 
     private func passBorder(before name: String) async throws {
+        var asked: Int?
+        // For as long as other tasks get on with the replay.
+        while let count = withReplay({ $0.mayReplayCancellation ? $0.names.count : nil }), count != asked {
+            asked = count
+            try await waitForBranches(isFinal: true)
+        }
         try Task.checkCancellation()
         try haltIfEnding()
         let handled = withReplay { $0.beginAttempt(of: name) }
@@ -64,7 +70,10 @@ extension StepStore {
         var outcome: Result<Value, any Error> = .failure(CancellationError())
         let timeout = await limit(step: name, to: options.timeout ?? loop.options.timeout) {
             do {
-                outcome = .success(try await Self.enclosing.withValue(ObjectIdentifier(self)) { try await body() })
+                let value: Value = try await Self.enclosing.withValue(ObjectIdentifier(self)) {
+                    try await Self.attempted.withValue(name) { try await body() }
+                }
+                outcome = .success(value)
             } catch {
                 outcome = .failure(error)
             }
@@ -90,6 +99,7 @@ extension StepStore {
     private func interruption(by error: any Error) -> (any Error)? {
         if Task.isCancelled { return CancellationError() }
         if error is JobboardWorker.CannotRun { return halt(.failure(error)) }
+        if let reason = StrictFault.reason(ofMisfit: error) { return halt(.hold(reason)) }
         // From a step inside this one.
         return error is JobboardWorker.Suspend && withReplay({ $0.strict?.ending != nil }) ? Halted() : nil
     }

@@ -23,6 +23,11 @@ extension StepStore {
         }
     }
 
+    func noteCancellation() { withReplay { $0.strict?.hasCancelledRequest = true } }
+
+    /// Whether the handler may have taken the cancellation of its strict run for the outcome of a step.
+    var isCutShort: Bool { Task.isCancelled && withReplay { $0.strict?.hasCancelledRequest == true } }
+
     /// The job as the backoff must see it: a new step has overcome the failures so far.
     var jobWithProgress: Job {
         guard job.isMaxFailuresDefault, withReplay({ $0.progress.hasRecorded }) else { return job }
@@ -96,7 +101,7 @@ extension StepStore {
     /// `onTrash` of the job or of its callers.
     /// - Parameter result: what the handler has returned all the same.
     func reportEnd(result: [UInt8]? = nil) async {
-        guard job.ownerSeesRaces, job.onTrash != nil || job.calledBy != nil || hasSteps else { return }
+        guard job.ownerSeesRaces, job.ownerKnowsStrict || job.onTrash != nil || job.calledBy != nil || hasSteps else { return }
         let end = loop.clock.now + .milliseconds(Replay.limits.windUpMilliseconds)
         await withTaskGroup(of: Void.self) { group in
             // Tasks that the handler has left behind may be in the middle of a step.

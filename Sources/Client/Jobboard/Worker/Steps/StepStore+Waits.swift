@@ -79,6 +79,7 @@ extension StepStore {
     }
 
     private func read(from name: String, limit: Int) async throws -> [JobStep] {
+        defer { if Task.isCancelled { noteCancellation() } }
         var steps: [JobStep] = []
         let start = withReplay { $0.claim.offset(of: name) } ?? 0
         let refusal = try await loop.persist { () async -> JobboardError? in

@@ -23,6 +23,8 @@ final class StepStore: Sendable {
 
     /// The store whose step the current task is running.
     static let enclosing = TaskLocal<ObjectIdentifier?>(wrappedValue: nil)
+    /// The strict step whose attempt the current task is running.
+    static let attempted = TaskLocal<String?>(wrappedValue: nil)
     /// The store whose handler the current task is running. Nil if its writes need no check.
     static let handling = TaskLocal<StepStore?>(wrappedValue: nil)
 
@@ -113,6 +115,25 @@ final class StepStore: Sendable {
         _ name: String, keepsError: Bool, options: JobboardWorker.StepOptions?, body: () async throws -> Value,
         encode: (Value) throws -> [UInt8]
     ) async throws -> (json: [UInt8], isEarlier: Bool) {
+        guard isStrict, origin.isInsideStep, let outer = Self.attempted.get() else {
+            return try await replayOrRun(name, keepsError: keepsError, options: options, body: body, encode: encode)
+        }
+        if let kept = withReplay({ $0.takeKept(name, inside: outer) }) { return (try kept.get(), false) }
+        do {
+            let outcome = try await replayOrRun(name, keepsError: keepsError, options: options, body: body, encode: encode)
+            withReplay { $0.keep(.success(outcome.json), of: name, inside: outer) }
+            return outcome
+        } catch let failed as JobboardWorker.StepFailed where withReplay({ $0.names.contains(Array(name.utf8)) }) {
+            // An error that is not recorded has freed the name.
+            withReplay { $0.keep(.failure(failed), of: name, inside: outer) }
+            throw failed
+        }
+    }
+
+    private func replayOrRun<Value>(
+        _ name: String, keepsError: Bool, options: JobboardWorker.StepOptions?, body: () async throws -> Value,
+        encode: (Value) throws -> [UInt8]
+    ) async throws -> (json: [UInt8], isEarlier: Bool) {
         let origin = origin
         let branch = origin.branch
         // A step inside another is retried with that one.
@@ -161,7 +182,7 @@ final class StepStore: Sendable {
             try Task.checkCancellation()
             value = try await Self.enclosing.withValue(ObjectIdentifier(self)) { try await body() }
         } catch {
-            let isAboutRun = JobboardWorker.StepFailed.isAboutRun(error)
+            let isAboutRun = JobboardWorker.StepFailed.isAboutRun(error) || StrictFault.reason(ofMisfit: error) != nil
             let isKept = withReplay { $0.raised(in: name, keepsError: keepsError, isAboutRun: isAboutRun, hasMark: isRecorded) }
             guard isKept else { throw error }
             let failure = JobboardWorker.StepFailed(keeping: error, of: name, isStrict: isStrict)

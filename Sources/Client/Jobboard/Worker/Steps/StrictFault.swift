@@ -7,6 +7,12 @@ enum StrictFault: Error {
     /// The job is trashed unless the handler catches that.
     case writeOutsideStep
 
+    /// Nil for any other error.
+    static func reason(ofMisfit error: any Error) -> String? {
+        guard let error = error as? JobboardError, error.underlying as? StrictFault == .misfit else { return nil }
+        return error.message
+    }
+
     static func marking<Value>(_ isStrict: Bool, _ decode: () throws(JobboardError) -> Value) throws(JobboardError) -> Value {
         do throws(JobboardError) {
             return try decode()
