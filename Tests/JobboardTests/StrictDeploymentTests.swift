@@ -130,6 +130,57 @@ import WireFormat
         #expect(try job.result(as: [String].self) == ["no", "cancel"])
     }
 
+    @Test func `a fan-out is no misfit if only its earlier parts are passed`() async throws {
+        let (id, children) = (try await bench.post(), try StrictBench.children(1...3))
+        let others = JobboardWorker(board: board, name: "c")
+        others.register("child", Int.self) { (_: Int, _: Context) in }
+        _ = try await board.claim(id, worker: "v")
+        for index in 0...1 {
+            try await board.record([NewStep("all[\(index)]", calling: children[index], isDetached: false)], of: id, worker: "v")
+            try await bench.run(id, for: .seconds(1), others)
+        }
+        try await board.abandon(id, worker: "v")
+        let worker = bench.worker { (context: Context) in try await context.callAll("all", children) }
+        #expect(try await bench.run(id, worker).state == .complete)
+    }
+
+    @Test func `an empty list may share its name with a step, or with an earlier list`() async throws {
+        let id = try await bench.post()
+        let worker = bench.worker { (context: Context) in
+            try await context.callAll("x", [])
+            try await bench.work("x", context)
+            try await context.callAll("y", try StrictBench.children(1...2))
+            try await context.callAll("y", [])
+        }
+        #expect(try await bench.run(id, worker).state == .complete)
+    }
+
+    @Test func `a value of another type holds the job inside a step too`() async throws {
+        let id = try await bench.post()
+        try await board.signal(.job(id), "count", value: "many")
+        let worker = bench.worker { (context: Context) in
+            let winner = try await context.first("reply", [.signal("count")])
+            try await context.step("ship", options: .init(attempts: 1)) { try winner.value(as: Int.self) }
+        }
+        let job = try await bench.run(id, worker)
+        #expect(job.hold != nil && job.steps.map(\.name) == ["reply[0]"] && bench.notes.all.isEmpty)
+    }
+
+    @Test func `without strict, a passed race that has lost its winner's place rejects the job`() async throws {
+        let id = try await bench.post(hasHook: false)
+        func deploy(_ lengths: [Duration]) -> JobboardWorker {
+            let worker = JobboardWorker(board: board, name: "w")
+            worker.register("flow", Int.self) { (_: Int, context: Context) in
+                _ = try await context.first("reply", lengths.map { .sleep(for: $0) })
+                try await context.sleep("rest", for: hour)
+            }
+            return worker
+        }
+        try await bench.run(id, for: .seconds(2), deploy([hour, .seconds(1)]))
+        let job = try await bench.run(id, for: hour, deploy([hour]))
+        #expect(job.state == .trashed && job.lastFailure?.contains("now has only 1 waits") == true, "\(job)")
+    }
+
     @Test func `claims survive an advance`() async throws {
         let id = try await board.post(NewJob("other")).job.id
         _ = try await board.claim(id, worker: "v")

@@ -26,7 +26,9 @@ extension Replay {
 
     mutating func checkList(_ name: String, of calls: [NewStep]) throws(Refusal) {
         guard isStrict else { return }
-        try checkForm(of: name, hasMembers: true)
+        // An empty list records nothing, so the steps of its name may be another request's.
+        if calls.isEmpty, names.contains(Array("\(name)[0]".utf8)) { return }
+        if !calls.isEmpty { try checkForm(of: name, hasMembers: true) }
         let recorded = claim.steps.members(of: name)
         guard let last = recorded.last else { return }
         if last.race != 0 { throw mismatch("step '\(name)' was recorded as a race, but the code now calls a list of children") }
@@ -40,7 +42,8 @@ extension Replay {
         guard recorded.count < calls.count else { return false }
         if let mark = claim[SuspensionPlan.mark(ofParts: name)], mark.value.elementsEqual("\(calls.count)".utf8) { return true }
         let digests = Set(calls.map(\.digest) + [0])
-        return recorded.allSatisfy { digests.contains($0.digest) && !claim.steps.hasPassed($0) }
+        // A later part passes the children that have ended before it.
+        return recorded.allSatisfy { digests.contains($0.digest) } && !recorded.allSatisfy(claim.steps.hasPassed)
     }
 
     /// A race that the job has passed may change, since it keeps its winner.
@@ -59,7 +62,7 @@ extension Replay {
     /// The position of a race's winner among the members that the code has now.
     mutating func position(of winner: JobStep, among members: [NewStep]) throws(Refusal) -> Int {
         let own = members.firstIndex { $0.name.hasSameBytes(as: winner.name) }
-        guard claim[winner.name].map(claim.steps.hasPassed) == true else {
+        guard isStrict, claim[winner.name].map(claim.steps.hasPassed) == true else {
             if let own { return own }
             throw mismatch("step '\(winner.name)' has won, but first now has only \(members.count) waits")
         }
