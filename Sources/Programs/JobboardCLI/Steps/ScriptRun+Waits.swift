@@ -41,8 +41,11 @@ extension ScriptRun {
     /// - Parameter list: the name of a fan-out, whose calls get their steps' names here.
     func settled(calls: [NewStep], under list: String? = nil, childBoard: String?) async throws -> [JobStep] {
         var job = try await beginWaiting(calls.first?.name, using: list == nil ? calls.map(\.name) : [])
-        if let name = list ?? calls.first?.name { try require(name, toBe: list == nil ? .call : .callAll, in: job) }
-        if let list { try requireFit(job.stepList.misfit(ofCalls: calls, under: list)) }
+        if let list {
+            try requireFit(job.stepList.misfit(ofCalls: calls, under: list, passed: passed))
+        } else if let name = calls.first?.name {
+            try require(name, toBe: .call, in: job)
+        }
         let wanted = list.map { job.stepList.placing(calls, under: $0) } ?? calls
         try requireUnused(wanted.map(\.name))
         if let mismatch = job.stepList.mismatch(among: wanted) { Console.warn("job \(id): \(mismatch)") }

@@ -41,7 +41,10 @@ extension StepList {
     }
 
     /// A list that the job hasn't passed may be longer than its record, since the libraries and a restore leave no mark.
-    func misfit(ofCalls calls: [NewStep], under name: String) -> String? {
+    func misfit(ofCalls calls: [NewStep], under name: String, passed: Set<[UInt8]>) -> String? {
+        // An empty list records nothing, so the steps of its name may be another command's.
+        if calls.isEmpty, passed.contains(Array("\(name)[0]".utf8)) { return nil }
+        if !calls.isEmpty, let reason = misfit(of: name, as: .callAll, passed: passed) { return reason }
         let (recorded, mark) = (members(of: name), Self.markOfParts(of: name, count: calls.count))
         guard let last = recorded.last, recorded.count != calls.count, self[named: mark.name]?.value != mark.value else {
             return nil
