@@ -37,6 +37,8 @@ const (
 	OutcomeStep   = "$refused outcome"
 	retryStep     = "$retry"
 	attemptPrefix = "$attempt:"
+	// Swift and scripts record such a step before they call a list of children in parts.
+	partsPrefix = "$retry#parts:"
 )
 
 // IsInternal reports whether a step is a library's own, and not the job's work.
@@ -45,8 +47,9 @@ func IsInternal(name string) bool {
 		return false
 	}
 	base, _ := splitNumber(name)
-	hasPrefix := strings.HasPrefix(name, VersionPrefix) || strings.HasPrefix(name, "$schema:")
-	return hasPrefix || strings.HasPrefix(name, attemptPrefix) || base == retryStep || name == OutcomeStep
+	has := func(prefix string) bool { return strings.HasPrefix(name, prefix) }
+	hasPrefix := has(VersionPrefix) || has("$schema:") || has(attemptPrefix) || has(partsPrefix)
+	return hasPrefix || base == retryStep || name == OutcomeStep
 }
 
 // isSettled is false for the zero value, and for the losers of a race.

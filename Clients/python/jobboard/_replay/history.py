@@ -23,6 +23,8 @@ ERRORS = "$errors"
 UNSTORED = "$unstored"
 #: The libraries' own steps, which are no progress.
 INTERNAL = re.compile(r"\$(version:|schema:|attempt:|refused outcome|retry#|retry\Z)")
+#: Swift and scripts record such a step before they call a list of children in parts.
+_PARTS = "$retry#parts:"
 
 
 @dataclass(slots=True, eq=False)
@@ -78,8 +80,8 @@ class History:
         self.sent: dict[str, NewWait] = {}
         #: The steps whose errors the task has been given, and that the cluster doesn't know as handled.
         self.raised: dict[str, None] = {}
-        #: The sleeps after failed attempts, which the task never asks for.
-        self.hidden = {step.name for step in job.steps if step.attempt_of}
+        #: The sleeps after failed attempts and the marks of split lists, which the task never asks for.
+        self.hidden = {step.name for step in job.steps if step.attempt_of or step.name.startswith(_PARTS)}
 
     def claimed_steps(self) -> list[Step]:
         """The steps that earlier runs have recorded, oldest first."""

@@ -10,7 +10,8 @@ export const MAX_AT_ONCE = 1000;
 export const MAX_BYTES = 1 << 20;
 
 /** Whether a step is a library's own, and not the job's work. */
-export const isInternal = (name: string): boolean => /^\$(version:|schema:|attempt:|refused outcome$|retry(#\d+)?$)/.test(name);
+export const isInternal = (name: string): boolean =>
+  /^\$(version:|schema:|attempt:|retry#parts:|refused outcome$|retry(#\d+)?$)/.test(name);
 
 export type RecordedStep = Omit<WireStep, "started_on" | "ended_on"> & {
   /** When a wait that this run has recorded ends, by this machine's clock. */
