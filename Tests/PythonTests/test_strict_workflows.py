@@ -1,5 +1,6 @@
 """Strict tasks' posts, children and guesses, and the warnings that other tasks get instead."""
 
+import asyncio
 import contextvars
 from concurrent.futures import ThreadPoolExecutor
 
@@ -87,6 +88,34 @@ def test_children_that_a_quota_splits_are_no_mismatch(strict_app, job_board, dir
     direct.set_group("few", max_jobs=2)
     part = strict_app.task(name="part", group="few")(lambda number: number)
     handle = strict_app.task(name="all")(lambda: current().call_all("parts", map(part.job, range(4)))).post()
+    job_board.run_until_idle(strict_app)
+    assert handle.result(0) == [0, 1, 2, 3]
+
+
+@pytest.mark.parametrize("is_nested", [False, True])
+def test_a_siblings_later_step_doesnt_hold_a_partly_recorded_list(strict_app, job_board, direct, is_nested):
+    # The record is the same as if a quota had refused the other two children.
+    counts = [2]
+    part = strict_app.task(name="part")(lambda number: number)
+
+    async def send():
+        return await current().astep("inner", int) if is_nested else 0
+
+    async def sibling():
+        await current().await_for("go")
+        await current().astep("mail", send)
+        await current().await_for("end")
+
+    @strict_app.task
+    async def both():
+        return (await asyncio.gather(current().acall_all("parts", map(part.job, range(counts[-1]))), sibling()))[0]
+
+    handle = both.post()
+    job_board.run_until_idle(strict_app)
+    direct.signal(handle, "go")
+    job_board.run_until_idle(strict_app)
+    counts.append(4)
+    direct.signal(handle, "end")
     job_board.run_until_idle(strict_app)
     assert handle.result(0) == [0, 1, 2, 3]
 

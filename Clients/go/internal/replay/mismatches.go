@@ -113,7 +113,16 @@ func (c *Core) hasPassedAll(children []Step) bool {
 			last = step
 		}
 	}
-	return slices.ContainsFunc(c.claim.Steps, func(step Step) bool { return !c.journal.used[step.Name] && c.follows(step, last) })
+	used, mayBeInside := c.journal.used, false
+	for _, step := range slices.Backward(c.claim.Steps) {
+		// No run asks again for a step inside one that has its result, nor while that one waits for its next attempt.
+		if !used[step.Name] && !(mayBeInside && step.Kind == "value") && c.follows(step, last) {
+			return true
+		}
+		isResult := step.Kind == "value" && step.State != "reopened" && !IsInternal(step.Name)
+		mayBeInside = mayBeInside || (isResult && used[step.Name]) || used[step.AttemptOf]
+	}
+	return false
 }
 
 // checkMembers takes the steps that the job has for a race.

@@ -8,7 +8,7 @@ from collections.abc import Container, Sequence
 
 from jobboard._core import digests
 from jobboard._core.posts import NewJob
-from jobboard._replay.history import History
+from jobboard._replay.history import INTERNAL, History
 from jobboard.errors import InvalidArgument
 from jobboard.models import Step
 
@@ -60,6 +60,8 @@ class Mismatches:
     def __init__(self, history: History, asked: Container[str]) -> None:
         self._history = history
         self._asked = asked
+        #: The lists that lack children although all recorded ones have ended: the last of those, and the difference.
+        self._short: dict[str, tuple[Step, str]] = {}
 
     @functools.cached_property
     def _members(self) -> dict[str, list[Step]]:
@@ -81,14 +83,33 @@ class Mismatches:
             return check_kind(None if name in self._asked or not count else history.find(name), "children")
         if recorded[0].race:
             raise has_changed(name, KINDS["race"], KINDS["children"])
-        if len(recorded) > count or (len(recorded) < count and not self._is_part(recorded, jobs)):
-            raise has_changed(name, f"a call of {len(recorded)} children", f"one of {count}")
+        if len(recorded) == count:
+            return None
+        error = has_changed(name, f"a call of {len(recorded)} children", f"one of {count}")
+        # A quota, a request's size or a restore from one child may leave the job with only some of a call's children.
+        if len(recorded) > count or not {step.digest for step in recorded} <= {None, *map(digests.of_child, jobs)}:
+            raise error
+        if all(map(history.is_passed, recorded)):
+            last = max(reversed(recorded), key=lambda step: step.ended_on or step.started_on)
+            self._short[name] = last, getattr(error, _REASON)
         return None
 
-    def _is_part(self, recorded: list[Step], jobs: list[NewJob]) -> bool:
-        """A quota, a request's size or a restore from one child may leave the job with only some of a call's children."""
-        known = {None, *map(digests.of_child, jobs)}
-        return all(step.digest in known for step in recorded) and not all(map(self._history.is_passed, recorded))
+    def growth(self, child: str) -> str | None:
+        """Why the list of this new child seems to have grown. Another branch may yet ask for the steps that say so."""
+        if (short := self._short.get(child.rpartition("[")[0])) is None:
+            return None
+        last, reason = short
+        is_listed_later, may_be_inside = True, False
+        for step in reversed(self._history.job.steps):
+            is_listed_later &= step is not last
+            if step.state == "reopened" or INTERNAL.match(step.name):
+                may_be_inside |= step.attempt_of in self._asked
+            elif step.name in self._asked:
+                may_be_inside |= step.kind == "value"
+            # No run asks again for a step inside one that has its result, nor while that one waits for its next attempt.
+            elif not (may_be_inside and step.kind == "value") and (step.started_on, is_listed_later) > (last.ended_on, False):
+                return reason
+        return None
 
     def check_race(self, name: str, recorded: Sequence[Step], asked: Shape) -> None:
         """A race that the job has passed only needs a member for its winner."""

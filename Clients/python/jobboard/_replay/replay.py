@@ -196,6 +196,7 @@ class Replay:
         """The waits whose missing steps should be recorded now, since other branches keep the run going."""
         is_doubtful = self.unasked_wait() is not None
         waits = [wait for wait in self.blocking if not (wait.was_sent or (is_doubtful and _may_replace_wait(wait)))]
+        waits = [wait for wait in waits if self.growth(wait) is None]
         for wait in waits:
             wait.was_sent = True
         return waits
@@ -209,8 +210,22 @@ class Replay:
         """In a strict run that has only replayed: a wait for a signal that the job is in, and that no branch has come to."""
         return None if self._mismatches is None or self.has_run_step else self._mismatches.unasked_wait()
 
+    def growth(self, wait: Wait) -> str | None:
+        """In a strict run: why a call of several children seems to have grown. Its new ones must not be sent meanwhile."""
+        if self._mismatches is None or wait.kind != "child" or not (missing := wait.missing):
+            return None
+        return self._mismatches.growth(missing[0].name)
+
+    @property
+    def is_in_doubt(self) -> bool:
+        """Whether the job may be held unless another branch asks for its steps."""
+        return self.unasked_wait() is not None or any(map(self.growth, list(self.blocking)))
+
     def reason_to_hold(self) -> str | None:
-        """Before `suspension`. The old wait would take the signal that the new one waits for, or the job would wait twice."""
+        """Before `suspension`."""
+        if reason := next(filter(None, map(self.growth, self.awaited)), None):
+            return reason
+        # The old wait would take the signal that the new one waits for, or the job would wait twice.
         new = next(filter(_may_replace_wait, self.awaited), None)
         if new is None or (old := self.unasked_wait()) is None:
             return None

@@ -59,7 +59,7 @@ class Suspender:
     @property
     def quiet_time(self) -> float:
         """It counts towards the task's timeout."""
-        seconds = _QUIET if self.journal.replay.unasked_wait() is None else _LONG_QUIET
+        seconds = _LONG_QUIET if self.journal.replay.is_in_doubt else _QUIET
         return min(seconds, (self.state.rules.timeout or math.inf) / 4)
 
     def note_waking(self) -> None:

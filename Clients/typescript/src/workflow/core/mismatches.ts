@@ -46,11 +46,11 @@ export class Progress {
     this.#steps = steps;
   }
 
-  /** Whether a step was recorded after this one was settled. With `counts`, only among those that it accepts. */
-  hasPassed(name: string, counts?: (step: WireStep) => boolean): boolean {
+  /** Whether a step was recorded after this one was settled. With `isAsked`, only one that is no other branch's. */
+  hasPassed(name: string, isAsked?: (name: string) => boolean): boolean {
     const step = this.#steps.find((each) => each.name === name);
     this.#latest ??= this.#last(this.#steps);
-    const later = counts ? this.#last(this.#steps.filter(counts)) : this.#latest;
+    const later = isAsked ? this.#last(this.#unexplained(isAsked)) : this.#latest;
     if (!step?.ended_on || !later || later === step || (step.race && step.race === later.race)) return false;
     const gap = Date.parse(later.started_on) - Date.parse(step.ended_on);
     return gap > 0 || (gap === 0 && this.#steps.indexOf(later) > this.#steps.indexOf(step));
@@ -63,6 +63,14 @@ export class Progress {
     if (!winner || winner.state === "reopened" || !this.hasPassed(winner.name)) return undefined;
     const index = isAlike(winner, wanted[position]) ? position : wanted.findIndex((member) => isAlike(winner, member));
     return index < 0 ? undefined : index;
+  }
+
+  /** No run asks again for a step inside one that has its result, nor while that one waits for its next attempt. */
+  #unexplained(isAsked: (name: string) => boolean): WireStep[] {
+    const mayEnclose = ({ name, kind, state, attempt_of: owner }: WireStep) =>
+      owner ? isAsked(owner) : kind === "value" && state !== "reopened" && !isInternal(name) && isAsked(name);
+    const outer = this.#steps.map(mayEnclose).lastIndexOf(true);
+    return this.#steps.filter(({ name, kind }, offset) => !isAsked(name) && !(kind === "value" && offset < outer));
   }
 
   #last(steps: readonly WireStep[]): WireStep | undefined {

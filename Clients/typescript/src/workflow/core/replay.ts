@@ -240,7 +240,7 @@ export class Replay {
       const last = steps.reduce((one, other) =>
         Date.parse(one.ended_on ?? "") > Date.parse(other.ended_on ?? "") ? one : other,
       );
-      if (journal.progress.hasPassed(last.name, ({ name }) => !journal.isUsed(name))) return growth;
+      if (journal.progress.hasPassed(last.name, (name) => journal.isUsed(name))) return growth;
     }
     return undefined;
   }
