@@ -2,27 +2,32 @@ package jobboard
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
 	"maps"
 	"slices"
+	"strings"
 
+	"jobboard.example/jobboard.git/Clients/go/internal/replay"
 	"jobboard.example/jobboard.git/Clients/go/internal/transport"
 	"jobboard.example/jobboard.git/Clients/go/internal/wire"
 	"jobboard.example/jobboard.git/Clients/go/internal/worker"
 )
 
-// Mismatch is a job that a worker would hold, since its code doesn't fit the job's steps.
+// Mismatch is a job that a worker would hold or break, since its code doesn't fit the job's steps.
 type Mismatch struct {
 	UUID   string // The job's id.
 	Name   string // The job's name.
 	Reason string // What differs, for people.
 }
 
-// Check replays the unfinished strict jobs of the worker's boards with its handlers, and returns those that it would hold.
+// Check replays the unfinished strict jobs of the worker's boards with its handlers, and returns those that it would hold,
+// or whose handlers fail or panic before the end of their recorded steps.
 // Call it before a deployment. It needs only the role read, and claims nothing.
 //
 // No step's function runs, and calls of a [Client] with the handler's context can't write. But the middleware and the code
@@ -104,7 +109,7 @@ func (w *Worker) CheckListing(ctx context.Context, listing []byte) (found []Mism
 	return found, nil
 }
 
-// checkJob adds the job to those that were found, if a run would hold it.
+// checkJob adds the job to those that were found, if a run would hold or break it.
 func (w *Worker) checkJob(ctx context.Context, job *JobInfo, found []Mismatch) ([]Mismatch, error) {
 	if len(job.Steps) == 0 || job.State == Complete || !w.handler(job.Name).isStrictFor(job) {
 		return found, nil
@@ -132,10 +137,48 @@ func (w *Worker) checkJob(ctx context.Context, job *JobInfo, found []Mismatch) (
 			return found, wire.Interruption(ctx).Public()
 		case run.Ending != nil && run.Ending.HoldReason != "":
 			return append(found, Mismatch{job.UUID, job.Name, run.Ending.HoldReason}), nil
+		case !needsAnother && r.finding != "":
+			return append(found, Mismatch{job.UUID, job.Name, r.finding}), nil
 		case !needsAnother:
 			return found, nil
 		}
 	}
+}
+
+// earlyFailure describes the handler's error if it has come before the end of the job's record, and otherwise returns "".
+func (r *run) earlyFailure(err error, text string) string {
+	if retry := (*retryError)(nil); errors.As(err, &retry) && retry.cause == nil {
+		return ""
+	}
+	// The old code gets a recorded error too, which may keep other branches from their steps.
+	behind := r.flow.errors.stepsOf(err)
+	if slices.ContainsFunc(r.job.Steps, func(step StepInfo) bool { return !step.Handled && slices.Contains(behind, step.Name) }) {
+		return ""
+	}
+	name := r.firstUnreached()
+	if name == "" {
+		return ""
+	}
+	// A panic's stack follows.
+	text, _, _ = strings.Cut(text, "\n\n")
+	return fmt.Sprintf("it fails before the step %q: %s", name, text)
+}
+
+// firstUnreached leaves out a settled step before a replayed result: it may be inside that step, where no replay asks for it.
+func (r *run) firstUnreached() (first string) {
+	r.flow.mu.Lock()
+	defer r.flow.unlock()
+	isBeforeResult := false
+	for _, step := range slices.Backward(r.job.Steps) {
+		switch name := cmp.Or(step.AttemptOf, step.Name); {
+		case step.Late || step.State == "reopened" || step.State == "withdrawn" || replay.IsInternal(name):
+		case r.flow.core != nil && r.flow.core.HasAsked(name):
+			isBeforeResult = isBeforeResult || step.Kind == "value"
+		case step.State == "pending" || !isBeforeResult:
+			first = name
+		}
+	}
+	return first
 }
 
 // leaveUnchecked ends the check of a job at a step whose result the listing lacks, and makes that the job's finding.

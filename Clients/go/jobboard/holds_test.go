@@ -210,3 +210,35 @@ func TestWithoutStrictEachPitfallIsNamedOnceForATask(t *testing.T) {
 	contains(t, log.String(), "between its steps", "after another's error", "a race has changed")
 	equal(t, strings.Count(log.String(), "WorkerConfig.Strict"), 3)
 }
+
+func TestACheckFindsAnErrorOnlyBeforeTheEndOfTheRecord(t *testing.T) {
+	t.Parallel()
+	ctx, client := setUp(t)
+	handle := must(echo.Post(ctx, client, nil))
+	jobboardtest.RunUntilIdle(t, strictWorker(client, approval))
+	equal(t, handle.Signal(ctx, "yes", nil), nil)
+	early := strictWorker(client, func(ctx context.Context, _ *job) (any, error) {
+		_, _ = jobboard.Step(ctx, "charge", func(context.Context) (int, error) { return 5, nil })
+		panic("no id")
+	})
+	equal(t, must(early.Check(ctx))[0].Reason, `it fails before the step "decision[0]": panic: no id`)
+	late := strictWorker(client, func(ctx context.Context, job *job) (any, error) {
+		_, _ = approval(ctx, job)
+		return nil, errors.New("no id")
+	})
+	equal(t, len(must(late.Check(ctx))), 0)
+}
+
+func TestACheckFindsARecordedErrorOnlyIfTheJobHadHandledIt(t *testing.T) {
+	t.Parallel()
+	ctx, client := setUp(t)
+	worker := strictWorker(client, func(ctx context.Context, _ *job) (any, error) {
+		return jobboard.Step(ctx, "charge", func(context.Context) (int, error) { return 5, nil })
+	})
+	const listing = `{"uuid": "1", "name": "echo", "state": "UNCLAIMED", "steps": [
+		{"name": "charge", "kind": "value", "state": "failed", "value": {"message": "no"}, "order": 1, "handled": %v},
+		{"name": "go", "kind": "signal", "signal": "go", "state": "pending"}]}`
+	for handled, count := range map[bool]int{false: 0, true: 1} {
+		equal(t, len(must(worker.CheckListing(ctx, fmt.Appendf(nil, listing, handled)))), count)
+	}
+}

@@ -22,6 +22,8 @@ type run struct {
 	flow       workflow
 	checkpoint savedCheckpoint
 	result     json.RawMessage
+	// finding is set in a check, if the handler has failed before the end of the job's record.
+	finding string
 }
 
 func newRun(loop *workerLoop, claims *ledger, job *JobInfo) *run {
@@ -147,6 +149,9 @@ func (r *run) decide(err, cause error) *worker.Ending {
 		return r.flow.completed(r.result)
 	}
 	text := fmt.Sprint(err)
+	if r.loop.isCheck {
+		r.finding = r.earlyFailure(err, text)
+	}
 	if retry := (*retryError)(nil); errors.As(err, &retry) {
 		if retry.isMisfit {
 			return r.misfitted(text)

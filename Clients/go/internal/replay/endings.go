@@ -102,6 +102,9 @@ func (j *journal) retryTimer() []*Wait {
 // branch has used in an earlier run would count as unread.
 func (c *Core) IsReplayed() bool { return c.journal.isReplayed() }
 
+// HasAsked reports whether this run has asked for the step.
+func (c *Core) HasAsked(name string) bool { return c.journal.used[name] }
+
 // Unread returns the waits that have taken a signal, or still may, which the handler has not got.
 func (c *Core) Unread() (steps []Step) {
 	j := c.journal
