@@ -114,7 +114,8 @@ export class App {
   }
 
   /**
-   * Replays the unfinished jobs of its strict tasks, and returns those that this code would hold. It needs only the role `read`.
+   * Replays the unfinished jobs of its strict tasks, and returns those that this code would hold, or for which it throws
+   * before the end of their recorded steps. It needs only the role `read`.
    * No step's function runs and the library writes nothing, but the code between steps does run.
    */
   async check(options: CheckOptions = {}): Promise<Finding[]> {

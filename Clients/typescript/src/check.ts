@@ -8,7 +8,7 @@ export interface CheckOptions extends CallOptions {
   jobs?: string | readonly unknown[] | undefined;
 }
 
-/** A job that an app's code would hold. */
+/** A job that an app's code would hold or break. */
 export interface Finding {
   /** The job's id. */
   uuid: string;

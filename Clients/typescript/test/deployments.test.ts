@@ -108,3 +108,28 @@ test("a step that is asked for right after a mismatch doesn't start", async () =
   assert.match((await job.get()).held?.reason ?? "", /"charge" was recorded as a result/);
   assert.deepEqual(effects, ["charged"]);
 });
+
+test("the check finds an error only before the end of the record, and a recorded one only if it was handled", async () => {
+  const { app, board, deploy, old } = shop();
+  const job = await deploy(old).post(null);
+  await board.runUntilIdle();
+  await job.signal("yes");
+  const whole = await ask(pathOf(job));
+  const reasons = async () => (await app.check({ jobs: [whole] })).map(({ reason }) => reason);
+  const charge = (run: Run) => run.step("charge", () => 1);
+
+  deploy((run) => charge(run).then(() => assert.fail("no id")));
+  assert.deepEqual(await reasons(), ['it fails before the step "answer[0]": no id']);
+  deploy(async (run) => {
+    await charge(run);
+    await run.first("answer", Wait.signal("yes"));
+    assert.fail("no id");
+  });
+  assert.deepEqual(await reasons(), []);
+  deploy(charge);
+  assert.deepEqual(await reasons(), []);
+  for (const handled of [false, true]) {
+    Object.assign(whole.steps[0], { state: "failed", value: { message: "declined" }, handled });
+    assert.equal((await reasons()).length, Number(handled));
+  }
+});

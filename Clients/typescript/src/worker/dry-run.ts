@@ -11,6 +11,8 @@ import { parseJson } from "../values/json.js";
 import { checkKeys, messageOf, shown } from "../values/text.js";
 import { abortable, ignore } from "../values/waiting.js";
 import type { ClaimedJob } from "../workflow/core/claimed-job.js";
+import { stepsBehind } from "../workflow/core/step-errors.js";
+import { isInternal } from "../workflow/core/steps.js";
 import type { Ending } from "./endings.js";
 import { Execution } from "./execution.js";
 import type { Observer } from "./observer.js";
@@ -49,7 +51,29 @@ class DryRun extends Execution {
   }
 }
 
-/** Why a worker would hold the job, if it would. */
+/** A settled step before a replayed result doesn't count: it may be inside that step, where no replay asks for it. */
+function firstUnreached({ steps }: WireJob, asked: ReadonlySet<string> | undefined): string | undefined {
+  let first: string | undefined;
+  let isBeforeResult = false;
+  for (const step of [...(steps ?? [])].reverse()) {
+    const name = step.attempt_of ?? step.name;
+    if (step.late || step.state === "reopened" || step.state === "withdrawn" || isInternal(name)) continue;
+    if (asked?.has(name)) isBeforeResult ||= step.kind === "value";
+    else if (step.state === "pending" || !isBeforeResult) first = name;
+  }
+  return first;
+}
+
+/** Describes the handler's error if it has come before the end of the job's record. */
+function earlyFailure(job: WireJob, asked: ReadonlySet<string> | undefined, error: unknown): string | undefined {
+  // The old code gets a recorded error too, which may keep other branches from their steps.
+  const behind = new Set(stepsBehind(error));
+  if (job.steps?.some((step) => behind.has(step.name) && !step.handled)) return undefined;
+  const name = firstUnreached(job, asked);
+  return name && `it fails before the step ${shown(name)}: ${messageOf(error)}`;
+}
+
+/** Why a worker would hold or break the job, if it would. */
 function reasonToHold(job: WireJob, rules: Rules, link: Link, isLive: boolean): Promise<string | undefined> {
   return new Promise((resolve) => {
     const giveUp = (error: unknown) => {
@@ -67,10 +91,12 @@ function reasonToHold(job: WireJob, rules: Rules, link: Link, isLive: boolean): 
       lose: ignore,
       holdsUpCompensation: ignore,
       timedOut: (_, reason) => giveUp(reason),
-      finished: (ending: Ending, _, thrown) => {
+      finished: (ending: Ending, journal, thrown) => {
         if (ending.action === "hold") resolve(ending.reason);
         // The code after the write has not been compared with the record.
         else if (thrown === run.refusal) giveUp(thrown);
+        else if (ending.action === "trash" || (ending.action === "abandon" && ending.failure))
+          resolve(earlyFailure(job, journal?.used, thrown));
         else resolve(undefined);
       },
     };
