@@ -1,14 +1,16 @@
 """Code that doesn't fit strict jobs: the check finds it, and if it is deployed anyway, it only holds them."""
 
 import asyncio
+import contextlib
 import contextvars
+import dataclasses
 import json
 import subprocess
 
 import jobboard
 import pytest
 from jobboard import Sleep, WaitFor, current
-from jobboard.errors import Forbidden, InvalidArgument
+from jobboard.errors import Forbidden, InvalidArgument, StepFailed
 from jobboard.testing import find_program
 from workflow_support import STYLES, task
 
@@ -133,7 +135,7 @@ def test_the_command_checks_a_board_or_a_file(jobboard_node, job_board, project)
         app = jobboard.App(strict=True)
         app.task(name="order")(lambda number: jobboard.current().sleep("charge", 1))
     """)
-    finding = f"{handle.uuid} order: the step 'charge' was recorded as a result, but is now a sleep\n"
+    finding = f"{handle.uuid} order: the step 'charge' was recorded as a result, but is now a sleep\nchecked 1 job\n"
     assert project.run("-m", "jobboard", "tasks:app", "--check") == (1, finding)
 
     def printed(*words):
@@ -146,3 +148,44 @@ def test_the_command_checks_a_board_or_a_file(jobboard_node, job_board, project)
     project.write("jobs.json", printed("list"))
     with pytest.raises(InvalidArgument, match="lacks its steps"):
         jobboard.Worker(old).check(project.folder / "jobs.json")
+
+
+@pytest.mark.parametrize(("place", "step"), [("start", "inner"), ("middle", "go"), ("end", None)])
+def test_an_error_is_a_finding_only_before_the_end_of_the_record(job_board, place, step):
+    def deployed(crash):
+        def order():
+            run = current()
+            assert crash != "start"
+            run.step("charge", lambda: run.step("inner", lambda: "paid"))
+            assert crash != "middle"
+            run.wait_for("go")
+            assert crash != "end"
+
+        (app := jobboard.App(strict=True)).task(order)
+        return app
+
+    handle = (old := deployed(None)).tasks["order"].post()
+    job_board.run_until_idle(old)
+    handle.signal("go")
+    reasons = [each.reason.split(": ")[:2] for each in jobboard.Worker(deployed(place)).check()]
+    assert reasons == ([[f"it fails before the step {step!r}", "AssertionError"]] if step else [])
+
+
+@pytest.mark.parametrize("handled", [False, True])
+def test_a_recorded_error_is_a_finding_only_if_the_job_had_handled_it(strict_app, job_board, direct, handled):
+    def order():
+        with contextlib.suppress(StepFailed):
+            current().step("charge", decline)
+        current().wait_for("go")
+
+    def decline():
+        raise jobboard.Reject("declined")
+
+    handle = strict_app.task(order).post()
+    job_board.run_until_idle(strict_app)
+    job = direct.get(handle)
+    if not handled:
+        # As if the wait were another branch's.
+        job = dataclasses.replace(job, steps=tuple(dataclasses.replace(step, handled=False) for step in job.steps))
+    (new := jobboard.App(strict=True)).task(name="order")(lambda: current().step("charge", decline))
+    assert len(jobboard.Worker(new).check([job])) == handled

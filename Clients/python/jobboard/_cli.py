@@ -82,7 +82,8 @@ def _parser() -> argparse.ArgumentParser:
     parser.add_argument("app", metavar="MODULE[:APP]", help="where the app is, such as tasks:app")
     parser.add_argument("--url", help="the nodes, separated by commas (default: the app's, JOBBOARD_URL or 127.0.0.1:7301)")
     command.add_arguments(parser)
-    checks = "run no job, but list the strict jobs that this code would hold, and exit with 1 if there are any. It writes nothing"
+    checks = "run no job, but list the strict jobs that this code would hold or break, and exit with 1 if there are any"
+    checks += ". It writes nothing"
     parser.add_argument("--check", action="store_true", help=f"{checks} and runs no step, but the code between steps does run")
     source = "like --check, for the jobs in a file with the output of 'jobboard list --with-steps -o json'"
     parser.add_argument("--check-file", metavar="FILE", help=source)

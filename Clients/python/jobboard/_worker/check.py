@@ -1,4 +1,4 @@
-"""The check of a deployment: replays jobs with this code, and finds those that it would hold."""
+"""The check of a deployment: replays jobs with this code, and finds those that it would hold or break."""
 
 from __future__ import annotations
 
@@ -6,17 +6,18 @@ import dataclasses
 import functools
 import json
 import os
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
 from jobboard._app import App
 from jobboard._client import Client, Session
+from jobboard._context import Retry
 from jobboard._core import running
 from jobboard._core.endings import Abandon, Ending
 from jobboard._core.steps import NewStep
 from jobboard._core.workflows import HoldJob
-from jobboard._replay.final_errors import summary
+from jobboard._replay.final_errors import steps_behind, summary
 from jobboard._replay.history import INTERNAL, copied
 from jobboard._tasks.checkpoint import VALUE
 from jobboard._tasks.run_state import RunState
@@ -90,19 +91,24 @@ class _Context(Context):
 
 
 class _Run(Run):
+    error: BaseException | None = None
+
     def _raised(self, error: BaseException) -> Ending:
         if isinstance(error, KeyboardInterrupt):
             raise error
         if self.state.is_suspending:
             return self.context._workflow.interruption()
+        if not isinstance(error, Retry) or error.failure:
+            self.error = error
         log.warning("the replay of %s %s has ended with an error: %s", self.job.name, self.job.uuid, summary(error))
         return Abandon(self.job)
 
 
-def find_misfits(app: App, boards: list[str], source: Source | None) -> list[Misfit]:
+def find_misfits(app: App, boards: list[str], source: Source | None) -> tuple[list[Misfit], int]:
+    """Also returns how many jobs it has replayed."""
     from jobboard._worker.loop import Loop
 
-    found, loop = [], functools.cache(Loop)
+    found, count, loop = [], 0, functools.cache(Loop)
     try:
         for job in _live_jobs(app, boards) if source is None else _given_jobs(source):
             if not (_is_strict(app, job) and job.state in ("UNCLAIMED", "CLAIMED")):
@@ -114,25 +120,48 @@ def find_misfits(app: App, boards: list[str], source: Source | None) -> list[Mis
             # A claim drops the late steps.
             steps = tuple(step for step in job.steps if not step.late)
             claimed = dataclasses.replace(job, steps=steps, owner="check", fence=job.fence or 0, steps_version=3)
+            count += 1
             if (reason := _finding(app, claimed, loop)) is not None:
                 found.append(Misfit(job.uuid, job.name, reason))
     finally:
         if loop.cache_info().currsize:
             loop().close()
-    return found
+    return found, count
 
 
 def _finding(app: App, job: Job, loop: Callable[[], Loop]) -> str | None:
     context = _Context(job, app._connection())
     strays = len(running.stray_writes or ())
-    if isinstance(ending := _Run(app, context).call(loop), HoldJob):
+    run = _Run(app, context)
+    if isinstance(ending := run.call(loop), HoldJob):
         return ending.reason
     if context._state.has_tried_write or len(running.stray_writes or ()) > strays:
         # The refusal may have ended the replay, or led it elsewhere.
         last = next((step.name for step in reversed(job.steps) if not INTERNAL.match(step.name)), None)
         if last is not None and last not in context._workflow.journal.replay.asked:
             return f"it writes outside a step, so the check has not come to the step {last!r}"
-    return None
+    if run.error is None:
+        return None
+    # The old code gets a recorded error too, which may keep other branches from their steps.
+    behind = set(steps_behind(run.error))
+    if any(step.name in behind and not step.handled for step in job.steps):
+        return None
+    name = _first_unreached(job, context._workflow.journal.replay.asked)
+    return None if name is None else f"it fails before the step {name!r}: {summary(run.error)}"
+
+
+def _first_unreached(job: Job, asked: Container[str]) -> str | None:
+    """A settled step before a replayed result doesn't count: it may be inside that step, where no replay asks for it."""
+    first, is_before_result = None, False
+    for step in reversed(job.steps):
+        name = step.attempt_of or step.name
+        if step.state in ("reopened", "withdrawn") or INTERNAL.match(name):
+            continue
+        if name in asked:
+            is_before_result |= step.kind == "value"
+        elif step.state == "pending" or not is_before_result:
+            first = name
+    return first
 
 
 def _is_strict(app: App, job: Job) -> bool:

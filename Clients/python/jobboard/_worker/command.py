@@ -9,6 +9,7 @@ import os
 import re
 import signal
 import subprocess
+import sys
 import time
 from argparse import Namespace
 from collections.abc import Callable, Sequence
@@ -21,6 +22,7 @@ from jobboard._core.calls import DENIED, TRANSIENT
 from jobboard._core.security import CA_VARIABLE, TOKEN_VARIABLE, _load_authorities, _load_token
 from jobboard._worker import isolation, logs, processes, supervisor
 from jobboard._worker.actions import WorkerSettings
+from jobboard._worker.check import find_misfits
 from jobboard._worker.child import Supervision
 from jobboard._worker.pool import INVALID, NO_ACCESS, UNAVAILABLE
 from jobboard._worker.prefetch import UNSET
@@ -110,7 +112,7 @@ def _prefer_credentials(options: Namespace, app: App) -> None:
 
 
 def check(load: Callable[[], App], set_up_logs: Callable[[], None], options: Namespace) -> int:
-    """Prints the jobs that the app would hold, and returns the exit code."""
+    """Prints the jobs that the app would hold or break, and returns the exit code."""
     _export_credentials(options, has_children=False)
     logs.name_jobs()
     app = load()
@@ -119,11 +121,13 @@ def check(load: Callable[[], App], set_up_logs: Callable[[], None], options: Nam
     # A task's threads may lack its context.
     running.stray_writes = []
     try:
-        misfits = Worker(app, _weights(options.board) if options.board else None).check(options.check_file)
+        worker = Worker(app, _weights(options.board) if options.board else None)
+        misfits, count = find_misfits(app, list(worker._boards), options.check_file)
     finally:
         running.stray_writes = None
     for misfit in misfits:
-        print(f"{misfit.uuid} {misfit.name}: {misfit.reason}")
+        print(f"{misfit.uuid} {misfit.name}: {misfit.reason}", flush=True)
+    print(f"checked {count} {'job' if count == 1 else 'jobs'}", file=sys.stderr)
     return 1 if misfits else 0
 
 

@@ -116,14 +116,16 @@ class Worker:
         WorkerLoop(self).run()
 
     def check(self, jobs: Source | None = None) -> list[Misfit]:
-        """Replays the unfinished strict jobs of its boards, and returns those that this code would hold. It needs the role read.
+        """Replays the unfinished strict jobs of its boards, and returns those that this code would hold or break.
 
-        Each has a `uuid`, a `name` and a `reason`. No step's function runs, and the library writes nothing for a task; a job
+        It breaks a job if it raises before the end of the job's recorded steps. The check needs the role read.
+
+        Each job has a `uuid`, a `name` and a `reason`. No step's function runs, and the library writes nothing for a task; a job
         whose replay that cuts short is returned too. But the code between steps does run, and a thread that lacks the run's
         context can write, unlike with `jobboard-worker --check`. `jobs` replaces the boards: a file with the output of
         `jobboard list --with-steps -o json`, or the jobs in it.
         """
-        return find_misfits(self._app, list(self._boards), jobs)
+        return find_misfits(self._app, list(self._boards), jobs)[0]
 
 
 class _Errand:
