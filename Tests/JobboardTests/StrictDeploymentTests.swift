@@ -64,6 +64,21 @@ import WireFormat
         #expect(bench.notes.all == ["ship"])
     }
 
+    @Test(arguments: [true, false]) func `a check finds an error only before the end of the record`(isEarly: Bool) async throws {
+        let id = try await bench.post()
+        let failing = { (fails: Bool) in
+            bench.worker { (context: Context) in
+                try await context.step("charge") { 5 }
+                if fails, isEarly { throw JobboardWorker.Reject("no id") }
+                try await context.step("ship") { 6 }
+                throw fails ? JobboardWorker.Reject("no id") as any Error : JobboardWorker.Retry(after: hour)
+            }
+        }
+        try await bench.run(id, failing(false))
+        let reasons = try await failing(true).check().map(\.reason)
+        #expect(reasons.map { $0.hasPrefix("it fails before the step 'ship'") } == (isEarly ? [true] : []))
+    }
+
     @Test func `a check runs no step and writes nothing, and needs the steps`() async throws {
         let id = try await bench.post()
         try await bench.run(id, worker(nil))

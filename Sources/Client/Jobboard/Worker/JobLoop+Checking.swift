@@ -1,7 +1,7 @@
 import BoardRules
 
 extension JobLoop {
-    /// Replays a job without claiming it. Returns why a strict run would hold it; nil if it wouldn't.
+    /// Replays a job without claiming it. Returns why a strict run would hold or break it; nil if it wouldn't.
     func check(_ job: Job) async throws -> String? {
         var job = job
         job.ownerSeesRaces = true
@@ -9,11 +9,32 @@ extension JobLoop {
         guard isStrict(job), context.steps.hasRecord, context.checkpoints.outcome ?? context.steps.refusedOutcome == nil else {
             return nil
         }
-        var report: Report?
-        do { _ = try await context.run(handler) } catch { report = Self.report(of: error) }
+        var thrown: (any Error)?
+        do { _ = try await context.run(handler) } catch { thrown = error }
         try Task.checkCancellation()
         if let error = context.steps.failedRead { throw error }
-        guard case .held(let reason) = context.steps.interruption ?? report else { return nil }
-        return reason
+        if case .held(let reason) = context.steps.interruption ?? thrown.map(Self.report(of:)) { return reason }
+        guard let thrown, context.steps.interruption == nil, !(thrown is JobboardWorker.Retry) else { return nil }
+        // The old code gets a recorded error too, which may keep other branches from their steps.
+        if let error = thrown as? any StepError, job.steps.contains(where: { $0.name == error.step && !$0.isHandled }) {
+            return nil
+        }
+        return context.steps.withReplay { $0.firstUnreached }.map { "it fails before the step '\($0)': \(thrown)" }
+    }
+}
+
+extension Replay {
+    /// Leaves out a settled step before a replayed result: it may be inside that step, where no replay asks for it.
+    fileprivate var firstUnreached: String? {
+        var (first, isBeforeResult) = (nil as String?, false)
+        for step in claim.steps.reversed() where !step.isLate && step.state != .reopened && step.state != .withdrawn {
+            guard let name = step.attemptOf ?? (step.isInternal ? nil : step.name) else { continue }
+            if names.contains(Array(name.utf8)) {
+                isBeforeResult = isBeforeResult || step.kind == .value
+            } else if step.state == .pending || !isBeforeResult {
+                first = name
+            }
+        }
+        return first
     }
 }

@@ -45,7 +45,7 @@ extension JobLoop {
         while true {
             do throws(JobboardError) {
                 try await send(report, job)
-                if case .held(let reason) = report, !isCompensating, !configuration.runsScripts {
+                if case .held(let reason) = report, !isCompensating {
                     logger.warning("job held", metadata: ["jobboard.job": "\(job.id)", "jobboard.reason": "\(reason)"])
                 }
                 return .done

@@ -1,7 +1,7 @@
 public import BoardRules
 
 extension JobboardWorker {
-    /// A job that this worker would hold, since its code doesn't fit the job's steps.
+    /// A job that this worker would hold or break, since its code doesn't fit the job's steps.
     public struct Misfit: Sendable, Equatable {
         /// The job's id.
         public let id: JobID
