@@ -70,6 +70,13 @@ class Judge:
     def is_after_restore(self, line: Json) -> bool:
         return self.runs.of(line).position > self.restored
 
+    def fresh_starts(self, line: Json) -> int:
+        """How often its job had started afresh before that run, as a compensated child does when it is called again."""
+        job, run = self.places[line["at"]].job, self.runs.of(line)
+        if not any(f"{call.given['at']}.j" == job for call in self.plan.hooks.values()):
+            return 0
+        return sum(event["position"] < run.position for event in self.record.history(job, "RESTORED"))
+
     def has_warned(self, uuid: str, words: str) -> bool:
         return any(uuid in line and words in line for line in self.record.logs)
 
@@ -162,6 +169,10 @@ class Judge:
         """All runs see the same, and so only one side of a choice has effects."""
         for at, lines in self.seen.items():
             for earlier, later in itertools.pairwise(lines):
+                if self.fresh_starts(earlier) != self.fresh_starts(later):
+                    if earlier["value"] == later["value"] and self.given(later)["do"] == "step":
+                        yield Violation(5, "skipped", f"the step {at} was compensated, and did not run again")
+                    continue
                 if earlier["value"] == later["value"] or self.is_ambiguous(later):
                     continue
                 text = f"{at} gave {earlier['value']!r}, and in a later run {later['value']!r}"
@@ -216,8 +227,8 @@ class Judge:
         counted = defaultdict(list)
         for line in self.record.lines("effect"):
             if not (self.is_excused(line) or self.is_late(line)):
-                counted[line["at"]].append(line)
-        for at, lines in counted.items():
+                counted[line["at"], self.fresh_starts(line)].append(line)
+        for (at, _), lines in counted.items():
             if len(lines) > 1:
                 is_again = len({line["uuid"] for line in lines}) > 1 or any(map(self.is_after_restore, lines))
                 law = 5 if any(self.runs.of(line).is_cancelled for line in lines) else 6 if is_again else 1

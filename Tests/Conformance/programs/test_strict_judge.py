@@ -170,6 +170,14 @@ def test_a_child_is_compensated_before_its_next_try():
     assert story().verdict == {"law 5 count"}
 
 
+@pytest.mark.parametrize(("fence", "verdict"), [(2, set()), (1, {"law 5 skipped"})])
+def test_a_compensated_child_starts_afresh(fence, verdict):
+    story = StrictStory(call(step(), reject(), hook=True)).event("SUSPENDED").claim("p.0.j").did("p.0.j.0")
+    story.line("rejected", "p.0.j.1").event("TRASHED", "p.0.j")
+    story.claim("p.0.hook").line("compensated", "p.0.hook").event("CONSUMED", "p.0.hook").event("RESTORED", "p.0.j")
+    assert story.claim("p.0.j").line("effect", "p.0.j.0").saw(f"p.0.j.0@{fence}", "p.0.j.0").verdict == verdict
+
+
 @pytest.mark.parametrize(("state", "verdict"), [("done", set()), ("failed", {"rule 9 late result"})])
 def test_a_compensation_sees_a_child_that_finished_despite_the_cancel(state, verdict):
     story = StrictStory(call(step(hold=True, cancel=True)), hook=True).event("SUSPENDED").claim("p.0.j").cancel()
