@@ -24,6 +24,9 @@ class Deadline(NamedTuple):
         return self.time if self.step is None else self.time + STEP_CLEANUP
 
 
+_NONE = Deadline(math.inf)
+
+
 class Deadlines:
     """`tell` gets each new value of the earliest."""
 
@@ -31,12 +34,15 @@ class Deadlines:
         self._timeout = timeout or math.inf
         self._tell = tell
         self._steps: dict[str, float] = {}
-        self._told = Deadline(math.inf)
+        self._told = _NONE
+        #: False until there is a limit. Most runs have none, and their steps needn't report.
+        self.is_used = bool(timeout)
         # The garbage collector may end a coroutine's step in a thread that holds it.
         self._lock = threading.RLock()
 
     def set(self, step: str, deadline: float) -> None:
         with self._lock:
+            self.is_used = True
             self._steps[step] = deadline
             self.restart()
 

@@ -73,7 +73,7 @@ def note_seen_loss(state: RunState, steps: Sequence[StepCall]) -> None:
     is_in_pool = thread is not state.thread and _may_be_in_pool(state)
     for step in steps if own is None else [own]:
         # A pool's thread, or one that the step may have started, can work for it without its context.
-        step.has_seen_loss |= step is own or is_in_pool or thread not in step.older_threads
+        step.has_seen_loss |= step is own or is_in_pool or not (state.rules.strict or thread in step.older_threads)
 
 
 class StepCall:
@@ -84,7 +84,7 @@ class StepCall:
     is_forgotten = False
     #: The step's function has found `lost` true.
     has_seen_loss = False
-    #: While the step is open, the threads that were running when it began.
+    #: While the step is open, the threads that were running when it began. A strict run has no use for them.
     older_threads: Sequence[threading.Thread] = ()
     #: The result is recorded as a step, and not in the checkpoint.
     _is_own = False
@@ -143,8 +143,11 @@ class StepCall:
 
     def __enter__(self) -> StepCall:
         journal = self._journal
-        self.is_nested = current_step(self._state) is not None
-        self.older_threads = threading.enumerate()
+        #: The step that this one is inside.
+        self._parent = current_step(self._state)
+        self.is_nested = self._parent is not None
+        if not self._state.rules.strict:
+            self.older_threads = threading.enumerate()
         if self._state.is_suspending and not self.is_nested:
             raise Suspended
         self.branch = self._branches.current()

@@ -13,13 +13,13 @@ from jobboard._context import Retry
 from jobboard._core import values
 from jobboard._core.calls import log
 from jobboard._core.default_limit import MAX_FAILURES
-from jobboard._core.steps import NewStep, checked_name
+from jobboard._core.steps import NewStep, checked_name, is_name
 from jobboard._replay.final_errors import FINAL
 from jobboard._rules import Rules, StepOptions
 from jobboard._tasks.deadlines import STEP_CLEANUP
 from jobboard._waits import Suspended
 from jobboard._workflows import kept_errors
-from jobboard._workflows.step import StepCall, current_step
+from jobboard._workflows.step import StepCall, current_step, running_step
 from jobboard.errors import ClaimLost, InvalidArgument, StepFailed, TooLarge
 
 #: Bytes for the message and for the details of an attempt's error, and of the last one.
@@ -48,6 +48,8 @@ class StrictStep(StepCall):
     _was_stopped = False
     #: The function has failed, so no further step starts inside it.
     _is_over = False
+    #: The steps that have begun inside this one.
+    _inner: tuple[StrictStep, ...] = ()
 
     def _take_options(self, options: StepOptions) -> None:
         if unknown := options.keys() - StepOptions.__annotations__.keys():
@@ -70,34 +72,34 @@ class StrictStep(StepCall):
         return Exception, *self.keep_on, *self.rules.reject_on
 
     def __enter__(self) -> StepCall:
-        #: The step that this one is inside, and those that have begun inside this one.
-        self._parent = current_step(self._state)
-        self._inner: list[StrictStep] = []
-        with self._journal.lock:
-            if isinstance(self._parent, StrictStep) and self._parent._is_over:
-                raise ClaimLost(f"the step {self.name!r} was not started, since the step around it has failed")
+        if running_step.get() is None or not isinstance(parent := current_step(self._state), StrictStep):
             super().__enter__()
-            if isinstance(self._parent, StrictStep):
-                self._parent._inner.append(self)
-        replay = self._journal.replay
-        if not self.is_replayed:
-            self.pause = _NEVER if self._state.is_check else replay.attempts.pending(self.name)
-            replay.has_run_step |= self._state.is_check
+        else:
+            with self._journal.lock:
+                if parent._is_over:
+                    raise ClaimLost(f"the step {self.name!r} was not started, since the step around it has failed")
+                super().__enter__()
+                parent._inner = (*parent._inner, self)
+        if self.is_replayed:
+            return self
+        if self._state.is_check:
+            self.pause, self._journal.replay.has_run_step = _NEVER, True
+        else:
+            self.pause = self._journal.replay.attempts.pending(self.name)
         return self
 
     def __exit__(self, *error: object) -> None:
         super().__exit__(*error)
-        self._state.deadlines.restart(self.name)
+        if self._state.deadlines.is_used:
+            self._state.deadlines.restart(self.name)
 
     def _all_inner(self) -> Iterator[StrictStep]:
-        for step in list(self._inner):
+        for step in self._inner:
             yield step
             yield from step._all_inner()
 
     def _unfinished(self) -> Iterator[float]:
         """After a failure, yields pauses until the attempt's work has ended. Nothing that follows may overlap with it."""
-        if self.kept is None:
-            return
         with self._journal.lock:
             self._is_over = True
         began = time.monotonic()
@@ -115,10 +117,9 @@ class StrictStep(StepCall):
         journal = self._journal
         if not self.is_nested:
             self._state.check_stop()
-        try:
-            checked_name(self.name)
-        except InvalidArgument as error:
-            raise self._finals.mark(error) from None
+        if not is_name(self.name):
+            with self._finals.marking():
+                checked_name(self.name)
         super().prepare()
         journal.replay.has_run_step = True
         if journal.history.raised and not (self.is_nested or journal.replay.attempts.count(self.name)):
@@ -151,13 +152,15 @@ class StrictStep(StepCall):
 
     def _begin(self) -> None:
         self._started = time.monotonic()
-        self._deadline = self._started + (self.rules.timeout or math.inf)
-        self._state.deadlines.set(self.name, self._deadline)
+        self._deadline = self._started + ((self._rules or self._state.rules).timeout or math.inf)
+        if self._deadline < math.inf or self._state.deadlines.is_used:
+            self._state.deadlines.set(self.name, self._deadline)
 
     def _end(self, result: Any) -> Any:
         self._duration = time.monotonic() - self._started
         self._deadline = math.inf
-        self._state.deadlines.set(self.name, math.inf)
+        if self._state.deadlines.is_used:
+            self._state.deadlines.set(self.name, math.inf)
         is_parent_late = isinstance(self._parent, StrictStep) and self._parent._was_stopped
         if (self._was_stopped or is_parent_late) and self.kept is None:
             # It has seen `lost`, so it may have stopped early.
@@ -172,7 +175,7 @@ class StrictStep(StepCall):
             self._deadline = math.inf
         except self._failures as error:
             self._keep(error)
-        for pause in self._unfinished():
+        for pause in () if self.kept is None else self._unfinished():
             time.sleep(pause)
         return self._end(result)
 
@@ -214,7 +217,7 @@ class StrictStep(StepCall):
                 timer.cancel()
             if has_cancelled:
                 getattr(self.task, "uncancel", int)()
-        for pause in self._unfinished():
+        for pause in () if self.kept is None else self._unfinished():
             await asyncio.sleep(pause)
         return self._end(result)
 
