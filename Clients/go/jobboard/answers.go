@@ -100,7 +100,9 @@ func readPosted(r *jsontext.Reader, p *transport.PostedJob) {
 			p.UUID = r.String()
 		case "state":
 			p.State = r.String()
-		case "duplicate", "parent_group", "after_unknown_group":
+		case "details":
+			p.Details = bytes.Clone(r.Raw())
+		case "duplicate", "parent_group", "after_unknown_group", "partial", "gone":
 			r.Member(key, p)
 		default:
 			r.Raw()
@@ -143,6 +145,8 @@ func readJob(r *jsontext.Reader, last *JobInfo) *JobInfo {
 			job.CreatedOn = r.Time()
 		case "last_modified":
 			job.LastModified = r.Time()
+		case "claimed_on":
+			job.ClaimedOn = r.Time()
 		case "position":
 			job.Position = r.Int()
 		case "fence":

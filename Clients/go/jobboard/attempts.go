@@ -73,6 +73,10 @@ func describeError(err error) storedError {
 // strictStep takes a step of a strict run through its attempts. A backoff is a wait like any other.
 func (s *scope) strictStep(ctx context.Context, name string, rules *handler, function stepFunction) (replay.Step, error) {
 	f := &s.run.flow
+	if rules.isAtMostOnce && (rules.retries() || !s.run.held.IsAtMostOnce) {
+		const text = "the step %q has wrong options: AtMostOnce is for a whole task, whose steps can't have %s"
+		return replay.Step{}, Reject(invalid(text, name, retryOptions))
+	}
 	work := func(ctx context.Context) (stepOutcome, error) { return s.attempt(ctx, name, rules, function) }
 	for hasFailed := false; ; hasFailed = true {
 		// The handler must not see a step give up before its last attempt, so the end of its own context doesn't count.
@@ -122,22 +126,21 @@ func (s *scope) attempt(ctx context.Context, name string, rules *handler, functi
 	case errors.Is(err, ErrSuspended):
 		return outcome, err
 	}
-	delay := rules.delay(failures)
-	isLast := errors.As(err, &keptError{})
-	if retry := (*retryError)(nil); errors.As(err, &retry) {
-		delay = retry.delay
-	} else {
-		isLast = isLast || rules.isFinal(err)
-	}
+	var retry *retryError
+	hasDelay := errors.As(err, &retry)
+	isLast := errors.As(err, &keptError{}) || (!hasDelay && rules.isFinal(err))
 	if s.step != "" && (!isLast || ctx.Err() != nil) {
 		// A job can't wait inside a step, so the attempts are the outer step's.
 		return outcome, err
 	}
 	failure := describeError(err)
 	log := r.logger().With("step", name, "attempt", failures+1, "error", failure.Message)
-	if !isLast && failures+1 < cmp.Or(rules.attempts, r.job.MaxFailures, defaultMaxFailures) {
+	if !isLast && !rules.isAtMostOnce && failures+1 < cmp.Or(rules.attempts, r.job.MaxFailures, defaultMaxFailures) {
+		if !hasDelay {
+			retry = &retryError{delay: r.delay(rules, failures, err)}
+		}
 		// Without room for the attempt, it is the last.
-		if problem := f.recordAttempt(ctx, name, failure, delay, outcome.took); problem == nil {
+		if problem := f.recordAttempt(ctx, name, failure, retry.delay, outcome.took); problem == nil {
 			log.Warn("a step has failed, and will be tried again")
 			return outcome, errAttemptFailed
 		} else if !errors.Is(problem, ErrTooLarge) {

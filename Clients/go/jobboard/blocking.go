@@ -33,6 +33,9 @@ func await(
 	if s.step != "" {
 		return reply, Reject(invalid("a job can't wait inside the step %q, whose work would be repeated", s.step))
 	}
+	if err := s.run.checkResumable("wait or call children"); err != nil {
+		return reply, err
+	}
 	f := &s.run.flow
 	if err := f.tellHandled(ctx, replay.MaxStepsAtOnce); err != nil {
 		return reply, err

@@ -27,6 +27,8 @@ type claim struct {
 	cancel context.CancelCauseFunc
 	// hasProgressed is set once the run has recorded a step.
 	hasProgressed atomic.Bool
+	// isLast is set once the cluster is asked to make this claim the job's last.
+	isLast atomic.Bool
 	// hasNoHookAbove is set after the time limit, once the job's callers are known to have no OnTrash job.
 	hasNoHookAbove atomic.Bool
 	// returned is the result of a strict child. It is set before the run counts as ended.

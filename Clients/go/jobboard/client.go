@@ -1,11 +1,13 @@
 package jobboard
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"log/slog"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -34,6 +36,8 @@ type cluster struct {
 	results     results
 	// markRefused is when a node last refused the mark of a default limit.
 	markRefused atomic.Pointer[time.Time]
+	// mergedTasks has the names of the tasks whose constant key has been warned of.
+	mergedTasks sync.Map
 }
 
 // NewClient checks the configuration and reads its files. It connects at the first call.
@@ -149,11 +153,26 @@ func (c *Client) post(ctx context.Context, key string, jobs []NewJob) ([]Posted,
 		if posted[i].Duplicate && State(each.State) == Trashed {
 			c.Logger().Warn("nothing was posted: a cancelled or failed job has this uuid or key", "job", each.UUID)
 		}
+		if posted[i].Duplicate && jobs[i].hasTaskKey && !each.Partial && !each.Gone {
+			c.warnIfMerged(jobs[i], each.Details)
+		}
 		if each.AfterUnknownGroup && !each.Duplicate {
 			c.Logger().Warn("a job doesn't wait, since its group is unknown", "job", each.UUID, "group", each.ParentGroup)
 		}
 	}
 	return posted, nil
+}
+
+// warnIfMerged takes a job with its task's key, and the details of the job that holds that.
+func (c *Client) warnIfMerged(job NewJob, details []byte) {
+	if bytes.Equal(jsontext.AppendCanonical(nil, job.details), jsontext.AppendCanonical(nil, details)) {
+		return
+	}
+	if _, wasWarned := c.cluster.mergedTasks.LoadOrStore(job.Name(), true); !wasWarned {
+		const text = "a post was merged into a job with other details, since its task has a constant Key; " +
+			"for a key that depends on the details, use KeyFrom"
+		c.Logger().Warn(text, "task", job.Name(), "key", *job.fields.Key)
+	}
 }
 
 // postBody gives each job without a UUID the one that it has in posted, if any.

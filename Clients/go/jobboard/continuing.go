@@ -21,6 +21,9 @@ func ContinueWith(ctx context.Context, details any) error {
 	if s.step != "" {
 		return Reject(invalid("a job can't continue inside the step %q; do so afterwards", s.step))
 	}
+	if err := s.run.checkResumable("continue"); err != nil {
+		return err
+	}
 	data, problem := encodeValue(details, "the details")
 	f := &s.run.flow
 	f.mu.Lock()

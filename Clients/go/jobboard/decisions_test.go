@@ -78,7 +78,7 @@ func TestTheBackoffDoublesUpToItsLimit(t *testing.T) {
 	h := &handler{}
 	Backoff(time.Second, time.Minute).apply(h)
 	for failures, longest := range map[int]time.Duration{0: time.Second, 3: 8 * time.Second, 1000: time.Minute} {
-		if delay := h.delay(failures); delay > longest || delay < longest*3/4 {
+		if delay := h.backoff(failures+1, nil); delay > longest || delay < longest*3/4 {
 			t.Errorf("after %d failures: %v", failures, delay)
 		}
 	}

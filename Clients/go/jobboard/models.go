@@ -60,6 +60,8 @@ type JobInfo struct {
 	ScheduledFor time.Time       `json:"scheduled_for"`         // The time of the schedule's run.
 
 	Owner string `json:"owner,omitempty"` // The worker that has claimed it.
+	// ClaimedOn is when the current claim began. A cluster below format 6 doesn't say.
+	ClaimedOn time.Time `json:"claimed_on"`
 	// Fence increases with every claim. Pass it to the systems you write to, so that they can refuse an earlier owner.
 	Fence        int64           `json:"fence,omitempty"`
 	Session      int64           `json:"session,omitempty"`    // The session that owns the claim, which then has no lease.

@@ -22,7 +22,12 @@ type NewJob struct {
 	hasTrace, isDetached bool
 	// hasDefaultLimit is set unless an option has decided the limit of failures.
 	hasDefaultLimit bool
-	err             error
+	// keyFrom is the function of KeyFrom, until Task.Job has called it and set hasComputedKey.
+	keyFrom        any
+	hasComputedKey bool
+	// hasTaskKey is set if all jobs of its task have the same key.
+	hasTaskKey bool
+	err        error
 }
 
 type jobFields struct {
@@ -127,6 +132,13 @@ func (j NewJob) addTo(object jsontext.Object, board string, isMarked bool) (json
 	hook := j.fields.OnTrash
 	if j.err != nil {
 		return nil, j.err
+	}
+	if j.keyFrom != nil {
+		return nil, invalid("KeyFrom needs the details of %q; give it to NewTask or Task.Job, not to With", f.Name)
+	}
+	if j.hasComputedKey && f.Key == nil {
+		// The cluster refuses these without a key.
+		f.KeyUntil, f.KeyFor, f.OnConflict, f.MaxDelay = "", nil, "", nil
 	}
 	if board != "" && j.onTrashBoard != "" && j.onTrashBoard != board {
 		return nil, invalid("the OnTrash job of %q must be on the board %s, not on %s", f.Name, board, j.onTrashBoard)

@@ -119,7 +119,15 @@ func MaxFailures(count int) Option {
 func MaxLostClaims(count int) Option { return set(func(f *jobFields) { f.MaxLostClaims = &count }) }
 
 // Key prevents duplicates, since only one job of a board can hold a key. By default, it holds it until it has ended.
-func Key(key string) Option { return set(func(f *jobFields) { f.Key = &key }) }
+func Key(key string) Option {
+	return Option{func(j *NewJob) { j.fields.Key, j.keyFrom, j.hasComputedKey, j.hasTaskKey = &key, nil, false, false }}
+}
+
+// KeyFrom computes each job's [Key] from its details, whose type must be the task's. For "", the job has no key, and the
+// options for keys are ignored.
+func KeyFrom[D any](key func(details D) string) Option {
+	return Option{func(j *NewJob) { j.fields.Key, j.keyFrom, j.hasTaskKey = nil, key, false }}
+}
 
 func keyUntil(end string) Option { return set(func(f *jobFields) { f.KeyUntil, f.KeyFor = end, nil }) }
 
@@ -155,12 +163,15 @@ func AfterGroup(name string) Option { return set(func(f *jobFields) { f.AfterGro
 func AfterFailed(rule FailureRule) Option { return set(func(f *jobFields) { f.AfterFailed = rule }) }
 
 // OnTrash names a job that the cluster posts to the same board if this one is trashed, with this one as its parent.
-// That job must not name another board, and its own trace and OnTrash are ignored.
+// That job must not name another board, and its own trace, OnTrash and [KeyFrom] are ignored.
 func OnTrash(job NewJob) Option {
 	board := job.board
 	job.board = ""
 	job.fields.Traceparent = ""
 	job.fields.OnTrash = nil
+	if job.hasComputedKey {
+		job.fields.Key = nil
+	}
 	return Option{func(j *NewJob) {
 		j.fields.OnTrash = &job
 		j.onTrashBoard = board

@@ -43,21 +43,22 @@ type page[T any] struct {
 	Jobs, Steps, Schedules, Events []T
 	Cursor                         string
 	LostRanges                     []LostRange `json:"lost_ranges"`
+	Scanned, Unreadable            int
 }
 
 func (p *page[T]) items() []T { return slices.Concat(p.Jobs, p.Steps, p.Schedules, p.Events) }
 
 // pages yields the items of a list, or the problem if there is one. It ends after an error.
 func pages[T any](ctx context.Context, c *cluster, path string, problem error, filters query) iter.Seq2[T, error] {
-	return pagesWithLosses[T](ctx, c, path, problem, filters, nil)
+	return observedPages[T](ctx, c, path, problem, filters, JobQuery{})
 }
 
-// pagesWithLosses also gives onLost the parts of the archive that a page has skipped. If that is nil, it logs them.
-func pagesWithLosses[T any](
-	ctx context.Context, c *cluster, path string, problem error, filters query, onLost func([]LostRange),
+// observedPages also calls the query's functions. Without them, it logs what a page has skipped.
+func observedPages[T any](
+	ctx context.Context, c *cluster, path string, problem error, filters query, q JobQuery,
 ) iter.Seq2[T, error] {
-	if onLost == nil {
-		onLost = func(lost []LostRange) {
+	if q.OnLost == nil {
+		q.OnLost = func(lost []LostRange) {
 			c.Log.Warn("some finished jobs are lost, and can't be searched", "positions", lost)
 		}
 	}
@@ -71,7 +72,12 @@ func pagesWithLosses[T any](
 				break
 			}
 			if len(found.LostRanges) > 0 {
-				onLost(found.LostRanges)
+				q.OnLost(found.LostRanges)
+			}
+			if q.OnScan != nil && found.Scanned > 0 {
+				q.OnScan(found.Scanned, found.Unreadable)
+			} else if found.Unreadable > 0 {
+				c.Log.Warn("the details of some jobs can't be read, so a search has skipped them", "count", found.Unreadable)
 			}
 			for _, item := range found.items() {
 				if !yield(item, nil) {
@@ -153,7 +159,7 @@ func (j *JobInfo) status() string {
 
 // JobQuery selects jobs. Its zero value selects those that are unclaimed or claimed.
 type JobQuery struct {
-	Filter string  // Conditions that must all hold, such as "name^=re failures>=3".
+	Filter string  // Conditions that must all hold, such as "name^=re details.order=4711".
 	States []State // Only jobs in these states.
 	Name   string  // Only jobs with this name.
 	Tag    string  // Only jobs with this tag.
@@ -162,6 +168,9 @@ type JobQuery struct {
 	Stored bool    // Lists the complete jobs in the archive, the most recently consumed first.
 	// OnLost gets the lost parts of the archive that a Stored list skips. If it is nil, they are logged as a warning.
 	OnLost func([]LostRange)
+	// OnScan is called for each page of a search in details, even one without a match. It gets how many jobs the page has
+	// examined, and how many of those had details that couldn't be read. If it is nil, the latter are logged as a warning.
+	OnScan func(scanned, unreadable int)
 }
 
 // Jobs lists the board's jobs, a page at a time. Like all of this package's iterators, it ends after an error.
@@ -174,7 +183,7 @@ func (c *Client) Jobs(ctx context.Context, q JobQuery) iter.Seq2[*JobInfo, error
 	if q.Stored {
 		filters["stored"] = "true"
 	}
-	return pagesWithLosses[*JobInfo](ctx, c.cluster, path+"/jobs", err, filters, q.OnLost)
+	return observedPages[*JobInfo](ctx, c.cluster, path+"/jobs", err, filters, q)
 }
 
 // Parents lists the jobs that a job was posted after, or else the one whose follow-up or [OnTrash] job it is.

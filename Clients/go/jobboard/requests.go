@@ -11,11 +11,21 @@ import (
 	"jobboard.example/jobboard.git/Clients/go/internal/worker"
 )
 
+// isInOrder is false for a single board, which older nodes can serve too.
+func (l *workerLoop) isInOrder() bool { return len(l.config.InOrder) > 1 }
+
 // wanted adds the members that every claim has.
 func (l *workerLoop) wanted(body jsontext.Object, claims *ledger, count int, names []string) jsontext.Object {
 	var boards [][]byte
-	for board, weight := range l.config.Boards {
-		boards = append(boards, jsontext.Object{}.String("board", board).Int("weight", int64(weight)).End())
+	if l.isInOrder() {
+		body = body.Flag("in_order", true)
+		for _, board := range l.config.InOrder {
+			boards = append(boards, jsontext.Object{}.String("board", board).End())
+		}
+	} else {
+		for board, weight := range l.config.Boards {
+			boards = append(boards, jsontext.Object{}.String("board", board).Int("weight", int64(weight)).End())
+		}
 	}
 	if names != nil {
 		body = body.Raw("names", jsontext.Must(names))
@@ -68,6 +78,9 @@ func (l *workerLoop) sendClaim(asked *worker.ClaimRequest, claims *ledger) event
 	r.OnAnswer = sync.OnceFunc(func() { downloaded = claims.await(sent) })
 	err := l.cluster.Send(l.claims, r)
 	l.session.notice(claims, err)
+	if l.isInOrder() && (err.Has(wire.Unsupported) || (err.Has(wire.InvalidArgument) && err.Key == "in_order")) {
+		err.Message = "the cluster is too old for WorkerConfig.InOrder; upgrade it, or use Boards: " + err.Message
+	}
 	return func(now time.Time) []worker.Action {
 		defer arrived()
 		defer downloaded()
@@ -97,7 +110,7 @@ func (l *workerLoop) report(asked *worker.ReportRequest) {
 		if asked.Count > 0 {
 			claim.Body = l.wanted(jsontext.Object{}.String("action", "claim_next"), claims, asked.Count, asked.Names).End()
 			claim.HandlesOverload = true
-			claim.MayBeUnsupported = asked.Names != nil
+			claim.MayBeUnsupported = asked.Names != nil || l.isInOrder()
 			claim.KnowsStrict = l.worker.knowsStrict.Load()
 			ops = append(ops, claim)
 		}

@@ -29,6 +29,7 @@ type run struct {
 func newRun(loop *workerLoop, claims *ledger, job *JobInfo) *run {
 	r := &run{claim: claim{loop: loop, job: job, held: job.forCore()}, ledger: claims, handler: loop.worker.handler(job.Name)}
 	r.held.IsStrict = r.handler.isStrictFor(job) && job.hasFormat6()
+	r.held.IsAtMostOnce = r.handler != nil && r.handler.isAtMostOnce
 	r.work = worker.Work{Job: &r.held, Run: r, Kept: keptOutcome(job), HasTask: r.handler != nil}
 	r.flow.claim = &r.claim
 	r.flow.root.run = r
@@ -152,20 +153,23 @@ func (r *run) decide(err, cause error) *worker.Ending {
 	if r.loop.isCheck {
 		r.finding = r.earlyFailure(err, text)
 	}
+	isLast := r.isLast.Load()
 	if retry := (*retryError)(nil); errors.As(err, &retry) {
-		if retry.isMisfit {
+		if isLast {
+			text += " (but the task has the option AtMostOnce)"
+		} else if retry.isMisfit {
 			return r.misfitted(text)
-		}
-		if retry.cause == nil {
+		} else if retry.cause == nil {
 			return worker.Abandon(&r.held, retry.delay, false)
+		} else {
+			return r.flow.withUnhandled(err, r.failed(text, retry.delay))
 		}
-		return r.flow.withUnhandled(err, r.failed(text, retry.delay))
 	}
-	if r.handler.isFinal(err) {
+	if isLast || r.handler.isFinal(err) {
 		r.logger().Error("a job has failed, and goes to the trash without a retry", "error", text)
 		return r.flow.withUnhandled(err, worker.Trash(&r.held, text))
 	}
-	return r.flow.withUnhandled(err, r.failed(text, r.handler.delay(r.failures())))
+	return r.flow.withUnhandled(err, r.failed(text, r.delay(r.handler, r.failures(), err)))
 }
 
 func (r *run) misfitted(text string) *worker.Ending {
@@ -190,7 +194,7 @@ func (r *run) verdict(cause error) *worker.Ending {
 	case worker.ErrOverdue:
 		return r.flow.haltedEnding()
 	}
-	return worker.Fail(&r.held, r.timeoutText(), r.handler.delay(r.failures()))
+	return worker.Fail(&r.held, r.timeoutText(), r.delay(r.handler, r.failures(), cause))
 }
 
 func (r *run) logVerdict(cause error) {
@@ -212,7 +216,7 @@ func (r *run) failed(text string, delay time.Duration) *worker.Ending {
 
 func (r *run) logFailure(text string) {
 	message := "a job has failed, and will run again"
-	if r.job.MaxFailures > 0 && r.failures()+1 >= r.job.MaxFailures {
+	if r.isLast.Load() || (r.job.MaxFailures > 0 && r.failures()+1 >= r.job.MaxFailures) {
 		message = "a job has failed, and goes to the trash"
 	} else if r.job.MaxFailuresIsDefault && r.job.Failures+1 == r.job.MaxFailures {
 		// A handler may take this for its last attempt, and undo the job's work.

@@ -70,7 +70,7 @@ func Step[T any](ctx context.Context, name string, function func(ctx context.Con
 	return StepWith(ctx, name, function)
 }
 
-// StepWith is [Step] with its own [Attempts], [Backoff], [TimeLimit] or [RetryIf]. Options need a strict task.
+// StepWith is [Step] with its own [Attempts], backoff, [TimeLimit] or [RetryIf]. Options need a strict task.
 //
 // At its time limit, the function's context ends. An error is then a failed attempt, and a result still counts. If it has not
 // returned a minute later, the job is held. A step inside another has no attempts: its error goes to the outer function.
@@ -181,7 +181,7 @@ func (s *scope) beginStep(ctx context.Context, name string) (step replay.Step, i
 	case s.run.loop.isCheck && !replay.IsInternal(name):
 		s.awaited = append(s.awaited, f.core.SkipStep(s.branch(), name))
 		return step, nil, ErrSuspended
-	case isStrict && s.step == "" && s.run.loop.isStopping():
+	case isStrict && s.step == "" && s.run.loop.isStopping() && !s.run.held.IsAtMostOnce:
 		f.core.SkipStep(s.branch(), name)
 		return step, nil, f.abandon()
 	case isStrict:

@@ -39,6 +39,10 @@ func (f *workflow) abandon() error {
 
 // hold halts a run whose code doesn't fit its job.
 func (f *workflow) hold(reason string) error {
+	if f.claim.isLast.Load() {
+		f.claim.logger().Error("a job has failed, and goes to the trash without a retry", "error", reason)
+		return f.halt(worker.Trash(&f.claim.held, reason))
+	}
 	if f.halted == nil {
 		f.claim.logger().Warn("a job is held, and will be offered again", "reason", reason)
 	}

@@ -15,9 +15,22 @@ type Task[D, R any] struct {
 	options []Option
 }
 
-// NewTask declares a task. The options are the defaults for its jobs.
+// NewTask declares a task. The options are the defaults for its jobs. It panics if [KeyFrom] is for another type than D.
 func NewTask[D, R any](name string, options ...Option) Task[D, R] {
-	return Task[D, R]{name, slices.Clone(options)}
+	t := Task[D, R]{name, slices.Clone(options)}
+	if _, err := t.keyFunction(NewJob{}.With(options...).keyFrom); err != nil {
+		panic(err.Error())
+	}
+	return t
+}
+
+// keyFunction takes what KeyFrom was given, if anything.
+func (t Task[D, R]) keyFunction(given any) (func(D) string, error) {
+	key, _ := given.(func(D) string)
+	if given != nil && key == nil {
+		return nil, invalid("KeyFrom of the task %q needs a %T that isn't nil; got a %T", t.name, key, given)
+	}
+	return key, nil
 }
 
 // Name returns the name that the task's jobs have.
@@ -28,7 +41,18 @@ func (t Task[D, R]) Name() string { return t.name }
 func (t Task[D, R]) Job(details D, options ...Option) NewJob {
 	job := NewJob{fields: jobFields{Name: t.name, MaxFailures: defaultMaxFailures}, hasDefaultLimit: true}
 	job.details, job.err = encodeValue(details, "the details")
-	return job.With(t.options...).With(options...)
+	job = job.With(t.options...)
+	job.hasTaskKey = job.fields.Key != nil
+	job = job.With(options...)
+	if compute, err := t.keyFunction(job.keyFrom); err != nil {
+		job.err = err
+	} else if compute != nil {
+		job.keyFrom, job.hasComputedKey = nil, true
+		if key := compute(details); key != "" {
+			job.fields.Key = &key
+		}
+	}
+	return job
 }
 
 // Post posts a job of the task. Concurrent posts share requests.
@@ -60,8 +84,8 @@ type Job[D any] struct {
 	Details D // What the job was posted with.
 }
 
-// Handle makes the worker run the task's jobs with the handler. It panics if the name already has a handler, or if a
-// task that isn't strict has [Attempts].
+// Handle makes the worker run the task's jobs with the handler. It panics if the name already has a handler, if a
+// task that isn't strict has [Attempts], or if an option contradicts [AtMostOnce].
 //
 // The handler's context ends when it should stop, and [context.Cause] then says why: [ErrClaimLost], [ErrTimeLimit] or
 // [ErrWorkerStopped]. What it returns after that is ignored. Otherwise an error or a panic fails the job, which runs again
@@ -71,6 +95,9 @@ func (t Task[D, R]) Handle(worker *Worker, handler func(ctx context.Context, job
 		details, err := decodeValue[D](run.job.RawDetails, "the details")
 		if err != nil {
 			return nil, run.misfitDetails(err)
+		}
+		if err := run.begin(); err != nil {
+			return nil, err
 		}
 		return handler(ctx, &Job[D]{run.job, details})
 	})

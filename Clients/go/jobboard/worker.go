@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"math/rand/v2"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -24,6 +23,9 @@ type WorkerConfig struct {
 	// Boards maps up to 16 boards to their weights, from 1 to 1,000: the relative chance that each is tried first.
 	// Default: the boards of the tasks that have handlers when it starts. A task without a [Board] is on the client's.
 	Boards map[string]int
+	// InOrder names up to 16 boards, instead of Boards. Each claim takes from the first that has a ready job, and fills up
+	// from the later ones.
+	InOrder []string
 	// Who is the worker's name. Default: host name and process id, after the prefix that its token requires.
 	Who string
 	// TTL is how long its claims last without a heartbeat. Keep it at 10 s or more, so that they survive a change of
@@ -64,16 +66,6 @@ func TimeLimit(d time.Duration) HandlerOption {
 	return HandlerOption{func(h *handler) { h.timeLimit = d }}
 }
 
-// Backoff sets the delay after a failure. It doubles from first up to longest, and is shortened by up to 25 % at random.
-// If the two are equal, it is exact. Default: the board's backoff.
-func Backoff(first, longest time.Duration) HandlerOption {
-	return HandlerOption{func(h *handler) {
-		h.hasBackoff = true
-		h.first = max(first, 0)
-		h.longest = max(first, longest, 0)
-	}}
-}
-
 // RetryIf trashes the job after any error or panic for which the predicate is false. Default: all are retried.
 // In a strict step, such an error is the step's last.
 func RetryIf(predicate func(error) bool) HandlerOption {
@@ -81,12 +73,13 @@ func RetryIf(predicate func(error) bool) HandlerOption {
 }
 
 type handler struct {
-	call                      func(context.Context, *run) (any, error)
-	board                     string
-	timeLimit, first, longest time.Duration
-	hasBackoff, isStrict      bool
-	attempts                  int
-	retryIf                   func(error) bool
+	call                   func(context.Context, *run) (any, error)
+	board                  string
+	timeLimit              time.Duration
+	isStrict, isAtMostOnce bool
+	attempts               int
+	backoff                func(failure int, err error) time.Duration
+	retryIf                func(error) bool
 }
 
 // with returns a copy that has these options too.
@@ -101,18 +94,6 @@ func (h handler) with(options []HandlerOption) *handler {
 
 func (h *handler) isFinal(err error) bool {
 	return errors.As(err, &rejection{}) || (h.retryIf != nil && !h.retryIf(err))
-}
-
-// delay is for a failure that had this many before it.
-func (h *handler) delay(failures int) time.Duration {
-	if !h.hasBackoff {
-		return worker.BoardsDelay
-	}
-	if h.first == h.longest {
-		return h.first
-	}
-	doubled := min(float64(h.first)*float64(int64(1)<<min(failures, 62)), float64(h.longest))
-	return time.Duration(doubled * (0.75 + rand.Float64()/4))
 }
 
 // Worker claims jobs, and runs each in a goroutine with the handler that [Task.Handle] has set for its name.
@@ -143,6 +124,7 @@ func NewWorker(client *Client, config WorkerConfig) *Worker {
 	config.Grace = cmp.Or(config.Grace, client.grace)
 	config.Middleware = slices.Clone(config.Middleware)
 	config.Boards = maps.Clone(config.Boards)
+	config.InOrder = slices.Clone(config.InOrder)
 	return &Worker{
 		client: client, config: config, stepGrace: stepGrace, guesses: guess.New(), handlers: map[string]*handler{},
 		hasShortenedGrace: hasShortenedGrace,
@@ -155,6 +137,9 @@ func (w *Worker) register(name, board string, options []HandlerOption, call func
 		w.knowsStrict.Store(true)
 	} else if h.attempts != 0 {
 		panic(fmt.Sprintf("jobboard: the task %q has the option Attempts, which needs WorkerConfig.Strict or Strict(true)", name))
+	}
+	if h.isAtMostOnce && h.retries() {
+		panic(fmt.Sprintf("jobboard: the task %q has the option AtMostOnce, so it can't have %s", name, retryOptions))
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -210,7 +195,15 @@ func (w *Worker) completeConfig() (WorkerConfig, error) {
 	if len(w.handlers) == 0 {
 		return config, invalid("the worker has no handler; call a task's Handle before Run")
 	}
-	if len(config.Boards) == 0 {
+	if len(config.InOrder) > 0 {
+		if len(config.Boards) > 0 {
+			return config, invalid("boards in order have no weights; set either InOrder or Boards")
+		}
+		config.Boards = map[string]int{}
+		for _, board := range config.InOrder {
+			config.Boards[board] = 1
+		}
+	} else if len(config.Boards) == 0 {
 		config.Boards = map[string]int{}
 		for _, h := range w.handlers {
 			config.Boards[h.board] = 1
@@ -225,6 +218,8 @@ func (c WorkerConfig) check() error {
 		return invalid("a worker's concurrency must be between 1 and 1,000; got %d", c.Concurrency)
 	case c.TTL < time.Second || c.TTL > 24*time.Hour:
 		return invalid("a worker's TTL must be between 1 s and 24 h; got %v", c.TTL)
+	case len(c.InOrder) > len(c.Boards):
+		return invalid("InOrder must name each board once; got %q", c.InOrder)
 	case len(c.Boards) > 16:
 		return invalid("a worker can serve at most 16 boards; got %d", len(c.Boards))
 	}

@@ -40,6 +40,17 @@ func TestEachDialectHasItsPlaceholders(t *testing.T) {
 	}
 }
 
+func TestARowHasTheKeyThatItsTaskComputes(t *testing.T) {
+	var got statements
+	byUser := jobboard.KeyFrom(func(user string) string { return user })
+	greet := jobboard.NewTask[string, any]("greet", byUser, jobboard.KeyFor(time.Second))
+	err := Outbox{Dialect: SQLite}.Post(context.Background(), &got, greet.Job("ann"), greet.Job(""))
+	// Without options, the second job has only one row.
+	if err != nil || len(got) != 3 || !strings.Contains(got[0], `"key":"ann","key_for_ms":1000`) {
+		t.Errorf("%v\n%s", err, strings.Join(got, "\n"))
+	}
+}
+
 func TestNothingIsWrittenIfAJobOrTheOutboxIsInvalid(t *testing.T) {
 	var got statements
 	ctx := context.Background()

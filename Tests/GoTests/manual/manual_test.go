@@ -45,6 +45,20 @@ func TestTheFirstProgram(t *testing.T) {
 	main()
 }
 
+func TestChargeAndFind(t *testing.T) {
+	ctx, client := context.Background(), jobboardtest.NewClient(t)
+	worker := jobboard.NewWorker(client, jobboard.WorkerConfig{Strict: true})
+	charges := 0
+	charge = func(context.Context, int) (Receipt, error) { charges++; return Receipt{}, errors.New("declined") }
+	handleCharges(worker)
+	client.Post(ctx, Charge.Job(1), Thumbnail.Job(Image{File: "cat.png"}, jobboard.Delay(time.Hour)))
+	jobboardtest.RunUntilIdle(t, worker)
+	trashed, _ := client.Count(ctx, jobboard.CountQuery{State: jobboard.Trashed})
+	if err := find(ctx, client); charges != 1 || trashed != 1 || err != nil {
+		t.Fatal(charges, trashed, err)
+	}
+}
+
 func TestRepair(t *testing.T) {
 	ctx, client := context.Background(), jobboardtest.NewClient(t)
 	posted, _ := client.Post(ctx, Resize.Job(Image{}), Resize.Job(Image{}), Publish.Job(""))

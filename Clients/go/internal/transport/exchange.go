@@ -2,6 +2,7 @@ package transport
 
 import (
 	"context"
+	"encoding/json"
 	"net/http"
 	"slices"
 	"time"
@@ -49,6 +50,9 @@ type PostedJob struct {
 	Duplicate         bool   `json:"duplicate"`
 	ParentGroup       string `json:"parent_group"`
 	AfterUnknownGroup bool   `json:"after_unknown_group"`
+	// Details are those of a duplicate, unless it is partial or gone.
+	Details       json.RawMessage
+	Partial, Gone bool
 }
 
 func (op *Operation) settle(result Outcome) {

@@ -10,6 +10,9 @@ import (
 // MaxValueBytes limits the JSON of a job's details, a result or a step's value.
 const MaxValueBytes = 1 << 20
 
+// LongestDuration limits a delay or any other duration of a job: a century.
+const LongestDuration = 3_155_760_000 * time.Second
+
 // Milliseconds rounds away from zero, so that a short delay is not dropped and a negative one is refused.
 func Milliseconds(d time.Duration) int64 {
 	switch rest := d % time.Millisecond; {

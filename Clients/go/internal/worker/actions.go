@@ -24,6 +24,8 @@ type Job struct {
 	// CountedFailures count towards MaxFailures, and Signals is the size of the job's inbox.
 	MaxFailures, CountedFailures, Signals int
 	HasFormat5, IsInGroup, IsStrict       bool
+	// IsAtMostOnce is set if the job has no next attempt that could submit a stored outcome.
+	IsAtMostOnce bool
 }
 
 type jobKey struct{ uuid, board string }

@@ -34,7 +34,7 @@ func (c *Core) hold(e *Ending, now time.Time) {
 		c.queueEnding(e.Work, e.intoStep(), now)
 		return
 	}
-	if e.holds == 1 && !e.exceedsStep && (e.Job.IsInGroup || len(c.held) >= manyHeld-1) {
+	if e.holds == 1 && !e.exceedsStep && !e.Job.IsAtMostOnce && (e.Job.IsInGroup || len(c.held) >= manyHeld-1) {
 		// Its claim may have the last slot of its group or of the worker, and so keep out the jobs whose end makes room for it.
 		record := e.intoStep()
 		e.exceedsStep = true
@@ -51,7 +51,7 @@ func (c *Core) hold(e *Ending, now time.Time) {
 
 // maxHolds lets a job with few failures left wait less, as it would with an outcome in its checkpoint.
 func (j *Job) maxHolds() int {
-	if j.MaxFailures == 0 {
+	if j.MaxFailures == 0 || j.IsAtMostOnce {
 		return maxRefusals
 	}
 	left := min(j.MaxFailures-j.CountedFailures, maxRefusals)

@@ -141,6 +141,9 @@ func (e *Ending) unconsumed(err *wire.Error) *Ending {
 	if !e.mayPassAfter(err) {
 		return Trash(e.Job, "the task has run, but the cluster refused the outcome: "+err.Message)
 	}
+	if e.Job.IsAtMostOnce {
+		return e.held(err)
+	}
 	if e.IsStored {
 		return e.postponed(err, e.IsInStep)
 	}
@@ -163,6 +166,9 @@ func (e *Ending) intoStep() *Ending {
 
 // postponed ends the claim of an outcome that is stored.
 func (e *Ending) postponed(err *wire.Error, isInStep bool) *Ending {
+	if e.Job.IsAtMostOnce {
+		return Trash(e.Job, "the task has run, but the cluster refused the outcome, which is kept for a restore: "+err.Message)
+	}
 	if holds := holdsAfter(e.StepAge); isInStep && e.Job.IsInGroup && holds < e.Job.maxHolds() {
 		// Without a group, the job would wait in the worker for this long, and count no failure.
 		return Abandon(e.Job, holdDelay(holds), false)

@@ -1,0 +1,55 @@
+package jobboard
+
+import (
+	"time"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/transport"
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
+	"jobboard.example/jobboard.git/Clients/go/internal/worker"
+)
+
+const (
+	retryOptions     = "a backoff, RetryIf or several Attempts"
+	onceNeedsFormat6 = "AtMostOnce needs format 6, so the task's jobs return to the board; " +
+		"upgrade all nodes and run 'jobboard upgrade finalize'"
+)
+
+// AtMostOnce starts the handler at most once for each job, until that is restored. Any error, [Retry] or time limit trashes
+// the job. So does the loss of its worker, with a failure that starts with "outcome unknown: ".
+//
+// Steps get one attempt, and the handler can't wait, call children or continue. It needs a cluster of format 6.
+func AtMostOnce() HandlerOption { return HandlerOption{func(h *handler) { h.isAtMostOnce = true }} }
+
+func (h *handler) retries() bool { return h.backoff != nil || h.retryIf != nil || h.attempts > 1 }
+
+// begin comes right before the handler, so that a middleware or details that don't fit can still send the job back.
+// With AtMostOnce, it succeeds only after the cluster has confirmed that this claim is the job's last.
+func (r *run) begin() (err error) {
+	if !r.held.IsAtMostOnce || r.loop.isCheck {
+		return nil
+	}
+	if r.isLast.Swap(true) {
+		return Reject(invalid("a middleware has called next again, but the task has the option AtMostOnce"))
+	}
+	body := r.about("extend").Flag("at_most_once", true).String("who", r.loop.session.who).End()
+	err = r.keepTrying(r.ctx, func() error {
+		return r.loop.cluster.Share(r.ctx, transport.Operation{Body: body, MayBeUnsupported: true}).Err.Public()
+	})
+	// If the process was frozen, the confirmation may be older than the end of the session.
+	if err == nil && r.ctx.Err() == nil && r.ledger.timeLeft(time.Now()) > 0 {
+		return nil
+	}
+	if kindOf(err).Has(wire.InvalidArgument, wire.Unsupported) && r.loop.worker.isFirstTime(r.job.Name, onceNeedsFormat6) {
+		r.logger().Error(onceNeedsFormat6)
+	}
+	r.flow.locked(func() { err = r.flow.halt(worker.Abandon(&r.held, worker.UnknownDelay, true)) })
+	return err
+}
+
+// checkResumable takes something that needs another run of the handler.
+func (c *claim) checkResumable(what string) error {
+	if !c.held.IsAtMostOnce {
+		return nil
+	}
+	return Reject(invalid("a task with the option AtMostOnce can't %s; do that in a task that calls it as a child", what))
+}
