@@ -278,6 +278,19 @@ tests:
             exp_annotations: {summary: "A job of board mail has been ready for 26m 40s."}
   - interval: 1m
     input_series:
+      - {series: 'jobboard_board_longest_running_seconds{cluster="c", node="1", board="mail"}', values: "3000+60x40"}
+      - {series: 'jobboard_board_longest_running_seconds{cluster="c", node="1", board="quick"}', values: "2x40"}
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: JobboardJobRunsLong
+        exp_alerts: []
+      - eval_time: 20m
+        alertname: JobboardJobRunsLong
+        exp_alerts:
+          - exp_labels: {cluster: c, board: mail, severity: warning}
+            exp_annotations: {summary: "A job has run for over an hour: jobboard list 'running>=1h' --board mail"}
+  - interval: 1m
+    input_series:
       - {series: 'jobboard_snapshots_unreadable{cluster="c", node="1"}', values: "0x5 1x5"}
       - {series: 'jobboard_snapshots_unreadable{cluster="c", node="2"}', values: "0x10"}
     alert_rule_test:

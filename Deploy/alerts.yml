@@ -215,6 +215,12 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations: {summary: "A job of board {{ $labels.board }} has been ready for {{ $value | humanizeDuration }}."}
+      - alert: JobboardJobRunsLong
+        expr: max by (cluster, board) (jobboard_board_longest_running_seconds) > 3600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A job has run for over an hour: jobboard list 'running>=1h' --board {{ $labels.board }}"
       - alert: JobboardNobodyClaims
         # Ready jobs include those that their groups hold back. Older nodes have no jobboard_board_limited.
         expr: >-

@@ -39,7 +39,7 @@ import WireFormat
             "rare": [], "extras": [], "turn": [], "part": [], "marks": [], "parents": kin, "workflow": [], "hasWaited": [],
             "inbox": ["signals"], "suspension": ["suspended"], "caller": ["called_by"], "hook": ["on_trash"],
             "hookJob": ["on_trash_job"], "omitted": ["omitted_steps"], "overcome": ["overcome_failures"], "rank": [],
-            "needsRaces": [], "movedResultBytes": [], "referencedBytes": [],
+            "needsRaces": [], "hasClaimStart": ["claimed_on"], "movedResultBytes": [], "referencedBytes": [],
             "cancelledRun": [], "undone": [], "ownerSeesRaces": ["steps_version"],
             "ownerKnowsStrict": ["steps_version"], "strictness": ["strict", "held"],
             "isFailureLimitDefault": ["max_failures_is_default"], "isMaxFailuresDefault": ["max_failures_is_default"],

@@ -72,6 +72,37 @@ import WireFormat
         }
     }
 
+    @Test func `a claim in order empties the earlier boards first, also after a wait`() async throws {
+        try await TestGateway.with { gateway in
+            let boards = #""in_order":true,"boards":[{"board":"a"},{"board":"b"}]"#
+            func names(_ answer: [String: Any]?) -> [String] {
+                (answer?["jobs"] as? [[String: Any]] ?? []).compactMap { $0["name"] as? String }
+            }
+            func exchange(_ operations: String) async throws -> [String: Any]? {
+                let answer = try await gateway.post("/v1/exchange", #"{"who":"w","operations":[\#(operations)]}"#)
+                return (try answer.json()["outcomes"] as? [[String: Any]])?.last
+            }
+            let posts = ["b", "a"].map { #"{"action":"post","board":"\#($0)","job":{"name":"\#($0)"}}"# }.joined(separator: ",")
+            for _ in 0..<8 {
+                _ = try await exchange(posts)
+                let claimed = try await gateway.post("/v1/claim", #"{"who":"w","count":2,\#(boards)}"#).json()
+                #expect(names(claimed) == ["a", "b"])
+                let exchanged = try await exchange(posts + #",{"action":"claim_next","count":2,\#(boards)}"#)
+                #expect(names(exchanged) == ["a", "b"])
+            }
+            async let waiting = gateway.post("/v1/claim", #"{"who":"w","wait_ms":30000,\#(boards)}"#)
+            try await eventually("the claim waits") {
+                let text = try await gateway.get("/metrics").text
+                return text.contains(/jobboard_http_waits{[^}]*} 1\n/) ? true : nil
+            }
+            _ = try await exchange(posts)
+            let woken = try await waiting.json()
+            #expect(names(woken) == ["a"])
+            let weighted = #"{"who":"w","in_order":true,"boards":[{"board":"a","weight":1}]}"#
+            #expect(try await gateway.post("/v1/claim", weighted).status == 400)
+        }
+    }
+
     @Test func `each node's own status is there, with the way to its console`() async throws {
         try await TestGateway.with({ $0.others = { [1: "other:7301"] } }) { gateway in
             let answer = try await gateway.get("/v1/cluster/nodes").json()

@@ -17,6 +17,7 @@ struct OperationSamples {
         "delay_ms": ["0", "5"], "failure": [#""""#, #""two\nlines""#, "null"], "reason": [#""why""#],
         "unstarted": ["true", "false"], "return": [#""job""#, "null"], "count": ["1", "1024"],
         "session": [#""0123456789abcdef0123456789abcdef""#], "priorities": ["[]", #"["HIGH", "VERY_LOW"]"#],
+        "in_order": ["false", "true"],
         "boards": [#"[{"board":"a"}]"#, #"[{"weight":1000,"board":"a"},{"board":"b"}]"#], "priority": [#""LOW""#, "null"],
         "key": [#""k""#], "tags": ["[]", #"["a","b:c"]"#], "max_failures": ["1", "4294967295"], "expires_after_ms": ["9"],
         "group": [#""g""#], "traceparent": [#""own""#], "after": ["[\(id)]"], "not_before": [#""2030-01-01T00:00:00Z""#],

@@ -24,6 +24,11 @@ struct OutcomeWriterTests {
                 position: random.next() >> random.below(65), state: JobState.allCases[round % 4], lastModified: time(),
                 owner: isClaimed ? text : nil, fence: isClaimed ? random.next() >> random.below(65) : nil,
                 leaseUntil: isClaimed ? time() : nil, claims: UInt32(round), failures: UInt32(round % 11))
+            job.hasClaimStart = round % 3 == 0
+            if round % 9 == 0 {
+                let start = time()
+                job.changeRare { $0.claimedOn = start }
+            }
             switch round % 7 {
             case 0: job.claimEnd = .session(9)
             case 1:

@@ -5,6 +5,9 @@ import re
 _FLOW, _WORKFLOW = 1 << 22, 1 << 14
 # A job's length, and four bytes of flags that announce flow fields.
 _JOB = re.compile(rb"(?s)..\0\0[\x80-\xff]{3}[\x02\x03\x06\x07\x0a\x0b\x0e\x0f\x12\x13\x16\x17\x1a\x1b\x1e\x1f]")
+# The same with the flags of format 6 for the start of a claim, and then a state and a priority.
+_CLAIMED = re.compile(rb"(?s)..\0\0[\x80-\xff]{3}(?:[\x40-\x7f]|[\xc0-\xff]\x01)[\0-\4][\0-\4]")
+_HAS_START, _STORED_START = 1 << 27, 1 << 28
 # An event's length, two bytes of flags that announce a step, and a kind that has one.
 _EVENT = re.compile(rb"(?s)[^\0]\0\0\0[\xc0\xc3]\x02[\x03\x12\x13]")
 # The optional fields in their order, by flag. s: a text; v: a varint; b: a byte; i: an id; e: a time or none; p: parents;
@@ -123,6 +126,17 @@ def _released_job(job, data_format):
     return varint(flags & ~_FLOW) + fields
 
 
+def _without_claim_start(job):
+    reader = Reader(job)
+    flags = reader.varint()
+    fields = reader.rest
+    if flags & _STORED_START:
+        # It comes last, and is as long as the time of the post.
+        _read(reader, 0, {}, "bbisss")
+        fields = fields[: -len(_field(reader, "v"))]
+    return varint(flags & ~(_HAS_START | _STORED_START)) + fields
+
+
 def _released_event(event):
     reader = Reader(event)
     flags = reader.varint() & 0xFF
@@ -140,5 +154,6 @@ def _with_items_cut(body, start, cut):
 
 def without_additions(body, data_format):
     """An answer whose jobs and events are cut to what the release with this data format reads."""
+    body = _with_items_cut(body, _CLAIMED, _without_claim_start)
     body = _with_items_cut(body, _JOB, lambda job: _released_job(job, data_format))
     return body if data_format >= 5 else _with_items_cut(body, _EVENT, _released_event)

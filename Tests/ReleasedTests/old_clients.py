@@ -27,6 +27,7 @@ GO_ACTIONS = {"run": UNFINISHED, "pass": "passed", "fail": "failed", "skip": "sk
 #: The fields of answers that 0.5.0 lacks.
 STRICT_FIELDS: set[str] = {
     "Job.strict", "Job.held", "Step.handled", "Step.duration_ms", "Step.attempt_of", "Hold.reason", "Hold.since", "Hold.count",
+    "Job.claimed_on",
 }
 #: Likewise for 0.4.0.
 NEWER_FIELDS: set[str] = STRICT_FIELDS | {

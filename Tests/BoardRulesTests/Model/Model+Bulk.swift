@@ -93,6 +93,7 @@ extension Model {
             case .group(let group): item.group == group
             case .waitsFor(let name): item.run.awaited.contains { ["*", $0.name, $0.signal].contains(name) }
             case .failures(let least): item.failures >= least
+            case .running(let least): item.claim?.startedAt.map { now - $0 >= Int64(least) } ?? false
             default: true
             }
         }

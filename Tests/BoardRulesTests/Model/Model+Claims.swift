@@ -87,6 +87,7 @@ extension Model {
         item.claim = Claim(owner: want.who, fence: fence, leaseUntil: lease, session: session)
         (item.claim!.seesRaces, item.run.fifth.cancelled) = (want.stepSupport == .races, nil)
         item.claim?.changedAt = now
+        if format >= .six { item.claim?.startedAt = now }
         item.run.entries.removeAll(where: \.isLate)
         item.claim?.runUntil = item.new.maxRunMilliseconds.map { now + Int64($0) }
         return Answer(id: item.id, state: .claimed)

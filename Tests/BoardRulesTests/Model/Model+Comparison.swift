@@ -73,6 +73,7 @@ extension Model {
         try check("the fence", job.fence, claim?.fence)
         try check("the lease", job.leaseUntil?.milliseconds, item.claim?.leaseUntil)
         try check("the session", job.session, item.claim?.session)
+        try check("the start of the claim", job.claimedOn?.milliseconds, item.claim?.startedAt)
         try check("the claims", job.claims, item.claims)
         try check("the failures and lost claims", [job.failures, job.lostClaims], [item.failures, item.lostClaims])
         try check("the last failure", job.lastFailure, item.lastFailure)

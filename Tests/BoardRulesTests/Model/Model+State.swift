@@ -48,6 +48,8 @@ extension Model {
         var runUntil: Int64?
         var seesRaces = false
         var changedAt: Int64 = 0
+        /// Nil if it was made before format 6.
+        var startedAt: Int64?
     }
 
     /// A job.

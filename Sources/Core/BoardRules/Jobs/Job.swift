@@ -34,6 +34,8 @@ public struct Job: Sendable, Equatable {
     /// Whether this complete job may have been run again or purged since. Only happens if all nodes have lost a later part of
     /// the archive, and its events were not at hand to rule that out.
     public package(set) var mayBeOutdated = false
+    /// The job was claimed in format 6. That claim began at `lastModified`, unless the rare fields have another time.
+    package var hasClaimStart = false
     /// The job is claimed, in format 5, by a worker that knows races.
     package var ownerSeesRaces = false
     /// Likewise in format 6, by a worker that knows the rules of strict apps.
@@ -105,6 +107,8 @@ package final class RareFields: Sendable, Equatable {
         /// Only if there are any.
         package var followUps: FollowUps?
         package var extras: JobExtras?
+        /// When the current claim began; only once `lastModified` has moved on.
+        package var claimedOn: JobTimestamp?
 
         package init() {}
 
@@ -140,6 +144,8 @@ extension Job {
     public var claims: Int { Int(claimCount) }
     /// The number of times the job was abandoned with a failure.
     public var failures: Int { Int(failureCount) }
+    /// When the current claim began; nil if the job is not claimed, or was claimed before its cluster had format 6.
+    public var claimedOn: JobTimestamp? { hasClaimStart ? rare?.values.claimedOn ?? lastModified : nil }
     /// The logbook that the job points to.
     public var book: JobBook? { rare?.values.book }
     /// The key, which no other job on the board can have until `keyUntil`.
@@ -177,6 +183,12 @@ extension Job {
     public var lastProgress: [UInt8]? { rare?.values.lastProgress }
     /// The trace context (W3C `traceparent`) of the client that posted the job.
     public var traceparent: String? { rare?.values.traceparent }
+
+    /// For an answer that is about another claim than the current one, or about none.
+    package mutating func forgetClaimStart() {
+        hasClaimStart = false
+        if rare?.values.claimedOn != nil { changeRare { $0.claimedOn = nil } }
+    }
 
     /// Changes fields behind the reference, and removes the reference if all of them are empty.
     package mutating func changeRare(_ change: (inout RareFields.Values) -> Void) { rare = RareFields.changing(rare, change) }

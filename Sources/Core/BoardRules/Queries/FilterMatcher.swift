@@ -36,6 +36,7 @@ package struct FilterMatcher: Sendable {
         case .failures(let least): UInt64(job.failureCount) >= least
         case .claims(let least): UInt64(job.claimCount) >= least
         case .age(let least): job.createdOn.adding(milliseconds: Int64(clamping: least)) <= now
+        case .running(let least): job.claimedOn.map { $0.adding(milliseconds: Int64(clamping: least)) <= now } ?? false
         case .position(let most): job.position <= most
         case .failure: true
         case .key(let key): job.key == key
@@ -66,7 +67,7 @@ package struct FilterMatcher: Sendable {
         case .owner(let owner): event.owner == owner
         case .position(let most): event.position <= most
         case .failure: true
-        case .tag, .priority, .failures, .claims, .age, .key, .group, .schedule, .waitsFor: false
+        case .tag, .priority, .failures, .claims, .age, .running, .key, .group, .schedule, .waitsFor: false
         }
     }
 }
@@ -86,7 +87,7 @@ extension JobFilter {
     /// Why the filter can't select events; nil if it can.
     package var refusalForEvents: JobboardError? {
         let unknown = terms.first {
-            [.tag, .priority, .failures, .claims, .age, .key, .group, .schedule, .waitsFor].contains($0.field)
+            [.tag, .priority, .failures, .claims, .age, .running, .key, .group, .schedule, .waitsFor].contains($0.field)
         }
         return unknown.map {
             JobboardError(

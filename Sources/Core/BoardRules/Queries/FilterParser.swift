@@ -67,6 +67,7 @@ struct FilterParser {
         case "failures>": return .failures(atLeast: next(try number(value())))
         case "claims>": return .claims(atLeast: next(try number(value())))
         case "age>": return .age(atLeastMilliseconds: next(try age(value())))
+        case "running>": return .running(atLeastMilliseconds: next(try age(value())))
         case "position<": return .position(atMost: max(try number(value()), 1) - 1)
         default: return nil
         }
@@ -111,6 +112,7 @@ struct FilterParser {
         case .claims: .claims(atLeast: try number(value))
         case .position: .position(atMost: try number(value))
         case .age: .age(atLeastMilliseconds: try age(value))
+        case .running: .running(atLeastMilliseconds: try age(value))
         case .board: .board(try checked(value))
         case .name: .name(try checked(value))
         case .namePrefix: .namePrefix(try checked(value))

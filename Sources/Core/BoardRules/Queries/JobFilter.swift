@@ -36,6 +36,8 @@ public struct JobFilter: Sendable, Equatable {
         case schedule(String)
         /// The job is suspended, and waits for a step or a signal with this name; `*` for any.
         case waitsFor(String)
+        /// The job is claimed, and that claim began at least this long ago. Needs format 6.
+        case running(atLeastMilliseconds: UInt64)
     }
 
     /// The conditions, in the order of `Field`, each once.
@@ -96,6 +98,7 @@ extension JobFilter {
         case group = 14
         case schedule = 15
         case waitsFor = 16
+        case running = 17
 
         /// Whether a job can meet several different conditions about it.
         var takesSeveral: Bool { self == .tag || self == .failure }
@@ -117,6 +120,8 @@ extension JobFilter {
 
     /// The longest text in a condition.
     package var longestValue: String? { terms.compactMap(\.value).max { $0.utf8.count < $1.utf8.count } }
+
+    package var needsRunningTime: Bool { terms.contains { $0.field == .running } }
 
     package var priorities: JobPriorities {
         for case .priority(let priorities) in terms { return priorities }
@@ -142,6 +147,7 @@ extension JobFilter.Term {
         case .failures: .failures
         case .claims: .claims
         case .age: .age
+        case .running: .running
         case .position: .position
         case .failure: .failure
         case .key: .key
@@ -157,7 +163,7 @@ extension JobFilter.Term {
         case .board(let text), .name(let text), .namePrefix(let text), .owner(let text), .tag(let text), .failure(let text),
             .key(let text), .group(let text), .schedule(let text), .waitsFor(let text):
             text
-        case .state, .priority, .failures, .claims, .age, .position: nil
+        case .state, .priority, .failures, .claims, .age, .running, .position: nil
         }
     }
 

@@ -15,7 +15,9 @@ extension BoardMachine {
             found.insert((other, index), at: found.position(of: other))
         }
         let next = found.count > limit ? found.removeLast().name : nil
-        return BoardsPage(boards: found.map { summary(of: $0.index) }, next: next, position: lastPosition)
+        var summaries = found.map { summary(of: $0.index) }
+        addOldestClaims(to: &summaries)
+        return BoardsPage(boards: summaries, next: next, position: lastPosition)
     }
 
     /// A board and what was set for it; nil if it does not exist.

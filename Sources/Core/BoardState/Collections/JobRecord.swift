@@ -6,7 +6,7 @@ import Primitives
 /// `JobSlots` has its texts and details, and makes a `Job` when an answer needs one.
 struct JobRecord: Sendable {
     private struct Marks: OptionSet {
-        let rawValue: UInt8
+        let rawValue: UInt16
         static var isReady: Marks { Marks(rawValue: 1) }
         static var expiryArmed: Marks { Marks(rawValue: 2) }
         static var keyIsFree: Marks { Marks(rawValue: 4) }
@@ -15,6 +15,7 @@ struct JobRecord: Sendable {
         static var hasLargeDetails: Marks { Marks(rawValue: 32) }
         static var lacksDetails: Marks { Marks(rawValue: 64) }
         static var ownerKnowsStrict: Marks { Marks(rawValue: 128) }
+        static var hasClaimStart: Marks { Marks(rawValue: 256) }
 
         subscript(mark: Marks) -> Bool {
             get { contains(mark) }
@@ -66,6 +67,7 @@ struct JobRecord: Sendable {
         ownerSeesRaces = job.ownerSeesRaces
         ownerKnowsStrict = job.ownerKnowsStrict
         hasLargeDetails = job.referencedBytes > 0
+        hasClaimStart = job.hasClaimStart
     }
 
     /// The content of an empty slot. No job has position 0.
@@ -79,6 +81,7 @@ struct JobRecord: Sendable {
             id: id, board: board, name: name, details: details, priority: priority, createdOn: createdOn, position: position,
             state: state, lastModified: lastModified, owner: owner, fence: fence, claims: claimCount, failures: failureCount,
             rare: rare)
+        job.hasClaimStart = hasClaimStart
         (job.claimEnd, job.ownerSeesRaces) = (claimEnd, ownerSeesRaces)
         job.ownerKnowsStrict = ownerKnowsStrict
         if hasLargeDetails { job.referencedBytes = details.withUnsafeBytes { DetailsReference(bytes: $0).length } }
@@ -124,6 +127,14 @@ struct JobRecord: Sendable {
     var isOnBoard: Bool { position != 0 && (state == .unclaimed || state == .claimed) }
 
     // MARK: The claim
+
+    /// See `Job.hasClaimStart`.
+    var hasClaimStart: Bool {
+        get { marks[.hasClaimStart] }
+        set { marks[.hasClaimStart] = newValue }
+    }
+
+    var claimedOn: JobTimestamp? { hasClaimStart ? rare?.values.claimedOn ?? lastModified : nil }
 
     var ownerSeesRaces: Bool {
         get { marks[.ownerSeesRaces] }

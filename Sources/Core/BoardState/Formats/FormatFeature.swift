@@ -95,6 +95,8 @@ package enum FormatFeature {
     case strictRules
     /// Claims can be prolonged, so that they survive a jump of a test clock.
     case testClock
+    /// A claimed job knows when its claim began.
+    case runningTime
 
     /// The first format with the feature. There is no `default`, so that a new feature must name its own.
     package var since: DataFormat {
@@ -111,6 +113,7 @@ package enum FormatFeature {
             .stepOrder, .races, .cancelledRuns, .ranks, .sharedChildren, .stepsForHooks, .limitsSinceProgress, .droppedOutcomes,
             .rateRefunds:
             .five
+        case .runningTime: .six
         case .movedResults, .fastChecksums, .detailsOnDisk, .strictRules, .testClock:
             .six
         }

@@ -66,6 +66,11 @@ package struct InvariantChecker {
             if !job.isReady || job.extras != nil || job.expiryArmed { special.append(slot) }
             try require(job.position <= machine.lastPosition, "\(job.id): bad position")
             try require(job.lastModified >= job.createdOn && job.lastModified <= machine.now, "\(job.id): bad times")
+            if job.hasClaimStart || job.rare?.values.claimedOn != nil {
+                let isInLife = job.claimedOn.map { $0 >= job.createdOn && $0 <= job.lastModified } ?? false
+                try require(
+                    isInLife && job.state == .claimed && machine.format.has(.runningTime), "\(job.id): bad start of its claim")
+            }
             let isClaimed = job.state == .claimed
             // A complete job still names the claim that consumed it, unless it was converted from a version that forgot that.
             let hasOwner = isClaimed || (job.state == .complete && (job.hasOwner || !machine.format.has(.ownerlessResults)))

@@ -43,6 +43,7 @@ extension BoardMachine {
         if let board = query.filter.board, board != query.board {
             throw JobboardError(.invalidArgument, "the filter names board \(board), but the list is of board \(query.board)")
         }
+        if query.filter.needsRunningTime, !format.has(.runningTime) { throw Self.runningNeedsFormatSix }
         if query.isStored {
             guard hasArchive else {
                 throw JobboardError(

@@ -60,6 +60,7 @@ extension BoardMachine {
             slots.claim(slot, by: who, fence: lastFence, until: .lease(until: until), at: now)
             timers.insert(timer(.lease, until, of: slot))
         }
+        if format.has(.runningTime) { slots[slot].hasClaimStart = true }
         if stepSupport >= .races { slots[slot].ownerSeesRaces = true }
         if stepSupport == .strict { slots[slot].ownerKnowsStrict = true }
         if slots[slot].extras != nil { beginRun(slot) }

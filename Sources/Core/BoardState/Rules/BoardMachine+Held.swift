@@ -40,7 +40,7 @@ extension BoardMachine {
             slots[slot].extendLease(until: until)
             timers.insert(timer(.lease, until, of: slot))
         }
-        slots[slot].lastModified = now
+        touchClaim(of: slot)
         if let progress { changeRare(of: slot) { $0.progress = progress } }
         emit(.extended, slot, owner: slots.owner(of: slot), fence: slots[slot].fence, into: &events)
         return job(in: slot).withoutBody

@@ -120,6 +120,7 @@ extension BoardMachine {
         move(slot, from: .claimed, to: state)
         disarmLease(slot)
         if slots[slot].extras != nil { endRun(slot, isComplete: state == .complete) }
+        forgetClaimStart(of: slot)
         if state != .unclaimed { countBytes(of: slot, -1) }
         if state == .complete {
             slots[slot].complete(at: now)

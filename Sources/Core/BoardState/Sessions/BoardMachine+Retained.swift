@@ -59,6 +59,7 @@ extension BoardMachine {
 
     private func answer(_ changed: RetainedOutcome.Changed, _ who: String?, _ board: String) -> Job {
         var answer = job(changed.id, postedAt: changed.position, on: board)
+        if changed.state != .claimed || answer.fence != changed.fence { answer.forgetClaimStart() }
         answer.state = changed.state
         answer.owner = changed.fence == nil ? nil : who ?? answer.owner
         answer.fence = changed.fence

@@ -133,6 +133,7 @@ extension Job {
 
     /// Restores the job's fields as of this claim.
     mutating func claim(as claim: RetainedOutcome.Claimed, by who: String?) {
+        if state != .claimed || fence != claim.fence { forgetClaimStart() }
         state = .claimed
         owner = who ?? owner
         fence = claim.fence
@@ -143,6 +144,7 @@ extension Job {
     var outline: Job {
         var job = self
         job.fill(with: nil)
+        if rare?.values.claimedOn != nil { job.hasClaimStart = false }
         job.rare = nil
         return job
     }

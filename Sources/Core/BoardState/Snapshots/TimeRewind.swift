@@ -61,11 +61,13 @@ struct TimeRewind {
         (job.claimEnd, job.ownerSeesRaces) = (old.claimEnd.map { moved($0) }, old.ownerSeesRaces)
         job.ownerKnowsStrict = old.ownerKnowsStrict
         job.referencedBytes = old.referencedBytes
+        job.hasClaimStart = old.hasClaimStart
         if old.rare != nil {
             let keepsStart = old.notBefore == nil || old.lastModified <= right || Self.wasPostedWithTime(saved)
             job.changeRare { values in
                 if !keepsStart { values.notBefore = values.notBefore.map { moved($0) } }
                 if old.createdOn > right || !saved.expiryArmed { values.expiresOn = values.expiresOn.map { moved($0) } }
+                values.claimedOn = values.claimedOn.map { moved($0) }
                 if case .time(let end)? = values.keyEnd { values.keyEnd = .time(moved(end)) }
                 if let end = old.runUntil { values.extras = JobExtras.changing(values.extras) { $0.runUntil = moved(end) } }
                 if let workflow = old.workflow {

@@ -192,6 +192,7 @@ package struct CommandValidator: Sendable {
     }
 
     func check(_ want: BulkRequest) throws(JobboardError) {
+        if want.filter.needsRunningTime, !format.has(.runningTime) { throw BoardMachine.runningNeedsFormatSix }
         try check(board: want.board)
         if let who = want.worker { try check(who: who) }
         if let refusal = want.refusal { throw refusal }

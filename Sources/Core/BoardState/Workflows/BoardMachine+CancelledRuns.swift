@@ -166,6 +166,7 @@ extension Job {
     /// For a sender that doesn't hold the claim, whose repeated request could not name the owner.
     var withoutOwnerOrBody: Job {
         var job = withoutBody
+        job.forgetClaimStart()
         job.owner = nil
         job.fence = nil
         job.claimEnd = nil

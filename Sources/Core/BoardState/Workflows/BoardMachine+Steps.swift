@@ -93,7 +93,7 @@ extension BoardMachine {
         } else if let reason = want.hold {
             hold(slot, because: reason, into: &events)
         } else {
-            slots[slot].lastModified = now
+            touchClaim(of: slot)
             let names = summary(of: made.map(\.name))
             emit(.extended, slot, owner: slots.owner(of: slot), fence: slots[slot].fence, failure: names, into: &events)
         }

@@ -147,6 +147,7 @@ package struct Grant: Sendable, Equatable {
             if sent == nil { (rare.book, rare.extras) = (nil, nil) }
         }
         (job.owner, job.fence, job.claimEnd) = (nil, nil, nil)
+        job.forgetClaimStart()
         if job.details != sent?.details { (job.details, job.isPartial) = ([], true) }
         return job
     }

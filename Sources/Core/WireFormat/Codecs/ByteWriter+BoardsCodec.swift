@@ -4,7 +4,8 @@ extension ByteWriter {
     mutating func boards(_ page: BoardsPage) {
         let hasFlow = page.boards.contains { $0.flow != BoardsPage.FlowCounts() }
         let hasSuspended = page.boards.contains { $0.flow.suspended > 0 }
-        varint(flag(page.next != nil, 0) | flag(hasFlow, 1) | flag(hasSuspended, 2))
+        let hasClaims = page.boards.contains { $0.claimedSince != nil }
+        varint(flag(page.next != nil, 0) | flag(hasFlow, 1) | flag(hasSuspended, 2) | flag(hasClaims, 3))
         varint(page.position)
         if let name = page.next { string(name) }
         varint(UInt64(page.boards.count))
@@ -14,6 +15,10 @@ extension ByteWriter {
         // At the end, where clients of 0.1.0 skip it.
         if hasFlow { for board in page.boards { flowCounts(board.flow) } }
         if hasSuspended { for board in page.boards { varint(board.flow.suspended) } }
+        for board in page.boards where hasClaims {
+            bool(board.claimedSince != nil)
+            if let time = board.claimedSince { timestamp(time) }
+        }
     }
 
     private mutating func board(_ board: BoardsPage.Board) {
@@ -80,7 +85,7 @@ extension ByteReader {
     private static let smallestBoard = 7
 
     mutating func boards() throws(WireError) -> BoardsPage {
-        let flags = try flags(known: 0b111)
+        let flags = try flags(known: 0b1111)
         var page = BoardsPage(boards: [], next: nil, position: try varint())
         if flags.has(0) { page.next = try string() }
         for _ in 0..<(try count(minimumSize: Self.smallestBoard, maximum: AnswerBounds.boards)) {
@@ -88,6 +93,12 @@ extension ByteReader {
         }
         if flags.has(1) { for index in page.boards.indices { try flowCounts(into: &page.boards[index].flow) } }
         if flags.has(2) { for index in page.boards.indices { page.boards[index].flow.suspended = try varint() } }
+        for index in page.boards.indices where flags.has(3) {
+            if try bool() { page.boards[index].claimedSince = try timestamp() }
+        }
+        guard flags.has(3) == page.boards.contains(where: { $0.claimedSince != nil }) else {
+            throw WireError("an empty list of oldest claims")
+        }
         return page
     }
 

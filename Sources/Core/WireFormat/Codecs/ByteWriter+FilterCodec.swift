@@ -11,6 +11,7 @@ extension ByteWriter {
             case .state(let states): u8(states.mask)
             case .priority(let priorities): u8(priorities.mask)
             case .failures(let number), .claims(let number), .age(let number), .position(let number): varint(number)
+            case .running(let number): varint(number)
             case .board(let text), .name(let text), .namePrefix(let text), .owner(let text), .tag(let text), .failure(let text),
                 .key(let text), .group(let text), .schedule(let text), .waitsFor(let text):
                 string(text)
@@ -42,6 +43,7 @@ extension ByteReader {
         case .failures: .failures(atLeast: try varint())
         case .claims: .claims(atLeast: try varint())
         case .age: .age(atLeastMilliseconds: try varint())
+        case .running: .running(atLeastMilliseconds: try varint())
         case .position: .position(atMost: try varint())
         case .failure: .failure(containing: try name())
         case .key: .key(try name())

@@ -117,6 +117,7 @@ extension ByteWriter {
             varint(value.content)
         }
         if let value = rare.extras { jobExtras(value, isPosted: false) }
+        if let value = rare.claimedOn { timestamp(value) }
     }
 
     package mutating func jobIDs(_ ids: [JobID]) {
@@ -132,6 +133,7 @@ extension ByteWriter {
             flag(job.owner != nil, 0) | flag(job.fence != nil, 1) | flag(job.leaseUntil != nil, 2) | flag(job.isPartial, 11)
             | flag(job.session != nil, Self.sessionFlag) | flag(job.isGone, 21) | flag(job.mayBeOutdated, 23)
             | flag(job.ownerSeesRaces, 25) | flag(job.ownerKnowsStrict, 26)
+            | flag(job.hasClaimStart, 27)
         guard let rare = job.rare?.values else { return flags }
         return flags | flag(rare.book != nil, 3) | flag(rare.key != nil, 4) | flag(rare.notBefore != nil, 5)
             | flag(rare.expiresOn != nil, 6) | flag(rare.leaseMilliseconds != nil, 7) | flag(rare.maxFailures != nil, 8)
@@ -139,7 +141,7 @@ extension ByteWriter {
             | flag(rare.lostClaims > 0, 12) | flag(rare.maxLostClaims != nil, 13) | flag(!rare.tags.isEmpty, 14)
             | flag(rare.progress != nil, 15) | flag(rare.lastProgress != nil, 16) | flag(rare.traceparent != nil, 17)
             | flag(rare.keyEnd != nil, 18) | flag(rare.followUps != nil, 19) | flag(rare.extras != nil, 22)
-            | flag(rare.isMaxFailuresDefault, 24)
+            | flag(rare.isMaxFailuresDefault, 24) | flag(rare.claimedOn != nil, 28)
     }
 
     /// A job in an answer. It follows its length, so that a reader can skip what a newer node adds at the end.
@@ -164,18 +166,6 @@ extension ByteWriter {
     }
 }
 
-/// A flags value with only this bit set if the condition is true; otherwise 0.
-package func flag(_ condition: Bool, _ bit: UInt64) -> UInt64 {
-    condition ? 1 << bit : 0
-}
-
-extension UInt64 {
-    /// Whether a bit of a flags field is set.
-    package func has(_ bit: UInt64) -> Bool {
-        self >> bit & 1 == 1
-    }
-}
-
 extension ByteReader {
     /// The size of the smallest job to post in bytes: flags, priority, id and three lengths.
     static let smallestNewJob = 20
@@ -184,7 +174,7 @@ extension ByteReader {
     static let smallestJob = 31
 
     /// The flags of a job's rare fields.
-    private static let rareFlags: UInt64 = 0x14f_f7f8
+    private static let rareFlags: UInt64 = 0x114f_f7f8
 
     package mutating func jobID() throws(WireError) -> JobID {
         let (high, low) = try pair()
@@ -261,7 +251,7 @@ extension ByteReader {
 
     /// `known`: the board, if the bytes don't contain it.
     package mutating func job(on known: String? = nil) throws(WireError) -> Job {
-        let flags = try flags(known: 0x77f_ffff)
+        let flags = try flags(known: 0x1f7f_ffff)
         let state: JobState = try tag("job state")
         let priority = try priority()
         let id = try jobID()
@@ -286,6 +276,7 @@ extension ByteReader {
         // Bit 23 is not among the known ones, so that only answers can have it.
         (job.isPartial, job.isGone, job.mayBeOutdated) = (flags.has(11), flags.has(21), flags.has(23))
         guard job.isPartial || !job.isGone else { throw WireError("a whole job that is gone") }
+        job.hasClaimStart = flags.has(27)
         job.ownerSeesRaces = flags.has(25)
         job.ownerKnowsStrict = flags.has(26)
         if let session { job.claimEnd = .session(session) }
@@ -318,6 +309,7 @@ extension ByteReader {
         if flags.has(19) { values.followUps = FollowUps(jobs: try jobIDs(), content: try varint()) }
         values.isMaxFailuresDefault = flags.has(24)
         if flags.has(22) { values.extras = try jobExtras(isPosted: false) }
+        if flags.has(28) { values.claimedOn = try timestamp() }
         // A newer node's extras may consist only of parts that are skipped.
         return flags & Self.rareFlags == 1 << 22 && values.extras == nil ? nil : RareFields(values)
     }

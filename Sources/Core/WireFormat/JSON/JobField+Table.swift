@@ -77,6 +77,9 @@ extension JobField {
             "steps_version", .number, "While the job is claimed: its claim's Jobboard-Steps-Version, as far as the format goes.",
             get: .ifSet { $0.ownerSeesRaces ? .number($0.ownerKnowsStrict ? 3 : 2) : nil }),
         JobField(
+            "claimed_on", .time, "While the job is claimed: when that claim began. Only for claims made in format 6.",
+            get: .ifSet { $0.claimedOn.map { .time($0) } }),
+        JobField(
             "group", .group, "Groups take turns, and a policy can limit them. Omitted unless set, like the next fields.",
             get: .inExtras { $0.group.map { .text($0) } }, set: .text { $0.group = $1 }, posted: { .text($0.group) }),
         JobField(

@@ -34,7 +34,7 @@ struct OperationFields {
     /// The board, the worker and the lease of any action, and what claims ask for or the name of a signal. An empty board or
     /// worker is missing.
     var want: ClaimNext
-    var boards: [MultiBoardClaim.Board] = []
+    var sources = MultiBoardClaim.Sources()
     var job = JobID(high: 0, low: 0)
     var fence: UInt64?
     var delayMilliseconds: UInt64?
@@ -50,6 +50,11 @@ struct OperationFields {
     var recording = Recording()
     /// Names the job of a signal, instead of `job`.
     var key: String?
+
+    var boards: [MultiBoardClaim.Board] {
+        get { sources.boards }
+        set { sources.boards = newValue }
+    }
 
     /// The jobs that the operation may create.
     var createdJobs: [NewJob] { action == .record ? recording.steps.compactMap(\.child) : newJobs }
@@ -74,6 +79,9 @@ struct OperationFields {
             }
             guard want.namesBytes <= Schemas.limits.claimNamesBytes else {
                 throw .invalid("names can have at most \(Schemas.limits.claimNamesBytes) bytes in all", key: "names")
+            }
+            guard !sources.isInOrder || boards.allSatisfy({ $0.weight == nil }) else {
+                throw .invalid("in_order and weights are mutually exclusive", key: "in_order")
             }
             return .claimNext(want)
         case .claim:

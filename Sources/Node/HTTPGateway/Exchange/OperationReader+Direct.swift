@@ -21,6 +21,7 @@ extension OperationReader {
         case action, uuid, fence, job, board, result, who, jobs, post, count, boards, session, name, priorities, failure, reason
         case unstarted, progress, checkpoint, `return`
         case lease = "lease_ms"
+        case inOrder = "in_order"
         case delay = "delay_ms"
         case steps, suspend, value, key, names, first, unhandled, details, unread, strict, handled, hold
         case childBoard = "child_board"
@@ -83,6 +84,7 @@ extension OperationReader {
         case .priorities:
             fields.want.priorities = JobPriorities(try cursor.array(0...Self.priorities.count, Self.priority))
         case .boards: fields.boards = try cursor.array(Schemas.claimedBoards, Self.weightedBoard)
+        case .inOrder: fields.sources.isInOrder = try cursor.flag()
         case .return: fields.returnsJob = try cursor.word(Self.returnWords) == 0
         case .steps: fields.recording.steps = try steps(&cursor)
         case .strict: fields.recording.isStrict = try cursor.flag()
@@ -101,7 +103,7 @@ extension OperationReader {
     private static func priority(_ cursor: inout JSONCursor) throws -> JobPriority { priorities[try cursor.word(priorityWords)] }
 
     private static func weightedBoard(_ cursor: inout JSONCursor) throws -> MultiBoardClaim.Board {
-        var board = MultiBoardClaim.Board(name: "", weight: 1)
+        var board = MultiBoardClaim.Board(name: "", weight: nil)
         _ = try cursor.object(boardKeys) { cursor, index in
             if index == 0 {
                 board.name = try cursor.text(Schemas.board)

@@ -68,8 +68,9 @@ struct OperationReader {
         fields.ask(for: item.strings("names"))
         fields.boards = (item.items("boards") ?? []).map { value in
             let board = RequestJSON(text: item.text, value: value)
-            return MultiBoardClaim.Board(name: board.string("board") ?? "", weight: board.number("weight") ?? 1)
+            return MultiBoardClaim.Board(name: board.string("board") ?? "", weight: board.number("weight"))
         }
+        fields.sources.isInOrder = item.flag("in_order") ?? false
         fields.job = item.string("uuid").flatMap { JobID(parsing: $0) } ?? fields.job
         (fields.fence, fields.delayMilliseconds) = (item.number("fence"), item.number("delay_ms"))
         (fields.text, fields.isUnstarted) = (item.string("failure") ?? item.string("reason"), item.flag("unstarted") ?? false)

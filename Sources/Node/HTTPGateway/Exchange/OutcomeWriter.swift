@@ -13,7 +13,7 @@ struct OutcomeWriter {
     /// With room for these outcomes, since growing copies all that was written.
     init(for outcomes: [Outcome]) {
         var capacity = 992 + 128 * outcomes.count
-        for case .claimed(let jobs) in outcomes { capacity = jobs.indices.reduce(capacity) { $0 + 640 + jobs[$1].details.count } }
+        for case .claimed(let jobs) in outcomes { capacity = jobs.indices.reduce(capacity) { $0 + 680 + jobs[$1].details.count } }
         self.init(capacity: capacity)
     }
 
@@ -115,6 +115,7 @@ struct OutcomeWriter {
         if let lease = job.leaseMilliseconds { add(#","lease_ms":"#, UInt64(lease)) }
         if job.isMaxFailuresDefault { add(#","max_failures_is_default":true"#) }
         if job.ownerSeesRaces { add(job.ownerKnowsStrict ? #","steps_version":3"# : #","steps_version":2"#) }
+        if let start = job.claimedOn { add(#","claimed_on":"#, start) }
         add("}")
     }
 
@@ -124,6 +125,7 @@ struct OutcomeWriter {
         rest.maxFailures = nil
         rest.result = nil
         rest.lostClaims = 0
+        rest.claimedOn = nil
         rest.maxLostClaims = nil
         rest.tags = []
         rest.traceparent = nil

@@ -47,6 +47,11 @@ enum BoardMetrics {
             let age = board.readySince.map { Double(max(0, now.milliseconds - $0.milliseconds)) / 1000 } ?? 0
             text.line("board_oldest_ready_seconds", labels + [("board", board.name)], age)
         }
+        text.head("board_longest_running_seconds", "gauge", "How long a board's oldest claim has lasted. Needs format 6.")
+        for board in rows {
+            let age = board.claimedSince.map { Double(max(0, now.milliseconds - $0.milliseconds)) / 1000 } ?? 0
+            text.line("board_longest_running_seconds", labels + [("board", board.name)], age)
+        }
     }
 
     /// By name. Those with the most jobs have a row of their own.
@@ -71,6 +76,7 @@ enum BoardMetrics {
             rest.flow.held += board.flow.held
             rest.flow.schedules += board.flow.schedules
             if let since = board.readySince { rest.readySince = min(rest.readySince ?? since, since) }
+            if let since = board.claimedSince { rest.claimedSince = min(rest.claimedSince ?? since, since) }
         }
         return sorted[..<most].sorted { $0.name < $1.name } + [rest]
     }

@@ -6,15 +6,23 @@ import Primitives
 struct MultiBoardClaim: Sendable {
     struct Board: Sendable, Equatable {
         var name: String
-        var weight: UInt64
+        /// Nil counts as 1.
+        var weight: UInt64?
+    }
+
+    struct Sources: Sendable, Equatable {
+        var boards: [Board] = []
+        /// Each board is tried only after those before it.
+        var isInOrder = false
     }
 
     private let want: ClaimNext
     private let boards: [Board]
+    private let isInOrder: Bool
 
     init(_ fields: OperationFields) throws(Problem) {
         _ = try fields.command()
-        (want, boards) = (fields.want, fields.boards)
+        (want, boards, isInOrder) = (fields.want, fields.boards, fields.sources.isInOrder)
     }
 
     private var count: Int { Int(want.count) }
@@ -49,17 +57,21 @@ struct MultiBoardClaim: Sendable {
                 break
             }
         }
-        return jobs.isEmpty && wait > .zero ? try await first(client, wait: wait) : jobs
+        guard jobs.isEmpty, wait > .zero else { return jobs }
+        if isInOrder { return try await firstInOrder(client, wait: wait) }
+        return try await first(client, wait: wait)
     }
 
     /// Boards with a higher weight come first more often.
     private func order(using random: inout SplitMix64) -> [String] {
+        guard !isInOrder else { return boardNames }
         var (rest, order) = (boards, [String]())
         while !rest.isEmpty {
-            var ticket = random.next() % rest.reduce(0) { $0 + $1.weight }
+            var ticket = random.next() % rest.reduce(UInt64(0)) { $0 + ($1.weight ?? 1) }
             let drawn = rest.firstIndex { board in
-                guard ticket >= board.weight else { return true }
-                ticket -= board.weight
+                let weight = board.weight ?? 1
+                guard ticket >= weight else { return true }
+                ticket -= weight
                 return false
             }
             order.append(rest.remove(at: drawn ?? 0).name)
@@ -93,6 +105,46 @@ struct MultiBoardClaim: Sendable {
             return answer
         }
         return try result.get()
+    }
+
+    /// Waits at all boards at once, and keeps the jobs of the earliest ones that have any by then.
+    private func firstInOrder(_ client: BoardClient, wait: Duration) async throws -> [Job] {
+        typealias Answer = (index: Int, result: Result<[Job], any Error>)
+        let result = await withTaskGroup(of: Answer.self, returning: Result<[Job], any Error>.self) { group in
+            for index in boards.indices {
+                group.addTask {
+                    do {
+                        return (index, .success(try await next(boards[index].name, count, client, wait: wait)))
+                    } catch {
+                        return (index, .failure(error))
+                    }
+                }
+            }
+            var found = [[Job]](repeating: [], count: boards.count)
+            var failure: (any Error)?
+            for await answer in group {
+                switch answer.result {
+                case .failure(let error): if failure == nil, !group.isCancelled { failure = error }
+                case .success(let jobs):
+                    found[answer.index] += jobs
+                    guard !jobs.isEmpty, !group.isCancelled else { continue }
+                    // The earlier boards may have been woken too. Their waits go on meanwhile, so that their answers arrive.
+                    var left = count
+                    for earlier in 0..<answer.index where left > 0 {
+                        let more = (try? await next(boards[earlier].name, left, client, wait: .zero)) ?? []
+                        found[earlier] += more
+                        left -= more.count
+                    }
+                    group.cancelAll()
+                }
+            }
+            let all = Array(found.joined())
+            if all.isEmpty, let failure { return .failure(failure) }
+            return .success(all)
+        }
+        let jobs = try result.get()
+        if jobs.count > count { await client.abandonAll(Array(jobs[count...])) }
+        return Array(jobs.prefix(count))
     }
 
     private func next(_ board: String, _ count: Int, _ client: BoardClient, wait: Duration) async throws -> [Job] {

@@ -53,7 +53,7 @@ extension Schemas {
                 .optional("jobs", checksJobs ? newJobs : any, "Instead of job: several, which are posted atomically."),
             ]
         case .claim: return common + [job] + length
-        case .claimNext: return common + wanted + [.optional("boards", weightedBoards.schema, "Instead of board.")]
+        case .claimNext: return common + wanted + [.optional("boards", weightedBoards.schema, "Instead of board."), inOrder]
         case .extend, .consume, .abandon, .trash: return held + (endingKeys(of: kind) ?? extending)
         case .record: return held + recording
         case .continue: return held + continuing

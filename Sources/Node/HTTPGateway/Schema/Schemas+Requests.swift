@@ -72,7 +72,9 @@ extension Schemas {
         .optional("weight", weight, "The relative chance that this board is tried first. Default: 1."),
     ])
     static let weightedBoards = Schema.Field.required("boards", .array(weighted, count: claimedBoards))
-    static let claimFromBoards = Schema.object(next + [weightedBoards])
+    static let inOrder = Schema.Field.optional(
+        "in_order", .bool, "Takes from the first board that has ready jobs, and fills up from the later ones. Not with weights.")
+    static let claimFromBoards = Schema.object(next + [weightedBoards, inOrder])
 
     static let credential: [Schema.Field] = [.required("who", name), .optional("fence", anyNumber)]
     static let extending: [Schema.Field] = [
@@ -143,7 +145,7 @@ extension Schemas {
 
     static let finishKeys: [Schema.Field] = [
         .required("who", name),
-        .optional("claim", .object(wanted + [weightedBoards]), "A claim of the next jobs, which does not wait."),
+        .optional("claim", .object(wanted + [weightedBoards, inOrder]), "A claim of the next jobs, which does not wait."),
     ]
     static let finish = Schema.object([finishKeys[0], .required("jobs", .array(ending, count: endings)), finishKeys[1]])
 

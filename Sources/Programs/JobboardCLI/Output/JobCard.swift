@@ -7,7 +7,7 @@ enum JobCard {
     /// The first and the last lines. The other fields of `JobField.outputs` go between them.
     private static let first = [
         "uuid", "board", "name", "state", "priority", "lease_or_age", "suspended", "held", "owner", "fence", "lease_until",
-        "session", "not_before",
+        "session", "claimed_on", "not_before",
         "expires_on", "key", "key_until", "book", "created_on", "last_modified", "position", "claims", "failures", "lost_claims",
         "last_failure", "tags", "progress", "last_progress",
     ]
@@ -21,7 +21,7 @@ enum JobCard {
     static func text(of job: Job, now: JobTimestamp) -> String {
         var values: [String: String] = [:]
         for field in JobField.outputs { values[field.key] = field.value(of: job).flatMap(text(of:)) }
-        values["lease_or_age"] = JobRow.time(of: job, now: now)
+        values["lease_or_age"] = JobRow.times(of: job, now: now)
         // A counter shares its line with its limit.
         for key in ["max_failures", "max_failures_is_default", "overcome_failures", "max_lost_claims"] { values[key] = nil }
         values["steps_version"] = nil

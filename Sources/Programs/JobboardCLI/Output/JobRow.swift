@@ -31,13 +31,20 @@ enum JobRow {
         let wait: String? = isHeld ? "its lost details" : hold ?? job.suspension.map { StepText.wait($0, now: now) }
         return [
             "\(job.id)", job.name, job.state.name, job.priority.name, job.owner ?? "-", job.fence.map(String.init) ?? "-",
-            time(of: job, now: now), wait ?? "", failures(of: job), job.lastFailure ?? "",
+            isRead ? times(of: job, now: now) : time(of: job, now: now), wait ?? "", failures(of: job), job.lastFailure ?? "",
         ]
     }
 
     /// How often the job has failed, and how often it may; empty if it never has.
     static func failures(of job: Job) -> String {
         job.failures == 0 ? "" : "\(job.failures)" + (job.maxFailures.map { " of \($0)" } ?? "")
+    }
+
+    /// `time`, after how long a claimed job has run.
+    static func times(of job: Job, now: JobTimestamp) -> String {
+        guard let start = job.claimedOn else { return time(of: job, now: now) }
+        let run = DurationText.say(milliseconds: max(0, now.milliseconds - start.milliseconds))
+        return "ran \(run), \(time(of: job, now: now))"
     }
 
     /// The most useful time: what is left of the lease, else of the delay, else the job's age. For a claim without a lease, the
