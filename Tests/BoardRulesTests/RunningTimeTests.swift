@@ -48,7 +48,8 @@ import Testing
         let cancel = fixture.run(.startBulk(BulkRequest(board: "default", filter: filter, action: .cancel)))
         #expect(cancel.code == .unsupported)
         let machine = fixture.machine
-        #expect(throws: BoardMachine.runningNeedsFormatSix) { try machine.jobs(JobsQuery(board: "default", filter: filter)) }
+        let error = #expect(throws: JobboardError.self) { try machine.jobs(JobsQuery(board: "default", filter: filter)) }
+        #expect(error?.code == .unsupported)
         fixture.machine.raise(to: .six)
         fixture.wait(1000)
         let extended = fixture.run(extend).job

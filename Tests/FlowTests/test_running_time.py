@@ -7,7 +7,6 @@ from typing import Any
 
 from Harness.backups import Board
 from jobboard._nodes import TIMEOUT, wait_for
-from test_finished_jobs import await_snapshots
 from test_result_commands import claim, post, show, table
 
 
@@ -39,8 +38,13 @@ def test_a_claim_keeps_its_start_over_extends_steps_and_a_restart() -> None:
         send(cluster, "exchange", {"who": "w", "operations": [step]})
         assert all(show(cluster, job)["last_modified"] > starts[job] for job in (leased, owned))
 
-        cluster.post(3000)
-        await_snapshots(cluster)
+        applied = cluster.statuses()[1]["applied"]
+
+        def has_snapshot() -> bool:
+            cluster.post(300)
+            return bool((cluster.statuses()[1]["snapshot_index"] or 0) >= applied)
+
+        wait_for(has_snapshot, "a snapshot")
         cluster.stop(1)
         cluster.start()
         assert {job: show(cluster, job)["claimed_on"] for job in starts} == starts
