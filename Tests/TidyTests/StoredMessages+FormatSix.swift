@@ -5,6 +5,7 @@ extension StoredMessages {
         "job % is held, since no reachable node has its details",
         "a hold needs a reason, and can't be combined with suspend", "a jump of the clock", "a run that has a result has ended",
         "a test clock needs format 6", "an attempt can't be in a race", "attempts, durations, handled and hold need strict",
-        "handled", "it is held: %", "message",
+        "handled", "it is held: %", "message", "outcome unknown: ", "abandoned", "released", ": ", "lease expired",
+        "session expired",
     ]
 }

@@ -31,6 +31,7 @@ struct StrictCommandTests {
         let samples: [(command: WorkflowCommand, start: [UInt8], end: [UInt8])] = [
             (.record(want), [16, 0, 1, 1, 0, 0x80, 0x0f], [1, 1, 112, 6, 1, 97, 1, 49, 1, 5, 7, 1, 1, 99, 1, 120]),
             (.continueWith(claim, details: [49], unread: [], isStrict: true), [19, 0, 1, 1, 0, 2], [1, 49, 0]),
+            (.atMostOnce(claim, leaseMilliseconds: 5), [6, 0, 1, 1, 0, 0x12], [5]),
             (.windUp(claim, steps: [], hasEnded: true, result: [49]), [23, 0, 1, 1, 0, 6], [0, 1, 49]),
         ]
         for (command, start, end) in samples {

@@ -113,6 +113,11 @@ extension Model {
     }
 
     func abandon(_ item: Item, delay: UInt64? = nil, failure: String? = nil, isByOwner: Bool = true) {
+        if item.claim?.isLast == true {
+            if failure != nil { item.failures += 1 }
+            let unknown = "outcome unknown: " + (failure ?? "abandoned")
+            return isByOwner ? trash(item, because: failure ?? unknown) : trashUnderOwner(item, because: unknown)
+        }
         var wait = delay.map { Int64($0) }
         if let failure {
             (item.failures, item.lastFailure) = (item.failures + 1, failure)
@@ -144,6 +149,10 @@ extension Model {
     }
 
     func loseClaim(_ item: Item) {
+        if let claim = item.claim, claim.isLast {
+            item.lostClaims += 1
+            return trash(item, because: "outcome unknown: \(claim.session == nil ? "lease" : "session") expired")
+        }
         emit(.leaseExpired, item)
         item.lostClaims += 1
         let counted = item.lostClaims - (item.new.maxLostClaims == nil ? item.run.fifth.overcome.lostClaims : 0)

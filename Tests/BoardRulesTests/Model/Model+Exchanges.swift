@@ -30,6 +30,7 @@ extension Model {
     }
 
     func abandonUnstarted(_ item: Item, delay: UInt64?) {
+        if item.claim?.isLast == true { return abandon(item) }
         note(.unstarted)
         item.claims -= 1
         if format >= .five, delay ?? 0 == 0, item.run.entries.isEmpty { refundClaim(of: item) }

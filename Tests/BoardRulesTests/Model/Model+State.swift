@@ -47,6 +47,7 @@ extension Model {
         var session: UInt64?
         var runUntil: Int64?
         var seesRaces = false
+        var isLast = false
         var changedAt: Int64 = 0
     }
 

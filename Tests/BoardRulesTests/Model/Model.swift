@@ -106,8 +106,16 @@ final class Model {
             var want = ClaimNext(board: name, who: who, leaseMilliseconds: lease, session: session)
             want.stepSupport = stepSupport
             return [try claim(id, want)]
-        case .workflow(.record(let want)): try record(want)
+        case .workflow(.atMostOnce(let claim, let lease, let progress, let checkpoint)):
+            try require(format >= .six, else: .unsupported)
+            let item = try held(claim)
+            item.claim?.isLast = true
+            extend(item, lease: lease, progress: progress, checkpoint: checkpoint)
+        case .workflow(.record(let want)):
+            if want.wait != nil { try require((try? held(want.claim))?.claim?.isLast != true, else: .invalidArgument) }
+            try record(want)
         case .workflow(.continueWith(let claim, let details, let unread, _)):
+            try require((try? held(claim))?.claim?.isLast != true, else: .invalidArgument)
             continueJob(try held(claim), with: details, unread: unread)
         case .workflow(.windUp(let claim, let steps, let hasEnded, _)): try windUp(claim, steps, hasEnded: hasEnded)
         case .workflow(.signal(let name, let target, let signal, let value)): try send(signal, value, to: target, on: name)
@@ -125,7 +133,8 @@ final class Model {
         case .release(let name, let id, let reason, let toTrash):
             let item = try find(id, on: name)
             try require(item.state == .claimed, else: .notClaimed)
-            if toTrash { trashUnderOwner(item, because: reason) } else { release(item) }
+            let text = toTrash ? reason : "outcome unknown: released" + (reason.isEmpty ? "" : ": " + reason)
+            if toTrash || item.claim?.isLast == true { trashUnderOwner(item, because: text) } else { release(item) }
         case .trash(let credential, let reason):
             let item = try find(credential.job, on: credential.board)
             trash(try item.state == .unclaimed && credential.fence == nil ? item : held(credential), because: reason)

@@ -33,6 +33,7 @@ extension NewJob {
             id: id, name: name, details: try JSONCoding.encode(details, what: "the details of '\(name)'"), priority: priority)
         self.book = book
         self.key = key
+        if key == nil, let own = (details as? any KeyedDetails)?.jobKey, !own.isEmpty { self.key = own }
         self.notBefore = notBefore
         self.delay = delay
         self.expiresAfter = expiresAfter

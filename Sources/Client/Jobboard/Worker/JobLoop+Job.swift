@@ -68,7 +68,7 @@ extension JobLoop {
                     isDeciding = true
                     trouble = error as? JobboardWorker.CannotRun
                     let report = Self.report(of: error)
-                    group.addTask { .decided(await carryOut(report, claim.steps.jobWithProgress)) }
+                    group.addTask { .decided(await carryOut(report, claim.steps.jobWithProgress, cause: error)) }
                 case .suspended(let report) where isOpen:
                     isDeciding = true
                     group.addTask { .decided(await carryOut(report, job)) }
@@ -185,6 +185,11 @@ extension JobLoop {
 
     private func callHandler(_ claim: JobboardWorker.Context) async -> Part {
         let part: Part
+        if options.atMostOnce, !configuration.runsScripts {
+            do { try await makeLastClaim(of: claim.job) } catch {
+                return .suspended((error as? JobboardWorker.Suspend)?.report ?? .unstarted(delay: nil))
+            }
+        }
         do { part = .answered(try await handler(claim)) } catch { part = .threw(error) }
         await claim.steps.stopWatching()
         // Whatever middleware has made of the error.

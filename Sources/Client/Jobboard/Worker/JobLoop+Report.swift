@@ -37,14 +37,17 @@ extension JobLoop {
 
     /// Sends the report until the cluster answers or the task is cancelled, because the claim is lost or the worker is shut down.
     /// - Parameter checkpoints: nil if no handler has run.
-    func carryOut(_ report: Report, _ job: Job, _ checkpoints: CheckpointStore? = nil) async -> Delivery {
-        var report = report
+    /// - Parameter cause: what the handler has thrown.
+    func carryOut(_ report: Report, _ job: Job, _ checkpoints: CheckpointStore? = nil, cause: (any Error)? = nil) async
+        -> Delivery
+    {
+        var report = options.atMostOnce ? lastReport(report, cause: cause) : report
         var pauses = Self.backoff(shortest: 200, longest: 2000)
         var fullSince: Duration?
         var isCompensating = false
         while true {
             do throws(JobboardError) {
-                try await send(report, job)
+                try await send(report, job, cause: cause)
                 if case .held(let reason) = report, !isCompensating {
                     logger.warning("job held", metadata: ["jobboard.job": "\(job.id)", "jobboard.reason": "\(reason)"])
                 }
@@ -70,6 +73,13 @@ extension JobLoop {
                     fullSince = since
                     mayPass = clock.now - since < Self.quotaWait
                     if !mayPass, case .hold(let outcome) = report { mayPass = await !blocksOwnGroup(job, outcome) }
+                }
+                // No later claim could deliver a saved outcome.
+                if options.atMostOnce, !mayPass, case .verdict(.consume(let result, let followUps)) = report,
+                    Self.mayAcceptLater(followUps, of: job, refusedWith: error)
+                {
+                    if error.code == .quotaExceeded { return .blocked(SavedOutcome(result: result, followUps: followUps)) }
+                    mayPass = true
                 }
                 var isLogged = false
                 if case .suspend(let plan) = report {
@@ -179,14 +189,16 @@ extension JobLoop {
 
     /// In a separate task, which a cancellation does not reach: a report that was sent should get its answer, and a shutdown that
     /// cancels handlers must still give their jobs back.
-    private func send(_ report: Report, _ job: Job) async throws(JobboardError) {
+    private func send(_ report: Report, _ job: Job, cause: (any Error)?) async throws(JobboardError) {
         let sending = Task { () async -> Result<Void, JobboardError> in
-            do throws(JobboardError) { return .success(try await perform(report, job)) } catch { return .failure(error) }
+            do throws(JobboardError) { return .success(try await perform(report, job, cause: cause)) } catch {
+                return .failure(error)
+            }
         }
         try await sending.value.get()
     }
 
-    private func perform(_ report: Report, _ job: Job) async throws(JobboardError) {
+    private func perform(_ report: Report, _ job: Job, cause: (any Error)? = nil) async throws(JobboardError) {
         let fence: UInt64 = job.fence ?? 0
         switch report {
         case .verdict(.consume(let result, let followUps)):
@@ -196,7 +208,9 @@ extension JobLoop {
             if job.ownerSeesRaces || job.signals.isEmpty { warn(ofLostSignals: complete.lostSignals, job) }
         case .verdict(.abandon(let given, let failure)):
             var delay: Duration? = given
-            if delay == nil, failure != nil { delay = options.backoff?.delay(afterFailures: job.countedFailures) }
+            if delay == nil, failure != nil {
+                delay = self.delay(by: options.backoff, afterFailures: job.countedFailures, cause: cause)
+            }
             let text: String? = failure.map { Self.shortened($0) }
             _ = try await board.abandon(
                 job.id, worker: worker, fence: fence, delay: delay, failure: text, board: job.board, timeout: nil)

@@ -6,13 +6,23 @@ extension JobLoop {
 
     func claimNext(_ count: Int, _ session: JobSession) async throws(JobboardError) -> [Job] {
         let names: [String?] = jobNames.isEmpty ? [nil] : jobNames
-        let sources = ([configuration.board] + configuration.otherBoards).flatMap { board in names.map { (board, $0) } }
+        let sources: [Source] = ([configuration.board] + configuration.otherBoards).flatMap { board in names.map { (board, $0) } }
         guard sources.count > 1 else { return try await claim(count, from: sources[0], wait: configuration.wait, session) }
-        // In random order, so that a busy source starves no other.
-        for source in sources.shuffled() {
-            let jobs = try await claim(count, from: source, wait: .zero, session)
-            if !jobs.isEmpty { return jobs }
+        // In random order, so that a busy source starves no other. With `inOrder`, only among the names of each board.
+        var order: [Source] = sources
+        let span = configuration.inOrder ? names.count : order.count
+        for start in stride(from: 0, to: order.count, by: span) { order[start..<start + span].shuffle() }
+        var jobs: [Job] = []
+        for source in order {
+            do throws(JobboardError) {
+                jobs += try await claim(count - jobs.count, from: source, wait: .zero, session)
+            } catch {
+                if jobs.isEmpty { throw error }
+                break
+            }
+            if jobs.count >= (configuration.inOrder ? count : 1) { break }
         }
+        if !jobs.isEmpty { return jobs }
         return try await firstClaim(count, from: sources, session).get()
     }
 

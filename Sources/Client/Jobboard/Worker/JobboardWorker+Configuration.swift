@@ -10,8 +10,10 @@ extension JobboardWorker {
     public struct Configuration: Sendable {
         /// The board to claim jobs from; nil for the default board of the `JobBoard` that the worker uses.
         public var board: String?
-        /// Further boards to claim jobs from. They share `concurrency` with `board`, and none is preferred.
+        /// Further boards to claim jobs from. They share `concurrency` with `board`.
         public var otherBoards: [String] = []
+        /// Whether a claim takes from `board` first, and fills up from `otherBoards` in order. By default none is preferred.
+        public var inOrder = false
         /// The maximum number of jobs of each registered name that are handled at the same time; at most 1000 for all names
         /// together. Default: 1.
         public var concurrency = 1

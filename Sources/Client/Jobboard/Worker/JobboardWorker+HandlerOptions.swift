@@ -21,6 +21,9 @@ extension JobboardWorker {
         public var backoff: Backoff?
         /// Whether this handler is strict; nil for `Configuration.strict`.
         public var strict: Bool?
+        /// Whether the handler starts at most once for each job, which needs format 6. If it fails, or its outcome is unknown,
+        /// the job is trashed. Its steps get one attempt, and it can't wait, continue or have a backoff.
+        public var atMostOnce = false
 
         /// By default there is no time limit, and the board chooses the backoff.
         public init(timeout: Duration? = nil, backoff: Backoff? = nil) {
@@ -34,11 +37,21 @@ extension JobboardWorker {
             self.strict = strict
         }
 
+        /// Options that say whether the handler starts at most once.
+        public init(timeout: Duration? = nil, atMostOnce: Bool) {
+            self.init(timeout: timeout, backoff: nil)
+            self.atMostOnce = atMostOnce
+        }
+
         func validate(of owner: String = "handler") throws(JobboardError) {
             if let timeout, timeout <= .zero {
                 throw JobboardError(.invalidArgument, "a \(owner)'s timeout must be greater than 0")
             }
             guard let backoff else { return }
+            guard !atMostOnce else { throw JobboardError(.invalidArgument, "a handler with atMostOnce can't have a backoff") }
+            if let delays = backoff.delays, delays.isEmpty || !delays.allSatisfy(Backoff.isDelay) {
+                throw JobboardError(.invalidArgument, "a \(owner)'s backoff needs at least one delay, each from 0 to 100 years")
+            }
             guard backoff.first >= .zero, backoff.first <= backoff.longest else {
                 throw JobboardError(.invalidArgument, "a \(owner)'s first backoff must be from 0 to its longest backoff")
             }
@@ -55,6 +68,36 @@ extension JobboardWorker {
         public var first: Duration
         /// The upper limit of the delays.
         public var longest: Duration
+        var delays: [Duration]?
+        var rule: Rule?
+
+        /// A class, so that backoffs can be compared.
+        final class Rule: Sendable, Equatable {
+            let delay: @Sendable (Int, (any Error)?) throws -> Duration
+
+            init(_ delay: @escaping @Sendable (Int, (any Error)?) throws -> Duration) { self.delay = delay }
+
+            static func == (left: Rule, right: Rule) -> Bool { left === right }
+        }
+
+        /// Exactly these delays, of which the last repeats.
+        public static func list(_ delays: [Duration]) -> Self {
+            var backoff = Self()
+            backoff.delays = delays
+            return backoff
+        }
+
+        /// The delay that a closure returns for the number of a failure, from 1, and its error, if one was thrown. If the closure
+        /// throws or returns a negative delay, that is logged and the board's backoff applies.
+        public static func computed(_ delay: @escaping @Sendable (Int, (any Error)?) throws -> Duration) -> Self {
+            var backoff = Self()
+            backoff.rule = Rule(delay)
+            return backoff
+        }
+
+        static func isDelay(_ delay: Duration) -> Bool {
+            delay >= .zero && delay.clampedMilliseconds <= BoardLimits().delayMilliseconds
+        }
 
         /// - Parameter longest: nil for five minutes, or for `first` if that is longer.
         public init(first: Duration = .seconds(1), longest: Duration? = nil) {
@@ -64,6 +107,7 @@ extension JobboardWorker {
 
         /// The delay after a failure of a job that has failed `earlier` times before.
         func delay(afterFailures earlier: Int) -> Duration {
+            if let delays, let last = delays.last { return delays.indices.contains(earlier) ? delays[earlier] : last }
             let start: UInt64 = first.clampedMilliseconds
             let doubled: UInt64 = start << min(earlier, start.leadingZeroBitCount)
             let full: UInt64 = min(doubled, longest.clampedMilliseconds)

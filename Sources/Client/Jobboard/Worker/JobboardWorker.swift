@@ -164,6 +164,9 @@ public final class JobboardWorker: Service, Sendable {
         }
         guard !loops.isEmpty else { throw JobboardError(.invalidArgument, "no handler is registered") }
         guard !isStrict || board is any RacingJobBoard else { throw loops[0].lackOfRaces("strict") }
+        if registered.contains(where: { $0.options.atMostOnce }), !(board is any RacingJobBoard) {
+            throw loops[0].lackOfRaces("atMostOnce")
+        }
         return loops
     }
 

@@ -21,7 +21,7 @@ extension Command {
     package var isOperation: Bool {
         switch self {
         case .post, .claim, .claimNext, .extend, .abandon, .abandonUnstarted, .consume, .trash, .refuse: true
-        case .workflow(.record), .workflow(.signal), .workflow(.continueWith): true
+        case .workflow(.record), .workflow(.signal), .workflow(.continueWith), .workflow(.atMostOnce): true
         default: false
         }
     }

@@ -5,9 +5,15 @@ extension Command {
         switch self {
         case .workflow(.record(let want)): want.isStrict || want.hasStrictFields
         case .workflow(.continueWith(_, _, _, let isStrict)): isStrict
+        case .workflow(.atMostOnce): true
         case .workflow(.windUp(_, let steps, _, let result)): result != nil || steps.contains { $0.attemptOf != nil }
         default: false
         }
+    }
+
+    /// What an older cluster answers if the command `isStrict`.
+    package var lackOfFormatSix: JobboardError {
+        if case .workflow(.atMostOnce) = self { .atMostOnceNeedsFormatSix } else { .strictNeedsFormatSix }
     }
 
     /// For an older cluster. The answer to such a claim tells its worker that the cluster lacks the rules.
@@ -27,6 +33,9 @@ extension StepRequest {
 }
 
 extension JobboardError {
+    package static let atMostOnceNeedsFormatSix = JobboardError(
+        .unsupported, "at_most_once needs format 6; upgrade all nodes and run 'jobboard upgrade finalize'")
+
     package static let strictNeedsFormatSix = JobboardError(
         .unsupported, "strict needs format 6; upgrade all nodes and run 'jobboard upgrade finalize'")
 }

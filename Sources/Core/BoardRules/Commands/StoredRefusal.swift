@@ -41,6 +41,8 @@ package final class StoredRefusal: Sendable {
         case handledFailure = 23
         /// The id of a child, and that of its `on_trash` job if it has been posted.
         case compensating = 24
+        /// The job's id.
+        case lastClaim = 25
     }
 
     package static let maxValues = 4
@@ -115,6 +117,8 @@ package final class StoredRefusal: Sendable {
                         : "job \(value(1)), the on_trash of child \(value(0)), must end first; "
                             + "if it is trashed, restore or purge it",
                     reason: .compensating)
+            case .lastClaim:
+                JobboardError(.invalidArgument, "job \(value(0)) runs at_most_once, so it can't be suspended, held or continued")
             case .overMaxBytes: JobboardError(.quotaExceeded, "board \(value(0)) would exceed its max_bytes of \(value(1))")
             case .overAllowance:
                 JobboardError(

@@ -45,6 +45,8 @@ package final class JobExtras: Sendable, Equatable {
         package static var isPinned: Marks { Marks(rawValue: 8) }
         /// It would be ready, but a worker that can't see its steps has skipped it.
         package static var isSetAside: Marks { Marks(rawValue: 16) }
+        /// Its claim is its last: unless that consumes it, it goes to the trash. Needs format 6.
+        package static var isLastClaim: Marks { Marks(rawValue: 128) }
     }
 
     package struct Dependency: Sendable, Equatable {
@@ -162,6 +164,7 @@ extension Job {
     /// Whether the job was posted after a group that had no jobs and was not known to have had any.
     public var isAfterUnknownGroup: Bool { extras?.values.parents?.batch?.series == 0 }
 
+    package var isInLastClaim: Bool { extras?.values.marks.contains(.isLastClaim) ?? false }
     package var maxRunMilliseconds: UInt64? { extras?.values.maxRunMilliseconds }
     package var extras: JobExtras? { rare?.values.extras }
 }

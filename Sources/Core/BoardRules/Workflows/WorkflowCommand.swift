@@ -10,6 +10,8 @@ package enum WorkflowCommand: Sendable, Equatable {
     /// What a cancelled run may still do: record results, and say that it has ended. Needs format 5. `result`: its handler has
     /// returned this after all, which needs format 6.
     case windUp(ClaimCredential, steps: [NewStep], hasEnded: Bool, result: [UInt8]? = nil)
+    /// As `Command.extend`, and makes the claim the job's last. Needs format 6.
+    case atMostOnce(ClaimCredential, leaseMilliseconds: UInt32? = nil, progress: [UInt8]? = nil, checkpoint: [UInt8]? = nil)
 
     var facts: CommandFacts {
         var facts = CommandFacts(answer: .changed)
@@ -45,6 +47,8 @@ package enum WorkflowCommand: Sendable, Equatable {
             facts.jsonBytes = details.count
             facts.setsDetails = true
             facts.name = unread.max { $0.utf8.count < $1.utf8.count }
+        case .atMostOnce(let claim, let lease, let progress, let checkpoint):
+            facts = Command.extend(claim, leaseMilliseconds: lease, progress: progress, checkpoint: checkpoint ?? []).facts
         case .windUp(let claim, let steps, _, let result):
             facts = WorkflowCommand.record(StepRequest(claim, steps: steps)).facts
             facts.jsonBytes += result?.count ?? 0

@@ -95,6 +95,8 @@ package enum FormatFeature {
     case strictRules
     /// Claims can be prolonged, so that they survive a jump of a test clock.
     case testClock
+    /// A claim can be made its job's last.
+    case atMostOnce
 
     /// The first format with the feature. There is no `default`, so that a new feature must name its own.
     package var since: DataFormat {
@@ -111,7 +113,7 @@ package enum FormatFeature {
             .stepOrder, .races, .cancelledRuns, .ranks, .sharedChildren, .stepsForHooks, .limitsSinceProgress, .droppedOutcomes,
             .rateRefunds:
             .five
-        case .movedResults, .fastChecksums, .detailsOnDisk, .strictRules, .testClock:
+        case .movedResults, .fastChecksums, .detailsOnDisk, .strictRules, .testClock, .atMostOnce:
             .six
         }
     }

@@ -73,6 +73,7 @@ package struct InvariantChecker {
             try require(!job.ownerSeesRaces || isClaimed && machine.format.has(.races), "\(job.id) has an impossible owner")
             try require(
                 !job.ownerKnowsStrict || job.ownerSeesRaces && machine.format.has(.strictRules), "\(job.id) has a strict owner")
+            try require(!job.has(.isLastClaim) || isClaimed, "\(job.id) is not claimed and has the mark of a last claim")
             try require(job.progress == nil || isClaimed, "\(job.id) is not claimed and has the progress of an owner")
             try require((job.claimEnd != nil) == isClaimed, "\(job.id): lease and state differ")
             try require(

@@ -55,6 +55,7 @@ extension BoardMachine {
     }
 
     mutating func endRun(_ slot: Slot, isComplete: Bool) {
+        set(.isLastClaim, false, of: slot)
         let end = slots[slot].extras?.values.runUntil
         if let end { timers.remove(timer(.run, end, of: slot)) }
         guard end != nil || isComplete && slots[slot].extras?.values.checkpoint != nil else { return }

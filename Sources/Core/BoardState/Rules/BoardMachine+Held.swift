@@ -53,6 +53,7 @@ extension BoardMachine {
         _ slot: Slot, delayMilliseconds: UInt64?, failure: String?, isUnstarted: Bool = false, isByOwner: Bool = true,
         events: inout [JobEvent]
     ) -> Job {
+        if slots[slot].has(.isLastClaim) { return abandonLastClaim(slot, failure: failure, isByOwner: isByOwner, into: &events) }
         if isUnstarted {
             slots[slot].uncountClaim()
             // Workers also say so of a run that has begun, and that they postpone.
@@ -107,6 +108,7 @@ extension BoardMachine {
     /// Takes the claim away from its owner, which is refused from then on. No failure and no lost claim is counted.
     mutating func release(_ slot: Slot, because reason: String, toTrash: Bool, into events: inout [JobEvent]) -> Job {
         if toTrash { return trashUnderOwner(slot, because: reason, into: &events) }
+        if slots[slot].has(.isLastClaim) { return releaseLastClaim(slot, because: reason, into: &events) }
         noteDisplacedRun(of: slot)
         let (owner, fence) = (slots.owner(of: slot), slots[slot].fence)
         endClaim(slot, to: .unclaimed)

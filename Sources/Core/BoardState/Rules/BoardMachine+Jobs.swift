@@ -137,6 +137,7 @@ extension BoardMachine {
     /// claimable again after a backoff, as after a failure. Trashes the job if it has lost too many claims or if its expiry
     /// time has passed meanwhile.
     mutating func endLease(_ slot: Slot, into events: inout [JobEvent]) {
+        if slots[slot].has(.isLastClaim) { return loseLastClaim(slot, into: &events) }
         let (owner, fence) = (slots.owner(of: slot), slots[slot].fence)
         let lost = slots[slot].lostClaimCount &+ (slots[slot].lostClaimCount < .max ? 1 : 0)
         let most = slots[slot].maxLostClaims ?? NewJob.defaultMaxLostClaims

@@ -122,6 +122,9 @@ extension BoardMachine {
             take(slot, who: who, leaseMilliseconds: lease, session: session, stepSupport: stepSupport, events: &events)
             return .claimed(slot, [])
         case .claimNext(let want, let board, let session): return claimNext(want, on: board, session: session, events: &events)
+        case .atMostOnce(let slot, let lease, let progress, let checkpoint):
+            set(.isLastClaim, true, of: slot)
+            return commit(.extend(slot, leaseMilliseconds: lease, progress: progress, checkpoint: checkpoint), events: &events)
         case .extend(let slot, let lease, let progress, let checkpoint):
             if let checkpoint { changeExtras(of: slot) { $0.checkpoint = checkpoint.isEmpty ? nil : checkpoint } }
             return .changed(extend(slot, leaseMilliseconds: lease, progress: progress, events: &events))

@@ -13,6 +13,7 @@ enum Plan {
     /// It may find no job. A plan must be the same on every node, so it can't ask indexes that each builds at its own pace.
     case claimNext(ClaimNext, BoardIndex, OwningSlot?)
     case extend(Slot, leaseMilliseconds: UInt32?, progress: [UInt8]?, checkpoint: [UInt8]?)
+    case atMostOnce(Slot, leaseMilliseconds: UInt32?, progress: [UInt8]?, checkpoint: [UInt8]?)
     case abandon(Slot, delayMilliseconds: UInt64?, failure: String?)
     case abandonUnstarted(Slot, delayMilliseconds: UInt64?)
     case consume(Slot, result: [UInt8]?, followUps: [NewJob], [BoardMachine.PostStep])

@@ -124,6 +124,8 @@ extension BoardRestorer {
             values.checkpoint?.count ?? 0 <= machine.limits.checkpointBytes, "\(job.id) has a checkpoint that is too long")
         let runs = job.state == .claimed && values.maxRunMilliseconds != nil
         try require((values.runUntil != nil) == runs, "\(job.id): its time limit and its state differ")
+        let mayBeLast = job.state == .claimed && machine.format.has(.atMostOnce)
+        try require(!job.isInLastClaim || mayBeLast, "\(job.id) has an impossible last claim")
         try require(!values.marks.contains(.isPinned) || job.state == .complete, "\(job.id) is pinned and not complete")
         try require(!values.marks.contains(.hasLostPins) || job.state == .trashed, "\(job.id) has lost its pins too early")
         if let part = values.part {

@@ -15,6 +15,8 @@ extension CommandValidator {
             try check(claim)
             try check(json: details, "the details")
             try check(stepNames: unread, "unread")
+        case .atMostOnce(let claim, let lease, let progress, let checkpoint):
+            try check(Command.extend(claim, leaseMilliseconds: lease, progress: progress, checkpoint: checkpoint))
         case .windUp(let claim, let steps, let hasEnded, let result):
             try Self.demand(result == nil || hasEnded, "a run that has a result has ended")
             if let result { try check(json: result, "the result") }

@@ -2,6 +2,7 @@
 extension BoardMachine {
     func continuable(_ claim: ClaimCredential, isStrict: Bool) throws(JobboardError) -> Slot {
         let slot = try held(claim)
+        try checkMayRunAgain(slot)
         // The next round couldn't tell any more.
         if isStrict { try checkCompensated(childrenOf: slot) }
         return slot

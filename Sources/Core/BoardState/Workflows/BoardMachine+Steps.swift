@@ -23,6 +23,8 @@ extension BoardMachine {
         case .restore(let board, let id, let reset, let revives): try planRestore(of: id, on: board, reset, revives: revives)
         case .continueWith(let claim, let details, let unread, let isStrict):
             .continueWith(try continuable(claim, isStrict: isStrict), details: details, unread: unread, isStrict: isStrict)
+        case .atMostOnce(let claim, let lease, let progress, let checkpoint):
+            .atMostOnce(try held(claim), leaseMilliseconds: lease, progress: progress, checkpoint: checkpoint)
         case .windUp(let claim, let steps, let hasEnded, let result):
             .windUp(try cancelledJob(of: claim), try lateSteps(steps, of: claim), hasEnded: hasEnded, result: result)
         }
@@ -30,6 +32,7 @@ extension BoardMachine {
 
     private func plan(_ want: StepRequest) throws(JobboardError) -> Plan {
         var recording = Recording(slot: try held(want.claim), want: want)
+        if want.wait != nil || want.hold != nil { try checkMayRunAgain(recording.slot) }
         let old = slots[recording.slot].workflow?.values ?? JobWorkflow.Values()
         for step in want.steps {
             let offset = old.steps.offset(of: step.name)

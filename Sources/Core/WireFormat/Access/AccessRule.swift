@@ -133,7 +133,7 @@ extension WorkflowCommand {
             var rule = AccessRule("work on jobs", .work, .board(want.claim.board), who: want.claim.who)
             rule.childBoard = want.childBoard
             return rule
-        case .continueWith(let claim, _, _, _), .windUp(let claim, _, _, _):
+        case .continueWith(let claim, _, _, _), .windUp(let claim, _, _, _), .atMostOnce(let claim, _, _, _):
             return AccessRule("work on jobs", .work, .board(claim.board), who: claim.who)
         case .signal(let board, _, _, _): return AccessRule("send signals", .signal, .board(board))
         case .restore(let board, _, _, _): return AccessRule("restore jobs", .admin, .board(board))

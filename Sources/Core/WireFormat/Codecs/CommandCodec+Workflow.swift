@@ -19,6 +19,7 @@ extension CommandCodec {
         case .restore: .restoreSteps
         case .continueWith: .continueWith
         case .windUp: .windUp
+        case .atMostOnce: .extend
         }
     }
 
@@ -45,6 +46,12 @@ extension CommandCodec {
             append(claim, flag(isStrict, 1), to: &writer)
             writer.byteString(details)
             append(names: unread, to: &writer)
+        case .atMostOnce(let claim, let lease, let progress, let checkpoint):
+            append(
+                claim, flag(lease != nil, 1) | flag(progress != nil, 2) | flag(checkpoint != nil, 3) | flag(true, 4), to: &writer)
+            if let lease { writer.varint(UInt64(lease)) }
+            if let progress { writer.byteString(progress) }
+            if let checkpoint { writer.byteString(checkpoint) }
         case .windUp(let claim, let steps, let hasEnded, let result):
             append(claim, flag(hasEnded, 1) | flag(result != nil, 2), to: &writer)
             append(steps, to: &writer)

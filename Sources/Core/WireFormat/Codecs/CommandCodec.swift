@@ -262,11 +262,14 @@ package enum CommandCodec {
         case .claimNext:
             return .claimNext(try decodeClaimNext(&reader))
         case .extend:
-            let flags = try reader.flags(known: 0b1111)
+            let flags = try reader.flags(known: 0b1_1111)
             let credential = try decodeCredential(flags, &reader)
-            return .extend(
-                credential, leaseMilliseconds: try flags.has(1) ? reader.varint32() : nil,
-                progress: try flags.has(2) ? reader.byteString() : nil, checkpoint: try flags.has(3) ? reader.byteString() : nil)
+            let lease: UInt32? = try flags.has(1) ? reader.varint32() : nil
+            let progress: [UInt8]? = try flags.has(2) ? reader.byteString() : nil
+            let checkpoint: [UInt8]? = try flags.has(3) ? reader.byteString() : nil
+            return flags.has(4)
+                ? .workflow(.atMostOnce(credential, leaseMilliseconds: lease, progress: progress, checkpoint: checkpoint))
+                : .extend(credential, leaseMilliseconds: lease, progress: progress, checkpoint: checkpoint)
         case .abandon:
             let flags = try reader.flags(known: 0b1111)
             let credential = try decodeCredential(flags, &reader)

@@ -69,6 +69,11 @@ extension Command {
             return .workflow(.signal(board: board, to: target, name: name, value: JSONSyntax.compacted(value)))
         case .workflow(.continueWith(let claim, let details, let unread, let isStrict)):
             return .workflow(.continueWith(claim, details: JSONSyntax.compacted(details), unread: unread, isStrict: isStrict))
+        case .workflow(.atMostOnce(let claim, let lease, let progress, let checkpoint)):
+            return .workflow(
+                .atMostOnce(
+                    claim, leaseMilliseconds: lease, progress: progress.map(JSONSyntax.compacted),
+                    checkpoint: checkpoint.map(JSONSyntax.compacted)))
         case .flow(let board, .setSchedule(var schedule)):
             schedule.job = schedule.job.compacted
             return .flow(board: board, .setSchedule(schedule))

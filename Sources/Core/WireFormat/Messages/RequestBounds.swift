@@ -185,7 +185,7 @@ extension WorkflowCommand {
         case .record(let want): max(want.steps.count, want.wait?.names.count ?? 0, want.unhandled.count, want.handled.count)
         case .continueWith(_, _, let unread, _): unread.count
         case .windUp(_, let steps, _, _): steps.count
-        case .signal, .restore: 0
+        case .signal, .restore, .atMostOnce: 0
         }
     }
 }

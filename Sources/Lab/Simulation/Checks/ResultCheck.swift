@@ -29,9 +29,11 @@ struct ResultCheck {
     var firstLastingPurge: UInt64 = 0
     /// A job that a bulk purge of the group should have taken. Only a loss of the archive excuses that.
     private(set) var missedByPurge: JobID?
+    private var lastClaims = LastClaimCheck()
 
     /// A command that had an effect.
     mutating func take(_ command: Command, _ outcome: Outcome, _ coverage: inout Coverage) throws(Violation) {
+        lastClaims.take(command, outcome)
         guard command.facts.board == SimulatedResults.board else { return }
         switch (command, outcome) {
         case (.post(_, let new), .posted): for job in new { add(job, poster: nil) }
@@ -60,6 +62,7 @@ struct ResultCheck {
     }
 
     mutating func take(_ event: JobEvent, _ coverage: inout Coverage) throws(Violation) {
+        try lastClaims.take(event)
         guard event.board == SimulatedResults.board else { return }
         if event.kind == .bulkDone, event.failure == nil, let start = event.bulk, missedByPurge == nil {
             missedByPurge = parts.first { jobs[$0]?.consume?.position ?? .max < start && jobs[$0]?.purgedAt == .max }

@@ -17,6 +17,8 @@ struct SimulatedWorkflows {
     private var runs: [WorkflowRun] = []
     /// A run whose job the client has cancelled.
     private var cancelled: ClaimCredential?
+    /// A claim that the client has made its job's last.
+    private var last: ClaimCredential?
     private var hasConfigured = false
     private var isSupported = false
     private var knowsStrict = false
@@ -33,6 +35,10 @@ struct SimulatedWorkflows {
         guard random.below(isSupported ? 2 : 40) == 0 else { return nil }
         guard hasConfigured else { return configure() }
         if let claim = cancelled.take() { return windUp(claim) }
+        // Otherwise its lease expires.
+        if let claim = last.take(), random.below(2) == 0 {
+            return .abandon(claim, delayMilliseconds: nil, failure: random.below(2) == 0 ? "no" : nil)
+        }
         if let job = waiting.take(), random.below(3) > 0 { return signal(job) }
         if random.below(4) > 0, let command = giveUp() ?? work() { return command }
         let dice = random.below(100)
@@ -107,6 +113,10 @@ struct SimulatedWorkflows {
     private mutating func giveUp() -> Command? {
         guard random.below(8) < (isOld ? 7 : 1), let run = runs.popLast() else { return nil }
         let claim = run.claim
+        if knowsStrict, !isOld, random.below(4) == 0 {
+            last = claim
+            return .workflow(.atMostOnce(claim, leaseMilliseconds: 500))
+        }
         let dice = random.below(isOld ? 20 : 6)
         if !isOld, dice >= 4 {
             cancelled = claim

@@ -44,6 +44,7 @@ struct OperationFields {
     /// The result of a consume, the progress of an extend, the value of a signal, or the details of a continue.
     var json: [UInt8]?
     var checkpoint: [UInt8]?
+    var isAtMostOnce = false
     /// The jobs of a post, or the follow-ups of a consume.
     var newJobs: [NewJob] = []
     var returnsJob = false
@@ -80,6 +81,9 @@ struct OperationFields {
             return .claim(
                 board: want.board, job: job, who: want.who, leaseMilliseconds: want.leaseMilliseconds, session: want.session,
                 stepSupport: want.stepSupport)
+        case .extend where isAtMostOnce:
+            return .workflow(
+                .atMostOnce(claim, leaseMilliseconds: want.leaseMilliseconds, progress: json, checkpoint: checkpoint))
         case .extend: return .extend(claim, leaseMilliseconds: want.leaseMilliseconds, progress: json, checkpoint: checkpoint)
         case .consume:
             var followUps = newJobs

@@ -24,6 +24,7 @@ extension OperationReader {
         case delay = "delay_ms"
         case steps, suspend, value, key, names, first, unhandled, details, unread, strict, handled, hold
         case childBoard = "child_board"
+        case atMostOnce = "at_most_once"
 
         static let all = allCases
         static let words = Vocabulary(all.map(\.rawValue))
@@ -73,6 +74,7 @@ extension OperationReader {
         case .progress: fields.json = try cursor.json(atMost: Schemas.limits.progressBytes)
         case .checkpoint: fields.checkpoint = try cursor.json(atMost: Schemas.limits.checkpointBytes)
         case .failure, .reason: fields.text = try cursor.text(Schemas.reason)
+        case .atMostOnce: fields.isAtMostOnce = try cursor.flag()
         case .unstarted: fields.isUnstarted = try cursor.flag()
         case .delay: fields.delayMilliseconds = try cursor.number(Schemas.delay)
         case .lease: fields.want.leaseMilliseconds = UInt32(clamping: try cursor.number(Schemas.lease))

@@ -75,6 +75,7 @@ struct OperationReader {
         (fields.text, fields.isUnstarted) = (item.string("failure") ?? item.string("reason"), item.flag("unstarted") ?? false)
         fields.json = item.json(action == .extend ? "progress" : "result")
         fields.checkpoint = item.jsonUnlessNull("checkpoint")
+        fields.isAtMostOnce = item.flag("at_most_once") ?? false
         fields.newJobs = try item.object("post").map(newJobs) ?? []
         fields.returnsJob = item.string("return").map(Spelling.word) == "job"
         if action == .record { fields.recording = try recording(in: item) }

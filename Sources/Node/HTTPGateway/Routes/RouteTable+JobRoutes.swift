@@ -78,6 +78,12 @@ extension RouteTable {
             refusals: holding + ["too_large", "unsupported"]
         ) { request, services in
             let checkpoint = request.body.jsonUnlessNull("checkpoint")
+            if request.body.flag("at_most_once") == true {
+                let command = WorkflowCommand.atMostOnce(
+                    request.claim, leaseMilliseconds: request.body.number("lease_ms").map { UInt32(clamping: $0) },
+                    progress: request.body.json("progress"), checkpoint: checkpoint)
+                return request.response(try await services.client.leading.perform(command))
+            }
             return request.response(
                 try await services.client.leading.extend(
                     request.job, worker: request.who, fence: request.fence, lease: request.body.milliseconds("lease_ms"),

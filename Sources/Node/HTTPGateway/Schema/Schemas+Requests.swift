@@ -81,6 +81,8 @@ extension Schemas {
         .optional(
             "checkpoint", .json(bytes: limits.checkpointBytes),
             "State that comes with each later claim until the job is complete. Null leaves the stored one."),
+        .optional(
+            "at_most_once", .bool, "Makes this claim the job's last: any end but a consume trashes it. Needs format 6."),
     ]
     static let extend = Schema.object(credential + extending)
     static let abandoning: [Schema.Field] = [

@@ -152,6 +152,7 @@ struct CopyPlan {
 
     private static func step(_ job: Job, with steps: StepCopy?, now: JobTimestamp, isKnown: (JobID) -> Bool) -> Step {
         var step = Step(job: NewJob(repeating: job), isTrashed: job.state == .trashed, reason: job.lastFailure)
+        if job.isInLastClaim { (step.isTrashed, step.reason) = (true, "outcome unknown: copied while it ran") }
         if !job.after.allSatisfy(isKnown) {
             step.job.after = job.after.filter(isKnown)
             if step.job.after.isEmpty, job.afterGroup == nil { step.job.afterFailed = .trash }

@@ -35,6 +35,12 @@ struct WorkCommand: AsyncParsableCommand {
     @Flag(help: "Follow the rules of strict apps. It needs format 6.")
     var strict = false
 
+    @Flag(help: "Never start a job's command twice: trash the job if it fails or its outcome is unknown. It needs format 6.")
+    var atMostOnce = false
+
+    @Flag(help: "Claim from the boards in the order given: from a later one only what the earlier ones lack.")
+    var inOrder = false
+
     @Flag(help: "Claim nothing: replay the unfinished jobs that have steps, and print those that --strict would hold.")
     var check = false
 
@@ -95,7 +101,9 @@ struct WorkCommand: AsyncParsableCommand {
     @OptionGroup var cluster: ClusterOptions
     @OptionGroup var log: LogOptions
 
-    private var boards: [String] { Set(board).sorted() }
+    private var boards: [String] {
+        inOrder ? board.indices.filter { board.firstIndex(of: board[$0]) == $0 }.map { board[$0] } : Set(board).sorted()
+    }
     private var names: [String] { Set(name).sorted() }
     /// Each board with each name.
     private var sources: [(board: String, name: String?)] {
@@ -108,6 +116,9 @@ struct WorkCommand: AsyncParsableCommand {
     func validate() throws {
         if who == nil, !check { throw ValidationError("Missing expected argument '--who <name>'") }
         if justConsume, strict || check { throw ValidationError("--strict and --check can't be combined with --just-consume") }
+        if justConsume, atMostOnce || inOrder {
+            throw ValidationError("--at-most-once and --in-order can't be combined with --just-consume")
+        }
         if from != nil, !check { throw ValidationError("--from requires --check") }
         if command.isEmpty != justConsume { throw ValidationError("specify either a command after -- or --just-consume") }
         if maxRun != nil, justConsume { throw ValidationError("--max-run can't be combined with --just-consume") }
@@ -208,14 +219,20 @@ struct WorkCommand: AsyncParsableCommand {
         configuration.runsScripts = true
         configuration.strict = strict
         configuration.otherBoards = Array(boards.dropFirst())
+        configuration.inOrder = inOrder
         configuration.concurrency = min(concurrency, 1000)
         configuration.lease = Self.sessionTime(forLease: lease)
         configuration.shutdown = drains ? .finish(within: drainTime) : .cancel
         if let idle { configuration.isBusy = { $0 ? idle.began() : idle.ended() } }
         let worker = JobboardWorker(board: client, name: owner, configuration: configuration, logger: logger)
         let gate = GroupGate(client: client) { try await worker.claims() }
-        let gated: JobboardWorker.Handler = { claim in try await gate.admit(claim.job) { try await handler.handle(claim) } }
-        worker.register(names: names, handler: gated)
+        let gated: JobboardWorker.Handler = { [atMostOnce] claim in
+            try await gate.admit(claim.job) {
+                if atMostOnce { try await claim.makeLastClaim() }
+                return try await handler.handle(claim)
+            }
+        }
+        worker.register(names: names, options: JobboardWorker.HandlerOptions(atMostOnce: atMostOnce), handler: gated)
         // A job may be unclaimable because this worker has just claimed it, or have just come back from its session.
         idle?.add { try await worker.claims()?.isEmpty != true }
         return .init(service: worker)

@@ -49,7 +49,8 @@ extension StepStore {
 
     private func haltIfEnding() throws {
         if let error = state.withLockedValue({ $0.lossOfClaim }) { throw halt(.failure(error)) }
-        if loop.isStopping.withLockedValue({ $0 }) { throw halt(.stop) }
+        // No other worker could go on with a job that runs at most once.
+        if !loop.options.atMostOnce, loop.isStopping.withLockedValue({ $0 }) { throw halt(.stop) }
         if withReplay({ $0.strict?.ending != nil }) { throw Halted() }
     }
 
@@ -109,11 +110,13 @@ extension StepStore {
         _ failure: JobboardWorker.StepFailed, of error: any Error, _ length: UInt32, _ options: JobboardWorker.StepOptions
     ) async throws -> Bool {
         let name = failure.step
+        if loop.options.atMostOnce { return false }
         let earlier = withReplay { $0.failedAttempts(of: name) }
         let isFinal = error is JobboardWorker.Reject || error is any StepError || options.rejectOn(error)
         guard !isFinal, earlier + 1 < options.attempts ?? job.maxFailures ?? Self.defaultAttempts else { return false }
         let backoff = options.backoff ?? loop.options.backoff
-        let delay: Duration? = (error as? JobboardWorker.Retry)?.after ?? backoff?.delay(afterFailures: earlier)
+        let delay: Duration? =
+            (error as? JobboardWorker.Retry)?.after ?? loop.delay(by: backoff, afterFailures: earlier, cause: error)
         let milliseconds: UInt64? = delay.map { min($0.clampedMilliseconds, Replay.limits.delayMilliseconds) }
         let json = try failure.json(isBrief: true)
         guard var step = withReplay({ $0.attempt(of: name, error: json, delayMilliseconds: milliseconds) }) else { return false }
