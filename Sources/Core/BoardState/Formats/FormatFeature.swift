@@ -97,6 +97,8 @@ package enum FormatFeature {
     case testClock
     /// A claimed job knows when its claim began.
     case runningTime
+    /// A claim can be made its job's last.
+    case atMostOnce
 
     /// The first format with the feature. There is no `default`, so that a new feature must name its own.
     package var since: DataFormat {
@@ -113,8 +115,7 @@ package enum FormatFeature {
             .stepOrder, .races, .cancelledRuns, .ranks, .sharedChildren, .stepsForHooks, .limitsSinceProgress, .droppedOutcomes,
             .rateRefunds:
             .five
-        case .runningTime: .six
-        case .movedResults, .fastChecksums, .detailsOnDisk, .strictRules, .testClock:
+        case .movedResults, .fastChecksums, .detailsOnDisk, .strictRules, .testClock, .runningTime, .atMostOnce:
             .six
         }
     }
