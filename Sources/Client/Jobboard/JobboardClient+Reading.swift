@@ -74,12 +74,18 @@ extension JobboardClient {
     }
 
     /// One page of a board's jobs, by priority and then posting order.
+    ///
+    /// With conditions about details, it examines a bounded number of jobs, so the page may be empty and still have a cursor.
+    /// That takes several requests, and `timeout` is for each.
     /// - Throws: `invalid_argument` if the query's `limit` is out of range.
     public func page(
         of query: JobsQuery, consistency: ReadConsistency = .linearizable, timeout: Duration? = nil
     ) async throws(JobboardError) -> JobsPage {
-        guard case .jobs(let page) = try await read(.jobs(query), consistency, timeout) else { throw .unexpectedResponse }
-        return page
+        try await DetailsScan.page(of: query) { (plain: JobsQuery) async throws(JobboardError) -> JobsPage in
+            let response = try await self.read(.jobs(plain), consistency, timeout)
+            guard case .jobs(let page) = response else { throw JobboardError.unexpectedResponse }
+            return page
+        }
     }
 
     /// The exact number of jobs on a board.

@@ -197,6 +197,11 @@ public final class JobboardClient: Sendable {
 
     /// Starts a watch; `board` is nil for all boards.
     func openWatch(board: String?, after cursor: JobEvent.Cursor?, _ filter: JobFilter) -> JobEventSequence {
+        if let refusal = filter.refusalForNodes {
+            let (refused, continuation) = AsyncThrowingStream<JobEvent, any Error>.makeStream()
+            continuation.finish(throwing: refusal)
+            return JobEventSequence(refused)
+        }
         let name = watches.withLockedValue { $0.newName() }
         let machine = WatchStateMachine(
             nodes: configuration.endpoints.map(\.description), board: board, after: cursor, filter: filter,

@@ -125,8 +125,10 @@ extension InMemoryJobBoard {
 
     func jobs(matching query: JobsQuery) -> JobSequence {
         JobSequence(query) { [self] query throws(JobboardError) in
-            try state.withLock { state throws(JobboardError) in
-                try state.read { machine throws(JobboardError) in try machine.jobs(query) }
+            try await DetailsScan.page(of: query) { [self] (plain: JobsQuery) async throws(JobboardError) -> JobsPage in
+                try state.withLock { state throws(JobboardError) in
+                    try state.read { machine throws(JobboardError) in try machine.jobs(plain) }
+                }
             }
         }
     }

@@ -89,6 +89,7 @@ extension Model {
         guard want.filter.states.isEmpty || want.filter.states.contains(item.state) else { return false }
         return want.filter.terms.allSatisfy { term in
             switch term {
+            case .details: false
             case .name(let name): item.name == name
             case .group(let group): item.group == group
             case .waitsFor(let name): item.run.awaited.contains { ["*", $0.name, $0.signal].contains(name) }

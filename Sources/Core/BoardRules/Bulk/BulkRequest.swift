@@ -69,6 +69,7 @@ extension BulkRequest {
 
     /// Why the filter does not fit the board or the action; nil if it does.
     package var refusal: JobboardError? {
+        if let refusal = filter.refusalForNodes { return refusal }
         if let named = filter.board, named != board {
             return JobboardError(.invalidArgument, "the filter names board \(named), but the operation is for board \(board)")
         }

@@ -38,6 +38,8 @@ package struct FilterMatcher: Sendable {
         case .age(let least): job.createdOn.adding(milliseconds: Int64(clamping: least)) <= now
         case .position(let most): job.position <= most
         case .failure: true
+        // Only a client checks these; see `refusalForNodes`.
+        case .details: false
         case .key(let key): job.key == key
         case .group(let group): job.group?.hasSameBytes(as: group) ?? false
         case .schedule(let schedule): job.schedule == schedule
@@ -59,6 +61,7 @@ package struct FilterMatcher: Sendable {
 
     private func isMet(_ term: JobFilter.Term, by event: JobEvent) -> Bool {
         switch term {
+        case .details: false
         case .state(let states): event.job != nil && event.kind.state.map(states.contains) ?? false
         case .board(let board): event.board == board
         case .name(let name): event.name == name
@@ -85,6 +88,7 @@ extension JobFilter {
 
     /// Why the filter can't select events; nil if it can.
     package var refusalForEvents: JobboardError? {
+        if let refusal = refusalForNodes { return refusal }
         let unknown = terms.first {
             [.tag, .priority, .failures, .claims, .age, .key, .group, .schedule, .waitsFor].contains($0.field)
         }

@@ -49,7 +49,9 @@ struct FilterParser {
         _ = take(while: Self.isBlank)
         start = offset
         guard offset < text.count else { return nil }
-        let name = take { !Self.isBlank($0) && !Self.isOperator($0) && $0 != "\"" }.lowercased()
+        let written = take { !Self.isBlank($0) && !Self.isOperator($0) && $0 != "\"" }
+        let name = written.lowercased()
+        if name == "details" || name.hasPrefix("details.") { return .details(try details(String(written.dropFirst(7)))) }
         let symbol = name + take(while: Self.isOperator)
         if let term = try strictTerm(symbol) { return term }
         guard let field = JobFilter.Field.allCases.first(where: { $0.symbol == symbol }) else {
@@ -59,6 +61,22 @@ struct FilterParser {
         guard !value.isEmpty else { throw error("missing value after \(symbol)") }
         return try term(field, value)
     }
+
+    /// `dotted`: the path with the dot before it; empty if there is none.
+    private mutating func details(_ dotted: String) throws(JobboardError) -> DetailsTerm {
+        let symbol = take(while: Self.isOperator)
+        guard symbol == (dotted.isEmpty ? "~" : "=") else { throw error(Self.detailsForms) }
+        let wanted = try checked(value())
+        guard !wanted.isEmpty else { throw error("missing value after \(symbol)") }
+        guard !dotted.isEmpty else { return DetailsTerm(containing: wanted) }
+        let path = try checked(String(dotted.dropFirst()))
+        guard !path.split(separator: ".", omittingEmptySubsequences: false).contains(where: { $0.isEmpty }) else {
+            throw error("a path is keys with single dots between them, such as details.order.id")
+        }
+        return DetailsTerm(path: path, equals: wanted)
+    }
+
+    private static let detailsForms = "expected details.PATH=VALUE or details~TEXT"
 
     /// `failures>0` stands for `failures>=1`.
     private mutating func strictTerm(_ symbol: String) throws(JobboardError) -> JobFilter.Term? {
@@ -117,6 +135,7 @@ struct FilterParser {
         case .owner: .owner(try checked(value))
         case .tag: .tag(try checked(value))
         case .failure: .failure(containing: try checked(value))
+        case .details: throw error(Self.detailsForms)
         case .key: .key(try checked(value))
         case .group: .group(try checked(value))
         case .schedule: .schedule(try checked(value))

@@ -8,6 +8,7 @@ extension JobFilter.Term: CustomStringConvertible {
     public var description: String {
         let value =
             switch self {
+            case .details(let condition): condition.infix + Self.quotedIfNecessary(condition.text)
             case .state(let states): JobState.allCases.filter(states.contains).map(\.name).joined(separator: ",")
             case .priority(let priorities): JobPriority.allCases.filter(priorities.contains).map(\.name).joined(separator: ",")
             case .failures(let number), .claims(let number), .position(let number): String(number)
@@ -43,6 +44,7 @@ extension JobFilter.Field {
         case .age: "age>="
         case .position: "position<="
         case .failure: "failure~"
+        case .details: "details"
         case .key: "key="
         case .group: "group="
         case .schedule: "schedule="

@@ -28,6 +28,8 @@ public struct JobFilter: Sendable, Equatable {
         case position(atMost: UInt64)
         /// The text of the job's last failure contains this text. Upper and lower case of A to Z are the same.
         case failure(containing: String)
+        /// The job's details meet this condition. Only listings take it.
+        case details(DetailsTerm)
         /// The job has this key.
         case key(String)
         /// The job is in this group.
@@ -44,8 +46,8 @@ public struct JobFilter: Sendable, Equatable {
     /// A filter that takes everything.
     public init() {}
 
-    /// A filter of these conditions. Of two about the same field, the later one counts, except for tags and texts of failures,
-    /// which must all be met.
+    /// A filter of these conditions. Of two about the same field, the later one counts, except for tags, details and texts of
+    /// failures, which must all be met.
     public init(_ terms: some Sequence<Term>) {
         for term in terms { insert(term) }
     }
@@ -97,8 +99,11 @@ extension JobFilter {
         case schedule = 15
         case waitsFor = 16
 
+        /// Never on the wire.
+        case details = 255
+
         /// Whether a job can meet several different conditions about it.
-        var takesSeveral: Bool { self == .tag || self == .failure }
+        var takesSeveral: Bool { self == .tag || self == .failure || self == .details }
     }
 
     // What listings need before they look at a job.
@@ -144,6 +149,7 @@ extension JobFilter.Term {
         case .age: .age
         case .position: .position
         case .failure: .failure
+        case .details: .details
         case .key: .key
         case .group: .group
         case .schedule: .schedule
@@ -154,6 +160,7 @@ extension JobFilter.Term {
     /// The text of a condition that has one.
     package var value: String? {
         switch self {
+        case .details(let condition): condition.infix + condition.text
         case .board(let text), .name(let text), .namePrefix(let text), .owner(let text), .tag(let text), .failure(let text),
             .key(let text), .group(let text), .schedule(let text), .waitsFor(let text):
             text

@@ -60,6 +60,10 @@ public struct JobsPage: Sendable, Equatable {
     public var position: UInt64
     /// The parts of the archive that this page of stored jobs has skipped, since all nodes have lost them.
     public var lostRanges: [LostRange] = []
+    /// How many jobs were examined for this page; nil unless the filter has conditions about details.
+    public var scanned: Int?
+    /// How many of those had details that couldn't be read, since they are lost, or the job is complete and not `isStored`.
+    public var unreadable = 0
 
     /// Creates a page.
     public init(jobs: [Job], cursor: JobsQuery.Cursor?, position: UInt64) {

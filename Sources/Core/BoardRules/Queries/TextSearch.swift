@@ -20,7 +20,7 @@ struct TextSearch: Sendable {
         return text.utf8.withContiguousStorageIfAvailable { isFound(in: $0) } ?? Array(text.utf8).withUnsafeBufferPointer(isFound)
     }
 
-    private func isFound(in text: UnsafeBufferPointer<UInt8>) -> Bool {
+    func isFound(in text: UnsafeBufferPointer<UInt8>) -> Bool {
         guard !wanted.isEmpty else { return true }
         var length = 0
         for byte in text {

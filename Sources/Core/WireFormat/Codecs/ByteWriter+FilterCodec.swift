@@ -8,6 +8,8 @@ extension ByteWriter {
         for term in filter.terms {
             u8(term.field.rawValue)
             switch term {
+            // No node decodes its field, so a request that got past `Request.refusal` would still do nothing.
+            case .details: break
             case .state(let states): u8(states.mask)
             case .priority(let priorities): u8(priorities.mask)
             case .failures(let number), .claims(let number), .age(let number), .position(let number): varint(number)
@@ -44,6 +46,7 @@ extension ByteReader {
         case .age: .age(atLeastMilliseconds: try varint())
         case .position: .position(atMost: try varint())
         case .failure: .failure(containing: try name())
+        case .details: throw WireError("a condition about details")
         case .key: .key(try name())
         case .group: .group(try name())
         case .schedule: .schedule(try name())

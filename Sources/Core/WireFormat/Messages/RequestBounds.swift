@@ -71,6 +71,7 @@ extension Request {
     /// node would close the connection.
     package var refusal: JobboardError? {
         if cursorBytes > cursorLimit { return JobboardError(.invalidArgument, "invalid cursor; use one that a node returned") }
+        if let refusal = filter?.refusalForNodes { return refusal }
         if let filter, filter.terms.count > RequestBounds.filterTerms {
             return JobboardError(
                 .invalidArgument, "a filter can have at most \(BoardLimits().filterTerms) conditions, not \(filter.terms.count)")
@@ -84,6 +85,7 @@ extension Command {
     /// The error for a command that no node would decode; otherwise nil.
     package var refusal: JobboardError? {
         if case .exchange(let operations) = self { return Self.refusal(of: operations) }
+        if case .startBulk(let want) = self, let refusal = want.filter.refusalForNodes { return refusal }
         if case .refuse(let error) = self, error.textBytes > Self.refusalBytes { return error }
         let facts = facts
         if let refusal = Request.refusal(ofNameOf: facts.longestName) { return refusal }

@@ -13,6 +13,10 @@ enum Answers {
         .cursor { $0.cursor?.text },
         .position { $0.position },
         .lostRanges { $0.lostRanges },
+        .ifSet("scanned", "How many jobs this request has examined. Only with conditions about details.") { $0.scanned },
+        .ifSet("unreadable", "How many of those had details that couldn't be read. Omitted if none.") {
+            (page: JobsPage) -> Int? in page.unreadable > 0 ? page.unreadable : nil
+        },
     ])
     static let dependantsPage = JSONTable<RelatedJobs>([
         .key("jobs", "A page can be short even if more jobs follow.") { $0.jobs },

@@ -12,14 +12,15 @@ struct CancelCommand: AsyncParsableCommand, JobCommand {
             The job moves to the trash with the reason "cancelled". Repeating the command succeeds; a complete job is refused \
             with exit code 4. For many jobs, use 'jobboard bulk cancel-jobs'.
 
-            Example:
+            Examples:
               jobboard cancel 0b8a7a3e
+              jobboard list details.order=4711 -o id | jobboard cancel -
 
             Manual: Docs/JobRules.md#cancelling
             """)
 
-    @Argument(help: ArgumentHelp("The job's uuid.", valueName: "id"))
-    var job: JobID
+    @Argument(help: ArgumentHelp("The job's uuid, or - for the jobs on standard input.", valueName: "id"))
+    var job: JobArgument
 
     @OptionGroup var idempotency: IdempotencyOptions
     @OptionGroup var board: BoardOptions
@@ -27,6 +28,11 @@ struct CancelCommand: AsyncParsableCommand, JobCommand {
     @OptionGroup var output: OutputOptions
 
     func run() async throws {
+        guard let job = job.id else {
+            return try await PipedJobs.run(cluster, board: board.board, key: idempotency.key, format: output.format) {
+                client, id, board in try await client.cancel(id, board: board)
+            }
+        }
         let cancelled = try await cluster.withClient(board: board.board, key: idempotency.key) { try await $0.cancel(job) }
         try JobPrinter.printOne(cancelled, output.format)
         if cancelled.state == .trashed, !cancelled.isCancelled, !cancelled.isPartial, !cancelled.isGone {

@@ -43,7 +43,12 @@ struct CountCommand: AsyncParsableCommand {
                 }
             } else {
                 let query = JobsQuery(board: wanted.board ?? board.board, filter: wanted, limit: 1000)
-                for try await _ in client.jobs(matching: query, consistency: consistency) { count += 1 }
+                if wanted.searchesDetails {
+                    let search = JobSearch(client: client, query: query, consistency: consistency, boards: [query.board])
+                    count = try await search.run(printing: nil)
+                } else {
+                    for try await _ in client.jobs(matching: query, consistency: consistency) { count += 1 }
+                }
             }
             return count
         }

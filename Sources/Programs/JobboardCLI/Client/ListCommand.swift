@@ -16,6 +16,7 @@ struct ListCommand: AsyncParsableCommand {
               jobboard list --state claimed --owner worker-7
               jobboard list 'state=trashed name^=re failure~timeout' --limit 20 -o id
               jobboard list --stored tag=customer:7 -o jsonl
+              jobboard list details.order=4711 -o id | jobboard cancel -
 
             Manual: Docs/Values.md#filters, Docs/JobRules.md#reading-jobs
             """)
@@ -72,6 +73,7 @@ struct ListCommand: AsyncParsableCommand {
 
     func run() async throws {
         let (query, most) = (try query(), limit ?? .max)
+        if query.filter.searchesDetails { return try await search(query) }
         try await cluster.withClient(board: query.board) { client in
             var printer = JobPrinter(output.format, isList: true)
             var (count, lost) = (0, [LostRange]())
@@ -92,6 +94,17 @@ struct ListCommand: AsyncParsableCommand {
             try printer.finish()
             LossNote.note(skipped: lost, asJSON: output.format == .json || output.format == .jsonl)
             if count == 0, let hint = await hint(query, client) { Console.note(Console.printable(hint)) }
+        }
+    }
+
+    private func search(_ query: JobsQuery) async throws {
+        try await cluster.withClient(board: query.board) { (client: JobboardClient) async throws -> Void in
+            var boards = [query.board]
+            if allBoards, query.filter.board == nil { boards = try await client.boardNames() }
+            let search = JobSearch(
+                client: client, query: query, consistency: stale ? .stale : .linearizable, boards: boards, most: limit ?? .max,
+                withSteps: withSteps)
+            _ = try await search.run(printing: output.format)
         }
     }
 

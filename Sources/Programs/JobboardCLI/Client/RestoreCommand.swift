@@ -1,5 +1,6 @@
 import ArgumentParser
 import BoardRules
+import CommandSupport
 import Jobboard
 
 /// `jobboard restore`.
@@ -15,6 +16,7 @@ struct RestoreCommand: AsyncParsableCommand, SelectingCommand {
             Examples:
               jobboard restore 0b8a7a3e
               jobboard restore --where 'name=resize failures>=5' --rate 50/s
+              jobboard list 'state=trashed details.order=4711' -o id | jobboard restore -
 
             Manual: Docs/JobRules.md#restoring, Docs/Workflows.md#restoring-a-workflow
             """)
@@ -27,20 +29,36 @@ struct RestoreCommand: AsyncParsableCommand, SelectingCommand {
     @OptionGroup var steps: ResetOptions
 
     func validate() throws {
-        if jobs.job == nil { try steps.validate(forMany: jobs.options) }
+        if jobs.id == nil { try steps.validate(forMany: jobs.options) }
         try jobs.refuseReasonForOneJob()
     }
 
     func run() async throws {
-        try await jobs.run(.restore, withDependants: withDependants, reset: steps.reset) { client, job in
-            if let reset = steps.reset { return try await client.restore(job, reset, withDependants: withDependants) }
-            do {
-                return try await withDependants ? client.flowControl().restoreWithDependants(job) : client.restore(job)
-            } catch var error as JobboardError where error.code == .invalidArgument {
-                guard let found = try? await client.job(job) else { throw error }
-                if found.onTrashJob != nil { error.message += " (--afresh, --from-step NAME, --keep-steps)" }
-                throw JobboardError(restoring: found) ?? error
+        let (reset, revives) = (steps.reset, withDependants)
+        if jobs.id == .piped {
+            return try await jobs.runPiped(.restore) { client, job, board in
+                let warnings = await client.warnings(beforeRestoring: job, reset ?? .keepSteps, board: board)
+                for warning in warnings { Console.warn(warning) }
+                return try await client.restoreOne(job, on: board, reset, withDependants: revives)
             }
+        }
+        try await jobs.run(.restore, withDependants: revives, reset: reset) { client, job in
+            try await client.restoreOne(job, on: client.board, reset, withDependants: revives)
+        }
+    }
+}
+
+extension JobboardClient {
+    fileprivate func restoreOne(_ id: JobID, on board: String, _ reset: StepReset?, withDependants: Bool) async throws -> Job {
+        if let reset { return try await restore(id, reset, withDependants: withDependants, board: board) }
+        do throws(JobboardError) {
+            if withDependants { return try await flowControl(board: board).restoreWithDependants(id) }
+            return try await restore(id, board: board)
+        } catch {
+            guard error.code == .invalidArgument, let found = try? await job(id, board: board) else { throw error }
+            var refusal = error
+            if found.onTrashJob != nil { refusal.message += " (--afresh, --from-step NAME, --keep-steps)" }
+            throw JobboardError(restoring: found) ?? refusal
         }
     }
 }

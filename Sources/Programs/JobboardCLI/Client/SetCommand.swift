@@ -13,6 +13,7 @@ struct SetCommand: AsyncParsableCommand, SelectingCommand {
             Examples:
               jobboard set 0b8a7a3e --priority very-high --now
               jobboard set --where 'name=invoice age>=1h' --priority high
+              jobboard list details.order=4711 -o id | jobboard set - --now
 
             Manual: Docs/Jobs.md#delays-and-priorities
             """)
@@ -23,6 +24,12 @@ struct SetCommand: AsyncParsableCommand, SelectingCommand {
     func validate() throws { try jobs.refuseReasonForOneJob() }
 
     func run() async throws {
+        if jobs.id == .piped {
+            let changes = change.changes
+            return try await jobs.runPiped(.set(changes)) { client, job, board in
+                try await client.set(job, changes, board: board)
+            }
+        }
         try await jobs.run(.set(change.changes)) { client, job in try await client.set(job, change.changes) }
     }
 }

@@ -14,6 +14,7 @@ struct JobPrinter {
     private var table: TextTable
     private var count = 0
     private var outdated = 0
+    private var flushed = 0
 
     /// - Parameters:
     ///   - isList: false if the command is about a single job, which `json` then prints without brackets.
@@ -43,9 +44,21 @@ struct JobPrinter {
         pending.removeAll(keepingCapacity: true)
     }
 
+    /// Prints the jobs so far. Later rows get a table of their own.
+    mutating func flush() throws(CommandFailure) {
+        guard count > flushed else { return }
+        flushed = count
+        if format == .table {
+            pending += Array(table.text.utf8)
+            table = TextTable(table.columns)
+        }
+        try Console.write(pending)
+        pending.removeAll(keepingCapacity: true)
+    }
+
     mutating func finish() throws(CommandFailure) {
         switch format {
-        case .table where count > 0: pending += Array(table.text.utf8)
+        case .table where count > flushed: pending += Array(table.text.utf8)
         case .json where isList: pending += Array((count == 0 ? "[]\n" : "\n]\n").utf8)
         case .json: pending += Array("\n".utf8)
         case .table, .jsonl, .id: break
