@@ -14,5 +14,5 @@ def shared() -> Iterator[Board]:
 @pytest.fixture
 def node(shared: Board, request: pytest.FixtureRequest) -> Board:
     """Each test has a board of its own."""
-    shared.environment["JOBBOARD_BOARD"] = request.node.name[:40]
+    shared.environment["JOBBOARD_BOARD"] = request.node.name.replace("[", "-").replace("]", "")[:40]
     return shared

@@ -71,7 +71,9 @@ package enum CommandMain<Root: AsyncParsableCommand> {
             exit(ExitStatus.ok.rawValue)
         }
         var failure = CommandFailure(error)
-        let command = CommandWords(Array(CommandLine.arguments.dropFirst()), of: Root.self).command
+        let typed = Array(CommandLine.arguments.dropFirst())
+        if failure.code == "invalid_argument" { failure.message += Suggestion.forForeignState(in: typed) }
+        let command = CommandWords(typed, of: Root.self).command
         if failure.isWorthALine, let command = command as? any FailureReporting.Type { failure = command.report(failure) }
         if failure.isWorthALine { Console.report(failure.line, .error, program: Root._commandName) }
         Console.flushNotes()

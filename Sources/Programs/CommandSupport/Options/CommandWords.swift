@@ -46,7 +46,10 @@ package struct CommandWords {
         "queues": "board list", "workers": "entities", "worker": "work", "run": "work", "add": "post", "put": "post",
         "push": "post", "enqueue": "post", "submit": "post", "create": "post", "ack": "consume", "complete": "consume",
         "done": "consume", "nack": "abandon", "fail": "abandon", "start": "serve", "server": "serve", "tail": "watch",
-        "events": "watch", "update": "set", "edit": "set", "health": "check",
+        "events": "watch", "update": "set", "edit": "set", "health": "check", "publish": "post", "send": "post",
+        "produce": "post", "peek": "list", "dequeue": "claim --next", "pop": "claim --next", "reserve": "claim --next",
+        "reject": "abandon", "redrive": "bulk retry", "flush": "bulk trash", "clear": "bulk trash", "dead": "list state=trashed",
+        "failed": "list state=trashed", "active": "list state=claimed", "result": "wait", "beat": "schedule", "cron": "schedule",
     ]
 
     /// Refuses a command that does not exist, and names the one that was probably meant.
@@ -57,9 +60,11 @@ package struct CommandWords {
         let meant = (known ?? Self.nearest(to: unknown.lowercased(), in: names)).map { (words + [$0]).joined(separator: " ") }
         let near =
             (words + [unknown] == ["backup", "restore"] ? "restore-backup" : meant).map { ". Did you mean '\($0)'?" } ?? ""
+        let empties = words == ["board"] && ["delete", "remove", "rm", "purge", "flush", "clear", "empty"].contains(unknown)
+        let way = empties ? ". To empty a board, run 'bulk cancel-jobs --all --wait' and then 'bulk purge --all' on it" : near
         let help = ([program] + words + ["--help"]).joined(separator: " ")
         let file = command.configuration.defaultSubcommand == nil ? "" : "for a file, write ./\(unknown); "
-        throw .usage("Unknown command '\((words + [unknown]).joined(separator: " "))'\(near) (\(file)see '\(help)')")
+        throw .usage("Unknown command '\((words + [unknown]).joined(separator: " "))'\(way) (\(file)see '\(help)')")
     }
 
     /// The name that differs least from a mistyped one; nil if none is near.

@@ -34,7 +34,10 @@ struct BulkOptions: ParsableArguments {
     func request(_ action: BulkAction, on filter: JobFilter) throws(JobboardError) -> BulkRequest {
         var request = BulkRequest(board: filter.board ?? board.board, filter: filter, action: action)
         (request.limit, request.rate, request.worker, request.reason) = (limit, rate?.perSecond, who, reason)
-        if let refusal = request.refusal { throw refusal }
+        if var refusal = request.refusal {
+            refusal.message += BulkHints.afterRefusal(of: request)
+            throw refusal
+        }
         return request
     }
 
@@ -47,8 +50,10 @@ struct BulkOptions: ParsableArguments {
             let preview = confirmation.yes ? nil : try await look(request, client)
             let notices = if let preview { preview.notices } else { await client.notices(before: request) }
             NoticePrinter.print(warnings: notices.warnings)
+            await BulkHints.warnOfHooks(before: request, client)
             NoticePrinter.print(refusals: notices.refusals, of: request.action)
             if let preview {
+                if preview.changeable == 0 { await BulkHints.warn(unchangedBy: request, client) }
                 guard try confirms(request, preview) else { return }
                 // What was posted since was not counted. But a request that is made again under its key must be the same.
                 if idempotency.key == nil, !request.purgesDisks, request.filter.terms.count < BoardLimits().filterTerms {
@@ -68,6 +73,7 @@ struct BulkOptions: ParsableArguments {
             let last = wait ? try await end(of: operation, client) : operation
             try BulkPrinter.printOne(last, output.format)
             if confirmation.yes { NoticePrinter.print(skipped: last.skipped - notices.calledAgain, by: request.action) }
+            if confirmation.yes { await BulkHints.warn(after: last, of: request, client) }
             if last.lostRanges != preview?.lostRanges ?? [] { LossNote.note(skipped: last.lostRanges) }
         }
     }

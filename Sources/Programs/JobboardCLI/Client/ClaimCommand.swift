@@ -58,8 +58,10 @@ struct ClaimCommand: AsyncParsableCommand, JobCommand {
 
     func run() async throws {
         if let job {
-            let claimed = try await cluster.withClient(finding: job, board: board.board, key: idempotency.key) {
-                try await $0.claim(job, worker: who, lease: lease)
+            let claimed = try await cluster.withClient(finding: job, board: board.board, key: idempotency.key) { client in
+                try await JobHints.explaining(nil, job, as: who, client) {
+                    try await client.claim(job, worker: who, lease: lease)
+                }
             }
             return try JobPrinter.printOne(claimed, output.format)
         }

@@ -154,6 +154,7 @@ struct PostCommand: AsyncParsableCommand {
             let posted = try await client.post(withDependencies(job, client))
             try JobPrinter.printOne(posted.job, duplicate: posted.duplicate, output.format)
             if let warning = CancelledJobs.warning(about: posted) { return Console.warn(warning) }
+            if let warning = JobHints.expiry(of: posted.job) { Console.warn(warning) }
             // Only on a terminal, since cron mails any output.
             if posted.duplicate, Console.isErrorTerminal { Console.note("this job already exists; nothing was posted") }
             if !posted.duplicate, let warning = await GroupWait.warning(about: posted.job, client) { Console.warn(warning) }

@@ -39,6 +39,7 @@ struct RestoreCommand: AsyncParsableCommand, SelectingCommand {
             } catch var error as JobboardError where error.code == .invalidArgument {
                 guard let found = try? await client.job(job) else { throw error }
                 if found.onTrashJob != nil { error.message += " (--afresh, --from-step NAME, --keep-steps)" }
+                if let hint = await JobHints.unfinishedHook(of: found, client) { error.message += "; but " + hint }
                 throw JobboardError(restoring: found) ?? error
             }
         }

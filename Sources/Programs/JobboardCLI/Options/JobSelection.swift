@@ -57,6 +57,7 @@ struct JobSelection: ParsableArguments {
             if isPurge { warnings = await client.warnings(beforePurging: job) }
             if action == .restore { warnings = await client.warnings(beforeRestoring: job, reset ?? .keepSteps) }
             for warning in warnings { Console.warn(warning) }
+            await JobHints.warn(beforeRestoring: job, reset, client)
             if confirmation.dryRun || (isPurge && !confirmation.yes) {
                 let found = try await client.job(job)
                 if action == .restore, reset == nil, let refusal = JobboardError(restoring: found) { throw refusal }
@@ -64,7 +65,7 @@ struct JobSelection: ParsableArguments {
                 let deed = isPurge ? "permanently delete \(subject)" : "\(action.name) \(subject)"
                 guard try confirmation.allows(deed) else { return found }
             }
-            return try await change(client, job)
+            return try await JobHints.explaining(action, job, as: options.who, client) { try await change(client, job) }
         }
         try JobPrinter.printOne(changed, options.output.format)
     }
