@@ -58,6 +58,7 @@ extension JobboardClient {
             guard error.code == .invalidArgument, let found = try? await job(id, board: board) else { throw error }
             var refusal = error
             if found.onTrashJob != nil { refusal.message += " (--afresh, --from-step NAME, --keep-steps)" }
+            if let hint = await JobHints.unfinishedHook(of: found, self) { refusal.message += "; but " + hint }
             throw JobboardError(restoring: found) ?? refusal
         }
     }
