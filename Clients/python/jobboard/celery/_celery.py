@@ -3,8 +3,13 @@
 from __future__ import annotations
 
 import sys
+import time
 import warnings
 from typing import Any
+from weakref import WeakSet
+
+#: The consumers of this process's workers.
+_consumers: WeakSet[Any] = WeakSet()
 
 
 def adapt() -> None:
@@ -13,6 +18,8 @@ def adapt() -> None:
         step.compatible_transports.add("jobboard")
     if "celery.worker.strategy" in sys.modules:
         sys.modules["celery.signals"].task_received.connect(_note_request, dispatch_uid=__name__)
+    if is_worker():
+        sys.modules["celery.signals"].worker_ready.connect(_note_consumer, dispatch_uid=__name__)
     if "flower.utils.broker" in sys.modules:
         from jobboard.celery import _flower  # noqa: F401
     if _has_pool("gevent", before=(5, 5)) or _has_pool("eventlet", before=(5, 5)):
@@ -25,6 +32,32 @@ def _note_request(request: Any, **_: Any) -> None:
     intake = getattr(getattr(message, "channel", None), "intake", None)
     if intake is not None and (held := intake.unacked.get(message.delivery_tag)) is not None:
         held.request = request
+
+
+def _note_consumer(sender: Any, **_: Any) -> None:
+    _consumers.add(sender)
+
+
+def slots(intake: object) -> int | None:
+    """How many tasks the worker can run at once, if it gets them from this intake."""
+    for consumer in _consumers:
+        if getattr(getattr(consumer.task_consumer, "channel", None), "intake", None) is intake:
+            # An autoscaler adds processes only for tasks that have been delivered.
+            scaler = getattr(consumer.controller, "autoscaler", None)
+            return int(scaler.max_concurrency if scaler else consumer.pool.num_processes or 1)
+    return None
+
+
+def taken_slots() -> int:
+    """The tasks that are running or next in line. One whose `eta` has come still passes through a timer."""
+    state, soon = sys.modules["celery.worker.state"], time.time() + 1
+    while True:
+        try:
+            due = sum(request.eta.timestamp() < soon for request in getattr(state, "scheduled_requests", ()))
+        except RuntimeError:
+            # The timer's thread has changed the set.
+            continue
+        return due + len(state.reserved_requests)
 
 
 def never_starts(request: Any) -> bool:

@@ -161,6 +161,12 @@ class Channel(StdChannel):
         return None
 
     def deliver(self, held: Held, consumer: Consumer) -> None:
+        try:
+            self._deliver(held, consumer)
+        finally:
+            self.intake.is_delivering = False
+
+    def _deliver(self, held: Held, consumer: Consumer) -> None:
         if (message := self._message(held, consumer.queue, consumer.no_ack)) is None or consumer.callback is None:
             return
         try:

@@ -30,6 +30,8 @@ class Held:
     session: Session
     #: What a Celery worker has made of the message.
     request: object = None
+    #: If its group has a rate: until when it may wait for a slot, by the monotonic clock.
+    start_by: float | None = None
 
     @property
     def is_lost(self) -> bool:

@@ -1,4 +1,8 @@
-"""Claims jobs for a channel's consumers, in threads, and holds them until they are delivered and acknowledged."""
+"""Claims jobs for a channel's consumers, in threads, and holds them until they are delivered and acknowledged.
+
+A task whose group has a rate never enters Celery's prefetch buffer. It waits here for a free slot, and those behind it wait too.
+If none is free in time, it goes back to the cluster, and the worker claims only for free slots for a while.
+"""
 
 from __future__ import annotations
 
@@ -14,12 +18,19 @@ from jobboard._core.endings import Abandon, Ending
 from jobboard.celery import _celery
 from jobboard.celery._claims import MAX_PER_CLAIM, Claims, Held
 from jobboard.celery._messages import Address
+from jobboard.celery._rates import Rates
 from jobboard.celery._routes import Routes
 from jobboard.celery._settings import Settings
 from jobboard.errors import SessionExpired
 from jobboard.models import Job
 
 _BOARDS_PER_CLAIM = 16
+#: Seconds that a task with a rate may wait for a slot. Short tasks ahead of it end within that, and keep their prefetch.
+_LONGEST_WAIT = 0.05
+#: Tasks that are then claimed without prefetching. Not a time, which could pass before the group's next turn.
+_REST = 1000
+#: Seconds between two looks at the slots. Celery doesn't tell its broker when a task ends that was acknowledged early.
+_FIRST_LOOK, _LAST_LOOK = 0.001, 0.1
 #: What one thread claims from, and whether that needs no acknowledgements.
 _Source = tuple[tuple[Address, ...], bool]
 
@@ -72,6 +83,11 @@ class Intake:
         self._waiting: dict[bool, deque[tuple[Held, Address]]] = {False: deque(), True: deque()}
         #: By delivery tag.
         self.unacked: dict[str, Held] = {}
+        #: From `take` until Celery has counted the task.
+        self.is_delivering = False
+        self._rates = Rates(link.settings.client)
+        #: Whether a task with a rate may be waiting, and what is left of `_REST`.
+        self._has_rated, self._rest = False, 0
 
     def add(self, tag: str, consumer: Consumer) -> None:
         with self._link.lock:
@@ -114,11 +130,18 @@ class Intake:
     def _accept(self, held: Held, address: Address) -> None:
         if consumers := self._by_address.get(address):
             self._waiting[consumers[0].no_ack].append((held, address))
+            self._has_rated |= held.start_by is not None
         else:
             self._link.claims.end(held, Abandon(held.job, unstarted=True))
 
     def _may_deliver(self, no_ack: bool) -> bool:
-        return bool(self._waiting[no_ack]) and (no_ack or not self.prefetch_count or len(self.unacked) < self.prefetch_count)
+        if not (waiting := self._waiting[no_ack]) or (not no_ack and 0 < self.prefetch_count <= len(self.unacked)):
+            return False
+        return waiting[0][0].start_by is None or self._free_slots() > 0
+
+    def _free_slots(self) -> int:
+        slots = _celery.slots(self)
+        return MAX_PER_CLAIM if slots is None else slots - self.is_delivering - _celery.taken_slots()
 
     @property
     def is_due(self) -> bool:
@@ -141,7 +164,7 @@ class Intake:
             else:
                 # Consumers of one queue take turns.
                 consumers.append(consumer := consumers.pop(0))
-                self.unacked[tag_of(held.job)] = held
+                self.unacked[tag_of(held.job)], self.is_delivering = held, True
                 return held, consumer
         return None
 
@@ -175,7 +198,7 @@ class Intake:
 
         A waiting claim reserves nothing, or an empty queue would starve the others. `take` holds back any excess.
         """
-        no_ack = source[1]
+        no_ack, began = source[1], time.monotonic()
         with self._link.lock:
             while source in (self._wanted or ()):
                 if self._link.is_deserted:
@@ -185,11 +208,45 @@ class Intake:
                         self._link.claims.end(held, Abandon(held.job, unstarted=True))
                     break
                 limit = MAX_PER_CLAIM if no_ack or not self.prefetch_count else self.prefetch_count - len(self.unacked)
-                if (room := limit - len(self._waiting[no_ack])) > 0:
+                room, pause = limit - len(self._waiting[no_ack]), float(WAIT_SLICE)
+                if not no_ack and (self._has_rated or self._rest):
+                    room = min(room, self._room_under_rates())
+                    pause = min(max((time.monotonic() - began) / 20, _FIRST_LOOK), _LAST_LOOK)
+                if room > 0:
                     return min(room, MAX_PER_CLAIM)
-                self._has_room.wait(WAIT_SLICE)
+                self._has_room.wait(pause)
             self._claiming.discard(source)
             return 0
+
+    def _room_under_rates(self) -> int:
+        """There is none until the waiting tasks with a rate have started or gone back."""
+        waiting = self._waiting[False]
+        deadlines = [held.start_by for held, _ in waiting.copy() if held.start_by is not None]
+        if not deadlines:
+            self._has_rated = False
+            return self._free_slots() - len(waiting) if self._rest else MAX_PER_CLAIM
+        if self._may_deliver(False):
+            self._link.wake()
+        elif time.monotonic() >= min(deadlines):
+            self._give_back_rated()
+        return 0
+
+    def _give_back_rated(self) -> None:
+        self._rest = _REST
+        for held, address in self._take_waiting():
+            if held.start_by is None:
+                self._accept(held, address)
+            else:
+                self._link.claims.end(held, Abandon(held.job, unstarted=True))
+        self._link.wake()
+        # Or the next claim could overtake them in a fifo group.
+        self._link.claims.flush()
+
+    def _mark_rated(self, claimed: list[Held]) -> None:
+        start_by = time.monotonic() + _LONGEST_WAIT
+        for held in claimed:
+            if held.job.group is not None and _celery.slots(self) is not None and self._rates.apply_to(held.job):
+                held.start_by = start_by
 
     def _notice_losses(self, claimed: list[Held]) -> None:
         """A job that was released can come back before a heartbeat reports it, and then both copies would run."""
@@ -218,7 +275,10 @@ class Intake:
                 time.sleep(1)
                 continue
             if claimed:
+                if not source[1]:
+                    self._mark_rated(claimed)
                 with self._link.lock:
+                    self._rest = max(self._rest - len(claimed), 0)
                     self._notice_losses(claimed)
                     for held in claimed:
                         self._accept(held, addresses[held.job.board])

@@ -1,0 +1,45 @@
+"""Tells which jobs can't wait in a worker: the cluster spaces their claims, so they must start when they are claimed."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Collection
+
+from jobboard._client import Client
+from jobboard.errors import JobboardError
+from jobboard.models import Job
+
+#: Seconds until a board's policies are read again.
+_FRESH = 10
+
+
+class Rates:
+    def __init__(self, client: Client) -> None:
+        self._client = client
+        #: By board: when it was read, and whether each pattern has a rate.
+        self._boards: dict[str, tuple[float, dict[str, bool]]] = {}
+
+    def apply_to(self, job: Job) -> bool:
+        """May send a request, if the job has a group."""
+        if job.group is None:
+            return False
+        patterns = self._patterns(job.board)
+        return patterns.get(_followed(job.group, patterns), False)
+
+    def _patterns(self, board: str) -> dict[str, bool]:
+        known = self._boards.get(board)
+        if known is None or time.monotonic() - known[0] >= _FRESH:
+            try:
+                found = {each.pattern: bool(each.rates) for each in self._client.using(board=board, timeout=1).group_policies()}
+            except JobboardError:
+                # Until they can be read, as without the role read, any group may have a rate.
+                found = known[1] if known else {"*": True}
+            known = self._boards[board] = time.monotonic(), found
+        return known[1]
+
+
+def _followed(group: str, patterns: Collection[str]) -> str:
+    """The group's own name, or else its longest prefix."""
+    if group in patterns:
+        return group
+    return max((each for each in patterns if each.endswith("*") and group.startswith(each[:-1])), key=len, default="")
