@@ -170,7 +170,9 @@ class Link:
             while taken is not None:
                 channel, held, consumer = taken
                 channel.deliver(held, consumer)
-                taken = None if consumer.no_ack or time.monotonic() >= end else self._take((False,))
+                # A green pool waits for a slot within the delivery, and a shutdown may have begun meanwhile.
+                is_over = consumer.no_ack or time.monotonic() >= end or _celery.is_stopping()
+                taken = None if is_over else self._take((False,))
         finally:
             with self.lock:
                 if self._is_due():
