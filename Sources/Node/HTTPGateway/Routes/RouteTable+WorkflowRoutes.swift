@@ -103,7 +103,7 @@ extension RouteTable {
 }
 
 extension RouteRequest {
-    fileprivate var claim: ClaimCredential { ClaimCredential(board: board, job: job, who: who, fence: fence) }
+    var claim: ClaimCredential { ClaimCredential(board: board, job: job, who: who, fence: fence) }
 }
 
 extension RouteResponse {

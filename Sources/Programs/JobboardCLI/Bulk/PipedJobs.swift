@@ -2,6 +2,7 @@ import ArgumentParser
 import BoardRules
 import CommandSupport
 import Jobboard
+import Logging
 import WireFormat
 
 /// Changes the jobs that standard input names, as they arrive: lines of ids, or the JSON of a list.
