@@ -10,7 +10,8 @@ export interface Answers {
   keepSession: { session: number; expires_in_ms: number; fences: number[];
     claims: { board: string; uuid: string; fence: number }[] };
   listGroups: { policies: WireGroupPolicy[]; groups: WireGroup[]; cursor: string | null };
-  listJobs: { jobs: WireJob[]; cursor: string | null; position: number; lost_ranges?: WireLostRange[] | null };
+  listJobs: { jobs: WireJob[]; cursor: string | null; position: number; lost_ranges?: WireLostRange[] | null;
+    scanned?: number | null; unreadable?: number | null };
   listParents: { jobs: WireJob[]; cursor: string | null; total: number };
   listSchedules: { schedules: WireSchedule[]; cursor: string | null };
   listSteps: { steps: WireStep[]; cursor: string | null; total: number };
@@ -36,8 +37,8 @@ export interface WireJob {
   claims: number | null; failures: number | null; max_failures: number | null; last_failure: string | null; result: unknown;
   lost_claims: number | null; max_lost_claims: number | null; tags: string[]; progress: unknown; last_progress: unknown;
   traceparent: string | null; key_until: string | null; follow_ups: string[]; lease_ms?: number | null;
-  max_failures_is_default?: boolean | null; steps_version?: number | null; group?: string | null; after?: string[] | null;
-  after_group?: string | null; after_failed?: "trash" | "run" | "wait" | null; schedule?: string | null;
+  max_failures_is_default?: boolean | null; steps_version?: number | null; claimed_on?: string | null; group?: string | null;
+  after?: string[] | null; after_group?: string | null; after_failed?: "trash" | "run" | "wait" | null; schedule?: string | null;
   scheduled_for?: string | null; max_run_ms?: number | null; run_until?: string | null; checkpoint?: unknown;
   parents?: string[] | null; parent_group?: string | null; after_unknown_group?: boolean | null; posted_by?: string | null;
   on_trash?: WireTrashHook | null; on_trash_job?: string | null; called_by?: WireJobLink | null;
