@@ -28,6 +28,8 @@ public struct JobFilter: Sendable, Equatable {
         case position(atMost: UInt64)
         /// The text of the job's last failure contains this text. Upper and lower case of A to Z are the same.
         case failure(containing: String)
+        /// The job's details meet this condition. Only listings take it.
+        case details(DetailsTerm)
         /// The job has this key.
         case key(String)
         /// The job is in this group.
@@ -36,6 +38,8 @@ public struct JobFilter: Sendable, Equatable {
         case schedule(String)
         /// The job is suspended, and waits for a step or a signal with this name; `*` for any.
         case waitsFor(String)
+        /// The job is claimed, and that claim began at least this long ago. Needs format 6.
+        case running(atLeastMilliseconds: UInt64)
     }
 
     /// The conditions, in the order of `Field`, each once.
@@ -44,8 +48,8 @@ public struct JobFilter: Sendable, Equatable {
     /// A filter that takes everything.
     public init() {}
 
-    /// A filter of these conditions. Of two about the same field, the later one counts, except for tags and texts of failures,
-    /// which must all be met.
+    /// A filter of these conditions. Of two about the same field, the later one counts, except for tags, details and texts of
+    /// failures, which must all be met.
     public init(_ terms: some Sequence<Term>) {
         for term in terms { insert(term) }
     }
@@ -96,9 +100,13 @@ extension JobFilter {
         case group = 14
         case schedule = 15
         case waitsFor = 16
+        case running = 17
+
+        /// Never on the wire.
+        case details = 255
 
         /// Whether a job can meet several different conditions about it.
-        var takesSeveral: Bool { self == .tag || self == .failure }
+        var takesSeveral: Bool { self == .tag || self == .failure || self == .details }
     }
 
     // What listings need before they look at a job.
@@ -117,6 +125,8 @@ extension JobFilter {
 
     /// The longest text in a condition.
     package var longestValue: String? { terms.compactMap(\.value).max { $0.utf8.count < $1.utf8.count } }
+
+    package var needsRunningTime: Bool { terms.contains { $0.field == .running } }
 
     package var priorities: JobPriorities {
         for case .priority(let priorities) in terms { return priorities }
@@ -142,8 +152,10 @@ extension JobFilter.Term {
         case .failures: .failures
         case .claims: .claims
         case .age: .age
+        case .running: .running
         case .position: .position
         case .failure: .failure
+        case .details: .details
         case .key: .key
         case .group: .group
         case .schedule: .schedule
@@ -154,10 +166,11 @@ extension JobFilter.Term {
     /// The text of a condition that has one.
     package var value: String? {
         switch self {
+        case .details(let condition): condition.infix + condition.text
         case .board(let text), .name(let text), .namePrefix(let text), .owner(let text), .tag(let text), .failure(let text),
             .key(let text), .group(let text), .schedule(let text), .waitsFor(let text):
             text
-        case .state, .priority, .failures, .claims, .age, .position: nil
+        case .state, .priority, .failures, .claims, .age, .running, .position: nil
         }
     }
 

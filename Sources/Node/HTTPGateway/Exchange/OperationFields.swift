@@ -34,7 +34,7 @@ struct OperationFields {
     /// The board, the worker and the lease of any action, and what claims ask for or the name of a signal. An empty board or
     /// worker is missing.
     var want: ClaimNext
-    var boards: [MultiBoardClaim.Board] = []
+    var sources = MultiBoardClaim.Sources()
     var job = JobID(high: 0, low: 0)
     var fence: UInt64?
     var delayMilliseconds: UInt64?
@@ -44,12 +44,18 @@ struct OperationFields {
     /// The result of a consume, the progress of an extend, the value of a signal, or the details of a continue.
     var json: [UInt8]?
     var checkpoint: [UInt8]?
+    var isAtMostOnce = false
     /// The jobs of a post, or the follow-ups of a consume.
     var newJobs: [NewJob] = []
     var returnsJob = false
     var recording = Recording()
     /// Names the job of a signal, instead of `job`.
     var key: String?
+
+    var boards: [MultiBoardClaim.Board] {
+        get { sources.boards }
+        set { sources.boards = newValue }
+    }
 
     /// The jobs that the operation may create.
     var createdJobs: [NewJob] { action == .record ? recording.steps.compactMap(\.child) : newJobs }
@@ -75,11 +81,17 @@ struct OperationFields {
             guard want.namesBytes <= Schemas.limits.claimNamesBytes else {
                 throw .invalid("names can have at most \(Schemas.limits.claimNamesBytes) bytes in all", key: "names")
             }
+            guard !sources.isInOrder || boards.allSatisfy({ $0.weight == nil }) else {
+                throw .invalid("in_order and weights are mutually exclusive", key: "in_order")
+            }
             return .claimNext(want)
         case .claim:
             return .claim(
                 board: want.board, job: job, who: want.who, leaseMilliseconds: want.leaseMilliseconds, session: want.session,
                 stepSupport: want.stepSupport)
+        case .extend where isAtMostOnce:
+            return .workflow(
+                .atMostOnce(claim, leaseMilliseconds: want.leaseMilliseconds, progress: json, checkpoint: checkpoint))
         case .extend: return .extend(claim, leaseMilliseconds: want.leaseMilliseconds, progress: json, checkpoint: checkpoint)
         case .consume:
             var followUps = newJobs

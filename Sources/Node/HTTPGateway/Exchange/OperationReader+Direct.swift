@@ -21,9 +21,11 @@ extension OperationReader {
         case action, uuid, fence, job, board, result, who, jobs, post, count, boards, session, name, priorities, failure, reason
         case unstarted, progress, checkpoint, `return`
         case lease = "lease_ms"
+        case inOrder = "in_order"
         case delay = "delay_ms"
         case steps, suspend, value, key, names, first, unhandled, details, unread, strict, handled, hold
         case childBoard = "child_board"
+        case atMostOnce = "at_most_once"
 
         static let all = allCases
         static let words = Vocabulary(all.map(\.rawValue))
@@ -73,6 +75,7 @@ extension OperationReader {
         case .progress: fields.json = try cursor.json(atMost: Schemas.limits.progressBytes)
         case .checkpoint: fields.checkpoint = try cursor.json(atMost: Schemas.limits.checkpointBytes)
         case .failure, .reason: fields.text = try cursor.text(Schemas.reason)
+        case .atMostOnce: fields.isAtMostOnce = try cursor.flag()
         case .unstarted: fields.isUnstarted = try cursor.flag()
         case .delay: fields.delayMilliseconds = try cursor.number(Schemas.delay)
         case .lease: fields.want.leaseMilliseconds = UInt32(clamping: try cursor.number(Schemas.lease))
@@ -83,6 +86,7 @@ extension OperationReader {
         case .priorities:
             fields.want.priorities = JobPriorities(try cursor.array(0...Self.priorities.count, Self.priority))
         case .boards: fields.boards = try cursor.array(Schemas.claimedBoards, Self.weightedBoard)
+        case .inOrder: fields.sources.isInOrder = try cursor.flag()
         case .return: fields.returnsJob = try cursor.word(Self.returnWords) == 0
         case .steps: fields.recording.steps = try steps(&cursor)
         case .strict: fields.recording.isStrict = try cursor.flag()
@@ -101,7 +105,7 @@ extension OperationReader {
     private static func priority(_ cursor: inout JSONCursor) throws -> JobPriority { priorities[try cursor.word(priorityWords)] }
 
     private static func weightedBoard(_ cursor: inout JSONCursor) throws -> MultiBoardClaim.Board {
-        var board = MultiBoardClaim.Board(name: "", weight: 1)
+        var board = MultiBoardClaim.Board(name: "", weight: nil)
         _ = try cursor.object(boardKeys) { cursor, index in
             if index == 0 {
                 board.name = try cursor.text(Schemas.board)
