@@ -66,6 +66,9 @@ static const unsigned char relatives_js[] = {
 static const unsigned char schedules_js[] = {
 #embed "Files/schedules.js"
 };
+static const unsigned char search_js[] = {
+#embed "Files/search.js"
+};
 static const unsigned char states_js[] = {
 #embed "Files/states.js"
 };
@@ -107,6 +110,7 @@ static const struct jobboard_console_file files[] = {
     {"related.js", related_js, sizeof related_js},
     {"relatives.js", relatives_js, sizeof relatives_js},
     {"schedules.js", schedules_js, sizeof schedules_js},
+    {"search.js", search_js, sizeof search_js},
     {"states.js", states_js, sizeof states_js},
     {"steps.js", steps_js, sizeof steps_js},
     {"ui.js", ui_js, sizeof ui_js},

@@ -5,7 +5,7 @@ import { commandLine, count, html, precise } from './format.js';
 import { Command, Dialogs, Empty, Field, Icon, Loaded, Notes, Problem, copyWithNote, isDialogOpen, note, openDialog, options } from './ui.js';
 import { Cluster, HealthBanner, LostBanner, health, leaderOf } from './cluster.js';
 import { Boards, Overview } from './overview.js';
-import { Jobs, isNewestFirst } from './jobs.js';
+import { Jobs, isNewestFirst, searchesDetails, stateOf } from './jobs.js';
 import { Job } from './job.js';
 import { Workers } from './workers.js';
 import { Events } from './events.js';
@@ -73,6 +73,16 @@ function commandOf({ page, rest, query: { board, filter, from, job, pattern, nam
   if (page === 'groups') return commandLine(['group', 'list', pattern], { board });
   if (page === 'schedules') return commandLine(['schedule', name ? 'show' : 'list', name], { board });
   return commandLine({ workers: ['entities'], cluster: ['status'] }[page] ?? ['board', 'list']);
+}
+
+/** Stands in for bulk operations, which refuse to search details. It is kept apart from the page's command, which changes nothing. */
+function Pipe({ page, query: { board, filter, only, stored } }) {
+  const state = stateOf(filter) ?? '';
+  const verb = state === 'TRASHED' ? 'restore' : !/TRASHED|COMPLETE/.test(state) && 'cancel';
+  // It works on one board, and would take more jobs than the tabs with `only` show.
+  if (page !== 'jobs' || !searchesDetails(filter) || !verb || board === allBoards || only || stored) return null;
+  return html`<span class="muted">To ${verb} every match</span>
+    <${Command} text="${commandLine(['list', filter], { board })} -o id | ${commandLine([verb], { board })} -" />`;
 }
 
 /** Single keys, unless something is being typed. None of them changes a job. */
@@ -268,6 +278,7 @@ function App() {
         : page ? html`<${page.isOfBoard && !route.query.board ? FirstBoard : page.view} page=${page} key=${page.id} query=${route.query} cluster=${cluster} state=${state} />`
         : html`<${Empty} title="Page not found"><p><a href="#/overview">Overview</a></p><//>`}
       ${hasCommand && html`<footer><span class="muted">Equivalent command <kbd>y</kbd></span><${Command} text=${commandOf(route)} />
+        <${Pipe} ...${route} />
         ${isLoggedIn() && html`<span class="muted">Commands need <code>JOBBOARD_TLS_CA</code> and <code>JOBBOARD_TOKEN_FILE</code>.</span>`}</footer>`}
     </main>
     <${Notes} />

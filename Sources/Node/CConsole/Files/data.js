@@ -186,7 +186,8 @@ export function useData(path, seconds = 0, read = get) {
       else if (seconds && !isPaused.value) timer = setTimeout(load, Math.min(60, seconds * 2 ** Math.min(failures, 6)) * 1000);
     }
     reload.current = load;
-    const resume = () => { if (seconds && !isPaused.value) load(); };
+    // What is asked only once is still missing if the page was opened in the background.
+    const resume = () => { if (seconds ? !isPaused.value : !isAsking && !state.current.data) load(); };
     const ends = [isPaused.watch(resume), lostSince.watch((since) => { if (since === null && failures) load(); })];
     document.addEventListener('visibilitychange', resume);
     const { data, at = 0 } = state.current;

@@ -158,6 +158,7 @@ const facts = (job) => [
   ['Posted', html`${clock(job.created_on)} <span class="muted">(<${Age} at=${job.created_on} /> ago)</span>`],
   ['Position', count(job.position)],
   job.owner && ['Owner', job.owner],
+  job.claimed_on && ['Claimed', html`${clock(job.claimed_on)} <span class="muted">(<${Age} at=${job.claimed_on} /> ago)</span>`],
   job.fence !== null && ['Fence', count(job.fence)],
   job.lease_until && ['Lease until', clock(job.lease_until)],
   job.run_until ? ['Time limit', clock(job.run_until)] : job.max_run_ms && ['Time limit', span(job.max_run_ms)],
@@ -251,7 +252,8 @@ export function Job({ board, id }) {
       </div>
       ${job.may_be_outdated && html`<${Outdated} subject="This job" />`}
       <section class="panel why ${job.shown.toLowerCase()}">
-        <h2>${headings[job.state] ?? 'Why is it not running?'}</h2>
+        <h2>${job.claimed_on ? html`<span>It has been running for <${Age} at=${job.claimed_on} /></span>`
+          : headings[job.state] ?? 'Why is it not running?'}</h2>
         ${!isFinished(job) && html`<${Obstacles} reasons=${explanation.data?.reasons} job=${job} />`}
         ${job.held && html`<${Hold} job=${job} />`}
         ${job.shown === 'SUSPENDED' && html`<${Suspension} ...${job.suspended} />`}

@@ -8,21 +8,27 @@ import {
 } from './states.js';
 import { Operations, Retry, actions, openAction, openBulk, openPause, openPost, openResume, retrying, runNow } from './actions.js';
 
-const pageLength = 100;
+export const pageLength = 100;
 
 // MARK: The state is a condition of the filter
 
-const term = /(?:[^\s"]|"(?:[^"\\]|\\.)*")+/g;
-const terms = (filter) => filter?.match(term) ?? [];
-const isState = (one) => /^state=/i.test(one);
-const stateOf = (filter) => terms(filter).find(isState)?.slice(6).toUpperCase();
-const withoutState = (filter) => terms(filter).filter((one) => !isState(one) && one !== isSuspended).join(' ');
+/** A quote is special only at the start of a value. */
+const term = /[^\s=^<>~"]*[=^<>~]+"(?:[^"\\]|\\.)*"|\S+/g;
+export const terms = (filter) => filter?.match(term) ?? [];
+export const isState = (one) => /^state=/i.test(one);
+export const stateOf = (filter) => terms(filter).find(isState)?.slice(6).toUpperCase();
+export const withoutState = (filter) => terms(filter).filter((one) => !isState(one) && one !== isSuspended).join(' ');
+
+export const isOfDetails = (one) => /^details[.~]/i.test(one);
+/** Such a filter makes the node read every job, and bulk operations refuse it. */
+export const searchesDetails = (filter) => terms(filter).some(isOfDetails);
+export const archiveLink = ({ board, filter }) => linkTo(['jobs'], { board, filter: withoutState(filter), stored: 'true' });
 
 /** Jobs that have left the board are in no line, and the latest matter most. */
 export const isNewestFirst = (filter) => /TRASHED|COMPLETE/.test(stateOf(filter));
 
 /** How many jobs a board has in one of the states of the tabs. */
-const sizeOf = (board, state) => ({
+export const sizeOf = (board, state) => ({
   '': board.unclaimed + board.claimed, ready: readyOf(board), waiting: waitingOf(board), suspended: suspendedOf(board),
   held: board.held ?? 0,
   [everyState]: board.unclaimed + board.claimed + board.trashed + board.complete,
@@ -41,7 +47,7 @@ const Tabs = ({ query, boards, children }) => html`
         <a href=${stateLink(query.board, state, withoutState(query.filter))} aria-current=${state === statesOf(query) && !query.stored ? 'true' : undefined}>
           ${label} <span class="muted">${boards && !withoutState(query.filter) && count(boards.reduce((sum, board) => sum + sizeOf(board, state), 0))}</span></a>`;
     })}
-    <a href=${linkTo(['jobs'], { board: query.board, filter: withoutState(query.filter) || null, stored: 'true' })} aria-current=${query.stored ? 'true' : undefined}>Archive</a>
+    <a href=${archiveLink(query)} aria-current=${query.stored ? 'true' : undefined}>Archive</a>
     ${children}
   </nav>`;
 
@@ -53,7 +59,10 @@ const searchTime = 10000;
 const fillTime = 1000;
 const mostBoards = 30;
 
-const isOnTab = (job, only) => (only === 'held' ? job.held : !job.suspended && (job.shown === 'READY') === (only === 'ready'));
+export const isOnTab = (job, only) => (only === 'held' ? job.held : !job.suspended && (job.shown === 'READY') === (only === 'ready'));
+
+export const listPath = (board, { filter, stored }) =>
+  address(`${boardPath(board)}/jobs`, { filter, stored, order: isNewestFirst(filter) ? 'newest' : null, fresh: false });
 
 async function searchBoard(board, { filter, only, cursor, stored }, signal) {
   const start = Date.now();
@@ -62,7 +71,7 @@ async function searchBoard(board, { filter, only, cursor, stored }, signal) {
   // Nodes don't select ready, waiting or held jobs, but they count them, so the search ends with the last one.
   // Paused names and limited groups upset that count.
   const expected = only && status && !status.limited && !status.pauses.some((pause) => pause.name) ? sizeOf(status, only) : Infinity;
-  const path = address(`${boardPath(board)}/jobs`, { filter, stored, order: isNewestFirst(filter) ? 'newest' : null, fresh: false });
+  const path = listPath(board, { filter, stored });
   const jobs = [];
   let page = { cursor }, limit = pageLength, lost = [];
   do {
@@ -76,7 +85,7 @@ async function searchBoard(board, { filter, only, cursor, stored }, signal) {
 }
 
 /** Of all boards, those that may have jobs for a list. */
-function boardsFor(boards, query) {
+export function boardsFor(boards, query) {
   const named = terms(query.filter).find((one) => /^board=/i.test(one))?.slice(6).replaceAll('"', '');
   return boards.filter((one) => (named ? one.board === named
     : query.stored || (query.only && one.paused_names) || statesOf(query).split(',').some((state) => sizeOf(one, state) !== 0)));
@@ -132,9 +141,10 @@ const columns = [
   ['Job', (job) => html`<${JobName} job=${job} />`, 'name'],
   ['State', (job) => html`<${State} state=${job.shown} />${job.shown === 'SUSPENDED' && awaited(job.suspended)}${
     job.held ? holdTimes(job) : job.isDelayed && html`
-    <span class="next muted"> ${job.claims ? 'retry' : 'starts'} in <${Age} at=${job.not_before} ahead /></span>`}`],
-  // Lists have the results of complete jobs, but not their arguments.
-  ['Arguments', (job) => oneLine(job.state === 'COMPLETE' ? brief(job.result).replace(/^(?=.)/, '→ ') : brief(job.details)), 'text arguments'],
+    <span class="next muted"> ${job.claims ? 'retry' : 'starts'} in <${Age} at=${job.not_before} ahead /></span>`}${job.claimed_on && html`
+    <span class="next muted"> for <${Age} at=${job.claimed_on} /></span>`}`],
+  // Lists have the results of complete jobs, but not their arguments, unless they were found by them.
+  ['Arguments', (job) => oneLine(job.state === 'COMPLETE' && !job.isMatch ? brief(job.result).replace(/^(?=.)/, '→ ') : brief(job.details)), 'text arguments'],
   ['Group', ({ board, group }) => group && html`<a href=${linkTo(['groups'], { board, pattern: group })}>${short(group)}</a>`, 'wraps'],
   ['Owner', (job) => short(job.owner), 'wraps'],
   ['Priority', (job) => job.priority !== 'NORMAL' && words(job.priority)],
@@ -166,7 +176,7 @@ function ChoiceBar({ chosen, boards, query, changed, clear }) {
     : `state=${bulk.states.includes('CLAIMED') ? 'unclaimed,claimed' : 'unclaimed'} ${query.filter ?? ''}`.trim());
   const states = (stateOf(query.filter) ?? 'UNCLAIMED').split(',');
   // An operation takes ready and waiting jobs alike, so these tabs offer only what does no harm to the others.
-  const all = query.only ? [runNow].filter(() => query.only === 'waiting')
+  const all = searchesDetails(query.filter) ? [] : query.only ? [runNow].filter(() => query.only === 'waiting')
     : actions.filter(({ bulk }) => bulk && states.every((state) => bulk.states.includes(state)));
   const fitting = (action) => chosen.filter(action.fits);
   return html`
@@ -182,12 +192,41 @@ function ChoiceBar({ chosen, boards, query, changed, clear }) {
     </div>`;
 }
 
-/** Kept up to date, but it stands still while someone points at it or has chosen jobs: rows must not move under a finger. */
-function List({ query, pauses, boards, ended, recount }) {
+/** The jobs of an answer. `changed` is told which have been acted on, and `setStill` whether someone points at or has chosen any. */
+export function Rows({ jobs, lost, query, boards, changed, setStill, children, empty }) {
   const [isHeld, setHeld] = useState(false);
   const [choice, setChoice] = useState(new Set());
   const area = useRef(null);
   const isStill = isHeld || choice.size > 0;
+  useEffect(() => { setStill?.(isStill); }, [isStill]);
+  const chosen = jobs.filter((job) => choice.has(job.uuid));
+  const isWhole = chosen.length > 0 && chosen.length === jobs.length;
+  const hold = () => setHeld(area.current?.matches(':hover, :focus-within') ?? false);
+  const clear = () => setChoice(new Set());
+  const after = (some) => () => {
+    clear();
+    changed(some);
+  };
+  const retry = ['', (job) => html`<${Retry} job=${job} changed=${after([job])} />`, 'retry', html`<span class="unseen">Retry</span>`];
+  const box = ['', (job) => html`
+    <input type="checkbox" checked=${choice.has(job.uuid)} aria-label="Select ${escaped(job.name)} ${job.uuid.slice(0, 8)}"
+      onChange=${() => setChoice(choice.symmetricDifference(new Set([job.uuid])))} />`, 'choice', html`
+    <input type="checkbox" checked=${isWhole} aria-label="Select all on this page"
+      onChange=${() => setChoice(new Set(isWhole ? [] : jobs.map((job) => job.uuid)))} />`];
+  const outdated = jobs.filter((job) => job.may_be_outdated).length;
+  return html`
+    <${Lost} ranges=${lost} />
+    ${outdated > 0 && html`<${Outdated} subject="${count(outdated)} of these jobs" />`}
+    ${jobs.length ? html`
+      <section class="panel" ref=${area} onPointerEnter=${hold} onPointerLeave=${hold} onFocusIn=${hold} onFocusOut=${() => setTimeout(hold)}>
+        <${Table} columns=${[box, ...(query.board === allBoards ? withBoard : columns), retry]} rows=${jobs} id="uuid" /></section>` : empty}
+    ${children}
+    ${chosen.length > 0 && html`<${ChoiceBar} chosen=${chosen} boards=${boards} query=${query.stored ? { filter: `state=complete ${withoutState(query.filter)}`.trim() } : query} changed=${after(chosen)} clear=${clear} />`}`;
+}
+
+/** Kept up to date, but it stands still while someone points at it or has chosen jobs: rows must not move under a finger. */
+function List({ query, pauses, boards, ended, recount }) {
+  const [isStill, setStill] = useState(false);
   const paused = useCell(isPaused);
   const isAll = query.board === allBoards;
   const search = (_, signal) => (isAll ? searchAll(query, signal) : searchBoard(query.board, query, signal));
@@ -197,39 +236,28 @@ function List({ query, pauses, boards, ended, recount }) {
   if (!answer.data) return html`<${Loaded} from=${answer} />`;
   const { cursor, position, more = [] } = answer.data;
   const jobs = isAll ? answer.data.jobs : answer.data.jobs.map((job) => withState(job, pauses, job.shown === 'LIMITED'));
-  const chosen = jobs.filter((job) => choice.has(job.uuid));
-  const isWhole = chosen.length > 0 && chosen.length === jobs.length;
-  const hold = () => setHeld(area.current?.matches(':hover, :focus-within') ?? false);
-  const clear = () => setChoice(new Set());
   const changed = () => {
-    clear();
     answer.reload();
     recount();
   };
-  const retry = ['', (job) => html`<${Retry} job=${job} changed=${changed} />`, 'retry', html`<span class="unseen">Retry</span>`];
-  const box = ['', (job) => html`
-    <input type="checkbox" checked=${choice.has(job.uuid)} aria-label="Select ${escaped(job.name)} ${job.uuid.slice(0, 8)}"
-      onChange=${() => setChoice(choice.symmetricDifference(new Set([job.uuid])))} />`, 'choice', html`
-    <input type="checkbox" checked=${isWhole} aria-label="Select all on this page"
-      onChange=${() => setChoice(new Set(isWhole ? [] : jobs.map((job) => job.uuid)))} />`];
-  const outdated = jobs.filter((job) => job.may_be_outdated).length;
-  return html`
-    <${Lost} ranges=${answer.data.lost_ranges} />
-    ${outdated > 0 && html`<${Outdated} subject="${count(outdated)} of these jobs" />`}
-    ${jobs.length ? html`
-      <section class="panel" ref=${area} onPointerEnter=${hold} onPointerLeave=${hold} onFocusIn=${hold} onFocusOut=${() => setTimeout(hold)}>
-        <${Table} columns=${[box, ...(isAll ? withBoard : columns), retry]} rows=${jobs} id="uuid" /></section>` : html`
-      <${Empty} title=${cursor || more.length ? 'No job matches so far' : query.filter ? 'No job matches' : 'No jobs here'}>
-        ${query.filter && !query.stored && !stateOf(query.filter) && html`<p><a href=${stateLink(query.board, everyState, query.filter)}>Include finished jobs</a></p>`}
-        ${!query.stored && /COMPLETE/.test(stateOf(query.filter)) && html`<p><a href=${linkTo(['jobs'], { board: query.board, filter: withoutState(query.filter) || null, stored: 'true' })}>Search the archive</a></p>`}
-        ${query.filter && html`<p><a href=${linkTo(['jobs'], { board: query.board })}>Show all jobs</a></p>`}<//>`}
+  const empty = html`
+    <${Empty} title=${cursor || more.length ? 'No job matches so far' : query.filter ? 'No job matches' : 'No jobs here'}>
+      ${query.filter && !query.stored && !stateOf(query.filter) && html`<p><a href=${stateLink(query.board, everyState, query.filter)}>Include finished jobs</a></p>`}
+      ${!query.stored && /COMPLETE/.test(stateOf(query.filter)) && html`<p><a href=${archiveLink(query)}>Search the archive</a></p>`}
+      ${query.filter && html`<p><a href=${linkTo(['jobs'], { board: query.board })}>Show all jobs</a></p>`}<//>`;
+  return html`<${Rows} jobs=${jobs} lost=${answer.data.lost_ranges} ...${{ query, boards, changed, setStill, empty }}>
     <p class="more">
       ${query.cursor && html`<a href=${linkTo(['jobs'], { ...query, cursor: null })}>First page</a>`}
       ${cursor && html`<a href=${linkTo(['jobs'], { ...query, cursor })}>${jobs.length ? 'Next page' : 'Keep searching'}</a>`}
       ${more.length > 0 && html`<span>More on</span>${more.map((board) => html`<a href=${linkTo(['jobs'], { ...query, board })}>${board}</a>`)}`}
       <span class="muted">${jobs.length > 0 && (query.stored ? 'Last finished first' : isNewestFirst(query.filter) ? 'Last posted first' : 'By priority, then posting order')}${isStill && !paused && `; as of position ${count(position)}, while you use the list`}</span>
-    </p>
-    ${chosen.length > 0 && html`<${ChoiceBar} chosen=${chosen} boards=${boards} query=${query.stored ? { filter: `state=complete ${withoutState(query.filter)}`.trim() } : query} changed=${changed} clear=${clear} />`}`;
+    </p><//>`;
+}
+
+/** Its code is loaded on demand, to keep the first visit short. */
+function DetailsSearch(properties) {
+  const { data, error } = useData('search.js', null, () => import('./search.js'));
+  return data ? html`<${data.Search} ...${properties} />` : error && html`<p class="late small">Reload the page to search.</p>`;
 }
 
 /** What is paused on a board, and the way to let it go on. */
@@ -259,6 +287,7 @@ export function Jobs({ query }) {
   const pauses = status.data?.pauses ?? [];
   const counters = isAll ? boards.data?.boards : status.error?.code === 'not_found' ? [] : status.data && [status.data];
   const names = isAll ? boardsFor(counters ?? [], query).map((one) => one.board) : [board];
+  const isSearch = searchesDetails(query.filter);
   const recount = (isAll ? boards : status).reload;
   function change(changes) {
     const next = { ...query, cursor: null, ...changes };
@@ -273,10 +302,10 @@ export function Jobs({ query }) {
     <${Pauses} board=${board} pauses=${pauses} changed=${status.reload} />
     <${Operations} board=${isAll ? null : board} ended=${setEnded} />
     <${FilterBar} boards=${boards.data?.boards ?? []} query=${query} change=${change}
-      placeholder="name^=re  failures>=3  failure~timeout  owner=w1 … or a uuid">
+      placeholder="details.order=4711  running>=10m  details~ann  name^=re  failures>=3  failure~timeout  owner=w1 … or a uuid">
       <option value=${allBoards}>${caller.boards ? 'All your boards' : 'All boards'}</option><//>
     <${Tabs} query=${query} boards=${counters}>
-      ${stateOf(query.filter) === 'TRASHED' && counters?.some((one) => one.trashed) && html`
+      ${stateOf(query.filter) === 'TRASHED' && !isSearch && counters?.some((one) => one.trashed) && html`
         <button onClick=${() => openBulk({ ...retrying(), label: 'Retry' }, names, query.filter, recount)}>Retry all…</button>`}<//>
-    <${query.job ? Found : List} query=${query} pauses=${pauses} boards=${names} ended=${ended} recount=${recount} key=${JSON.stringify(query)} />`;
+    <${query.job ? Found : isSearch ? DetailsSearch : List} query=${query} pauses=${pauses} boards=${names} ended=${ended} recount=${recount} key=${JSON.stringify(query)} />`;
 }

@@ -14,7 +14,9 @@ async function readWorkers(_, signal) {
   const busy = boards.filter((board) => board.claimed).sort((one, other) => other.claimed - one.claimed);
   const pages = await Promise.all(busy.slice(0, mostBoards).map(({ board }) =>
     get(`${boardPath(board)}/jobs?state=CLAIMED&limit=${mostClaims}&fresh=false`, signal)));
-  const claims = Map.groupBy(pages.flatMap((page) => page.jobs), (job) => job.owner);
+  // The longest running first, so that one that hangs is among those shown.
+  const began = (job) => Date.parse(job.claimed_on) || 0;
+  const claims = Map.groupBy(pages.flatMap((page) => page.jobs).sort((one, other) => began(one) - began(other)), (job) => job.owner);
   const announced = Map.groupBy(entities, (entity) => entity.name);
   const silence = new Map(sessions.map((session) => [session.session, session.silent_ms]));
   return unique([...claims.keys(), ...announced.keys()]).map((name) => {
@@ -39,7 +41,8 @@ const columns = [
   ['Boards', ({ name, boards }) => boards.map((board, index) => html`
     ${index > 0 && ', '}<a href=${boardLink(board, `owner=${JSON.stringify(name)}`)}>${board}</a>`), 'wraps'],
   ['Jobs', ({ jobs }) => html`
-    ${jobs.slice(0, shownJobs).map((job) => html`<span class="owned"><${JobName} job=${job} /></span>`)}
+    ${jobs.slice(0, shownJobs).map((job) => html`<span class="owned"><${JobName} job=${job} />${job.claimed_on && html`
+      <span class="next muted"> for <${Age} at=${job.claimed_on} /></span>`}</span>`)}
     ${jobs.length > shownJobs && html`<span class="muted">and ${count(jobs.length - shownJobs)} more</span>`}`, 'wraps'],
   ['Last seen', ({ heard }) => html`<${Age} at=${heard} />`, 'number'],
   ['Lease ends in', ({ lease, jobs }) => (lease ? html`<${Age} at=${lease} ahead />` : jobs.length > 0 && 'with its session'), 'number'],
