@@ -45,8 +45,8 @@ class SearchTests(ConsoleCase):
         eventually("the page refreshes twice", lambda: self.gate("others") >= before + 2)
 
     def stack_hay(self, board: str) -> None:
-        for start in range(0, HAY, 5000):
-            jobs = [{"name": "hay", "details": {"order": number}} for number in range(start, start + 5000)]
+        for start in range(0, HAY, 1000):
+            jobs = [{"name": "hay", "details": {"order": number}} for number in range(start, start + 1000)]
             self.cluster.post(f"v1/boards/{board}/jobs", jobs)
 
     def test_a_search_shows_matches_as_it_goes_and_can_be_stopped_continued_and_left(self) -> None:
