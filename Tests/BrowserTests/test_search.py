@@ -99,7 +99,8 @@ class SearchTests(ConsoleCase):
         self.browser.execute_script("gate.allowed = 1000")
         self.find(".search", "Search finished")
         self.expect(".job", ["on-all-a", "on-all-b"])
-        self.assertEqual(len(self.texts("footer .command")), 1)
+        self.paste(self.pipe())
+        self.assertEqual([job["state"] for board in ["all-a", "all-b"] for job in self.jobs(board)], ["TRASHED"] * 2)
 
     def test_no_match_leads_to_the_archive_where_a_match_shows_its_details(self) -> None:
         self.post("past", details={"order": 1})
@@ -108,6 +109,9 @@ class SearchTests(ConsoleCase):
         self.search("past", "details.order=4711")
         self.find(".empty", "No job matches")
         self.look("search-no-match")
+        self.press(".tabs a", "All")
+        self.find(".search", "The details of 2 jobs couldn't be read. Complete jobs have theirs only in the archive.")
+        self.look("search-unreadable")
         self.press(".empty a", "Search the archive")
         self.expect(".job", ["order-4711"])
         self.expect("td.arguments", ["order=4711"])
@@ -119,7 +123,7 @@ class SearchTests(ConsoleCase):
         self.expect(".job", [])
 
     def pipe(self) -> str:
-        return self.find("footer .command", " -o id | jobboard ").text
+        return self.find("footer .command", " | jobboard ").text
 
     def test_matches_are_changed_by_selection_or_by_the_pipe_but_not_in_bulk(self) -> None:
         for name in ["one", "two", "three", "other"]:

@@ -79,10 +79,12 @@ function commandOf({ page, rest, query: { board, filter, from, job, pattern, nam
 function Pipe({ page, query: { board, filter, only, stored } }) {
   const state = stateOf(filter) ?? '';
   const verb = state === 'TRASHED' ? 'restore' : !/TRASHED|COMPLETE/.test(state) && 'cancel';
-  // It works on one board, and would take more jobs than the tabs with `only` show.
-  if (page !== 'jobs' || !searchesDetails(filter) || !verb || board === allBoards || only || stored) return null;
+  // It would take more jobs than the tabs with `only` show.
+  if (page !== 'jobs' || !searchesDetails(filter) || !verb || only || stored) return null;
+  // Lines of JSON name each job's board.
+  const [from, format, to] = board === allBoards ? [{ 'all-boards': true }, 'jsonl', {}] : [{ board }, 'id', { board }];
   return html`<span class="muted">To ${verb} every match</span>
-    <${Command} text="${commandLine(['list', filter], { board })} -o id | ${commandLine([verb], { board })} -" />`;
+    <${Command} text="${commandLine(['list', filter], from)} -o ${format} | ${commandLine([verb], to)} -" />`;
 }
 
 /** Single keys, unless something is being typed. None of them changes a job. */

@@ -111,7 +111,8 @@ const phases = {
   over: ['Search finished', 'Search again'],
 };
 
-function Status({ search: { phase, jobs, boards, scanned, total, unreadable, stop, resume }, isAll }) {
+function Status({ search: { phase, jobs, boards, scanned, total, unreadable, stop, resume }, query }) {
+  const isAll = query.board === allBoards;
   const [name, label] = phases[phase];
   // Jobs come and go during a search.
   const hasTotal = phase !== 'over' && total >= Math.max(1, scanned);
@@ -123,6 +124,8 @@ function Status({ search: { phase, jobs, boards, scanned, total, unreadable, sto
           ${plural(jobs.length, 'match', 'matches')} in ${hasTotal ? `${count(scanned)} of ${plural(total, 'job')}` : plural(scanned, 'job')} examined${
             isAll && boards?.length > 0 && `; at board ${boards[0]}${boards.length > 1 ? `, with ${count(boards.length - 1)} more to go` : ''}`}.
           ${unreadable > 0 && html`${' '}<span class="late">The details of ${plural(unreadable, 'job')} couldn't be read.</span>`}
+          ${unreadable > 0 && /COMPLETE/.test(stateOf(query.filter)) && html`
+            ${' '}Complete jobs have theirs only in <a href=${archiveLink(query)}>the archive</a>.`}
         </p>
       </div>
       <button onClick=${phase === 'running' ? stop : resume}>${label}</button>
@@ -148,7 +151,7 @@ export function Search({ query, pauses, recount }) {
   // The filter itself is wrong, so there is nothing to go on with.
   if (error?.code === 'invalid_argument' && !search.scanned) return html`<${Problem} error=${error} />`;
   return html`
-    <${Status} search=${search} isAll=${query.board === allBoards} />
+    <${Status} search=${search} query=${query} />
     ${error && html`<${Problem} error=${error} />`}
     <${Rows} jobs=${jobs} lost=${search.lost_ranges} query=${query} changed=${changed}
       empty=${phase === 'over' && html`<${NoMatch} query=${query} />`}>
