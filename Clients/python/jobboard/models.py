@@ -165,7 +165,8 @@ class Job(Model):
     schedule: str | None
     scheduled_for: datetime | None = field(metadata=_TIME)
     max_run: float | None = field(default=None, metadata=_seconds("max_run_ms"))
-    #: When the current claim reaches `max_run`.
+    #: When the current claim began, from format 6 on; and when it reaches `max_run`.
+    claimed_on: datetime | None = field(default=None, metadata=_TIME)
     run_until: datetime | None = field(default=None, metadata=_TIME)
     checkpoint: Any = None
     #: What it was posted after, also once that has ended.
@@ -225,6 +226,9 @@ class JobPage(Model):
     cursor: str | None
     position: int
     lost_ranges: tuple[LostRange, ...] = field(default=(), metadata=_many(LostRange))
+    #: For a filter on details: how many jobs this page has examined, and how many of those had details that couldn't be read.
+    scanned: int = 0
+    unreadable: int = 0
 
 
 @dataclass(frozen=True, kw_only=True)

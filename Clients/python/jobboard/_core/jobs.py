@@ -159,26 +159,34 @@ def _query_fields(filter: str | None, query: JobQuery) -> dict[str, Any]:
 def page(
     cluster: Cluster, filter: str | None = None, *, limit: int = 1000, cursor: str | None = None, **query: Unpack[JobQuery]
 ) -> Call[JobPage]:
-    """One page of `jobs`. It can be short or empty even if more follow."""
+    """One page of `jobs`. It can be short or empty even if more follow.
+
+    With a filter on details, `scanned` counts the jobs that it has examined, and `unreadable` those whose details it couldn't.
+    """
     answer = yield from calls.get(cluster, f"{cluster.path}/jobs", limit=limit, cursor=cursor, **_query_fields(filter, query))
     return JobPage.from_json(answer)
 
 
 def jobs(cluster: Cluster, filter: str | None = None, **query: Unpack[JobQuery]) -> Stream[Job]:
-    """The board's jobs, by priority and then posting order. `filter` is like "name^=re failures>=3".
+    """The board's jobs, by priority and then posting order. `filter` is like "name^=re failures>=3" or "details.order=4711".
+
+    A filter on details reads every job that meets the other conditions. It logs a warning if some details can't be read.
 
     With `stored=True`, it logs a warning when it skips a lost part of the archive; `page` returns those in `lost_ranges`.
     """
-    fields = {"limit": 1000} | _query_fields(filter, query)
+    fields = _query_fields(filter, query)
+    yield from follow(lambda cursor: _search(cluster, fields, cursor), "jobs", Job)
 
-    def read(cursor: str | None) -> Call[Any]:
-        answer = yield from calls.get(cluster, f"{cluster.path}/jobs", cursor=cursor, **fields)
-        if lost := answer.get("lost_ranges"):
-            positions = ", ".join(f"{each['first']} to {each['last']}" for each in lost)
-            calls.log.warning("some finished jobs are lost, and can't be searched: positions %s", positions)
-        return answer
 
-    yield from follow(read, "jobs", Job)
+def _search(cluster: Cluster, fields: dict[str, Any], cursor: str | None) -> Call[Any]:
+    """For a caller that doesn't see the page, and so what that has skipped."""
+    answer = yield from calls.get(cluster, f"{cluster.path}/jobs", cursor=cursor, **{"limit": 1000} | fields)
+    if lost := answer.get("lost_ranges"):
+        positions = ", ".join(f"{each['first']} to {each['last']}" for each in lost)
+        calls.log.warning("some finished jobs are lost, and can't be searched: positions %s", positions)
+    if unreadable := answer.get("unreadable"):
+        calls.log.warning("the search has skipped jobs whose details can't be read: %d", unreadable)
+    return answer
 
 
 def _related(cluster: Cluster, route: str) -> Stream[Job]:
@@ -198,10 +206,19 @@ def dependants(cluster: Cluster, job: JobRef) -> Stream[Job]:
     return _related(cluster, f"{path(cluster, job)}/dependants")
 
 
-def count(cluster: Cluster, state: str | None = None, *, fresh: bool = True) -> Call[int]:
-    """The number of the board's jobs in a state; by default, UNCLAIMED and CLAIMED together."""
-    number: int = (yield from calls.get(cluster, f"{cluster.path}/count", state=values.words(state), fresh=fresh))["count"]
-    return number
+def count(cluster: Cluster, state: str | None = None, *, filter: str | None = None, fresh: bool = True) -> Call[int]:
+    """The number of the board's jobs in a state; by default, UNCLAIMED and CLAIMED together.
+
+    With a `filter`, it counts what `jobs` would give, and takes as long.
+    """
+    if not filter:
+        return int((yield from calls.get(cluster, f"{cluster.path}/count", state=values.words(state), fresh=fresh))["count"])
+    fields, number, cursor = {"filter": filter, "state": values.words(state), "fresh": fresh}, 0, None
+    while True:
+        answer = yield from _search(cluster, fields, cursor)
+        number += len(answer["jobs"])
+        if (cursor := answer["cursor"]) is None:
+            return number
 
 
 def history(cluster: Cluster, job: JobRef, *, any_board: bool = False, limit: int | None = None) -> Call[History]:
