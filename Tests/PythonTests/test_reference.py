@@ -28,6 +28,7 @@ What is said of clusters "before format 4" holds until an upgrade from 0.3.0 is 
 | `Time` | a `datetime` with a time zone, or text like `"2027-01-05T09:00:00Z"` |
 | `JobRef` | a `Job`, `JobHandle`, `Claim` or uuid |
 | `Exceptions` | an exception class, or a list of them |
+| `BackoffFunction` | a [function](#backoff-functions) of a failure's number and its error |
 | `Boards` | a list of names, or a dict of names and weights |
 | `Source` | a path, or a list of jobs or of their JSON values |
 | `MakesJobs` | a task |

@@ -1,4 +1,4 @@
-"""Examples/Subscription, and the loop of approvals in Docs/Python.md."""
+"""Examples/Subscription, and the examples in Docs/Python.md."""
 
 import re
 import shutil
@@ -17,11 +17,31 @@ def test_the_subscriptions_own_test_passes(project):
     assert (status, "1 passed" in output) == (0, True), output
 
 
-def test_a_late_answer_does_not_approve_the_next_action(timed_job_board):
+def example(text, **names):
+    """Runs the block that has this text, and returns its names."""
     blocks = re.findall(r"```python\n(.*?)```", (ROOT / "Docs/Python.md").read_text(), re.DOTALL)
+    exec(next(block for block in blocks if text in block), names)
+    return names
+
+
+def test_the_examples_of_backoffs_keys_payments_and_searches(job_board, direct):
+    app = jobboard.App(strict=True)
+    example("def notify(", app=app)
+    assert [app.tasks[name]._rules.delay(1, OSError()) for name in ("notify", "sync")] == [300, 20]
+    reindex = example("def reindex(", app=app)["reindex"]
+    assert reindex.post(7).uuid == reindex.post(7, full=True).uuid != reindex.post(8).uuid
+    payment = example("def pay(", app=app, transfer=str)["pay"].post(7)
+    job_board.run_until_idle(app)
+    assert payment.result(0) == "7"
+    direct.cancel(shipment := direct.post("ship", {"order": 4711}))
+    direct.post("mail", {"to": "Ada@example.com"})
+    found = example("client.jobs(", client=direct)
+    assert ([job.uuid for job in found["failed"]], found["waiting"]) == ([shipment.uuid], 1)
+
+
+def test_a_late_answer_does_not_approve_the_next_action(timed_job_board):
     app, asked, done = jobboard.App(strict=True), {}, []
-    names = {"app": app, "jobboard": jobboard, "ask": asked.__setitem__, "perform": done.append}
-    exec(next(block for block in blocks if "def review(" in block), names)
+    names = example("def review(", app=app, jobboard=jobboard, ask=asked.__setitem__, perform=done.append)
     handle = names["review"].post(["delete", "deploy", "restart"])
     timed_job_board.advance(app, "25h")
     handle.signal(asked["delete"], True)

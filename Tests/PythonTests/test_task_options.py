@@ -165,7 +165,7 @@ def test_mistakes_with_options_are_reported(direct, caplog):
     for options in {"timeout": 0}, {"backoff": "soon"}, {"retry_on": "OSError"}, {"reject_on": [OSError()]}:
         with pytest.raises(errors.InvalidArgument, match=next(iter(options))):
             app.task(**options)
-    for arguments in (600,), (None,), (1, float("inf")):
+    for arguments in (600, 300), (None,), (1, float("inf")):
         with pytest.raises(errors.InvalidArgument, match="first"):
             jobboard.Backoff(*arguments)
     app.task(name=f"leased-{uuid4()}", lease=1)(lambda: None)

@@ -22,12 +22,12 @@ Note = namedtuple("Note", "uuid event pid")
 #: Its value tells the processes of one test from all others.
 MARKER = "UNRULY_MARKER"
 LEAK_MIB = 100
-_OPTIONS = {"": {}, "timed": {"timeout": 1}, "ample": {"timeout": 20}}
+_OPTIONS = {"": {}, "timed": {"timeout": 1}, "ample": {"timeout": 20}, "once": {"at_most_once": True}}
 _leaked = []
 
 
 def task(function):
-    """Registers it as NAME, NAME.timed and NAME.ample, and each of those also with .isolated."""
+    """Registers it as NAME, NAME.timed, NAME.ample and NAME.once, and each of those also with .isolated."""
     for suffix, options in _OPTIONS.items():
         name = f"{function.__name__}.{suffix}".rstrip(".")
         app.task(name=name, **options)(function)

@@ -24,7 +24,7 @@ from jobboard._handle import JobHandle
 from jobboard._rules import DEFAULT, STRICT, Rules, RunOptions, TaskOptions, checked, warn_once, with_hook
 from jobboard._task import TaskSchedule as TaskSchedule
 from jobboard._task import current_trace
-from jobboard._tasks import signatures
+from jobboard._tasks import keys, signatures
 from jobboard._tasks.arguments import bind_details, by_name
 from jobboard._tasks.definitions import redefine
 from jobboard._tasks.post_hooks import apply_hooks
@@ -233,6 +233,8 @@ class App:
         job._is_diverted = board is not None and name in self.tasks and self.tasks[name].board != board
         job._time_limit_ms, job._home = values.milliseconds(rules.max_run, "timeout"), self._board or ""
         job._has_default_trace = not is_chosen and options.get("traceparent", trace) == trace
+        if "key" in options and name in self.tasks:
+            job._has_task_key = options["key"] == self.tasks[name]._options.get("key")
         undo = options.get("on_trash")
         if isinstance(undo, NewJob) and undo._board is not None and undo._board != (own := job._board or self.client.board):
             warn_once(f"as on_trash of {name}, {undo.fields['name']} runs on the board {own}, not on {undo._board}")
@@ -292,7 +294,7 @@ class Task(Generic[_P, _R]):
         other = copy.copy(self)
         other._orders = self._orders
         other.board = self.board if board is None else board_name(board)
-        other._options = self._options | checked(self.name, options)
+        other._options = self._options | checked(self.name, options, self._signature)
         return other
 
     def job(self, /, *args: _P.args, **kwargs: _P.kwargs) -> NewJob:
@@ -306,6 +308,8 @@ class Task(Generic[_P, _R]):
             options = with_hook(self._options, (), details)
         except (InvalidArgument, TypeError) as error:
             raise (TypeError if isinstance(error, TypeError) else InvalidArgument)(f"{self.name}(): {error}") from None
+        if "key" in options:
+            options = keys.with_key(self.name, options, self._signature, (), details)
         return self.app._new_job(self.name, self.board, plain, options, self._rules)._having(old_forms)
 
     @functools.cached_property

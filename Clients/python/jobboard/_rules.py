@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import functools
+import inspect
 import math
 import random
 import time
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, TypedDict, cast
 
@@ -16,6 +17,7 @@ from jobboard._core.posts import JobOptions, NewJob, option_fields
 from jobboard._core.requests import is_proxy_limit
 from jobboard._core.values import Duration
 from jobboard._replay.final_errors import FINAL, with_members
+from jobboard._tasks import keys, signatures
 from jobboard.errors import InvalidArgument, JobboardError
 from jobboard.models import Claim, Job
 
@@ -27,18 +29,28 @@ _QUIET = 10
 _quiet_until: dict[tuple[str, str, str], float] = {}
 
 
+class _Usual(float):
+    """Tells the default from the same number that the user has given."""
+
+
+_USUAL_LONGEST = _Usual(300)
+
+
 @dataclass(frozen=True)
 class Backoff:
     """The delay after a failure. It doubles with each one, and is shortened by up to 25 % at random.
 
     `first`: the delay after the first failure.
-    `longest`: where the doubling ends.
+    `longest`: where the doubling ends. Default: 300 s, or `first` if that is longer.
     """
 
     first: Duration = 1
-    longest: Duration = 300
+    longest: Duration = _USUAL_LONGEST
 
     def __post_init__(self) -> None:
+        if self.longest is _USUAL_LONGEST:
+            is_short = values.seconds(self.first, "first") <= _USUAL_LONGEST
+            object.__setattr__(self, "longest", int(_USUAL_LONGEST) if is_short else self.first)
         if not values.seconds(self.first, "first") <= values.seconds(self.longest, "longest") < math.inf:
             raise InvalidArgument(f"a backoff's longest delay must be finite, and at least its first; got {self!r}")
 
@@ -48,12 +60,37 @@ class Backoff:
         return min(doubled, values.seconds(self.longest, "longest")) * random.uniform(0.75, 1)
 
 
+#: Gets the number of the failure, from 1, and its error.
+BackoffFunction = Callable[[int, BaseException], Duration]
+
+
+def _delay_seconds(given: Duration) -> float:
+    if (seconds := values.seconds(given, "backoff")) > _LONGEST_RUN:
+        raise InvalidArgument(f"backoff must be less than 95 years; got {given!r}")
+    return seconds
+
+
+def _backoff(given: Any) -> Backoff | float | tuple[float, ...] | BackoffFunction:
+    if isinstance(given, Backoff):
+        return given
+    if isinstance(given, Sequence) and not isinstance(given, str | bytes):
+        if not given:
+            raise InvalidArgument("a backoff's list needs at least one duration")
+        return tuple(map(_delay_seconds, given))
+    if not callable(given):
+        return (values.milliseconds(given, "backoff") or 0) / 1000
+    if given is Backoff or inspect.iscoroutinefunction(given) or not signatures.accepts(given, 1, None):
+        raise InvalidArgument(f"a backoff's function must be a plain one of the failure's number and the error; got {given!r}")
+    return cast(BackoffFunction, given)
+
+
 class RunOptions(TypedDict, total=False):
     """None is the same as omitting an option."""
 
     timeout: Duration | None
     isolated: bool | None
-    backoff: Backoff | Duration | None
+    at_most_once: bool | None
+    backoff: Backoff | Duration | Sequence[Duration] | BackoffFunction | None
     retry_on: Exceptions | None
     reject_on: Exceptions | None
     convert: bool | None
@@ -66,11 +103,29 @@ class TaskOptions(JobOptions, RunOptions, total=False):
     `timeout`: how long each step, and the code between two, may take before that is a failure. Without `strict`, it limits the
       whole run, and also sets a slightly longer `max_run`.
     `isolated`: run each job alone in a process, which can be interrupted at once. Default: False.
-    `backoff`: the delay after a failure; a duration is used as it is. Default: the board's backoff.
+    `at_most_once`: never start a job again by itself; one that fails or is interrupted goes to the trash. Default: False.
+    `backoff`: the delay after a failure. A duration is used as it is, and so are those of a list, whose last one repeats.
+      Default: the board's backoff.
     `retry_on`: the only exceptions that are retried; others trash the job. A timeout is retried regardless. Default: all.
     `reject_on`: exceptions that trash the job, even if `retry_on` has them. Both look inside exception groups.
     `convert`: convert the arguments and the result by their annotations, with pydantic. Default: the app's.
     `strict`: follow the rules of strict apps, which need format 6. Default: the app's.
+
+    At most once:
+    - It needs format 6. Until then, the worker logs an error, and returns such jobs for 10 s without starting them.
+    - Just before the middleware and the task, the worker tells the cluster that this claim is the job's last. That takes a
+      request. If the worker dies right after it, the job is trashed without having run.
+    - An exception, `Retry`, a timeout, and details that don't fit trash the job. So does any other end of the claim, with a
+      reason that starts with "outcome unknown: ". A restore lets the job start once more, and keeps its steps.
+    - Steps get one attempt, and go on while a stopping worker has grace. Waits, calls and `continue_with` raise
+      `InvalidArgument`, as do the options `backoff`, `retry_on` and `attempts`.
+    - If the result's follow-ups are refused for now, the worker saves the outcome, keeps the claim, and tries again for up to an
+      hour. Then, or when it stops or nears `max_run`, it trashes the job. A restore submits the saved outcome without a run.
+
+    Backoff functions:
+    - The function gets the number of the failure, from 1, and the exception. After a timeout that is a `TimeoutError`, and after
+      a crash a `JobFailed`. It must return a duration at once, since the worker may wait for it.
+    - If it raises or returns anything else, the worker logs that and uses the board's backoff.
 
     Type conversion:
     - With `convert`, the names in annotations must exist at the top level of the task's module at run time. A parameter without
@@ -114,34 +169,48 @@ class TaskOptions(JobOptions, RunOptions, total=False):
 class Rules:
     timeout: float | None = None
     isolated: bool = False
-    backoff: Backoff | float | None = None
+    backoff: Backoff | float | tuple[float, ...] | BackoffFunction | None = None
     retry_on: tuple[type[BaseException], ...] | None = None
     reject_on: tuple[type[BaseException], ...] = ()
     convert: bool = False
-    #: Left out of the text, which is part of the released signature of `Task`.
+    #: These are left out of the text, which is part of the released signature of `Task`.
     strict: bool = field(default=False, repr=False)
+    at_most_once: bool = field(default=False, repr=False)
 
     @staticmethod
     def take(options: dict[str, Any], convert: bool = False, strict: bool = False) -> Rules:
         """Checks the `RunOptions` among the options, and removes them."""
-        timeout, isolated, backoff, retry_on, reject_on, *flags = (options.pop(key, None) for key in RunOptions.__annotations__)
+        given = (options.pop(key, None) for key in RunOptions.__annotations__)
+        timeout, isolated, at_most_once, backoff, retry_on, reject_on, *flags = given
+        if at_most_once and (backoff is not None or retry_on is not None):
+            raise InvalidArgument("a task with at_most_once is never retried, so it can't have backoff or retry_on")
         if timeout is not None and not 0 < (timeout := values.seconds(timeout, "timeout")) < math.inf:
             raise InvalidArgument("timeout must be above 0 and finite; omit it for no limit")
-        if backoff is not None and not isinstance(backoff, Backoff):
-            backoff = (values.milliseconds(backoff, "backoff") or 0) / 1000
+        backoff = None if backoff is None else _backoff(backoff)
         retried = None if retry_on is None else classes(retry_on, "retry_on")
         rejected = () if reject_on is None else classes(reject_on, "reject_on")
         convert, strict = (usual if own is None else bool(own) for own, usual in zip(flags, (convert, strict), strict=True))
-        return Rules(timeout, bool(isolated), backoff, retried, rejected, convert, strict)
+        return Rules(timeout, bool(isolated), backoff, retried, rejected, convert, strict, bool(at_most_once))
 
     @property
     def max_run(self) -> float | None:
         """The cluster's limit. The worker's comes first, since it knows the stack; the margin is for starting a process."""
         return None if self.timeout is None or self.strict else min(1.05 * self.timeout + 15, _LONGEST_RUN)
 
-    def delay(self, failures: int) -> float | None:
-        """None leaves it to the board."""
-        return self.backoff.delay(failures) if isinstance(self.backoff, Backoff) else self.backoff
+    def delay(self, failures: int, error: BaseException) -> float | None:
+        """After an error that had this many failures before it. None leaves it to the board."""
+        if isinstance(backoff := self.backoff, Backoff):
+            return backoff.delay(failures)
+        if isinstance(backoff, tuple):
+            return backoff[min(failures, len(backoff) - 1)]
+        if not callable(backoff):
+            return backoff
+        try:
+            return _delay_seconds(backoff(failures + 1, error))
+        except BaseException:
+            # Even after `sys.exit`, the job's own failure must be reported.
+            log.exception("a backoff's function has failed, so the board's backoff applies")
+            return None
 
     def rejects(self, error: BaseException) -> bool:
         errors = list(with_members(error))
@@ -166,7 +235,7 @@ class StepOptions(TypedDict, total=False):
     """
 
     attempts: int | None
-    backoff: Backoff | Duration | None
+    backoff: Backoff | Duration | Sequence[Duration] | BackoffFunction | None
     timeout: Duration | None
     reject_on: Exceptions | None
 
@@ -178,13 +247,18 @@ def classes(given: Exceptions, what: str) -> tuple[type[BaseException], ...]:
     return classes
 
 
-def checked(name: str, options: JobOptions) -> JobOptions:
-    """Job options that can be kept, and used for many jobs."""
+def checked(name: str, options: JobOptions, signature: inspect.Signature | None = None) -> JobOptions:
+    """Job options that can be kept, and used for many jobs. `signature`: the task's."""
     for option in options:
         if option in RunOptions.__annotations__:
             advice = "; max_run limits a single job" if option == "timeout" else ""
             raise TypeError(f"{option} holds for all jobs of a task, so set it where {name} is defined{advice}")
-    fields = option_fields({**options, "on_trash": None} if hasattr(options.get("on_trash"), "job") else options)
+    plain: JobOptions = {**options, "on_trash": None} if hasattr(options.get("on_trash"), "job") else options
+    if "key" in options and callable(key := options["key"]):
+        plain = {**plain, "key": None}
+        if signature is not None:
+            keys.check(name, key, signature)
+    fields = option_fields(plain)
     if "lease_ms" in fields:
         warn_once(f"{name}: lease has no effect on Python workers; timeout limits a run, and --ttl how long a dead one holds it")
     # These may have come from an iterator.

@@ -18,18 +18,21 @@ if TYPE_CHECKING:
     from typing_extensions import Unpack
 
 Boards = Mapping[str, int] | Iterable[str]
+_IS_LAST = "_is_last_claim"
 
 
 class Wanted(TypedDict, total=False):
     """Which jobs to claim. `boards` has names, or maps them to weights; the default is the client's board.
 
-    `names` takes the place of `name`, for the jobs of any of up to 1,024. It needs format 5.
+    `names` takes the place of `name`, for the jobs of any of up to 1,024. It needs format 5. With `in_order`, a claim takes from
+    the first of the `boards` that has a ready job, and fills up from the later ones.
     """
 
     name: str | None
     names: Iterable[str] | None
     priorities: Iterable[str] | None
     boards: Boards | None
+    in_order: bool | None
 
 
 class Claimed(NamedTuple):
@@ -38,11 +41,19 @@ class Claimed(NamedTuple):
     is_in_doubt: bool
 
 
+def ordered(boards: Boards | None) -> list[str]:
+    if boards is None or isinstance(boards, Mapping | set | frozenset):
+        raise InvalidArgument("in_order needs a list of boards, the most urgent first, and no weights")
+    return list(dict.fromkeys(values.strings(boards)))
+
+
 def wanted_fields(count: int, wanted: Wanted) -> dict[str, Any]:
     fields: dict[str, Any] = {**wanted, "count": count, "priorities": values.words(wanted.get("priorities"))}
     if (names := wanted.get("names")) is not None:
         fields["names"] = values.strings(names)
-    if (boards := wanted.get("boards")) is not None:
+    if "in_order" in fields and fields.pop("in_order"):
+        fields |= {"in_order": True, "boards": [{"board": board} for board in ordered(wanted.get("boards"))]}
+    elif (boards := wanted.get("boards")) is not None:
         weights = boards if isinstance(boards, Mapping) else dict.fromkeys(values.strings(boards), 1)
         fields["boards"] = [{"board": board, "weight": weight} for board, weight in weights.items()]
     return fields
@@ -134,6 +145,20 @@ def store(cluster: Cluster, claim: Claim | Job, lease: Duration | None, progress
     operation = {"action": "extend", **jobs.identity(cluster, claim), **fields, "return": "job"}
     answer = yield from exchange.send(cluster, request, values.encode_object(operation, request.encoded), is_fenced=True)
     return Job.from_json(answer.get("job", answer))
+
+
+def make_last(cluster: Cluster, job: Job) -> Call[None]:
+    """From now on, the job goes to the trash unless this claim consumes it."""
+    fields = {**credential(job), "at_most_once": True}
+    request = Request("POST", f"{jobs.path(cluster, job)}/extend", fields)
+    operation = values.encode_object({"action": "extend", **jobs.identity(cluster, job), **fields})
+    yield from exchange.send(cluster, request, operation, is_fenced=True)
+    # Of a run, only the job reaches an isolated process and the report.
+    vars(job)[_IS_LAST] = True
+
+
+def is_last(claim: Claim | Job) -> bool:
+    return _IS_LAST in vars(claim)
 
 
 def explain_claim(

@@ -18,7 +18,7 @@ _RECHECK = 60
 _NO_JOB = "ffffffff-ffff-4fff-bfff-ffffffffffff"
 
 
-def _is_refused(error: JobboardError, key: str) -> bool:
+def is_refused(error: JobboardError, key: str) -> bool:
     """A node of 0.2.0 doesn't know the key; a later one does, but its cluster may not be finalized."""
     return isinstance(error, Unsupported) or (isinstance(error, InvalidArgument) and str(error.details.get("key")).endswith(key))
 
@@ -58,7 +58,7 @@ def with_time_limits(cluster: Cluster, send: Callable[[bool], Call[T]]) -> Call[
     try:
         return (yield from send(True))
     except JobboardError as error:
-        if not _is_refused(error, "max_run_ms") or error.outcome != "not_applied":
+        if not is_refused(error, "max_run_ms") or error.outcome != "not_applied":
             raise
     answer = yield from send(False)
     cluster.nodes.lack_format_3_until = time.monotonic() + _RECHECK
@@ -78,7 +78,7 @@ def has_format_3(cluster: Cluster, job: Claim | Job, *, fresh: bool = False) -> 
         except NotFound:
             nodes.lack_format_3_until = -math.inf
         except JobboardError as error:
-            if not _is_refused(error, "checkpoint"):
+            if not is_refused(error, "checkpoint"):
                 raise
             nodes.lack_format_3_until = time.monotonic() + _RECHECK
     return nodes.lack_format_3_until == -math.inf

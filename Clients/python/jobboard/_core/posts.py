@@ -44,7 +44,8 @@ class JobOptions(TypedDict, total=False):
       step; otherwise no limit.
     `max_lost_claims`: the job is trashed after this many expired leases or sessions; 0 for no limit. Default: 16.
     `tags`: up to 8 labels, for filters.
-    `key`: prevents duplicates, since only one job can hold a key at a time.
+    `key`: prevents duplicates, since only one job can hold a key at a time. For a task, it can be a function that gets all of
+      the task's arguments by name, with their defaults, and returns the key, or None or "" for no key.
     `key_until`: when the key becomes free. Default: "ended".
     `key_for`: how long after the post the key becomes free; instead of `key_until`.
     `on_conflict`: what the post does if another job holds the key. Default: "same", which returns that job.
@@ -56,7 +57,7 @@ class JobOptions(TypedDict, total=False):
     `after_group`: a group that must have no unclaimed or claimed jobs first.
     `after_failed`: what happens to the job if a dependency is trashed. Default: "trash".
     `on_trash`: a job that the cluster posts to the same board if this one is trashed, with up to 256 KiB of details. A task
-      can name another task, which is then called with the same arguments.
+      can name another task, which is then called with the same arguments. It can't have a key; `using(key=None)` removes one.
     """
 
     uuid: str | UUID | None
@@ -69,7 +70,7 @@ class JobOptions(TypedDict, total=False):
     max_failures: int | None
     max_lost_claims: int | None
     tags: Iterable[str] | None
-    key: str | None
+    key: str | Callable[..., str | None] | None
     key_until: Literal["claimed", "ended"] | values.Time | None
     key_for: Duration | None
     on_conflict: Literal["same", "refuse", "replace", "extend_delay"] | None
@@ -144,8 +145,8 @@ class NewJob:
 
     #: Set for the job of a task that has its own board.
     _board: str | None = None
-    #: That board is from a task's `using`.
-    _is_diverted = False
+    #: That board is from a task's `using`; and its key is the constant one of the task's definition.
+    _is_diverted = _has_task_key = False
     #: Set for the job of any task: its app's board, or "" for the default.
     _home: str | None = None
     #: The `max_run` that follows from a task's `timeout`, for a cluster that has time limits.
@@ -332,8 +333,11 @@ def _post_related(cluster: Cluster, jobs: list[NewJob], idempotency_key: str | N
     posted = [post_answers.job(cluster.board, *each) for each in zip(answers, details, items, uuids, strict=True)]
     for job, new in zip(posted, jobs, strict=True):
         # A caller that asks for "same", such as an outbox, repeats its posts on purpose.
-        if job.duplicate and job.state == "TRASHED" and new.fields.get("on_conflict") != "same":
-            log.warning("nothing was posted: job %s has this uuid or key, and was cancelled or has failed", job.uuid)
+        if job.duplicate and new.fields.get("on_conflict") != "same":
+            if job.state == "TRASHED":
+                log.warning("nothing was posted: job %s has this uuid or key, and was cancelled or has failed", job.uuid)
+            elif new._has_task_key and job.key and job.details not in (None, values.decode(new._details or b"null")):
+                post_answers.warn_of_constant_key(new.fields["name"])
     return posted
 
 

@@ -11,7 +11,7 @@ from typing import Any, NoReturn, ParamSpec, Protocol, TypeVar
 
 from jobboard._client import Client, Session
 from jobboard._context import Retry
-from jobboard._core import calls
+from jobboard._core import calls, claims
 from jobboard._core.default_limit import counted_failures
 from jobboard._core.posts import NewJob
 from jobboard._replay.final_errors import FinalErrors
@@ -124,10 +124,12 @@ class RunState:
 
     @property
     def is_last_attempt(self) -> bool:
-        return bool(self.max_failures and self.failures + 1 >= self.max_failures)
+        return claims.is_last(self.job) or bool(self.max_failures and self.failures + 1 >= self.max_failures)
 
     def fate(self) -> str:
         """For the log: what becomes of the job if this run fails."""
+        if claims.is_last(self.job):
+            return "goes to the trash (at_most_once)"
         count = f"failure {self.failures + 1}" + (f" of {self.max_failures}" if self.max_failures else "")
         if self.is_last_attempt:
             return f"goes to the trash ({count})"
@@ -146,8 +148,8 @@ class RunState:
         raise Suspended from None
 
     def check_stop(self) -> None:
-        """Before a strict run's new step."""
-        if not (self.is_suspending or self.has_failed) and self.is_stopping():
+        """Before a strict run's new step. One that no other may follow goes on for as long as it can."""
+        if not (self.is_suspending or self.has_failed) and self.is_stopping() and not self.rules.at_most_once:
             self.is_leaving = self.is_suspending = True
         if self.is_suspending:
             raise Suspended
@@ -205,7 +207,7 @@ class RunState:
 
     def leave_to_another(self, problem: str) -> None:
         """During a deployment, another worker may have the code that the values were written for."""
-        if self.checkpoint.misfits < _MAX_DELAYS:
+        if self.checkpoint.misfits < _MAX_DELAYS and not self.rules.at_most_once:
             self.misfit = problem
             text = "%s; job %s is delayed by %d s, for a worker with other code"
             calls.log.warning(text, problem, self.job.uuid, UNKNOWN_DELAY)

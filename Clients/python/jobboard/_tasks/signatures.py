@@ -27,3 +27,16 @@ if sys.version_info >= (3, 14):
 
 else:
     for_binding = for_converting = inspect.signature
+
+
+def accepts(function: Callable[..., Any], /, *args: Any, **kwargs: Any) -> bool:
+    """Whether it can be called with these. One that has no signature, or a decorator's, may be."""
+    try:
+        signature = for_binding(function)
+    except (TypeError, ValueError):
+        return True
+    try:
+        signature.bind(*args, **kwargs)
+    except TypeError:
+        return hasattr(function, "__wrapped__")
+    return True

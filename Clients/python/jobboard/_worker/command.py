@@ -70,6 +70,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     add = parser.add_argument
     serves = "a board to serve; can be repeated. Higher weights go first more often (default: those of the app and its tasks)"
     add("--board", action="extend", type=_boards, metavar="BOARD[:WEIGHT]", help=serves)
+    add("--in-order", action="store_true", help="take jobs from a --board only while the earlier ones have none ready")
     add("--concurrency", type=int, default=8, metavar="N", help="tasks at a time in each process (default: 8)")
     ahead = "jobs to claim beyond those (default: some while tasks are very short)"
     add("--prefetch", type=int, default=UNSET, metavar="N", help=ahead)
@@ -170,7 +171,8 @@ def work(
         return 0
     worker = Worker(
         app,
-        _weights(options.board) if options.board else None,
+        _in_order(options) if options.in_order else _weights(options.board) if options.board else None,
+        in_order=options.in_order,
         concurrency=options.concurrency,
         prefetch=options.prefetch,
         who=options.who,
@@ -193,6 +195,12 @@ def work(
             raise InvalidArgument("--max-jobs-per-process and --max-memory need a supervisor, which this worker can't have")
         worker.run()
     return 0
+
+
+def _in_order(options: Namespace) -> list[str]:
+    if not options.board or any(weight != 1 for _, weight in options.board):
+        raise InvalidArgument("--in-order needs boards without weights, the most urgent first, like --board urgent,bulk")
+    return [board for board, _ in options.board]
 
 
 def _weights(boards: list[tuple[str, int]]) -> dict[str, int]:

@@ -9,6 +9,7 @@ from __future__ import annotations
 from typing import Any
 
 from jobboard._client import Client
+from jobboard._core import claims
 from jobboard._core.endings import Abandon, Ending, Trash
 from jobboard._core.requests import is_proxy_limit
 from jobboard._replay.history import STEPS
@@ -57,6 +58,8 @@ def marked(client: Client, ending: Crashed) -> Ending:
     """Stores the mark, and returns what to report."""
     if ending.is_marked:
         return ending
+    if claims.is_last(ending.claim):
+        return Abandon(ending.claim, failure=f"outcome unknown: {ending.cause}")
     try:
         job = client.get(ending.claim)
         count = max(_count(job.checkpoint), _count(job.last_progress))

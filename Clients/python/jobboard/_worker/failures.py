@@ -41,6 +41,9 @@ def _suspension(context: Context, errors: list[BaseException]) -> Ending:
         if isinstance(error, Exception):
             log.warning("%s %s is suspended, although it has raised meanwhile: %s", job.name, job.uuid, summary(error))
     if isinstance(ending := context._workflow.interruption(), HoldJob):
+        if context._state.rules.at_most_once:
+            log.error("%s %s goes to the trash, since at_most_once forbids holding it: %s", job.name, job.uuid, ending.reason)
+            return Trash(job, ending.reason)
         log.warning("%s %s is held: %s", job.name, job.uuid, ending.reason)
     else:
         log.debug("%s %s is suspended", job.name, job.uuid)
@@ -57,7 +60,7 @@ def ending_for(context: Context, error: BaseException) -> Ending:
         error = errors[0]
     raised = (error.__cause__ or error) if isinstance(error, Failure) else error
     warn_of_swallowed(context, with_members(raised))
-    if isinstance(error, Retry) and not error.failure:
+    if isinstance(error, Retry) and not (error.failure or state.rules.at_most_once):
         if state.misfit is None or state.count_misfit():
             return Abandon(job, delay=error.delay)
         error = Reject(state.misfit)
@@ -82,6 +85,8 @@ def ending_for(context: Context, error: BaseException) -> Ending:
         text = str(error)
     else:
         text = "".join(traceback.format_exception(type(cause), cause, frames))
+        if retry is not None and state.rules.at_most_once:
+            text += "the task has raised Retry, but at_most_once forbids another run"
         fate = "goes to the trash without a retry" if is_rejected else state.fate()
         if (state.is_lost or state.has_met_loss) and all(isinstance(each, ClaimLost) for each in errors):
             log.warning("%s %s has lost its claim, so this doesn't count as a failure: %s", job.name, job.uuid, errors[0])
@@ -92,4 +97,4 @@ def ending_for(context: Context, error: BaseException) -> Ending:
     if is_rejected:
         return Trash(job, text)
     delay = None if retry is None else retry.delay
-    return Abandon(job, failure=text, delay=state.rules.delay(state.failures) if delay is None else delay)
+    return Abandon(job, failure=text, delay=state.rules.delay(state.failures, cause) if delay is None else delay)

@@ -21,7 +21,7 @@ from jobboard._client import Client, Session
 from jobboard._core.endings import Abandon, Ending
 from jobboard._tasks.deadlines import Deadline
 from jobboard._tasks.run_state import RunState
-from jobboard._worker import processes, stacks
+from jobboard._worker import once, processes, stacks
 from jobboard._worker.actions import WorkerSettings
 from jobboard._worker.channel import Channel
 from jobboard._worker.crashes import Crashed
@@ -33,6 +33,7 @@ from jobboard._workflows.context import Context
 from jobboard._workflows.open_steps import OpenSteps
 from jobboard._workflows.step import current_step
 from jobboard._workflows.strict_step import StrictStep
+from jobboard.errors import JobFailed
 from jobboard.models import Job
 
 if TYPE_CHECKING:
@@ -93,11 +94,14 @@ class Isolation:
                 log.warning("%s %s was in a crash, but runs beside others: %s", run.job.name, run.job.uuid, cause)
                 return None
             run.log_failure(cause)
-            return Abandon(run.job, failure=cause, delay=run.delay)
+            return Abandon(run.job, failure=cause, delay=run.delay(error))
         if cell is None:
             return Abandon(run.job, delay=1, unstarted=True)
         memory = None
         try:
+            if run.rules.at_most_once and (refusal := once.refusal(run.state)) is not None:
+                memory = 0
+                return refusal
             ending, memory = self._converse(cell, run)
             return ending
         finally:
@@ -192,7 +196,7 @@ class Isolation:
             return ending, memory
         except OSError:
             run.log_failure(cause := cell.process.cause())
-            return Crashed(job, cause, is_guilty=True, delay=run.delay), None
+            return Crashed(job, cause, is_guilty=True, delay=run.delay(JobFailed(cause))), None
 
     def _interrupt(self, cell: _Cell, run: Run) -> None:
         """Tells the task to end, and waits until it has: the work ends before its claim does."""
@@ -323,7 +327,7 @@ def serve(app: App, role: Role) -> None:
             run = Run(app, _IsolatedContext(job, app._connection(), channel))
             ending = run.call(loop)
             if run.interrupt is not None:
-                ending = Abandon(job, failure="KeyboardInterrupt", delay=run.delay)
+                ending = Abandon(job, failure="KeyboardInterrupt", delay=run.delay(run.interrupt))
             # The task may have put anything into the job's details, and the worker has its own copy.
             del ending.claim
             answer, run = (ending, processes.memory()), None

@@ -4,13 +4,15 @@ from __future__ import annotations
 
 import random
 from collections.abc import Callable
+from contextlib import suppress
 from datetime import datetime, timedelta, timezone
 from typing import Any
 
 from jobboard._client import Client
-from jobboard._core import calls, default_limit, stored_outcomes, values, workflows
+from jobboard._core import calls, claims, default_limit, stored_outcomes, values, workflows
 from jobboard._core.endings import Abandon, Consume, Ending, Trash
 from jobboard._core.posts import NewJob
+from jobboard._core.requests import is_proxy_limit
 from jobboard._core.steps import NewStep
 from jobboard._core.stored_outcomes import STEP
 from jobboard._core.workflows import Continue, HoldJob, Suspend
@@ -52,7 +54,8 @@ def instead(client: Client, ending: Ending, error: JobboardError, *, has_room: b
     job, is_refused = ending.claim, ending._is_refused_by(error)
     if isinstance(error, ClaimLost | NotFound) and not is_refused:
         if isinstance(ending, Consume):
-            log.warning("job %s finished after its claim had ended, and may run again: %s", job.uuid, error)
+            fate = "so its result is lost" if claims.is_last(job) else "and may run again"
+            log.warning("job %s finished after its claim had ended, %s: %s", job.uuid, fate, error)
         return None
     if isinstance(ending, Suspend | Continue) and is_refused:
         return _unsuspended(ending, error)
@@ -60,6 +63,9 @@ def instead(client: Client, ending: Ending, error: JobboardError, *, has_room: b
         return Abandon(job, delay=_POSTPONEMENT, unstarted=True)
     if not ending._refusals:
         log.error("the cluster refused the outcome of job %s: %s", job.uuid, error)
+    if isinstance(ending, Consume) and claims.is_last(job):
+        may_pass = ending._may_pass_after(error) if is_refused else not is_proxy_limit(error)
+        return _insisted(client, ending, error) if may_pass else _trashed(ending, error)
     if is_refused and isinstance(ending, Consume):
         if ending._may_pass_after(error):
             return _postponed(client, ending, error, has_room)
@@ -98,11 +104,9 @@ def _postponed(client: Client, ending: Consume, error: JobboardError, has_room: 
     postponed = Abandon(ending.claim, failure=f"the cluster refused the outcome, which is kept for the next attempt: {error}")
     if isinstance(ending, _Stored):
         return _delayed_again(client, ending.claim) or postponed
-    # An older worker may pass the follow-ups on to an older node.
-    job, encoded = ending.claim, ending._encoded
-    outcome = {key: values.decode(default_limit.unmarked(value)) for key, value in encoded.items() if value is not None}
+    job, outcome = ending.claim, _outcome(ending)
     try:
-        if ending._refusals or not _succeeds(lambda: client.extend(job, checkpoint={STEPS: {}, OUTCOME: outcome})):
+        if ending._refusals or not _succeeds(lambda: _save_as_checkpoint(client, job, outcome)):
             can_wait = _can_wait(ending)
             # The jobs that fill the quota may need its group's slot, so it waits on the board, also without a failure.
             frees_slot = not ending._refusals and takes_group_slot(client, job)
@@ -121,6 +125,28 @@ def _postponed(client: Client, ending: Consume, error: JobboardError, has_room: 
     return postponed
 
 
+def _insisted(client: Client, ending: Consume, error: JobboardError) -> Ending:
+    """For a job's last claim, which is kept, since no other follows. The outcome is saved for a restore."""
+    job = ending.claim
+    if not ending._refusals:
+        with suppress(*calls.TRANSIENT):
+            outcome = _outcome(ending)
+            if not _succeeds(lambda: _save_as_checkpoint(client, job, outcome)):
+                _succeeds(lambda: _save_as_step(client, job, outcome))
+    until = job.run_until if isinstance(job, Job) else None
+    has_time = until is None or (until - datetime.now(timezone.utc)).total_seconds() > _LONGEST_PAUSE + 2
+    if has_time and not ending._is_last_try and ending._refusals + 1 < _MAX_REFUSALS:
+        ending._refusals += 1
+        return ending
+    log.error("job %s goes to the trash, since its outcome is still refused: %s", job.uuid, error)
+    return _trashed(ending, error)
+
+
+def _outcome(ending: Consume) -> dict[str, Any]:
+    # An older worker may pass the follow-ups on to an older node.
+    return {key: values.decode(default_limit.unmarked(value)) for key, value in ending._encoded.items() if value is not None}
+
+
 def _delayed_again(client: Client, job: Claim | Job) -> Ending | None:
     """An outcome that has left the worker for its group's sake waits on the board for as long as it would have in the worker."""
     if not isinstance(job, Job) or (step := _outcome_step(job)) is None or not takes_group_slot(client, job):
@@ -134,6 +160,10 @@ def _delayed_again(client: Client, job: Claim | Job) -> Ending | None:
 
 def _outcome_step(job: Job) -> Step | None:
     return next((step for step in job.steps if step.name == STEP and step.state == "done"), None)
+
+
+def _save_as_checkpoint(client: Client, job: Claim | Job, outcome: dict[str, object]) -> None:
+    client.extend(job, checkpoint={STEPS: {}, OUTCOME: outcome})
 
 
 def _save_as_step(client: Client, job: Claim | Job, outcome: dict[str, object]) -> None:

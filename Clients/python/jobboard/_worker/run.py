@@ -23,7 +23,7 @@ from jobboard._rules import DEFAULT, warn_once
 from jobboard._tasks import deadlines
 from jobboard._tasks.run_state import UNKNOWN_DELAY, in_thread
 from jobboard._waits import Suspended
-from jobboard._worker import crashes, failures, outcomes, stacks, workflows
+from jobboard._worker import crashes, failures, once, outcomes, stacks, workflows
 from jobboard._worker.logs import log
 from jobboard._workflows.context import Context
 from jobboard.errors import Duplicate, InvalidArgument, NotFound, TooLarge
@@ -93,10 +93,9 @@ class Run:
     def is_unknown(self) -> bool:
         return self._handler is None and self._kept is None and self._error is None
 
-    @property
-    def delay(self) -> float | None:
+    def delay(self, error: BaseException) -> float | None:
         """After a failure."""
-        return self.rules.delay(self.state.failures)
+        return self.rules.delay(self.state.failures, error)
 
     def call(self, loop: Callable[[], Loop]) -> Ending:
         """Runs the handler from a thread."""
@@ -104,6 +103,8 @@ class Run:
             return self._skipped()
         if self.is_async:
             return contextvars.Context().run(loop().wait, self.acall())
+        if self.rules.at_most_once and (refusal := once.refusal(self.state)) is not None:
+            return refusal
         return contextvars.Context().run(self._call, self._handler, loop)
 
     def _call(self, handler: Callable[[], Any], loop: Callable[[], Loop]) -> Ending:
@@ -140,6 +141,8 @@ class Run:
         """Runs a coroutine function. The caller provides a fresh context."""
         if self._handler is None or self.state.is_lost:
             return self._skipped()
+        if self.rules.at_most_once and (refusal := await in_thread(once.refusal, self.state)) is not None:
+            return refusal
         running.set(self.context)
         self.state.begin()
         self.began = time.monotonic()
@@ -233,12 +236,15 @@ class Run:
     def timed_out(self, stack: str) -> Ending:
         if (deadline := self.state.deadline) is not None and deadline.step is not None:
             reason = f"the step {deadline.step!r} has not returned {deadlines.STEP_CLEANUP:g} s after its timeout"
+            if self.rules.at_most_once:
+                self.log_failure(cause := f"{stack}TimeoutError: {reason}")
+                return Abandon(self.job, failure=cause)
             log.error("%s %s is held: %s:\n%s", self.job.name, self.job.uuid, reason, stack.rstrip())
             return HoldJob(self.job, reason)
         cause = f"{stack}{outcomes.timeout_text(self.rules.timeout)}"
         workflows.note_timeout(self.context)
         self.log_failure(cause)
-        return Abandon(self.job, failure=cause, delay=self.delay)
+        return Abandon(self.job, failure=cause, delay=self.delay(TimeoutError(cause)))
 
     def log_failure(self, cause: str) -> None:
         """For a failure that the handler has not raised."""

@@ -112,7 +112,7 @@ class SupervisedProcess:
                     log.error("job %s failed:\n%s", claim.uuid, failure)
                     client.finish([Abandon(claim, failure=failure)])
                 else:
-                    log.warning("job %s was in that process, and will run alone", claim.uuid)
+                    log.warning("job %s was in that process, and will run alone, unless it has at_most_once", claim.uuid)
                     client.finish([crashes.marked(client, crashes.Crashed(claim, verdict.cause, is_guilty=False))])
         self._request(access, "DELETE", 10)
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator, Mapping
 
+from jobboard._core import claims
 from jobboard._core.endings import Abandon, Ending
 from jobboard._worker.actions import Action, Activity, Work, WorkerSettings
 from jobboard._worker.crashes import Crashed
@@ -108,5 +109,6 @@ def _end_of_wind_up(work: Work) -> float:
 
 
 def _suspect(work: Work, cause: str, now: float) -> Action:
-    log.warning("%s %s will run alone: %s", work.job.name, work.job.uuid, cause)
+    fate = "goes to the trash" if claims.is_last(work.job) else "will run alone"
+    log.warning("%s %s %s: %s", work.job.name, work.job.uuid, fate, cause)
     return end(work, Crashed(work.job, cause, is_guilty=False), now)

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any
 
 from jobboard import _integrations
 from jobboard._app import App
-from jobboard._core import calls, exchange_sessions, values
+from jobboard._core import calls, claims, exchange_sessions, formats, values
 from jobboard._core.claims import Boards
 from jobboard._core.endings import Ending
 from jobboard._core.sessions import checked_ttl
@@ -24,6 +24,7 @@ from jobboard._worker.actions import Action, Work, WorkerSettings
 from jobboard._worker.blame import State
 from jobboard._worker.check import Misfit, Source, find_misfits
 from jobboard._worker.core import MAX_CLAIMS, WorkerCore
+from jobboard._worker.errand import Errand
 from jobboard._worker.limits import Limits
 from jobboard._worker.names import listed
 from jobboard._worker.prefetch import UNSET, Unset
@@ -31,7 +32,7 @@ from jobboard._worker.run import Run
 from jobboard._worker.runners import Runners
 from jobboard._worker.turns import Turn
 from jobboard._workflows.context import Context
-from jobboard.errors import InvalidArgument, JobboardError
+from jobboard.errors import InvalidArgument, JobboardError, Unsupported
 from jobboard.models import Job
 
 if TYPE_CHECKING:
@@ -57,6 +58,7 @@ class Worker:
 
     `app`: the app whose tasks it runs.
     `boards`: names, or names with weights. Default: the boards of the app and its tasks.
+    `in_order`: take jobs from a board only while the earlier ones of `boards` have none ready. It doesn't prefetch.
     `concurrency`: handlers at a time, threads and coroutines together.
     `prefetch`: jobs that are claimed beyond the free slots. Default: some while tasks are very short.
     `who`: the owner of its claims. Default: the token's prefix, host name and process id.
@@ -70,6 +72,7 @@ class Worker:
         app: App,
         boards: Boards | None = None,
         *,
+        in_order: bool = False,
         concurrency: int = 8,
         prefetch: int = UNSET,
         who: str | None = None,
@@ -79,10 +82,17 @@ class Worker:
     ) -> None:
         if concurrency < 1 or prefetch < 0 or concurrency + prefetch > MAX_CLAIMS:
             raise InvalidArgument(f"concurrency must be at least 1, prefetch at least 0, and their sum at most {MAX_CLAIMS}")
+        if in_order:
+            if prefetch:
+                raise InvalidArgument("in_order can't be used with prefetch, whose jobs would overtake more urgent ones")
+            boards, prefetch = claims.ordered(boards), 0
         boards = app.boards if boards is None else boards
         self._boards = dict(boards) if isinstance(boards, Mapping) else dict.fromkeys(values.strings(boards), 1)
         if not 1 <= len(self._boards) <= MAX_BOARDS:
             raise InvalidArgument(f"a worker serves 1 to {MAX_BOARDS} boards, not {len(self._boards)}")
+        self._wanted: dict[str, Any] = {"boards": self._boards}
+        if in_order and len(self._boards) > 1:
+            self._wanted = {"boards": list(self._boards), "in_order": True}
         self._app, self._who = app, who or None
         ahead = None if isinstance(prefetch, Unset) else int(prefetch)
         idle = None if until_idle is None else values.seconds(until_idle, "until_idle")
@@ -128,35 +138,6 @@ class Worker:
         return find_misfits(self._app, list(self._boards), jobs)[0]
 
 
-class _Errand:
-    """A thread for one kind of request. The caller holds the lock; a request replaces one that has not begun."""
-
-    def __init__(self, lock: threading.Lock, fail: Callable[[BaseException], None]) -> None:
-        self._changed, self._fail = threading.Condition(lock), fail
-        self._next: tuple[Callable[[], None] | None, float] | None = None
-        threading.Thread(target=self._run, name="jobboard-worker", daemon=True).start()
-
-    def put(self, request: Callable[[], None] | None, delay: float = 0) -> None:
-        """None ends the thread."""
-        self._next = request, delay
-        self._changed.notify()
-
-    def _run(self) -> None:
-        while True:
-            with self._changed:
-                while self._next is None:
-                    self._changed.wait()
-                if self._next[1]:
-                    self._changed.wait(self._next[1])
-                request, self._next = self._next[0], None
-            if request is None:
-                return
-            try:
-                request()
-            except BaseException as error:
-                self._fail(error)
-
-
 class WorkerLoop:
     def __init__(self, worker: Worker) -> None:
         settings, supervision = worker._settings, worker._supervision
@@ -172,7 +153,7 @@ class WorkerLoop:
         self._is_due = threading.Condition(self._lock)
         self._runners = Runners(self._lock, self._finished, supervision)
         self._limits = Limits(self._client, only_rates=settings.prefetch is not None)
-        self._claims, self._reports, self._checks = (_Errand(self._lock, self._fail) for _ in range(3))
+        self._claims, self._reports, self._checks = (Errand(self._lock, self._fail) for _ in range(3))
         self._is_registered = False
 
     def _promise(self) -> None:
@@ -306,8 +287,10 @@ class WorkerLoop:
                 self._register()
             self._promise()
             names = self._names() if self._core.names.in_claim else None
-            jobs = self._session.claim_next(count, wait=wait, boards=self._worker._boards, names=names)
+            jobs = self._session.claim_next(count, wait=wait, names=names, **self._worker._wanted)
         except JobboardError as error:
+            if isinstance(error, InvalidArgument) and formats.is_refused(error, "in_order"):
+                error = Unsupported("in_order needs nodes of 0.6.0 or later; upgrade them, or give the boards weights")
             self._tell(self._core.claim_failed, error, self._is_registered)
         else:
             self._tell(self._core.claimed, self._works(jobs))
@@ -323,7 +306,7 @@ class WorkerLoop:
     def _report(self, endings: list[Ending], count: int) -> None:
         endings = [crashes.marked(self._client, each) if isinstance(each, crashes.Crashed) else each for each in endings]
         names = self._names() if self._core.names.in_report else None
-        finished = self._session.finish(endings, count, boards=self._worker._boards, names=names)
+        finished = self._session.finish(endings, count, names=names, **self._worker._wanted)
         if finished.claim_error is not None:
             with self._lock:
                 self._core.names.explains(finished.claim_error, names is not None, time.monotonic())
@@ -339,6 +322,8 @@ class WorkerLoop:
                 self._session._keep([ending.claim] if isinstance(ending.claim, Job) else [])
             elif (other := outcomes.instead(self._client, ending, error, has_room=room > 0)) is not None:
                 instead.append(other)
+                if isinstance(other.claim, Job) and not ending._is_refused_by(error):
+                    self._session._keep([other.claim])
                 room -= other._refusals == 1
             if isinstance(error, calls.DENIED) and not ending._is_refused_by(error):
                 self._fail(error)

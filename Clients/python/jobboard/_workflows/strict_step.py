@@ -38,6 +38,10 @@ class _Late(TimeoutError):
 _Late.__name__ = _Late.__qualname__ = "TimeoutError"
 
 
+def _cause(error: BaseException) -> BaseException:
+    return error.__cause__ or error.__context__ or error if isinstance(error, Retry) else error
+
+
 class StrictStep(StepCall):
     has_stand_in = False
     _attempts: int | None = None
@@ -60,6 +64,8 @@ class StrictStep(StepCall):
             raise InvalidArgument(f"attempts must be a whole number of at least 1; got {self._attempts!r}")
         if current_step(self._state) is not None and (self._attempts or "backoff" in given):
             raise InvalidArgument(f"the step {self.name!r} is inside another, so set attempts and backoff on that one")
+        if self._state.rules.at_most_once and ((self._attempts or 1) > 1 or "backoff" in given):
+            raise InvalidArgument(f"with at_most_once, the step {self.name!r} gets one attempt; omit attempts and backoff")
         own = Rules.take(dict(given))
         self._rules = dataclasses.replace(self._state.rules, **{name: getattr(own, name) for name in given})
 
@@ -222,8 +228,7 @@ class StrictStep(StepCall):
         return self._end(result)
 
     def _described(self, error: BaseException, limit: int = _ERROR_BYTES) -> dict[str, Any]:
-        cause = error.__cause__ or error.__context__ or error if isinstance(error, Retry) else error
-        return kept_errors.described_strictly(cause, limit)
+        return kept_errors.described_strictly(_cause(error), limit)
 
     def record(self, result: Any) -> None:
         if (error := self.kept) is not None and self._state.is_lost:
@@ -241,6 +246,9 @@ class StrictStep(StepCall):
         if not isinstance(error, Retry | _Late) and (isinstance(error, self.keep_on) or self.rules.rejects(error)):
             log.info("%s %s: the step %r has failed, and is not retried: %r", job.name, job.uuid, self.name, type(error).__name__)
             return True
+        if self.rules.at_most_once and not self.is_nested:
+            log.error("%s %s: the only attempt of the step %r has failed", job.name, job.uuid, self.name, exc_info=error)
+            return True
         if self.is_nested:
             return False
         count = self._journal.replay.attempts.count(self.name) + 1
@@ -252,7 +260,8 @@ class StrictStep(StepCall):
     def _delay(self, error: BaseException) -> values.Duration | None:
         if isinstance(error, Retry) and not (error.delay is None and error.failure):
             return error.delay or 0
-        return 0 if "sleep" in self._state.skipped else self.rules.delay(self._journal.replay.attempts.count(self.name))
+        failures = self._journal.replay.attempts.count(self.name)
+        return 0 if "sleep" in self._state.skipped else self.rules.delay(failures, _cause(error))
 
     def _record_attempt(self, error: BaseException) -> None:
         """At once, so that it counts however the run ends."""

@@ -58,6 +58,10 @@ class Waiting:
         if (step := current_step(self._state)) is not None:
             problem = f"a job can't {what} inside the step {step.name!r}, whose work would be repeated; {what} after"
             raise self._state.finals.mark(InvalidArgument(problem))
+        if self._state.rules.at_most_once:
+            advice = "set it on a task that does only the work that must not repeat, and call that as a child"
+            problem = f"a task with at_most_once can't {what}, which would start it again; {advice}"
+            raise self._state.finals.mark(InvalidArgument(problem))
 
     def check_claim(self, name: str) -> None:
         if (self._state.is_lost or self._state.has_failed) and not self._state.is_suspending:

@@ -20,9 +20,10 @@ from jobboard._core.posts import NewJob
 from jobboard._core.security import Credentials
 from jobboard._guesses import definitions as guess
 from jobboard._rules import DEFAULT, Rules, with_hook
+from jobboard._tasks import keys
 from jobboard._workflows.context import Context
 from jobboard.django import _attempt, records
-from jobboard.django._arguments import converter_of, job_options, options_of, rules_of
+from jobboard.django._arguments import converter_of, job_options, options_of, rules_of, signature_of
 from jobboard.models import Job
 
 #: Django makes a backend for each thread, request and run. Those with one alias share what is registered with them.
@@ -111,7 +112,11 @@ class DjangoApp(App):
         args = list(args)
         old_forms: OldForms = {}
         details = records.details(task, args, kwargs, old_forms)
+        if "key" in options and callable(options["key"]):
+            options = keys.with_key(task.name, options, signature_of(task), args, kwargs)
         job = self._new_job(task.module_path, task.queue_name, details, with_hook(options, args, kwargs), rules)
+        if "key" in options:
+            job._has_task_key = options["key"] == options_of(found).get("key")
         return job._having(old_forms)
 
     def _result_of(self, child: NewJob, plain: Any) -> Any:

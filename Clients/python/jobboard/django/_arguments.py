@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+import inspect
 from collections.abc import Mapping, Sequence
 from typing import Any, Literal, cast
 
@@ -12,6 +13,7 @@ from django.utils.json import normalize_json
 from jobboard._convert import Arguments, Converter, OldForms
 from jobboard._core.posts import JobOptions
 from jobboard._rules import Rules
+from jobboard._tasks import signatures
 from jobboard.errors import InvalidArgument
 
 _converter = functools.lru_cache(maxsize=1024)(Converter)
@@ -37,6 +39,12 @@ def setting(task: Task[..., Any], backend: BaseTaskBackend, name: Literal["conve
 
 def rules_of(task: Task[..., Any], backend: BaseTaskBackend) -> Rules:
     return Rules.take(dict(options_of(task)), bool(setting(task, backend, "convert")))
+
+
+def signature_of(task: Task[..., Any]) -> inspect.Signature:
+    """The parameters that `enqueue` takes."""
+    signature = signatures.for_binding(task.func)
+    return signature.replace(parameters=list(signature.parameters.values())[bool(task.takes_context) :])
 
 
 def converter_of(task: Task[..., Any]) -> Converter | None:

@@ -106,9 +106,8 @@ class Attempt:
 
     def _fail(self, raised: BaseException) -> None:
         """Raises a `Failure` that names the exception's class, unless the run doesn't count as failed."""
-        if isinstance(raised, KeyboardInterrupt) or (isinstance(raised, Retry) and not raised.failure) or self._state.is_lost:
-            return
-        if self._state.is_suspending:
+        is_retried = isinstance(raised, Retry) and not (raised.failure or self._state.rules.at_most_once)
+        if isinstance(raised, KeyboardInterrupt) or is_retried or self._state.is_lost or self._state.is_suspending:
             return
         job, (cause, frames) = self._job, cause_of(raised, globals())
         error = TaskError(
@@ -116,7 +115,7 @@ class Attempt:
             traceback="".join(traceback.format_exception(type(cause), cause, frames)),
         )
         is_rejected = not isinstance(raised, Retry) and self._state.rules.rejects(raised)
-        if is_rejected or 0 < (self._state.max_failures or 0) <= self._state.failures + 1:
+        if is_rejected or self._state.is_last_attempt:
             self._result.errors.append(error)
             self._finish(TaskResultStatus.FAILED)
         else:

@@ -16,8 +16,9 @@ from jobboard._core import values
 from jobboard._core.flow import ScheduleOptions
 from jobboard._core.posts import JobOptions, NewJob
 from jobboard._rules import Rules, RunOptions, checked
+from jobboard._tasks import keys
 from jobboard.django._app import DjangoApp
-from jobboard.django._arguments import job_options
+from jobboard.django._arguments import job_options, signature_of
 
 _P = ParamSpec("_P")
 _R = TypeVar("_R")
@@ -49,6 +50,8 @@ class JobboardTask(_Base[_P, _R]):
             raise InvalidTask(f"a task must be a function; got {func!r}")
         object.__setattr__(self, "options", {**(options or {}), **_checked(func, given, is_definition=True)})
         super().__init__(func=func, **cast(Any, _DEFAULTS | djangos))
+        if "key" in given and callable(given["key"]):
+            keys.check(self.name, given["key"], signature_of(self))
 
     def using(
         self,
@@ -125,9 +128,10 @@ def task(function: Any = None, **options: Any) -> Any:
 
     From Django 6.1 on, Django's own decorator takes the same options, but only with this backend.
 
-    `timeout`, `isolated`, `backoff`, `retry_on`, `reject_on` and `convert` can only be set here. Job options and `on_commit` can
-    also be given to `using`, even for a task from Django's decorator. `priority` is Django's number, and `run_after` replaces
-    `not_before`. With `convert`, a result's `return_value` has the annotated type, while its `args` and `kwargs` stay JSON.
+    `timeout`, `isolated`, `at_most_once`, `backoff`, `retry_on`, `reject_on` and `convert` can only be set here. Job options and
+    `on_commit` can also be given to `using`, even for a task from Django's decorator. `priority` is Django's number, and
+    `run_after` replaces `not_before`. A function for `key` doesn't get the context. With `convert`, a result's `return_value` has
+    the annotated type, while its `args` and `kwargs` stay JSON.
 
     With `on_commit`, a result has its `id` at once, but can't be refreshed before the commit. If the job's `key` turns out to be
     taken, the result takes the `id` of the job that holds it. Outside a transaction, the post is immediate. Only `enqueue`

@@ -1,0 +1,49 @@
+"""Keys that a task computes from its arguments."""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Callable, Iterable, Mapping
+from typing import Any
+
+from jobboard._core.posts import JobOptions
+from jobboard._tasks import signatures
+from jobboard.errors import InvalidArgument
+
+#: The cluster refuses these options without a key.
+_NO_KEY: JobOptions = {"key": None, "key_until": None, "key_for": None, "on_conflict": None, "max_delay": None}
+
+
+def _arguments(bound: inspect.BoundArguments) -> tuple[tuple[Any, ...], dict[str, Any]]:
+    """With the defaults, and by name as the worker passes them. Only a Django task can have parameters that forbid that."""
+    bound.apply_defaults()
+    parameters = bound.signature.parameters
+    if any(each.kind in (each.POSITIONAL_ONLY, each.VAR_POSITIONAL) for each in parameters.values()):
+        return bound.args, bound.kwargs
+    return (), dict(zip(parameters, bound.args, strict=False)) | bound.kwargs
+
+
+def check(name: str, key: Callable[..., Any], signature: inspect.Signature) -> None:
+    """The function must take whatever a post can pass."""
+    if inspect.iscoroutinefunction(key):
+        raise InvalidArgument(f"the key of {name} must be text or a plain function")
+    bound, parameters = signature.bind_partial(), signature.parameters.values()
+    names = [each.name for each in parameters if each.kind not in (each.VAR_POSITIONAL, each.VAR_KEYWORD)]
+    bound.arguments.update(dict.fromkeys(names))
+    args, kwargs = _arguments(bound)
+    # With *args or **kwargs, only a post shows what the arguments are.
+    if len(names) == len(parameters) and not signatures.accepts(key, *args, **kwargs):
+        advice = f"as in lambda {', '.join(names)}: ...; **_ takes those that it doesn't need"
+        raise InvalidArgument(f"the key's function must have the parameters of {name}, {advice}")
+
+
+def with_key(
+    name: str, options: JobOptions, signature: inspect.Signature, args: Iterable[Any], kwargs: Mapping[str, Any]
+) -> JobOptions:
+    """If `key` is a function, replaces it by its value for these arguments."""
+    if not callable(function := options.get("key")):
+        return options
+    args, kwargs = _arguments(signature.bind(*args, **kwargs))
+    if not isinstance(key := function(*args, **kwargs), str | None):
+        raise InvalidArgument(f"the key's function of {name} must return text or None, not {type(key).__name__}")
+    return options | ({"key": key} if key else _NO_KEY)
