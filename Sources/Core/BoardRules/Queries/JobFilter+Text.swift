@@ -8,10 +8,11 @@ extension JobFilter.Term: CustomStringConvertible {
     public var description: String {
         let value =
             switch self {
+            case .details(let condition): condition.infix + Self.quotedIfNecessary(condition.text)
             case .state(let states): JobState.allCases.filter(states.contains).map(\.name).joined(separator: ",")
             case .priority(let priorities): JobPriority.allCases.filter(priorities.contains).map(\.name).joined(separator: ",")
             case .failures(let number), .claims(let number), .position(let number): String(number)
-            case .age(let milliseconds): FilterAge.text(of: milliseconds)
+            case .age(let milliseconds), .running(let milliseconds): FilterAge.text(of: milliseconds)
             case .board(let text), .name(let text), .namePrefix(let text), .owner(let text), .tag(let text), .failure(let text),
                 .key(let text), .group(let text), .schedule(let text), .waitsFor(let text):
                 Self.quotedIfNecessary(text)
@@ -41,8 +42,10 @@ extension JobFilter.Field {
         case .failures: "failures>="
         case .claims: "claims>="
         case .age: "age>="
+        case .running: "running>="
         case .position: "position<="
         case .failure: "failure~"
+        case .details: "details"
         case .key: "key="
         case .group: "group="
         case .schedule: "schedule="

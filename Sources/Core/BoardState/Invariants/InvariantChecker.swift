@@ -66,6 +66,11 @@ package struct InvariantChecker {
             if !job.isReady || job.extras != nil || job.expiryArmed { special.append(slot) }
             try require(job.position <= machine.lastPosition, "\(job.id): bad position")
             try require(job.lastModified >= job.createdOn && job.lastModified <= machine.now, "\(job.id): bad times")
+            if job.hasClaimStart || job.rare?.values.claimedOn != nil {
+                let isInLife = job.claimedOn.map { $0 >= job.createdOn && $0 <= job.lastModified } ?? false
+                try require(
+                    isInLife && job.state == .claimed && machine.format.has(.runningTime), "\(job.id): bad start of its claim")
+            }
             let isClaimed = job.state == .claimed
             // A complete job still names the claim that consumed it, unless it was converted from a version that forgot that.
             let hasOwner = isClaimed || (job.state == .complete && (job.hasOwner || !machine.format.has(.ownerlessResults)))
@@ -73,6 +78,7 @@ package struct InvariantChecker {
             try require(!job.ownerSeesRaces || isClaimed && machine.format.has(.races), "\(job.id) has an impossible owner")
             try require(
                 !job.ownerKnowsStrict || job.ownerSeesRaces && machine.format.has(.strictRules), "\(job.id) has a strict owner")
+            try require(!job.has(.isLastClaim) || isClaimed, "\(job.id) is not claimed and has the mark of a last claim")
             try require(job.progress == nil || isClaimed, "\(job.id) is not claimed and has the progress of an owner")
             try require((job.claimEnd != nil) == isClaimed, "\(job.id): lease and state differ")
             try require(
