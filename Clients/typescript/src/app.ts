@@ -13,8 +13,10 @@ import type {
   AppOptions,
   BoardOptions,
   CallOptions,
+  Definition,
   JobOptions,
   JobQuery,
+  KeyOption,
   RepeatOptions,
   ScheduleOptions,
   TaskOptions,
@@ -72,13 +74,13 @@ export class App {
   /** Defines a task whose details a schema checks, both at the post and in the worker. The handler gets the schema's output. */
   task<Input, Output, Result>(
     name: string,
-    options: TaskOptions & { schema: StandardSchema<Input, Output> },
+    options: Omit<TaskOptions, "key"> & KeyOption<Input> & { schema: StandardSchema<Input, Output> },
     handler: Handler<Output, Result, Input>,
   ): Task<Input, Stored<Awaited<Result>>>;
   /** Defines a task with options. Its details have the type of the handler's parameter, and are not checked at run time. */
   task<Details = void, Result = unknown>(
     name: string,
-    options: TaskOptions & { schema?: undefined },
+    options: Omit<TaskOptions, "key"> & KeyOption<Details> & { schema?: undefined },
     handler: Handler<Details, Result, Details>,
   ): Task<Details, Stored<Awaited<Result>>>;
   /** Defines a task without options. */
@@ -89,11 +91,11 @@ export class App {
   /** Declares a task that another program runs, so that this one can post and call it. */
   task<Details = unknown, Result = unknown>(
     name: string,
-    options?: TaskOptions & { schema?: StandardSchema<Details, unknown> },
+    options?: Omit<TaskOptions, "key"> & KeyOption<Details> & { schema?: StandardSchema<Details, unknown> },
   ): Task<Details, Result>;
-  task(name: string, second: TaskOptions | Rules["handler"] = {}, third?: Rules["handler"]): Task<never> {
+  task(name: string, second: Definition | Rules["handler"] = {}, third?: Rules["handler"]): Task<never> {
     if (typeof second === "function" && third !== undefined) throw invalid("a task's options come before its handler");
-    const [options, handler]: [TaskOptions, Rules["handler"]] = typeof second === "function" ? [{}, second] : [second, third];
+    const [options, handler]: [Definition, Rules["handler"]] = typeof second === "function" ? [{}, second] : [second, third];
     const rules = rulesOf(options, handler, this.options.strict);
     const task = new Task(this, name, options, rules);
     if (handler && this.tasks.has(name)) throw invalid(`the task ${shown(name)} is defined twice`);
@@ -153,14 +155,16 @@ export class App {
 
   /** Lists a board's jobs. */
   async *jobs(query: JobQuery = {}): AsyncIterable<Job> {
-    checkKeys(query, ["filter", "state", "name", "tag", "key", "order", "stored", "onLost", "board", "signal"]);
-    const { board, signal, onLost, ...conditions } = query;
-    yield* this.link.list<Job>(`${this.#path(board)}/jobs`, "jobs", conditions, signal, onLost);
+    checkKeys(query, ["filter", "state", "name", "tag", "key", "order", "stored", "onLost", "onProgress", "board", "signal"]);
+    const { board, signal, onLost, onProgress, ...conditions } = query;
+    if (onProgress !== undefined && typeof onProgress !== "function")
+      throw invalid(`onProgress must be a function; got ${shown(onProgress)}`);
+    yield* this.link.list<Job>(`${this.#path(board)}/jobs`, "jobs", conditions, signal, { onLost, onProgress });
   }
 
   /** Counts a board's jobs. `COMPLETE` covers all that were ever consumed. With a `filter`, it reads those that are kept. */
   async count(query: CountQuery = {}): Promise<number> {
-    const { state, filter, board, signal } = checkKeys(query, ["state", "filter", "board", "signal"]);
+    const { state, filter, board, signal } = checkKeys(query, ["state", "filter", "onProgress", "board", "signal"]);
     let total = 0;
     if (filter) {
       for await (const _job of this.jobs(query)) total++;

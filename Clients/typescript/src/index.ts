@@ -14,6 +14,7 @@ export type {
   LostRange,
   Priority,
   Schedule,
+  SearchProgress,
   Step,
   Stored,
 } from "./models.js";
@@ -24,6 +25,7 @@ export type {
   CallOptions,
   JobOptions,
   JobQuery,
+  KeyOption,
   Logger,
   RepeatOptions,
   ScheduleOptions,

@@ -5,7 +5,7 @@ import { Exchange } from "./net/exchange.js";
 import { Repeat } from "./net/operation.js";
 import type { Answers } from "./net/wire.js";
 import type { NewJob } from "./new-job.js";
-import type { AppOptions, Logger, RepeatOptions } from "./options.js";
+import type { AppOptions, JobQuery, Logger, RepeatOptions } from "./options.js";
 import { Results } from "./results.js";
 import { defaultBoard } from "./values/environment.js";
 import { invalid, JobboardError } from "./values/error.js";
@@ -26,7 +26,7 @@ type Lists = Pick<Answers["listJobs"], "jobs"> &
   Pick<Answers["listSteps"], "steps"> &
   Pick<Answers["listSchedules"], "schedules">;
 /** It has only the list that was asked for. */
-type Page = Lists & Pick<Answers["listJobs"], "cursor" | "lost_ranges">;
+type Page = Lists & Pick<Answers["listJobs"], "cursor" | "lost_ranges"> & { scanned?: number; unreadable?: number };
 
 function safeLogger(given: Logger | undefined): Logger {
   if (given && (typeof given.warn !== "function" || typeof given.error !== "function")) {
@@ -111,12 +111,18 @@ export class Link {
     name: keyof Lists,
     query: object,
     signal: AbortSignal | undefined,
-    onLost = (ranges: LostRange[]) => this.#warnOfLoss(ranges),
+    { onLost = (ranges) => this.#warnOfLoss(ranges), onProgress }: Pick<JobQuery, "onLost" | "onProgress"> = {},
   ): AsyncGenerator<Model, void> {
+    let [scanned, unreadable] = [0, 0];
     let cursor: string | null = null;
     do {
       const page: Page = await this.send({ method: "GET", path, query: { ...query, limit: 1000, cursor }, signal });
       if (page.lost_ranges) onLost(page.lost_ranges);
+      if (page.unreadable && !unreadable && !onProgress)
+        this.log.warn("a search has skipped jobs whose details can't be read now; onProgress gives their number");
+      scanned += page.scanned ?? 0;
+      unreadable += page.unreadable ?? 0;
+      if (typeof page.scanned === "number") onProgress?.({ scanned, unreadable });
       for (const item of page[name]) yield modelOf<Model>(item);
       cursor = page.cursor;
     } while (cursor !== null);

@@ -7,7 +7,7 @@ import { encode } from "./values/json.js";
 import { checkKeys, shown } from "./values/text.js";
 
 /** Which jobs `App.count` counts. */
-export type CountQuery = Pick<JobQuery, "state" | "filter" | "board" | "signal">;
+export type CountQuery = Pick<JobQuery, "state" | "filter" | "onProgress" | "board" | "signal">;
 
 /** The options of `JobHandle.restore`. Once the job's `onTrash` has fired, it needs `fromStep`, `afresh` or `keepSteps`. */
 export interface RestoreOptions extends CallOptions {

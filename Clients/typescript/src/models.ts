@@ -145,6 +145,8 @@ export interface Job<Result = unknown> {
   owner?: string;
   /** Increases with every claim. */
   fence?: number;
+  /** When the current claim began. Needs format 6. */
+  claimedOn?: Date;
   /** The session that owns the claim, which then has no lease. */
   session?: number;
   /** While it is claimed: 2 if its worker and the cluster know `first`, and 3 if they know `strict`. */
@@ -231,6 +233,14 @@ export interface LostRange {
   first: number;
   /** The last lost position. */
   last: number;
+}
+
+/** How far a search of jobs' details has come. */
+export interface SearchProgress {
+  /** How many jobs it has examined so far. */
+  scanned: number;
+  /** How many of those had details that couldn't be read, and may have matched. */
+  unreadable: number;
 }
 
 /** What an event reports. Later releases may add more kinds. */

@@ -40,6 +40,8 @@ export class NewJob<Result = unknown> {
   readonly text: string;
   /** @internal Its details as JSON. */
   readonly details: string;
+  /** @internal Set if its key is the one that all jobs of its task have. They share this object. */
+  declare constantKey?: { hasWarned: boolean };
   readonly #hook: string;
 
   /** @internal */

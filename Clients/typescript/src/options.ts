@@ -1,5 +1,6 @@
-import type { Book, EventKind, JobState, LostRange, Priority } from "./models.js";
+import type { Book, EventKind, JobState, LostRange, Priority, SearchProgress } from "./models.js";
 import type { NewJob } from "./new-job.js";
+import type { StandardSchema } from "./schema.js";
 import type { Duration } from "./values/durations.js";
 
 /** Takes the library's messages. `console`, pino and winston all fit. */
@@ -100,6 +101,15 @@ export interface JobOptions {
   onTrash?: NewJob | { job(details: never): NewJob } | undefined;
 }
 
+/** A task's `key`, which may depend on each job's details. */
+export interface KeyOption<Details> {
+  /**
+   * A function gets the details as they are posted, unless the post has its own key. If it gives `undefined`, `null` or `""`,
+   * the job has no key.
+   */
+  key?: string | ((details: Details) => string | null | undefined) | undefined;
+}
+
 /** The options of a task. Its job options are defaults for its posts; the worker applies the others to every job of its name. */
 export interface TaskOptions extends JobOptions {
   /** Whether the task follows the rules of strict apps. Default: the app's option. */
@@ -109,8 +119,22 @@ export interface TaskOptions extends JobOptions {
    * Default: no limit.
    */
   timeout?: Duration | undefined;
-  /** The delay after a failure: fixed, or doubling from `first` to `longest`, less up to 25 %. Default: the board's. */
-  backoff?: Duration | { first: Duration; longest: Duration } | undefined;
+  /**
+   * The handler starts at most once. If it fails, or its outcome is unknown, the job is trashed. It can't wait, call or
+   * continue, and each step gets one attempt. Needs format 6. Default: false.
+   */
+  atMostOnce?: boolean | undefined;
+  /**
+   * The delay after a failure: fixed; from a list, whose last repeats; doubling from `first` to `longest`, less up to 25 %; or
+   * from a function of the failure's number, from 1, and its error. `longest` defaults to 5 minutes, or to `first` if that is
+   * more. Default: the board's.
+   */
+  backoff?:
+    | Duration
+    | readonly Duration[]
+    | { first: Duration; longest?: Duration | undefined }
+    | ((failure: number, error: unknown) => Duration)
+    | undefined;
   /** Whether an error is worth a retry. If not, the job is trashed, or a strict task's step fails. Default: all are. */
   retryIf?: ((error: unknown) => boolean) | undefined;
   /**
@@ -122,6 +146,9 @@ export interface TaskOptions extends JobOptions {
   waitForNewerWorker?: boolean | undefined;
 }
 
+/** The options of any task, whatever its details. */
+export type Definition = Omit<TaskOptions, "key"> & KeyOption<never> & { schema?: StandardSchema | undefined };
+
 /** The options of `App.work`. */
 export interface WorkOptions {
   /** Stops the worker gracefully. */
@@ -130,6 +157,8 @@ export interface WorkOptions {
   concurrency?: number | undefined;
   /** The boards to serve, or their weights. Default: those of the app's tasks. */
   boards?: readonly string[] | Readonly<Record<string, number>> | undefined;
+  /** Take jobs from a board only while those before it in the list `boards` have none ready. Default: false. */
+  inOrder?: boolean | undefined;
   /** The worker's name. Default: host name and process id, after any prefix that the token requires. */
   who?: string | undefined;
   /** How long its claims outlast its last heartbeat. Below 10 s, they may not survive a change of leader. Default: 30 s. */
@@ -145,7 +174,7 @@ export interface WorkOptions {
 
 /** Which jobs `App.jobs` lists. All conditions must hold. */
 export interface JobQuery extends BoardOptions {
-  /** Conditions such as `name^=re failures>=3`. */
+  /** Conditions such as `name^=re failures>=3`. `details.order.id=4711` and `details~TEXT` search the details, page by page. */
   filter?: string | undefined;
   /** Only jobs in these states. Default: `UNCLAIMED` and `CLAIMED`. */
   state?: JobState | readonly JobState[] | undefined;
@@ -161,6 +190,8 @@ export interface JobQuery extends BoardOptions {
   stored?: boolean | undefined;
   /** With `stored`: gets the lost parts of the archive that the list skips. Default: log a warning. */
   onLost?: ((ranges: LostRange[]) => void) | undefined;
+  /** Called for each page of a search of details, even an empty one. Default: log a warning if details can't be read. */
+  onProgress?: ((progress: SearchProgress) => void) | undefined;
 }
 
 /** Which events `App.watch` gives. */

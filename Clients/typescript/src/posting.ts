@@ -1,4 +1,5 @@
 import { randomUUID } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
 import { JobHandle } from "./handle.js";
 import type { Link } from "./link.js";
 import { Repeat } from "./net/operation.js";
@@ -6,6 +7,7 @@ import type { WireJob, WireOutcome, WirePostedJob } from "./net/wire.js";
 import type { NewJob } from "./new-job.js";
 import type { RepeatOptions } from "./options.js";
 import { invalid } from "./values/error.js";
+import { parseJson } from "./values/json.js";
 import { abortable } from "./values/waiting.js";
 import { announce } from "./writes.js";
 
@@ -25,7 +27,7 @@ export function post<Result>(link: Link, job: NewJob<Result>, signal: AbortSigna
   const uuid = randomUUID();
   const text = `{"action":"post",${link.boardMember(board)}"job":${job.encode(uuid, link.trace())}}`;
   return new Promise((done, reject) => {
-    const resolve = (outcome: WireOutcome) => done(handleOf(link, board, (outcome as Posted).posted[0], uuid));
+    const resolve = (outcome: WireOutcome) => done(handleOf(link, board, job, (outcome as Posted).posted[0], uuid));
     link.exchange.submit(text, repeatOf(job), { resolve, reject }, signal);
   });
 }
@@ -50,10 +52,16 @@ export async function postAll(
     const text = `{"action":"post",${link.boardMember(board)}"jobs":${body}}`;
     ({ posted } = (await link.exchange.perform(text, repeat, signal)) as Posted);
   } else posted = (await link.once<{ jobs: WireJob[] }>(`/v1/boards/${board}/jobs`, body, { signal, idempotencyKey })).jobs;
-  return posted.map((answer, index) => handleOf(link, board, answer, uuids[index]));
+  return posted.map((answer, index) => handleOf(link, board, jobs[index] as NewJob, answer, uuids[index]));
 }
 
-function handleOf<Result>(link: Link, board: string, answer: WirePostedJob, uuid: string | undefined): JobHandle<Result> {
+function handleOf<Result>(
+  link: Link,
+  board: string,
+  job: NewJob,
+  answer: WirePostedJob,
+  uuid: string | undefined,
+): JobHandle<Result> {
   // A job that our own earlier attempt has posted isn't a duplicate to the caller.
   const isDuplicate = answer.duplicate === true && answer.uuid !== uuid;
   if (answer.after_unknown_group && !isDuplicate) {
@@ -62,5 +70,15 @@ function handleOf<Result>(link: Link, board: string, answer: WirePostedJob, uuid
   if (answer.state === "TRASHED" && isDuplicate) {
     link.log.warn(`nothing was posted: job ${answer.uuid} has this uuid or key, and was cancelled or has failed`);
   }
+  if (isDuplicate) warnOfMerge(link, job, answer);
   return new JobHandle(link, board, answer.uuid, isDuplicate);
+}
+
+function warnOfMerge(link: Link, { constantKey, name, details }: NewJob, holder: WirePostedJob): void {
+  // An answer may lack the details.
+  if (!constantKey || constantKey.hasWarned || (holder.details ?? null) === null) return;
+  if (isDeepStrictEqual(holder.details, parseJson(details))) return;
+  constantKey.hasWarned = true;
+  const advice = "all its jobs have the same key; for one that depends on the details, write key: (details) => …";
+  link.log.warn(`a post of ${name} was merged into job ${holder.uuid}, which has other details, since ${advice}`);
 }

@@ -1,12 +1,19 @@
-import type { TaskOptions } from "./options.js";
+import type { Definition, TaskOptions } from "./options.js";
 import type { Handler } from "./run.js";
 import type { StandardSchema } from "./schema.js";
-import { toMilliseconds } from "./values/durations.js";
+import { type Duration, toMilliseconds } from "./values/durations.js";
 import { invalid } from "./values/error.js";
 import { checkKeys, shown } from "./values/text.js";
+import { handled } from "./values/waiting.js";
+
+const LONGEST_DELAY = 300_000;
+
+export interface FailureLog {
+  logFailure(message: string, error: unknown): void;
+}
 
 /** What a worker needs to know of a task. */
-export interface Rules extends Pick<TaskOptions, "schemaOutput" | "waitForNewerWorker"> {
+export interface Rules extends Pick<TaskOptions, "schemaOutput" | "waitForNewerWorker" | "atMostOnce"> {
   readonly strict: boolean;
   readonly handler: Handler<unknown, unknown> | undefined;
   readonly schema: StandardSchema | undefined;
@@ -14,17 +21,33 @@ export interface Rules extends Pick<TaskOptions, "schemaOutput" | "waitForNewerW
   readonly timeout: number | undefined;
   readonly retryIf: TaskOptions["retryIf"];
   /** The delay after a failure that had this many before it. Undefined leaves it to the board. */
-  delay(failures: number): number | undefined;
+  delay(failures: number, error: unknown, log: FailureLog | undefined): number | undefined;
 }
 
-export function delays(backoff: TaskOptions["backoff"]): Rules["delay"] {
-  if (typeof backoff !== "object") {
-    const fixed = backoff === undefined ? undefined : toMilliseconds(backoff, "backoff");
-    return () => fixed;
+/** Without a backoff, or if its function fails, `usual` applies. */
+export function delays(backoff: TaskOptions["backoff"], usual: Rules["delay"] = () => undefined): Rules["delay"] {
+  if (backoff === undefined) return usual;
+  if (typeof backoff === "function") {
+    return (failures, error, log) => {
+      try {
+        const delay: unknown = backoff(failures + 1, error);
+        // Its rejection would end the process.
+        if (delay instanceof Promise) handled(delay);
+        return toMilliseconds(delay as Duration, "its result");
+      } catch (another) {
+        log?.logFailure("gets the default backoff, since its own has failed", another);
+        return usual(failures, error, log);
+      }
+    };
   }
-  checkKeys(backoff, ["first", "longest"]);
-  const first = toMilliseconds(backoff.first, "backoff.first");
-  const longest = toMilliseconds(backoff.longest, "backoff.longest");
+  if (typeof backoff !== "object" || Array.isArray(backoff)) {
+    const list = Array.from(Array.isArray(backoff) ? backoff : [backoff], (each) => toMilliseconds(each, "backoff"));
+    if (list.length === 0) throw invalid("a list for backoff needs at least one duration");
+    return (failures) => list[Math.min(failures, list.length - 1)];
+  }
+  const range = checkKeys(backoff as Extract<typeof backoff, { first: Duration }>, ["first", "longest"]);
+  const first = toMilliseconds(range.first, "backoff.first");
+  const longest = toMilliseconds(range.longest ?? Math.max(first, LONGEST_DELAY), "backoff.longest");
   if (longest < first) throw invalid("backoff.longest must be at least backoff.first");
   return (failures) => Math.round(Math.min(first * 2 ** Math.min(failures, 64), longest) * (1 - Math.random() / 4));
 }
@@ -35,26 +58,26 @@ export function timeLimit(given: TaskOptions["timeout"]): number | undefined {
   return timeout;
 }
 
-export function rulesOf(
-  options: TaskOptions & { schema?: StandardSchema },
-  handler: Rules["handler"],
-  isAppStrict = false,
-): Rules {
-  const { schema, retryIf, schemaOutput, waitForNewerWorker, strict = isAppStrict } = options;
+export function rulesOf(options: Definition, handler: Rules["handler"], isAppStrict = false): Rules {
+  const { schema, retryIf, schemaOutput, waitForNewerWorker, atMostOnce, strict = isAppStrict } = options;
   const timeout = timeLimit(options.timeout);
   if (schema !== undefined && typeof schema?.["~standard"]?.validate !== "function") {
     throw invalid(`schema must be a Standard Schema; got ${shown(schema)}`);
   }
   if (schemaOutput !== undefined && schemaOutput !== "fresh" && schemaOutput !== "stored")
     throw invalid(`schemaOutput must be "fresh" or "stored"; got ${shown(schemaOutput)}`);
-  for (const [what, given] of Object.entries({ waitForNewerWorker, strict })) {
+  for (const [what, given] of Object.entries({ waitForNewerWorker, atMostOnce, strict })) {
     if (given !== undefined && typeof given !== "boolean") throw invalid(`${what} must be true or false; got ${shown(given)}`);
   }
   for (const [what, given] of Object.entries({ "the handler": handler, retryIf })) {
     if (given !== undefined && typeof given !== "function") throw invalid(`${what} must be a function; got ${shown(given)}`);
   }
+  if (atMostOnce && !handler) throw invalid("atMostOnce has no effect without the handler; set it in the worker's program");
+  if (atMostOnce && (options.backoff !== undefined || retryIf))
+    throw invalid(`a task with atMostOnce is never retried, so it can't have ${retryIf ? "retryIf" : "a backoff"}`);
   return {
     strict,
+    atMostOnce,
     handler,
     schema,
     board: options.board,

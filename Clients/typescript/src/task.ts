@@ -3,18 +3,21 @@ import type { JobHandle } from "./handle.js";
 import { Settings } from "./job-settings.js";
 import type { Link } from "./link.js";
 import { NewJob } from "./new-job.js";
-import type { AppOptions, CallOptions, JobOptions, TaskOptions } from "./options.js";
+import type { AppOptions, CallOptions, Definition, JobOptions } from "./options.js";
 import { post } from "./posting.js";
 import type { StandardSchema } from "./schema.js";
 import { shareClass } from "./values/copies.js";
-import { withFinalErrors } from "./values/error.js";
-import { checkedName } from "./values/text.js";
+import { invalid, withFinalErrors } from "./values/error.js";
+import { checkedName, shown } from "./values/text.js";
 
 /** The cluster refuses a `maxRun` of over 100 years. */
 const LONGEST_RUN = 3e12;
 
 /** The options of a task that aren't sent with its jobs. */
-const WORKER_OPTIONS = ["schema", "timeout", "backoff", "retryIf", "schemaOutput", "waitForNewerWorker", "strict"];
+const WORKER_OPTIONS = ["schema", "timeout", "backoff", "retryIf", "schemaOutput", "waitForNewerWorker", "strict", "atMostOnce"];
+
+/** Overrides a task's rules for keys, which the cluster refuses without a key. */
+const NO_KEY: object = { keyUntil: null, keyFor: null, onConflict: null, maxDelay: null };
 
 /** What a task needs of its app. */
 interface Home {
@@ -36,16 +39,23 @@ export class Task<Details = unknown, Result = unknown> {
   readonly #rules: PostRules;
   readonly #settings: Settings;
   readonly #app: Home;
+  readonly #keyOf: ((details: never) => unknown) | undefined;
+  readonly #constantKey: NewJob["constantKey"];
 
   /** @internal */
-  constructor(app: Home, name: string, options: TaskOptions, rules: PostRules) {
+  constructor(app: Home, name: string, options: Definition, rules: PostRules) {
     const { timeout, strict } = rules;
     // The worker's limit comes first. The cluster's ends the claim of a handler that blocks forever.
     // A strict task's timeout isn't that of a whole run, and must follow the code.
     const maxRun = timeout && !strict ? Math.min(Math.round(1.05 * timeout) + 15_000, LONGEST_RUN) : undefined;
     const defaults = { max_failures: 20, [MARK_KEY]: strict ? "always" : "if known", max_run_ms: maxRun };
     this.name = checkedName(name, "a task's name");
-    this.#settings = new Settings(name, options, WORKER_OPTIONS, defaults);
+    const { key } = options;
+    const isComputed = typeof key === "function";
+    const fixed = isComputed ? { ...options, key: undefined } : (options as JobOptions);
+    this.#settings = new Settings(name, fixed, WORKER_OPTIONS, defaults);
+    this.#keyOf = isComputed ? key : undefined;
+    this.#constantKey = key && !isComputed ? { hasWarned: false } : undefined;
     this.#rules = rules;
     this.#app = app;
   }
@@ -66,7 +76,26 @@ export class Task<Details = unknown, Result = unknown> {
 
   #job(details: Details, options: JobOptions | undefined, others: string[]): NewJob<Result> {
     const settings = options === undefined ? this.#settings : new Settings(this.name, options, others, this.#settings.fields);
+    const hasOwnKey = options?.key !== undefined;
+    const job = this.#make(this.#keyOf && !hasOwnKey ? this.#withKey(settings, details) : settings, details);
+    if (this.#constantKey && !hasOwnKey) job.constantKey = this.#constantKey;
+    return job;
+  }
+
+  #make(settings: Settings, details: Details): NewJob<Result> {
     return new NewJob(settings, details, this.#app.options.board, this.#rules.schema);
+  }
+
+  #withKey(settings: Settings, details: Details): Settings {
+    try {
+      const key = this.#keyOf?.(details as never) ?? "";
+      if (typeof key !== "string") throw invalid(`the key function of ${this.name} must return a string; got ${shown(key)}`);
+      return new Settings(this.name, key ? { key } : NO_KEY, [], settings.fields);
+    } catch (error) {
+      // If the details are invalid, that is the better error.
+      this.#make(settings, details);
+      throw error;
+    }
   }
 }
 

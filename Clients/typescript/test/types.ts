@@ -1,6 +1,6 @@
 // What the compiler must infer and refuse. This is compiled, and never run.
 
-import { App, type JobHandle, type Run, type StandardSchema, Wait } from "jobboard";
+import { App, type JobHandle, type Run, type StandardSchema, type TaskOptions, Wait } from "jobboard";
 
 type Same<A, B> = (<T>() => T extends A ? 1 : 2) extends <T>() => T extends B ? 1 : 2 ? true : false;
 declare function is<Expected>(): <Actual>(value: Actual, ...proof: Same<Actual, Expected> extends true ? [] : [never]) => void;
@@ -37,6 +37,22 @@ export async function check(run: Run): Promise<void> {
   app.task("next day", { schema: Day }, (_, run) => run.continueWith({ day: "2027-01-06" }));
   is<JobHandle<number>>()(await app.task("untyped run", ({ n }: { n: number }, _: Run) => n).post({ n: 1 }));
 
+  type Order = { id: string; total: number };
+  const keyed = app.task("keyed", { key: (order) => order.id }, (order: Order) => order.total);
+  is<JobHandle<number>>()(await keyed.post({ id: "a", total: 1 }));
+  // If the compiler has to infer the type of `run`, it doesn't look at the handler before the key.
+  const fenced = app.task("fenced", { key: (order: Order) => order.id }, (order, run) => order.total + run.fence);
+  is<JobHandle<number>>()(await fenced.post({ id: "a", total: 1 }));
+  app.task("by day", { schema: Day, key: ({ day }) => day }, ({ day }, run) => day.getDay() + run.fence);
+  app.task<Order, number>("declared", { key: ({ id }) => id });
+  const shared: TaskOptions = { key: "all", backoff: ["1m", 5000] };
+  await app.post("plain", null, shared);
+  app.task("shared", shared, (order: Order, run) => order.total + run.fence);
+
+  // @ts-expect-error: a key is text
+  app.task("wrong key", { key: (order) => order.total }, (order: Order) => order.id);
+  // @ts-expect-error: the key is of other details
+  app.task<Order>("other key", { key: ({ name }: { name: string }) => name });
   // @ts-expect-error: the next round needs the task's details
   app.task("wrong loop", ({ n }: { n: number }, run) => run.continueWith({ m: n }));
   // @ts-expect-error: the details are missing

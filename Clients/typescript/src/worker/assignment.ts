@@ -4,12 +4,13 @@ import type { Rules } from "../rules.js";
 import { hasCode, isLoss, JobboardError } from "../values/error.js";
 import { encode } from "../values/json.js";
 import { messageOf, shown } from "../values/text.js";
-import { type ClaimedJob, hasFormatFive, hasFormatSix } from "../workflow/core/claimed-job.js";
+import { type ClaimedJob, hasFormatFive, hasFormatSix, UNKNOWN_DELAY } from "../workflow/core/claimed-job.js";
 import type { Journal } from "../workflow/core/journal.js";
 import { type NewStep, newStep, recordMembers } from "../workflow/core/steps.js";
+import type { Host } from "../workflow/host.js";
 import { type Action, Work } from "./core/actions.js";
 import type { WorkerCore } from "./core/core.js";
-import { type Consume, type Ending, operation, operationOf } from "./endings.js";
+import { abandon, type Consume, type Ending, operation, operationOf } from "./endings.js";
 import { Execution } from "./execution.js";
 import { outcomeStep, startOfOutcomeStep, withOutcome } from "./kept-outcomes.js";
 import type { Claim, Ledger } from "./ledger.js";
@@ -17,10 +18,14 @@ import type { Observer, Surroundings } from "./observer.js";
 import type { Session } from "./session.js";
 import type { WindUps } from "./wind-ups.js";
 
+export const UPGRADE = "upgrade all nodes and run 'jobboard upgrade finalize'";
+
 /** What an assignment needs of its worker. */
 export interface WorkerCallbacks extends Surroundings {
   readonly windUps: WindUps;
   readonly tasks: ReadonlyMap<string, Rules>;
+  /** Logs an error, unless one with this topic has been logged. */
+  complainOnce(topic: string, message: string): void;
   /** Gives the core an event, and performs its actions. */
   tell(event: (core: WorkerCore<Assignment>, now: number) => Action<Assignment>[]): void;
 }
@@ -108,6 +113,30 @@ export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Rec
     // Hold the failure until the callers are read, which may be slow.
     tell(true);
     void answer.then(tell);
+  }
+
+  async markLast(host: Host): Promise<void> {
+    const handBack = (reason: JobboardError, delay?: number) =>
+      this.timedOut(abandon({ unstarted: true, delay_ms: delay }), reason);
+    if (this.#worker.isStopping) handBack(new JobboardError("worker_stopped", "the worker is stopping"));
+    if (host.abortReason) throw host.abortReason;
+    // A change of leader must not use up the handler's time.
+    host.limit?.pause();
+    try {
+      await host.write("extend", ',"at_most_once":true');
+      this.#worker.tell((core) => core.markedLast(this));
+    } catch (thrown) {
+      if (host.abortReason) throw host.abortReason;
+      const error = asOwn(thrown);
+      const isTooOld = hasCode(error, "unsupported", "invalid_argument");
+      const problem = isTooOld ? `needs format 6; ${UPGRADE}` : `was refused: ${error.message}`;
+      this.#worker.complainOnce(`atMostOnce ${isTooOld || error.code}`, `can't start ${this.job.name}: atMostOnce ${problem}`);
+      handBack(error, UNKNOWN_DELAY);
+      throw error;
+    } finally {
+      host.limit?.resume();
+    }
+    if (host.abortReason) throw host.abortReason;
   }
 
   progressed(): void {

@@ -50,6 +50,7 @@ export class Context implements Run {
    */
   #withTrueLimit(job: Job): Job {
     const { failures, maxFailures: limit = Infinity } = job;
+    if (this.#execution.rules.atMostOnce) return { ...job, maxFailures: failures + 1 };
     if (!job.maxFailuresIsDefault || failures + 1 < limit) return job;
     const get = () => (this.#execution.failures + 1 < limit ? limit + failures - this.#execution.failures : limit);
     return Object.defineProperty(job, "maxFailures", { get });

@@ -28,6 +28,10 @@ class DryRun extends Execution {
   /** What the handler's writes throw. */
   readonly refusal = final(invalid("a handler can't write while its job is being checked"));
 
+  override get isStopping(): boolean {
+    return true;
+  }
+
   override async write(): Promise<void> {}
 
   override async read<Answer>(route: string, query: Record<string, unknown>): Promise<Answer> {
@@ -85,6 +89,7 @@ function reasonToHold(job: WireJob, rules: Rules, link: Link, isLive: boolean): 
       isStrict: true,
       failures: 0,
       claimedAt: Infinity,
+      markLast: async () => {},
       progressed: ignore,
       recordLate: async () => false,
       lacksRoom: ignore,

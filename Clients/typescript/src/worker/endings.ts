@@ -2,7 +2,7 @@
 
 import { Reject, Retry } from "../errors.js";
 import type { NewJob } from "../new-job.js";
-import type { Rules } from "../rules.js";
+import type { FailureLog, Rules } from "../rules.js";
 import { hasCode, isFinal, type JobboardError } from "../values/error.js";
 import { encode, members } from "../values/json.js";
 import { describe, failureText, messageOf } from "../values/text.js";
@@ -97,7 +97,7 @@ export function endingWith(value: unknown, followUps: readonly FollowUp[] | unde
 }
 
 /** The ending for what a handler has thrown. */
-export function endingFor(error: unknown, rules: Rules, failures: number): Ending {
+export function endingFor(error: unknown, rules: Rules, failures: number, log?: FailureLog): Ending {
   if (error instanceof Reject) return trash(String(error.message));
   if (error instanceof Retry) {
     return abandon({ delay_ms: error.delay, failure: error.failure ? describe(error.cause ?? error) : undefined });
@@ -108,7 +108,14 @@ export function endingFor(error: unknown, rules: Rules, failures: number): Endin
   } catch (another) {
     failure += `\nretryIf has failed too: ${describe(another)}`;
   }
-  return abandon({ failure, delay_ms: rules.delay(failures) });
+  return abandon({ failure, delay_ms: rules.delay(failures, error, log) });
+}
+
+/** For a claim that is its job's last. The cluster would trash the job anyway, but might call the outcome unknown. */
+export function asLast(ending: Ending): Ending {
+  if (ending.action === "hold") return trash(ending.reason);
+  if (ending.action !== "abandon" || ending.unstarted) return ending;
+  return trash(ending.failure ?? "the task asked to run again, but it has atMostOnce");
 }
 
 /** `isLastAttempt`: a failure would reach the job's limit. */

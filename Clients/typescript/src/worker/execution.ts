@@ -117,7 +117,8 @@ export class Execution implements Host {
   }
 
   get isStopping(): boolean {
-    return this.#around.isStopping;
+    // No later run could take over the remaining steps.
+    return this.#around.isStopping && !this.rules.atMostOnce;
   }
 
   get failures(): number {
@@ -186,7 +187,7 @@ export class Execution implements Host {
   }
 
   fail(error: unknown): void {
-    const verdict = abandon({ failure: describe(error), delay_ms: this.rules.delay(this.failures) });
+    const verdict = abandon({ failure: describe(error), delay_ms: this.rules.delay(this.failures, error, this) });
     this.#observer.timedOut(verdict, new JobboardError("claim_lost", `the run can't go on: ${messageOf(error)}`));
   }
 
@@ -237,7 +238,7 @@ export class Execution implements Host {
 
   #timeOut(timeout: number): void {
     const reason = new JobboardError("timeout", `the task exceeded its timeout of ${timeout / 1000} s`);
-    const verdict = abandon({ failure: reason.message, delay_ms: this.rules.delay(this.#observer.failures) });
+    const verdict = abandon({ failure: reason.message, delay_ms: this.rules.delay(this.failures, reason, this) });
     this.#observer.timedOut(verdict, reason);
     this.#observer.holdsUpCompensation(mayBeCompensated(this, Boolean(this.#steps?.steps.open.size)));
   }
@@ -248,13 +249,17 @@ export class Execution implements Host {
   }
 
   #invoke(): void {
-    const { handler, schema } = this.rules;
+    const { handler, schema, atMostOnce } = this.rules;
+    const own = this.claimed.details;
     // The guard slows down promises, so other runs go without it.
     const guard = this.isStrict || this.claimed.steps?.length ? (write: Write) => this.checkWrite(write) : undefined;
     const call = (details: unknown) =>
       guard ? writeGuard.run(guard, () => handler?.(details, this.#run)) : handler?.(details, this.#run);
     try {
-      const result = schema ? checkedDetails(this, schema, this.rules).then(call) : call(this.claimed.details);
+      let ready = schema && checkedDetails(this, schema, this.rules);
+      // The mark comes last, since a job whose details don't fit may return to the board.
+      if (atMostOnce) ready = Promise.resolve(ready ?? own).then((details) => this.#observer.markLast(this).then(() => details));
+      const result = ready ? ready.then(call) : call(own);
       if (typeof (result as PromiseLike<unknown> | undefined)?.then !== "function") this.#leaveHandler(true, result);
       else {
         Promise.resolve(result).then(
@@ -336,7 +341,7 @@ export class Execution implements Host {
   }
 
   #endingOf(hasSucceeded: boolean, value: unknown): Ending {
-    if (!hasSucceeded) return endingFor(value, this.rules, this.#observer.failures);
+    if (!hasSucceeded) return endingFor(value, this.rules, this.failures, this);
     if (this.#steps?.replay.hasWaits) this.unawaited("a sleep, wait or call");
     return endingWith(value, this.#followUps);
   }

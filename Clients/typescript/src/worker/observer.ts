@@ -7,6 +7,7 @@ import type { JobboardError } from "../values/error.js";
 import type { Journal } from "../workflow/core/journal.js";
 import type { Skipped } from "../workflow/core/planner.js";
 import type { NewStep } from "../workflow/core/steps.js";
+import type { Host } from "../workflow/host.js";
 import type { Ending } from "./endings.js";
 
 /** What the runs of one worker share. */
@@ -25,6 +26,8 @@ export interface Observer {
   readonly failures: number;
   /** By `performance.now`. */
   readonly claimedAt: number;
+  /** Makes this claim the job's last. If it rejects, the handler must not start, and the run has its ending. */
+  markLast(host: Host): Promise<void>;
   progressed(): void;
   recordLate(steps: readonly NewStep[]): Promise<boolean>;
   /** A step or child was refused for memory or a quota. */

@@ -20,7 +20,9 @@ export interface ServedApp {
 /** A worker's options, checked and with their defaults. */
 export interface WorkerSettings {
   readonly concurrency: number;
-  readonly boards: readonly { board: string; weight: number }[];
+  readonly boards: readonly { board: string; weight: number | undefined }[];
+  /** Unset for a single board, since older nodes refuse the key. */
+  readonly inOrder: true | undefined;
   readonly who: string | undefined;
   readonly ttl: number;
   readonly grace: number;
@@ -44,11 +46,14 @@ function defaultGrace(): number {
 }
 
 export function settingsOf(app: ServedApp, options: WorkOptions): WorkerSettings {
-  checkKeys(options, ["signal", "concurrency", "boards", "who", "ttl", "grace", "untilIdle"]);
-  const { signal, concurrency = 8, boards, who, untilIdle } = options;
+  checkKeys(options, ["signal", "concurrency", "boards", "inOrder", "who", "ttl", "grace", "untilIdle"]);
+  const { signal, concurrency = 8, boards, inOrder = false, who, untilIdle } = options;
   if (app.tasks.size === 0) throw invalid("the app has no task with a handler; define or import the tasks before work()");
   if (boards !== undefined && typeof boards !== "object")
     throw invalid(`boards must be an array or an object; got ${shown(boards)}`);
+  if (typeof inOrder !== "boolean") throw invalid(`inOrder must be true or false; got ${shown(inOrder)}`);
+  if (inOrder && !Array.isArray(boards))
+    throw invalid('inOrder needs a list without weights, such as boards: ["urgent", "bulk"]');
   const given = boards ?? [...app.tasks.values()].map((task) => task.board);
   const pairs: [string | undefined, number][] = Array.isArray(given) ? given.map((name) => [name, 1]) : Object.entries(given);
   const weights = new Map(pairs.map(([name, weight]) => [app.link.board(name), wholeNumber(weight, "a board's weight", 1e6)]));
@@ -58,7 +63,8 @@ export function settingsOf(app: ServedApp, options: WorkOptions): WorkerSettings
   const grace = toMilliseconds(options.grace ?? defaultGrace(), "grace");
   return {
     concurrency: wholeNumber(concurrency, "concurrency", MAX_CLAIMS),
-    boards: [...weights].map(([board, weight]) => ({ board, weight })),
+    boards: [...weights].map(([board, weight]) => ({ board, weight: inOrder ? undefined : weight })),
+    inOrder: (inOrder && weights.size > 1) || undefined,
     who: who === undefined ? undefined : checkedName(who, "who"),
     ttl,
     grace,

@@ -14,7 +14,7 @@ import { afterRealTime, now } from "../values/time.js";
 import { abortable, ignore, onAbort } from "../values/waiting.js";
 import { type ClaimedJob, hasFormatSix, UNKNOWN_DELAY } from "../workflow/core/claimed-job.js";
 import type { Skipped } from "../workflow/core/planner.js";
-import { Assignment, type WorkerCallbacks } from "./assignment.js";
+import { Assignment, UPGRADE, type WorkerCallbacks } from "./assignment.js";
 import type { Action, ClaimRequest } from "./core/actions.js";
 import { WorkerCore } from "./core/core.js";
 import { abandon } from "./endings.js";
@@ -48,7 +48,7 @@ export class Worker implements WorkerCallbacks {
   #isTickSoon = false;
   /** How many tasks the last claim has seen. More may be added while the worker runs. */
   #taskCount = 0;
-  #hasAskedForUpgrade = false;
+  readonly #complaints = new Set<string>();
   #cancelTimer = ignore;
 
   constructor(app: ServedApp, options: WorkOptions, skipped: Skipped = {}) {
@@ -96,6 +96,11 @@ export class Worker implements WorkerCallbacks {
       this.#isTickSoon = false;
       this.#tick();
     });
+  }
+
+  complainOnce(topic: string, message: string): void {
+    if (!this.#complaints.has(topic)) this.link.log.error(message);
+    this.#complaints.add(topic);
   }
 
   #tick(): void {
@@ -169,7 +174,8 @@ export class Worker implements WorkerCallbacks {
       this.#taskCount = this.tasks.size;
       this.exchange.knowsStrict = this.#waitingClaims.knowsStrict = [...this.tasks.values()].some(({ strict }) => strict);
     }
-    const fields = members({ session: session.token, count: claim.count, boards: this.#settings.boards, names: claim.names });
+    const { boards, inOrder } = this.#settings;
+    const fields = members({ session: session.token, count: claim.count, boards, in_order: inOrder, names: claim.names });
     const arrived = claim.wait === undefined ? session.ledger.expect(now()) : ignore;
     const resolve = ({ jobs }: { jobs?: WireJob[] | null }, wasRepeated = false) => {
       arrived();
@@ -178,7 +184,7 @@ export class Worker implements WorkerCallbacks {
     };
     const reject = (error: unknown, wasRepeated = false) => {
       arrived();
-      this.tell((core, time) => core.claimFailed(claim, error, time, wasRepeated));
+      this.tell((core, time) => core.claimFailed(claim, explained(error), time, wasRepeated));
       if (hasCode(error, "session_expired")) session.end(messageOf(error));
     };
     if (claim.wait === undefined) this.exchange.submit(`{"action":"claim_next"${fields}}`, Repeat.Fenced, { resolve, reject });
@@ -192,10 +198,13 @@ export class Worker implements WorkerCallbacks {
     // The handler of another job of the same answer may have just stopped the worker.
     if (this.isStopping) assignment.finished(abandon({ unstarted: true }));
     else if (assignment.isStrict && !hasFormatSix(assignment.job)) {
-      if (!this.#hasAskedForUpgrade)
-        this.link.log.error("strict needs format 6; upgrade all nodes and run 'jobboard upgrade finalize'");
-      this.#hasAskedForUpgrade = true;
+      this.complainOnce("strict", `strict needs format 6; ${UPGRADE}`);
       assignment.finished(abandon({ unstarted: true, delay_ms: UNKNOWN_DELAY }));
     } else assignment.start(this.tasks.get(assignment.job.name) as Rules);
   }
+}
+
+function explained(error: unknown): unknown {
+  const isOfOrder = error instanceof JobboardError && String(error.details.key).endsWith("in_order");
+  return isOfOrder ? new JobboardError("unsupported", "inOrder needs newer nodes; upgrade all of them", { cause: error }) : error;
 }

@@ -15,6 +15,9 @@ import { MAX_AT_ONCE } from "./core/steps.js";
 import { encodedFor } from "./encoding.js";
 import type { Host } from "./host.js";
 
+export const NO_WAITS =
+  "a task with atMostOnce can't sleep, wait, call or continue, since its handler would start again; call it as a child instead";
+
 /** The arguments of `call` and `callAll`. */
 export type Children = [nameAt: NameAt, jobs: readonly NewJob[], detach: boolean | undefined, group?: string];
 

@@ -18,7 +18,8 @@ export interface StepPolicy {
 }
 
 /** Checks a step's options. Only a strict run has a policy. */
-export function policyOf(options: StepOptions, { isStrict, rules, claimed }: Host): StepPolicy | undefined {
+export function policyOf(options: StepOptions, host: Host): StepPolicy | undefined {
+  const { isStrict, rules, claimed } = host;
   checkKeys(options, OPTIONS);
   if (!isStrict) {
     const given = STRICT_OPTIONS.find((option) => options[option] !== undefined);
@@ -28,7 +29,9 @@ export function policyOf(options: StepOptions, { isStrict, rules, claimed }: Hos
   const { attempts = claimed.max_failures || ATTEMPTS, backoff, keepIf, retryIf = rules.retryIf } = options;
   if (!Number.isSafeInteger(attempts) || attempts < 1) throw invalid(`attempts must be 1 or more; got ${shown(attempts)}`);
   if (retryIf !== undefined && typeof retryIf !== "function") throw invalid(`retryIf must be a function; got ${shown(retryIf)}`);
-  const delay = backoff === undefined ? rules.delay : delays(backoff);
+  if (rules.atMostOnce && (backoff !== undefined || (options.attempts ?? 1) > 1))
+    throw invalid("a step of a task with atMostOnce gets one attempt, so it can't have more, or a backoff");
+  const delay = delays(backoff, rules.delay);
   const isRejected = (error: unknown) => {
     try {
       return error instanceof Reject || isFinal(error) || keepIf?.(error) || (retryIf && !retryIf(error));
@@ -38,9 +41,9 @@ export function policyOf(options: StepOptions, { isStrict, rules, claimed }: Hos
     }
   };
   const retry: StepPolicy["retry"] = (error, failures) => {
-    if (failures + 1 >= attempts) return undefined;
+    if (rules.atMostOnce || failures + 1 >= attempts) return undefined;
     if (error instanceof Retry) return { delay: error.delay };
-    return isRejected(error) ? undefined : { delay: delay(failures) };
+    return isRejected(error) ? undefined : { delay: delay(failures, error, host) };
   };
   return { timeout: timeLimit(options.timeout) ?? rules.timeout, retry };
 }

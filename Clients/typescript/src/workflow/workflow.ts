@@ -13,7 +13,7 @@ import { members } from "../values/json.js";
 import { shown } from "../values/text.js";
 import { handled, ignore } from "../values/waiting.js";
 import type { Wait } from "../wait.js";
-import { type Children, childMaker, raceOf, signalOf, sleepOf } from "./arguments.js";
+import { type Children, childMaker, NO_WAITS, raceOf, signalOf, sleepOf } from "./arguments.js";
 import type { Member } from "./core/members.js";
 import { Mismatch } from "./core/mismatches.js";
 import type { Facts, Plan } from "./core/planner.js";
@@ -294,6 +294,7 @@ export class Workflow {
   }
 
   #beginWait<T>(ask: () => T): T {
+    if (this.#host.rules.atMostOnce) throw final(invalid(NO_WAITS));
     const step = this.steps.enclosing?.name;
     if (step === undefined) return this.#begin(ask);
     throw final(invalid(`a job can't wait inside the step ${shown(step)}, whose work would be repeated; wait after it`));

@@ -44,6 +44,8 @@ export class Work<Job extends JobFacts = JobFacts> {
   isForgotten = false;
   /** The run has recorded a new step. */
   hasProgressed = false;
+  /** The cluster trashes the job unless this claim consumes it. */
+  isLast = false;
 
   /** `isVoid`: the claim had ended when its answer arrived. */
   constructor(

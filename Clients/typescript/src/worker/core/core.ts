@@ -165,6 +165,11 @@ export class WorkerCore<W extends Work = Work> {
     return [];
   }
 
+  markedLast(work: W): Action<W>[] {
+    work.isLast = true;
+    return [];
+  }
+
   reported(work: W, error: JobboardError | undefined, now: number): Action<W>[] {
     if (this.#reports.reported(work, error, now)) this.#stop(now, { error });
     return this.#changed(now);
@@ -256,7 +261,10 @@ export class WorkerCore<W extends Work = Work> {
   #drain(now: number): void {
     const active = [...this.#running.values()].filter((work) => !work.isStuck);
     if (this.#phase === "grace" && (active.length === 0 || now >= this.#graceEnd)) {
-      if (active.length > 0) this.#actions.log("warn", `stopping; returning running jobs to the board: ${active.length}`);
+      const last = active.filter((work) => work.isLast);
+      const returned = active.length - last.length;
+      if (returned > 0) this.#actions.log("warn", `stopping; returning running jobs to the board: ${returned}`);
+      for (const { title } of last) this.#actions.log("error", `stopping; ${title} has atMostOnce, so it goes to the trash`);
       if (active.length > 0 && this.#settings.isGraceCut)
         this.#actions.log(
           "warn",

@@ -1,5 +1,15 @@
 import { hasCode, isLoss, isTransient, type JobboardError } from "../../values/error.js";
-import { abandon, type Consume, type Ending, instead, isCompensating, isPostponedBy, isRefusedBy, mayPass } from "../endings.js";
+import {
+  abandon,
+  asLast,
+  type Consume,
+  type Ending,
+  instead,
+  isCompensating,
+  isPostponedBy,
+  isRefusedBy,
+  mayPass,
+} from "../endings.js";
 import { canKeep } from "../kept-outcomes.js";
 import type { Actions, Work } from "./actions.js";
 
@@ -12,6 +22,8 @@ const MAX_PAUSE = 10_000;
 const MAX_REFUSALS = 360;
 /** The wait ends this long before the claim's `maxRun`, which would make the task run again. */
 const MARGIN = 30_000;
+/** A job's last claim waits for as long as it can: until this long is left after the next pause. */
+const LAST_MARGIN = 5000;
 /** With this many waiting outcomes, they may also take the worker's last slot. */
 const MANY_WAITING = 64;
 
@@ -74,7 +86,8 @@ export class Reports<W extends Work> {
   }
 
   /** Sends the ending of a run, and logs it if it is a failure. */
-  report(work: W, ending: Ending | undefined): void {
+  report(work: W, given: Ending | undefined): void {
+    const ending = given && work.isLast ? asLast(given) : given;
     if (ending?.action === "trash") this.#actions.log("error", `${work.title} goes to the trash: ${ending.reason ?? "rejected"}`);
     if (ending?.action === "hold") this.#actions.log("warn", `${work.title} is held: ${ending.reason}`);
     if (ending?.action === "abandon" && ending.failure) {
@@ -158,7 +171,7 @@ export class Reports<W extends Work> {
     else if (!(isWaiting && isPassing) && !isCompensating(error)) this.#actions.log("warn", message);
     if (!isPassing) this.send(work, instead(ending, error, this.#actions.jitter()));
     else if (work.isReplayed) this.#fail(work, error, true);
-    else if (isWaiting || !canKeep(ending)) this.#wait(work, error, now);
+    else if (isWaiting || work.isLast || !canKeep(ending)) this.#wait(work, error, now);
     else this.#keep(work, error, false);
   }
 
@@ -176,17 +189,22 @@ export class Reports<W extends Work> {
     const waits = isStored && work.job.group && !canKeep(work.ending as Consume) && hasTime;
     const failure = `the cluster refused the outcome${fate}: ${refusal.message}`;
     this.#waiting.delete(work);
-    this.send(work, abandon(waits ? { delay_ms: Math.min(Math.max(age ?? 0, FIRST_PAUSE), MAX_PAUSE) } : { failure }));
+    if (work.isLast) this.report(work, abandon({ failure: `the task has run, but ${failure}` }));
+    else this.send(work, abandon(waits ? { delay_ms: Math.min(Math.max(age ?? 0, FIRST_PAUSE), MAX_PAUSE) } : { failure }));
   }
 
   /** Keeps the claim and the outcome for a while. */
   #wait(work: W, refusal: JobboardError, now: number, exceedsStep = false): void {
     const { refusals = 0, isLastTry = false } = this.#waiting.get(work) ?? {};
     const { group, max_run_ms: maxRun } = work.job;
-    if (isLastTry || refusals + 1 >= maxRefusalsOf(work) || (maxRun && work.claimedAt + maxRun - now <= MARGIN))
-      this.#keep(work, refusal, true);
+    const timeLeft = maxRun ? work.claimedAt + maxRun - now : Infinity;
+    const isOver = work.isLast
+      ? timeLeft <= pauseAfter(refusals) + LAST_MARGIN
+      : timeLeft <= MARGIN || refusals + 1 >= maxRefusalsOf(work);
+    const mayLeave = refusals === 0 && !exceedsStep && !work.isLast;
+    if (isLastTry || isOver) this.#keep(work, refusal, true);
     // It would take the worker's last slot or one of its group's, and so keep out the jobs whose end makes room for it.
-    else if (refusals === 0 && !exceedsStep && (group || this.refused >= MANY_WAITING - 1)) this.#keep(work, refusal, true, true);
+    else if (mayLeave && (group || this.refused >= MANY_WAITING - 1)) this.#keep(work, refusal, true, true);
     else {
       this.#waiting.set(work, { refusals: refusals + 1, isLastTry });
       work.isEnding = false;
@@ -205,8 +223,9 @@ export class Reports<W extends Work> {
   }
 
   #gone(work: W): void {
+    const fate = work.isLast ? "may be in the trash although it has succeeded" : "may run again";
     if (work.ending?.action === "consume")
-      this.#actions.log("warn", `${work.title} finished after its claim had ended, and may run again`);
+      this.#actions.log("warn", `${work.title} finished after its claim had ended, and ${fate}`);
     this.#forget(work, false);
   }
 
