@@ -47,7 +47,10 @@ extension Model {
         var session: UInt64?
         var runUntil: Int64?
         var seesRaces = false
+        var isLast = false
         var changedAt: Int64 = 0
+        /// Nil if it was made before format 6.
+        var startedAt: Int64?
     }
 
     /// A job.

@@ -36,8 +36,11 @@ package struct FilterMatcher: Sendable {
         case .failures(let least): UInt64(job.failureCount) >= least
         case .claims(let least): UInt64(job.claimCount) >= least
         case .age(let least): job.createdOn.adding(milliseconds: Int64(clamping: least)) <= now
+        case .running(let least): job.claimedOn.map { $0.adding(milliseconds: Int64(clamping: least)) <= now } ?? false
         case .position(let most): job.position <= most
         case .failure: true
+        // Only a client checks these; see `refusalForNodes`.
+        case .details: false
         case .key(let key): job.key == key
         case .group(let group): job.group?.hasSameBytes(as: group) ?? false
         case .schedule(let schedule): job.schedule == schedule
@@ -59,6 +62,7 @@ package struct FilterMatcher: Sendable {
 
     private func isMet(_ term: JobFilter.Term, by event: JobEvent) -> Bool {
         switch term {
+        case .details: false
         case .state(let states): event.job != nil && event.kind.state.map(states.contains) ?? false
         case .board(let board): event.board == board
         case .name(let name): event.name == name
@@ -66,7 +70,7 @@ package struct FilterMatcher: Sendable {
         case .owner(let owner): event.owner == owner
         case .position(let most): event.position <= most
         case .failure: true
-        case .tag, .priority, .failures, .claims, .age, .key, .group, .schedule, .waitsFor: false
+        case .tag, .priority, .failures, .claims, .age, .running, .key, .group, .schedule, .waitsFor: false
         }
     }
 }
@@ -85,8 +89,9 @@ extension JobFilter {
 
     /// Why the filter can't select events; nil if it can.
     package var refusalForEvents: JobboardError? {
+        if let refusal = refusalForNodes { return refusal }
         let unknown = terms.first {
-            [.tag, .priority, .failures, .claims, .age, .key, .group, .schedule, .waitsFor].contains($0.field)
+            [.tag, .priority, .failures, .claims, .age, .running, .key, .group, .schedule, .waitsFor].contains($0.field)
         }
         return unknown.map {
             JobboardError(

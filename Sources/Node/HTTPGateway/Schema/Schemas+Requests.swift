@@ -72,7 +72,9 @@ extension Schemas {
         .optional("weight", weight, "The relative chance that this board is tried first. Default: 1."),
     ])
     static let weightedBoards = Schema.Field.required("boards", .array(weighted, count: claimedBoards))
-    static let claimFromBoards = Schema.object(next + [weightedBoards])
+    static let inOrder = Schema.Field.optional(
+        "in_order", .bool, "Takes from the first board that has ready jobs, and fills up from the later ones. Not with weights.")
+    static let claimFromBoards = Schema.object(next + [weightedBoards, inOrder])
 
     static let credential: [Schema.Field] = [.required("who", name), .optional("fence", anyNumber)]
     static let extending: [Schema.Field] = [
@@ -81,6 +83,8 @@ extension Schemas {
         .optional(
             "checkpoint", .json(bytes: limits.checkpointBytes),
             "State that comes with each later claim until the job is complete. Null leaves the stored one."),
+        .optional(
+            "at_most_once", .bool, "Makes this claim the job's last: any end but a consume trashes it. Needs format 6."),
     ]
     static let extend = Schema.object(credential + extending)
     static let abandoning: [Schema.Field] = [
@@ -143,7 +147,7 @@ extension Schemas {
 
     static let finishKeys: [Schema.Field] = [
         .required("who", name),
-        .optional("claim", .object(wanted + [weightedBoards]), "A claim of the next jobs, which does not wait."),
+        .optional("claim", .object(wanted + [weightedBoards, inOrder]), "A claim of the next jobs, which does not wait."),
     ]
     static let finish = Schema.object([finishKeys[0], .required("jobs", .array(ending, count: endings)), finishKeys[1]])
 
