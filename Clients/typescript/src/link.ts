@@ -26,7 +26,7 @@ type Lists = Pick<Answers["listJobs"], "jobs"> &
   Pick<Answers["listSteps"], "steps"> &
   Pick<Answers["listSchedules"], "schedules">;
 /** It has only the list that was asked for. */
-type Page = Lists & Pick<Answers["listJobs"], "cursor" | "lost_ranges"> & { scanned?: number; unreadable?: number };
+type Page = Lists & Pick<Answers["listJobs"], "cursor" | "lost_ranges" | "scanned" | "unreadable">;
 
 function safeLogger(given: Logger | undefined): Logger {
   if (given && (typeof given.warn !== "function" || typeof given.error !== "function")) {
