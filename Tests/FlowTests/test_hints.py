@@ -71,7 +71,7 @@ def test_expiry(node: Board, delay: list[str]) -> None:
 
 def test_a_file_gets_one_warning(node: Board) -> None:
     errors = node.succeed("post", "--from", "-", *DELAYED, *EXPIRING, stdin='{"name":"a"}\n' * 3).stderr
-    assert errors.count("warning") == 1 and "3 jobs will expire" in errors
+    assert errors.count("warning:") == 1 and "3 jobs will expire" in errors
 
 
 def test_routine_commands_stay_quiet(node: Board) -> None:

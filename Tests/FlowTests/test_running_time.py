@@ -54,7 +54,7 @@ def test_a_claim_keeps_its_start_over_extends_steps_and_a_restart() -> None:
         wait_for(lambda: longest(cluster) >= 1, "the gauge shows the oldest claim")
         cluster.refuse(2, "applies only to lists", "watch", "running>=1s")
 
-        cluster.succeed("cancel", "--where", "running>=1s", "--yes")
+        cluster.succeed("bulk", "cancel-jobs", "running>=1s", "--yes", "--wait")
         ended = [show(cluster, job) for job in starts]
         assert [(job["state"], job.get("claimed_on")) for job in ended] == [("TRASHED", None)] * 3
         wait_for(lambda: longest(cluster) == 0, "the gauge shows no claim")

@@ -63,7 +63,7 @@ def test_a_list_of_another_board_can_be_piped(node: Board, form: str) -> None:
     assert [job["state"] for job in node.ask("cancel", "-", stdin=text)] == ["TRASHED"] * 70
     node.succeed("restore", "-", "--dry-run", stdin=text)
     assert [job["state"] for job in node.ask("restore", "-", stdin=text)] == ["UNCLAIMED"] * 70
-    assert numbers(node.ask("set", "-", "--now", stdin=text)) == list(range(0, 700, 10))
+    assert [job["state"] for job in node.ask("set", "-", "--now", stdin=text)] == ["UNCLAIMED"] * 70
 
 
 def test_a_pipe_goes_on_after_a_refusal_but_not_after_other_text(node: Board) -> None:

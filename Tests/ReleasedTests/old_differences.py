@@ -101,6 +101,13 @@ DIFFERENCES = [
         )
         for release in ("0.4.0", "0.5.0")
     ),
+    *(
+        Difference(
+            release, "PythonTests/test_task_options.py::test_mistakes_with_options_are_reported", "DID NOT RAISE", ALLOWED,
+            "it expects a first backoff above five minutes to be refused",
+        )
+        for release in ("0.4.0", "0.5.0")
+    ),
     Difference(
         "0.5.0", "FlowTests/test_large_backlog.py::*_in_the_log", "test_a_backlog_stays_in_the_log| == 0", ALLOWED,
         "large details are no longer in snapshots, so a backlog of them postpones none",

@@ -6,6 +6,6 @@ extension StoredMessages {
         "a hold needs a reason, and can't be combined with suspend", "a jump of the clock", "a run that has a result has ended",
         "a test clock needs format 6", "an attempt can't be in a race", "attempts, durations, handled and hold need strict",
         "handled", "it is held: %", "message", "outcome unknown: ", "abandoned", "released", ": ", "lease expired",
-        "session expired",
+        "session expired", "the filter running>= needs format 6; upgrade all nodes and run 'jobboard upgrade finalize'",
     ]
 }

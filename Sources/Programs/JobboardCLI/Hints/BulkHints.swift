@@ -17,7 +17,7 @@ enum BulkHints {
     }
 
     static func warn(unchangedBy request: BulkRequest, _ client: JobboardClient) async {
-        // Whoever names a state means it.
+        // A filter that names a state is meant so.
         guard request.filter.states.isEmpty else { return }
         switch request.action {
         case .purge:
