@@ -23,10 +23,10 @@ func Backoff(first, longest time.Duration) HandlerOption {
 }
 
 // BackoffList sets the exact delays after the first failure, the second and so on. The last repeats, so the list doesn't
-// limit the attempts. It panics if the list is empty or has a negative delay.
+// limit the attempts. It panics if the list is empty or a delay is negative or above 100 years.
 func BackoffList(delays ...time.Duration) HandlerOption {
-	if len(delays) == 0 || slices.Min(delays) < 0 {
-		panic("jobboard: BackoffList needs at least one delay, and none may be negative")
+	if len(delays) == 0 || slices.Min(delays) < 0 || slices.Max(delays) > wire.LongestDuration {
+		panic("jobboard: BackoffList needs at least one delay, and none may be negative or above 100 years")
 	}
 	delays = slices.Clone(delays)
 	return BackoffFunc(func(failure int, _ error) time.Duration { return delays[min(failure, len(delays))-1] })

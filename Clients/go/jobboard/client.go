@@ -165,6 +165,9 @@ func (c *Client) post(ctx context.Context, key string, jobs []NewJob) ([]Posted,
 
 // warnIfMerged takes a job with its task's key, and the details of the job that holds that.
 func (c *Client) warnIfMerged(job NewJob, details []byte) {
+	if _, wasWarned := c.cluster.mergedTasks.Load(job.Name()); wasWarned || bytes.Equal(job.details, details) {
+		return
+	}
 	if bytes.Equal(jsontext.AppendCanonical(nil, job.details), jsontext.AppendCanonical(nil, details)) {
 		return
 	}

@@ -1,6 +1,8 @@
 package jobboard
 
 import (
+	"context"
+	"fmt"
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/transport"
@@ -22,14 +24,40 @@ func AtMostOnce() HandlerOption { return HandlerOption{func(h *handler) { h.isAt
 
 func (h *handler) retries() bool { return h.backoff != nil || h.retryIf != nil || h.attempts > 1 }
 
-// begin comes right before the handler, so that a middleware or details that don't fit can still send the job back.
-// With AtMostOnce, it succeeds only after the cluster has confirmed that this claim is the job's last.
-func (r *run) begin() (err error) {
-	if !r.held.IsAtMostOnce || r.loop.isCheck {
+// callOnce comes right before the handler, so that a middleware or details that don't fit can still send the job back.
+func callOnce[D, R any](ctx context.Context, r *run, details D, handler func(context.Context, *Job[D]) (R, error)) (any, error) {
+	if err := r.begin(ctx); err != nil {
+		return nil, err
+	}
+	// A handler may act on its last attempt.
+	job := *r.job
+	job.MaxFailures = job.Failures + 1
+	result, err := handler(ctx, &Job[D]{&job, details})
+	if err != nil {
+		r.onlyFailure.Store(&err)
+	}
+	return result, err
+}
+
+// begin succeeds only after the cluster has confirmed that this claim is the job's last.
+func (r *run) begin(ctx context.Context) (err error) {
+	if r.loop.isCheck {
 		return nil
 	}
+	// Until the mark, a job whose handler would be cut short can still return to the board.
+	if !r.isLast.Load() && ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
 	if r.isLast.Swap(true) {
-		return Reject(invalid("a middleware has called next again, but the task has the option AtMostOnce"))
+		text := "a middleware has called next again, but the task has the option AtMostOnce"
+		if failure := r.onlyFailure.Load(); failure != nil {
+			text += fmt.Sprint("; the handler had failed: ", *failure)
+		}
+		return Reject(invalid("%s", text))
+	}
+	if r.loop.isStopping() {
+		r.flow.locked(func() { err = r.flow.abandon() })
+		return err
 	}
 	body := r.about("extend").Flag("at_most_once", true).String("who", r.loop.session.who).End()
 	err = r.keepTrying(r.ctx, func() error {
@@ -39,8 +67,12 @@ func (r *run) begin() (err error) {
 	if err == nil && r.ctx.Err() == nil && r.ledger.timeLeft(time.Now()) > 0 {
 		return nil
 	}
-	if kindOf(err).Has(wire.InvalidArgument, wire.Unsupported) && r.loop.worker.isFirstTime(r.job.Name, onceNeedsFormat6) {
-		r.logger().Error(onceNeedsFormat6)
+	problem := "a job was not started, since the cluster refused AtMostOnce"
+	if kindOf(err).Has(wire.InvalidArgument, wire.Unsupported) {
+		problem = onceNeedsFormat6
+	}
+	if err != nil && r.ctx.Err() == nil && r.loop.worker.isFirstTime(r.job.Name, problem) {
+		r.logger().Error(problem, "error", err)
 	}
 	r.flow.locked(func() { err = r.flow.halt(worker.Abandon(&r.held, worker.UnknownDelay, true)) })
 	return err

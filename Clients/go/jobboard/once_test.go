@@ -31,7 +31,10 @@ func TestWhateverWouldRepeatAHandlerTrashesItsJobUntilARestore(t *testing.T) {
 			t.Parallel()
 			ctx, client := setUp(t)
 			var e effects
-			start(t, strictWorker(client, func(ctx context.Context, _ *job) (any, error) {
+			start(t, strictWorker(client, func(ctx context.Context, job *job) (any, error) {
+				if job.Failures+1 != job.MaxFailures {
+					return nil, fmt.Errorf("the handler can't tell its last attempt from a limit of %d", job.MaxFailures)
+				}
 				if e.add("run") == 1 {
 					return nil, first(ctx)
 				}
@@ -78,7 +81,7 @@ func TestAMiddlewareCanPutOffAHandlerThatRunsAtMostOnceButNotRepeatIt(t *testing
 	})
 	echo.Handle(worker, func(context.Context, *job) (any, error) { return e.add("run"), errBoom }, once)
 	start(t, worker)
-	contains(t, trashed(ctx, t, must(echo.Post(ctx, client, nil))).LastFailure, "next again")
+	contains(t, trashed(ctx, t, must(echo.Post(ctx, client, nil))).LastFailure, "AtMostOnce; the handler had failed: boom")
 	equal(t, e.String(), "claim claim run")
 }
 
@@ -143,4 +146,51 @@ func TestAStoppingWorkerStillStartsTheStepsOfALastClaim(t *testing.T) {
 	}, once)
 	equal(t, worker.Run(running), nil)
 	equal(t, must(handle.Result(ctx)), "paid")
+}
+
+func TestAStoppingWorkerStartsNoHandlerThatRunsAtMostOnce(t *testing.T) {
+	t.Parallel()
+	ctx, client := setUp(t)
+	handle := must(echo.Post(ctx, client, nil))
+	running, stop := context.WithCancel(ctx)
+	defer stop()
+	var e effects
+	worker := newWorker(client, func(ctx context.Context, _ *jobboard.JobInfo, next func(context.Context) error) error {
+		stop()
+		return next(ctx)
+	})
+	echo.Handle(worker, func(context.Context, *job) (any, error) { return e.add("run"), nil }, once)
+	equal(t, worker.Run(running), nil)
+	job := must(handle.Job(ctx))
+	equal(t, []any{job.State, job.Failures, e.String()}, []any{jobboard.Unclaimed, 0, ""})
+}
+
+func TestAHandlerThatRunsAtMostOnceIsNotSpentOnAnEndedContext(t *testing.T) {
+	t.Parallel()
+	ctx, client := setUp(t)
+	worker := newWorker(client, func(ctx context.Context, job *jobboard.JobInfo, next func(context.Context) error) error {
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		if job.Failures == 0 {
+			cancel()
+		}
+		if err := next(ctx); err != nil {
+			return jobboard.RetryAfter(0, err)
+		}
+		return nil
+	})
+	echo.Handle(worker, func(ctx context.Context, _ *job) (any, error) { return "paid", ctx.Err() }, once)
+	start(t, worker)
+	equal(t, must(must(echo.Post(ctx, client, nil)).Result(ctx)), "paid")
+}
+
+func TestAnyRefusalOfALastClaimIsLoggedOnce(t *testing.T) {
+	t.Parallel()
+	var log logBook
+	refusal := `{"code": "forbidden", "outcome": "not_applied", "message": "no"}`
+	ctx, client := setUp(t, log.attach, refusing(t, `"at_most_once"`, 403, refusal))
+	var e effects
+	must(client.Post(ctx, echo.Job(1), echo.Job(2)))
+	jobboardtest.RunUntilIdle(t, strictWorker(client, func(context.Context, *job) (any, error) { return e.add("run"), nil }, once))
+	equal(t, []any{e.String(), log.count("refused AtMostOnce")}, []any{"", 1})
 }

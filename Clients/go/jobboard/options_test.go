@@ -240,3 +240,8 @@ func TestASearchGoesOnOverEmptyPagesUntilItsContextEnds(t *testing.T) {
 	}
 	equal(t, seen, []any{5, 2, 5, 2, "error"})
 }
+
+func TestABackoffListBeyondTheClustersLimitPanics(t *testing.T) {
+	defer func() { contains(t, fmt.Sprint(recover()), "above 100 years") }()
+	jobboard.BackoffList(time.Second, 101*366*24*time.Hour)
+}

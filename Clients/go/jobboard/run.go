@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/guess"
@@ -24,6 +25,8 @@ type run struct {
 	result     json.RawMessage
 	// finding is set in a check, if the handler has failed before the end of the job's record.
 	finding string
+	// onlyFailure is the error of a handler with AtMostOnce.
+	onlyFailure atomic.Pointer[error]
 }
 
 func newRun(loop *workerLoop, claims *ledger, job *JobInfo) *run {

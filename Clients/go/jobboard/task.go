@@ -96,8 +96,8 @@ func (t Task[D, R]) Handle(worker *Worker, handler func(ctx context.Context, job
 		if err != nil {
 			return nil, run.misfitDetails(err)
 		}
-		if err := run.begin(); err != nil {
-			return nil, err
+		if run.held.IsAtMostOnce {
+			return callOnce(ctx, run, details, handler)
 		}
 		return handler(ctx, &Job[D]{run.job, details})
 	})

@@ -56,7 +56,9 @@ func (e *Ending) Next(err *wire.Error, log *slog.Logger) *Ending {
 	log = log.With("task", job.Name, "job", job.UUID, "error", err.Public())
 	switch {
 	case !isRefused && (err.IsClaimLost() || err.Has(wire.NotFound)):
-		if e.Action == "consume" {
+		if e.Action == "consume" && job.IsAtMostOnce {
+			log.Warn("a job has finished after its claim had ended, and may be in the trash although it has succeeded")
+		} else if e.Action == "consume" {
 			log.Warn("a job has finished after its claim had ended, and may run again")
 		}
 		return nil
