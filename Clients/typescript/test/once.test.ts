@@ -80,6 +80,16 @@ test("a job whose handler hasn't started may return to the board", async () => {
   assert.deepEqual([await job.result({ timeout: 0 }), (await misfit.get()).state, starts], [1, "UNCLAIMED", 1]);
 });
 
+test("a middleware that retries neither starts the handler again nor hides its error", async () => {
+  const { app, board } = setUp();
+  let starts = 0;
+  app.use((_, next) => next().catch(next));
+  const job = await app.task("pay", { atMostOnce }, () => Promise.reject(new Error(`declined ${++starts}`))).post();
+  await board.runUntilIdle();
+  await assert.rejects(job.result({ timeout: 0 }), hasCode("job_failed", /next twice; the handler had failed: declined 1/));
+  assert.equal(starts, 1);
+});
+
 test("a stopping worker lets a started handler go on to its next step, and starts no other", async () => {
   const { app } = setUp();
   const [stop, stopped, isHeld] = [new AbortController(), latch(), latch()];

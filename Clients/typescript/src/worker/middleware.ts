@@ -1,5 +1,6 @@
 import type { Middleware, Run } from "../run.js";
 import { final, invalid } from "../values/error.js";
+import { messageOf } from "../values/text.js";
 import { handled, ignore } from "../values/waiting.js";
 
 /** Gives the outcome of the handler, which `start` begins unless it is too late for that. */
@@ -10,12 +11,21 @@ export async function throughMiddleware(
   onLeave: () => void,
 ): Promise<unknown> {
   let handling: Promise<unknown> | undefined;
+  let failure: { error: unknown } | undefined;
   const from = async (index: number): Promise<void> => {
     const middleware = all[index];
     if (middleware) return void (await middleware(run, () => handled(from(index + 1))));
-    if (handling) throw final(invalid("a middleware has called next twice"));
+    if (handling) {
+      const reason = failure ? `; the handler had failed: ${messageOf(failure.error)}` : "";
+      throw final(invalid(`a middleware has called next twice${reason}`));
+    }
     handling = start();
-    await handling;
+    try {
+      await handling;
+    } catch (error) {
+      failure = { error };
+      throw error;
+    }
   };
   try {
     await from(0);
