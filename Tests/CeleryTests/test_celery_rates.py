@@ -1,5 +1,6 @@
 """Groups with a rate, on real workers with the default prefetch."""
 
+import threading
 import time
 from importlib.util import find_spec
 from itertools import pairwise
@@ -9,6 +10,7 @@ import pytest
 from celery_processes import Shop
 from jobboard import Rate
 from jobboard._nodes import wait_for
+from jobboard.celery import _celery, _intake
 from jobboard.celery._rates import Rates
 from jobboard.testing import LocalCluster
 
@@ -86,6 +88,21 @@ def test_a_busy_worker_gives_a_task_back_once_and_then_lets_it_take_turns_with_a
     assert events(shop, task).count("CLAIMED") == 1
     shop.let_go(*gates)
     assert shop.runs(shop.started(task))[0]["time"] < shop.runs(shop.started(backlog[3]))[0]["time"]
+
+
+def test_short_tasks_are_still_prefetched_after_a_task_has_gone_back(monkeypatch):
+    worker = SimpleNamespace(now=0, started=5000)
+    monkeypatch.setattr(_intake, "time", SimpleNamespace(monotonic=lambda: worker.now))
+    monkeypatch.setattr(_celery, "started_tasks", lambda: worker.started)
+    monkeypatch.setattr(_celery, "slots", lambda _: 4)
+    monkeypatch.setattr(_celery, "taken_slots", lambda: 4)
+    link = SimpleNamespace(lock=threading.RLock(), settings=SimpleNamespace(client=None))
+    intake, rooms = _intake.Intake(link), []
+    intake._rest = 1
+    for per_second in (0, 410, 20, 0):
+        worker.now, worker.started = worker.now + 1, worker.started + per_second
+        rooms.append(intake._room_under_rates())
+    assert rooms == [0, 10, 0, 0]
 
 
 def test_an_autoscaler_grows_for_tasks_with_a_rate(shop):

@@ -60,6 +60,10 @@ def taken_slots() -> int:
         return due + len(state.reserved_requests)
 
 
+def started_tasks() -> int:
+    return int(sys.modules["celery.worker.state"].all_total_count[0])
+
+
 def never_starts(request: Any) -> bool:
     """Whether the worker is stopping without having handed this task to its pool. A pool may start one before it says so."""
     return is_stopping() and all(getattr(request, name, True) is None for name in ("time_start", "_apply_result"))

@@ -1,7 +1,7 @@
 """Claims jobs for a channel's consumers, in threads, and holds them until they are delivered and acknowledged.
 
 A task whose group has a rate never enters Celery's prefetch buffer. It waits here for a free slot, and those behind it wait too.
-If none is free in time, it goes back to the cluster, and the worker claims only for free slots for a while.
+If none is free in time, it goes back to the cluster, and for a while the worker claims only what it can start in time.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from jobboard._core.endings import Abandon, Ending
 from jobboard.celery import _celery
 from jobboard.celery._claims import MAX_PER_CLAIM, Claims, Held
 from jobboard.celery._messages import Address
-from jobboard.celery._rates import Rates
+from jobboard.celery._rates import Pace, Rates
 from jobboard.celery._routes import Routes
 from jobboard.celery._settings import Settings
 from jobboard.errors import SessionExpired
@@ -27,7 +27,7 @@ from jobboard.models import Job
 _BOARDS_PER_CLAIM = 16
 #: Seconds that a task with a rate may wait for a slot. Short tasks ahead of it end within that, and keep their prefetch.
 _LONGEST_WAIT = 0.05
-#: Tasks that are then claimed without prefetching. Not a time, which could pass before the group's next turn.
+#: Tasks that are then claimed only if they can start in time. Not a time, which could pass before the group's next turn.
 _REST = 1000
 #: Seconds between two looks at the slots. Celery doesn't tell its broker when a task ends that was acknowledged early.
 _FIRST_LOOK, _LAST_LOOK = 0.001, 0.1
@@ -85,7 +85,7 @@ class Intake:
         self.unacked: dict[str, Held] = {}
         #: From `take` until Celery has counted the task.
         self.is_delivering = False
-        self._rates = Rates(link.settings.client)
+        self._rates, self._pace = Rates(link.settings.client), Pace()
         #: Whether a task with a rate may be waiting, and what is left of `_REST`.
         self._has_rated, self._rest = False, 0
 
@@ -224,7 +224,10 @@ class Intake:
         deadlines = [held.start_by for held, _ in waiting.copy() if held.start_by is not None]
         if not deadlines:
             self._has_rated = False
-            return self._free_slots() - len(waiting) if self._rest else MAX_PER_CLAIM
+            if not self._rest:
+                return MAX_PER_CLAIM
+            ahead = int(self._pace.per_second(_celery.started_tasks(), time.monotonic()) * _LONGEST_WAIT / 2)
+            return self._free_slots() + ahead - len(waiting)
         if self._may_deliver(False):
             self._link.wake()
         elif time.monotonic() >= min(deadlines):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import time
 from collections.abc import Collection
 
@@ -11,6 +12,8 @@ from jobboard.models import Job
 
 #: Seconds until a board's policies are read again.
 _FRESH = 10
+#: Seconds over which a worker's pace is measured, at least.
+_WINDOW = 0.25
 
 
 class Rates:
@@ -36,6 +39,19 @@ class Rates:
                 found = known[1] if known else {"*": True}
             known = self._boards[board] = time.monotonic(), found
         return known[1]
+
+
+class Pace:
+    """How fast a worker has lately started tasks."""
+
+    def __init__(self) -> None:
+        self._started, self._since, self._rate = 0, -math.inf, 0.0
+
+    def per_second(self, started: int, now: float) -> float:
+        """`started`: all of its tasks so far."""
+        if (elapsed := now - self._since) >= _WINDOW:
+            self._started, self._since, self._rate = started, now, (started - self._started) / elapsed
+        return self._rate
 
 
 def _followed(group: str, patterns: Collection[str]) -> str:
