@@ -98,6 +98,13 @@ def test_a_function_that_does_not_fit_is_refused(app):
         app.task(key=lambda user, **_: user)(reindex).job(7)
 
 
+def test_a_key_that_the_cluster_would_refuse_makes_no_job(reindex):
+    assert len(reindex.post("é" * 126 + "a").job.key.encode()) == 255
+    for user in ("é" * 127, "a\nb", "a\x7f"):
+        with pytest.raises(InvalidArgument, match="reindex must return at most 255 bytes"):
+            reindex.job(user)
+
+
 def test_a_constant_key_that_merges_other_arguments_warns_once(app, caplog):
     constant = app.task(name="constant_key", key="a")(lambda user: None)
     intended = app.task(name="intended_key", key="b", on_conflict="same")(lambda user: None)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import inspect
+import re
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
@@ -12,6 +13,8 @@ from jobboard.errors import InvalidArgument
 
 #: The cluster refuses these options without a key.
 _NO_KEY: JobOptions = {"key": None, "key_until": None, "key_for": None, "on_conflict": None, "max_delay": None}
+_MAX_BYTES = 255
+_CONTROL = re.compile(r"[\x00-\x1f\x7f]")
 
 
 def _arguments(bound: inspect.BoundArguments) -> tuple[tuple[Any, ...], dict[str, Any]]:
@@ -46,4 +49,8 @@ def with_key(
     args, kwargs = _arguments(signature.bind(*args, **kwargs))
     if not isinstance(key := function(*args, **kwargs), str | None):
         raise InvalidArgument(f"the key's function of {name} must return text or None, not {type(key).__name__}")
+    # The cluster's refusal would come only when an outbox or a follow-up is posted.
+    if key and (len(key.encode(errors="replace")) > _MAX_BYTES or _CONTROL.search(key)):
+        rule = f"at most {_MAX_BYTES} bytes without control characters"
+        raise InvalidArgument(f"the key's function of {name} must return {rule}; use a hash of such arguments")
     return options | ({"key": key} if key else _NO_KEY)
