@@ -100,7 +100,7 @@ def test_a_function_that_does_not_fit_is_refused(app):
 
 def test_a_key_that_the_cluster_would_refuse_makes_no_job(reindex):
     assert len(reindex.post("é" * 126 + "a").job.key.encode()) == 255
-    for user in ("é" * 127, "a\nb", "a\x7f"):
+    for user in ("é" * 127, "a\nb", "a\x85"):
         with pytest.raises(InvalidArgument, match="reindex must return at most 255 bytes"):
             reindex.job(user)
 

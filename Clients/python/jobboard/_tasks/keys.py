@@ -14,7 +14,7 @@ from jobboard.errors import InvalidArgument
 #: The cluster refuses these options without a key.
 _NO_KEY: JobOptions = {"key": None, "key_until": None, "key_for": None, "on_conflict": None, "max_delay": None}
 _MAX_BYTES = 255
-_CONTROL = re.compile(r"[\x00-\x1f\x7f]")
+_CONTROL = re.compile(r"[\x00-\x1f\x7f-\x9f]")
 
 
 def _arguments(bound: inspect.BoundArguments) -> tuple[tuple[Any, ...], dict[str, Any]]:
