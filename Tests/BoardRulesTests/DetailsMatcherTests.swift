@@ -23,6 +23,18 @@ import Testing
         }
     }
 
+    @Test(arguments: ["q", "aaB", "a-long-WANTED-text"])
+    func `a text is found at every place of a long string`(wanted: String) throws {
+        let matcher = DetailsMatcher(try JobFilter("details~\(wanted)"))
+        for before in 0...40 {
+            for filler in ["a", "x"] {
+                let (head, tail) = (String(repeating: filler, count: before), String(repeating: "x", count: 40 - before))
+                #expect(matcher.takes(Array("\"\(head)\(wanted.uppercased())\(tail)\"".utf8)))
+                #expect(!matcher.takes(Array("\"\(head)\(wanted.dropLast())\(tail)\"".utf8)))
+            }
+        }
+    }
+
     @Test func `broken and deep texts are safe`() throws {
         var texts: [[UInt8]] = [[UInt8](repeating: UInt8(ascii: "["), count: 100_000)]
         for (_, json, _) in Self.cases {

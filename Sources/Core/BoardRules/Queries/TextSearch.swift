@@ -22,12 +22,35 @@ struct TextSearch: Sendable {
 
     func isFound(in text: UnsafeBufferPointer<UInt8>) -> Bool {
         guard !wanted.isEmpty else { return true }
-        var length = 0
-        for byte in text {
-            length = Self.extend(length, by: Self.lowercased(byte), wanted, borders)
-            if length == wanted.count { return true }
+        var (length, offset) = (0, 0)
+        while offset < text.count {
+            if length == 0 { offset = possibleStart(from: offset, in: UnsafeRawBufferPointer(text)) }
+            let end = min(offset + 8, text.count)
+            while offset < end {
+                length = Self.extend(length, by: Self.lowercased(text[offset]), wanted, borders)
+                if length == wanted.count { return true }
+                offset += 1
+            }
         }
         return false
+    }
+
+    /// Skips eight places at a time, as long as none has both the first and the last wanted byte where they belong.
+    private func possibleStart(from start: Int, in text: UnsafeRawBufferPointer) -> Int {
+        let (ones, cases): (UInt64, UInt64) = (0x0101_0101_0101_0101, 0x2020_2020_2020_2020)
+        let span = wanted.count - 1
+        let firsts: UInt64 = UInt64(wanted[0]) &* ones
+        let lasts: UInt64 = UInt64(wanted[span]) &* ones
+        var offset = start
+        while offset + span + 8 <= text.count {
+            let front: UInt64 = text.loadUnaligned(fromByteOffset: offset, as: UInt64.self) ^ firsts
+            let back: UInt64 = text.loadUnaligned(fromByteOffset: offset + span, as: UInt64.self) ^ lasts
+            let differences: UInt64 = (front | back) & ~cases
+            let zeros: UInt64 = (differences &- ones) & ~differences
+            guard zeros & 0x8080_8080_8080_8080 == 0 else { break }
+            offset += 8
+        }
+        return offset
     }
 
     /// The length of the longest beginning of `wanted` that stands at the end of the text, once `byte` follows one of `length`
