@@ -10,7 +10,7 @@ import pytest
 from Harness.backups import Board
 from jobboard._nodes import TIMEOUT, wait_for
 from test_result_commands import claim, post, show
-from test_step_commands import working
+from test_step_commands import on_path, working
 
 # It runs until the test lets it end, or removes its folder.
 SCRIPT = "echo start >>$JOBBOARD_JOB; while [ -e $JOBBOARD_JOB ] && [ ! -e $JOBBOARD_JOB.go ]; do sleep 0.05; done"
@@ -70,6 +70,38 @@ def test_a_failure_is_final(node: Board) -> None:
     with working(node, "echo start >>$JOBBOARD_JOB; exit 3", "--at-most-once"):
         trashed = ended(node, job)
     assert (trashed["state"], trashed["last_failure"], starts(node, job)) == ("TRASHED", "exit 3", 1)
+
+
+def test_a_strict_step_gets_one_attempt(node: Board) -> None:
+    job = post(node, "charge")
+    script = "jobboard step run pay --attempts 3 -- false; [ $? = 10 ]"
+    with working(node, script, "--at-most-once", "--strict"):
+        assert ended(node, job)["state"] == "COMPLETE"
+
+
+def test_a_draining_worker_lets_further_steps_begin(node: Board) -> None:
+    job = post(node, "charge")
+    script = SCRIPT + "; jobboard step run pay -- true"
+    arguments = ["work", "--who", "w", "--at-most-once", "--strict", "--drain", "1h", "--", "sh", "-c", script]
+    worker = node.spawn(arguments, variables=on_path(node), stdout=subprocess.DEVNULL, stderr=subprocess.PIPE)
+    wait_for(lambda: starts(node, job), "the script's start")
+    worker.terminate()
+    assert worker.stderr
+    next(line for line in worker.stderr if "draining" in line)
+    (node.folder / f"{job}.go").touch()
+    worker.communicate(timeout=TIMEOUT)
+    assert ended(node, job)["state"] == "COMPLETE"
+
+
+def test_a_copy_of_a_running_job_is_trashed(node: Board) -> None:
+    job, board = post(node, "charge"), node.environment["JOBBOARD_BOARD"]
+    mark = {"who": "w", "fence": claim(node, job)["fence"], "at_most_once": True, "lease_ms": 3_600_000}
+    send(node, f"/v1/boards/{board}/jobs/{job}/extend", mark)
+    with Board().start() as target:
+        target.environment["JOBBOARD_BOARD"] = board
+        target.succeed("board", "copy", "--from-nodes", node.addresses, "--yes")
+        copy = show(target, job)
+    assert (copy["state"], copy["last_failure"]) == ("TRASHED", "outcome unknown: copied while it ran")
 
 
 def test_the_mark_outlasts_its_leader() -> None:

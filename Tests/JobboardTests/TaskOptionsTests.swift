@@ -38,6 +38,8 @@ import Testing
         #expect(retried.state == .trashed && retried.failures == 1)
         let abandoned = try await run(options) { _ in .abandon() }
         #expect(abandoned.lastFailure == "outcome unknown: abandoned")
+        let unable = try await run(options) { _ in throw JobboardWorker.CannotRun("no disk", isPassing: true) }
+        #expect(unable.lastFailure == "not started: no disk")
         let done = try await run(options) { _ in .consume() }
         #expect(done.state == .complete)
     }

@@ -23,9 +23,15 @@ extension JobLoop {
     func makeLastClaim(of job: Job) async throws {
         try Task.checkCancellation()
         let command = WorkflowCommand.atMostOnce(credential(of: job))
-        guard let refusal = try await persist({ await attempt(command) }) else { return }
+        guard let refusal = try await persist({ await attempt(command) }) else {
+            // The claim may have been lost while the answer was on its way.
+            return try Task.checkCancellation()
+        }
         if refusal.code == .unsupported, isFirstWarning(JobboardError.atMostOnceNeedsFormatSix.message) {
             logger.error("\(JobboardError.atMostOnceNeedsFormatSix.message)", metadata: ["jobboard.error": "\(refusal)"])
+        } else if refusal.code != .unsupported {
+            let details: Logger.Metadata = ["jobboard.job": "\(job.id)", "jobboard.error": "\(refusal)"]
+            logger.warning("the job was not started, since its claim can't be made its last", metadata: details)
         }
         throw JobboardWorker.Suspend(delay: .seconds(5))
     }
@@ -33,6 +39,7 @@ extension JobLoop {
     /// What a handler that runs at most once reports in place of this.
     func lastReport(_ report: Report, cause: (any Error)?) -> Report {
         if let retry = cause as? JobboardWorker.Retry { return .verdict(.abandon(failure: "\(retry)")) }
+        if let trouble = cause as? JobboardWorker.CannotRun { return .trash("not started: \(trouble)") }
         switch report {
         case .suspend, .continueWith:
             let option = configuration.runsScripts ? "--at-most-once" : "atMostOnce"
@@ -44,6 +51,8 @@ extension JobLoop {
 }
 
 extension JobboardWorker.Context {
+    package var runsAtMostOnce: Bool { steps.loop.options.atMostOnce }
+
     /// For a handler that runs scripts, just before it starts one. For other handlers the worker does this.
     package func makeLastClaim() async throws { try await steps.loop.makeLastClaim(of: job) }
 }

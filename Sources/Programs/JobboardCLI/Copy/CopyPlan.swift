@@ -127,9 +127,16 @@ struct CopyPlan {
         return target.values.filter { $0.state == .unclaimed && $0.notBefore == $0.createdOn.adding(milliseconds: delay) }
             .sorted { $0.position < $1.position }
             .compactMap { copy in
-                guard let job = source[copy.id], job.state == .trashed, job.createdOn != copy.createdOn else { return nil }
-                return Step(job: NewJob(repeating: job), isTrashed: true, reason: job.lastFailure)
+                guard let job = source[copy.id], job.createdOn != copy.createdOn else { return nil }
+                let step = plainStep(job)
+                return step.isTrashed ? step : nil
             }
+    }
+
+    /// The copy of a job that runs at most once, and has begun, must not run.
+    private static func plainStep(_ job: Job) -> Step {
+        let reason: String? = job.isInLastClaim ? "outcome unknown: copied while it ran" : job.lastFailure
+        return Step(job: NewJob(repeating: job), isTrashed: job.state == .trashed || job.isInLastClaim, reason: reason)
     }
 
     private static func withDependants(_ selected: Set<JobID>, in source: [Job]) -> Set<JobID> {
@@ -151,8 +158,7 @@ struct CopyPlan {
     }
 
     private static func step(_ job: Job, with steps: StepCopy?, now: JobTimestamp, isKnown: (JobID) -> Bool) -> Step {
-        var step = Step(job: NewJob(repeating: job), isTrashed: job.state == .trashed, reason: job.lastFailure)
-        if job.isInLastClaim { (step.isTrashed, step.reason) = (true, "outcome unknown: copied while it ran") }
+        var step = plainStep(job)
         if !job.after.allSatisfy(isKnown) {
             step.job.after = job.after.filter(isKnown)
             if step.job.after.isEmpty, job.afterGroup == nil { step.job.afterFailed = .trash }

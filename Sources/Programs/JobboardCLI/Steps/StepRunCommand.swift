@@ -151,7 +151,7 @@ struct StepRunCommand: AsyncParsableCommand {
         // A wrapper may have changed the exit code.
         if hasInnerStep(endedWith: .suspended) { throw CommandFailure(.suspended, code: "", "") }
         if hasInnerStep(endedWith: .stepFailed), outcome.end == .exited(ExitStatus.stepFailed.rawValue) { return true }
-        return keepError || policy.isLast(outcome, earlier: earlier, of: job)
+        return keepError || job.isInLastClaim || policy.isLast(outcome, earlier: earlier, of: job)
     }
 
     /// The worker signals the script's whole group. This process stays for its command's result if the claim has ended, until the

@@ -30,7 +30,8 @@ struct CommandHandler: Sendable {
             result = try await withGracefulShutdownHandler {
                 try await run(claim.job, worker: claim.worker, jobFile: Self.jobFile(claim, folder), in: folder)
             } onGracefulShutdown: {
-                if folder.isStrict { folder.closeToSteps() }
+                // No other worker could go on with a job that runs at most once.
+                if folder.isStrict, !claim.runsAtMostOnce { folder.closeToSteps() }
             }
         } catch let error as StartFailure {
             throw JobboardWorker.CannotRun(error.description, isPassing: error.isPassing)
