@@ -58,6 +58,7 @@ struct CommandMaker {
 
     mutating func singleCommand() -> Command {
         if format >= .four, random.chance(2) { return unstartedAbandon(credential()) }
+        if format >= .six, random.chance(2) { return .workflow(.atMostOnce(credential(), leaseMilliseconds: lease())) }
         if usesWorkflows(22) { return workflowCommand() }
         if usesResults(10) { return resultCommand() }
         if random.chance(12) { return correctedCommand() }

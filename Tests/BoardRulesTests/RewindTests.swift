@@ -43,6 +43,22 @@ import Testing
         #expect(board[1]?.onTrashJob.flatMap { board.machine.job($0) }?.notBefore?.milliseconds == now + 60_000)
     }
 
+    @Test mutating func `a claim keeps its start, or begins at the right time`() throws {
+        board.post(newJob(1), newJob(2))
+        let start = board.time
+        _ = board.claim(jobID(1))
+        board.wait(1000)
+        _ = board.runAndCheck(.extend(ClaimCredential(job: jobID(1), who: "w1"), leaseMilliseconds: nil))
+        try board.restart()
+        #expect(board.job(1)?.claimedOn?.milliseconds == start)
+        jump()
+        _ = board.claim(jobID(2))
+        board.wait(1000)
+        _ = board.runAndCheck(.extend(ClaimCredential(job: jobID(2), who: "w1"), leaseMilliseconds: nil))
+        let now = try rewind()
+        #expect(board.job(2)?.claimedOn?.milliseconds == now)
+    }
+
     @Test mutating func `delays, expiries, leases, keys and pauses keep the time that they had left`() throws {
         jump()
         board.post(newJob(1) { ($0.delay, $0.expiresAfter) = (.seconds(10), .seconds(20)) })
