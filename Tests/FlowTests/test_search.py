@@ -1,12 +1,16 @@
 """Finding jobs by their details, and piping them into commands, on a real node."""
 
 import json
+import select
+import signal
+import subprocess
 from typing import Any
 from urllib.parse import urlencode
 
 import pytest
 from Harness.backups import Board
-from jobboard._nodes import wait_for
+from jobboard._nodes import TIMEOUT, wait_for
+from terminal import on_terminal
 
 UNKNOWN = "00000000-0000-4000-8000-000000000001"
 
@@ -78,12 +82,39 @@ def test_a_pipe_goes_on_after_a_refusal_but_not_after_other_text(node: Board) ->
     assert numbers(node.ask("list")) == [1]
 
 
+def test_a_spreadsheet_can_be_piped(node: Board) -> None:
+    fill(node, 2)
+    first, second = ids = [job["uuid"] for job in node.ask("list")]
+    text = f'\ufeff"UUID";;\r\n"{first}";;\r\n;;\r\n{second.upper()},\r\n'
+    assert node.succeed("cancel", "-", "-o", "id", stdin=text).stdout.split() == ids
+    assert node.run(["restore", "-"], stdin=f"{first};{second}").returncode == 2
+
+
+def test_a_long_search_on_a_terminal(node: Board) -> None:
+    fill(node, 2500, 200)
+    done = on_terminal(node, "list", "details.tenth=true", "-o", "table")
+    assert (done.stdout.count("UUID"), done.stdout.count("\n")) == (1, 251)
+    assert "2,500 jobs scanned, 250 found" in done.stderr and done.stderr.endswith("\r\x1b[K")
+
+    def interrupt(search: subprocess.Popen[str]) -> None:
+        # The first page doesn't fit into the pipe, and the stopped node sends no other.
+        select.select([search.stdout], [], [], TIMEOUT)
+        node.running[1].send_signal(signal.SIGSTOP)
+        search.send_signal(signal.SIGINT)
+
+    try:
+        done = on_terminal(node, "list", "details~x", "-o", "json", meanwhile=interrupt)
+    finally:
+        node.running[1].send_signal(signal.SIGCONT)
+    assert done.returncode == 1 and done.stderr.endswith("interrupted\n") and 0 < len(json.loads(done.stdout)) < 2500
+
+
 def test_searching_needs_the_role_read() -> None:
     with Board() as node:
         node.secure()
         poster, reader = (node.add_token(role, "--roles", role) for role in ("post", "read"))
-        node.launch(1)
-        wait_for(lambda: node.run(["count", "--token-file", reader]).returncode == 0)
+        node.start()
+        node.environment["JOBBOARD_TLS_CA"] = "pki/ca.pem"
         fill(node, 2, 0, "--token-file", str(poster))
         assert numbers(node.ask("list", "details.n=1", "--token-file", reader)) == [1]
         node.refuse(6, "forbidden", "list", "details.n=1", "--token-file", poster)

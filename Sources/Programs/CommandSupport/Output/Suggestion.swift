@@ -15,6 +15,14 @@ package enum Suggestion {
         return line(all)
     }
 
+    /// This process's command with other words. It is a new request, so it loses its idempotency key.
+    package static func retyped(_ change: (inout [String]) -> Void) -> String {
+        var words = CommandLine.arguments.dropFirst().filter { !$0.hasPrefix("--idempotency-key=") }
+        if let start = words.dropLast().firstIndex(of: "--idempotency-key") { words.removeSubrange(start...start + 1) }
+        change(&words)
+        return line(words)
+    }
+
     /// A word for a shell.
     package static func quoted(_ word: String) -> String {
         let isPlain = !word.isEmpty && word.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "/._-".contains($0)) }

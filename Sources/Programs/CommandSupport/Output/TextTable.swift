@@ -40,6 +40,8 @@ package struct TextTable {
 
     package let columns: [Column]
     private var rows: [[String]] = []
+    /// The layout of the rows that `takeText` has returned.
+    private var taken: [Slot] = []
 
     package init(_ columns: [Column]) {
         self.columns = columns
@@ -56,8 +58,25 @@ package struct TextTable {
     /// - Parameter width: the most columns of a terminal that a line may take; nil for any number.
     package func text(within width: Int?) -> String {
         let lines = [columns.map(\.title)] + rows
-        let slots = slots(for: lines, within: width)
-        return lines.map { line in
+        return text(of: lines, in: slots(for: lines, within: width))
+    }
+
+    /// Removes the rows and returns their text. Titles are repeated only if these rows don't fit under the earlier ones.
+    package mutating func takeText(within width: Int? = Console.outputWidth) -> String {
+        defer { rows = [] }
+        let lines = [columns.map(\.title)] + rows
+        let needed = slots(for: lines, within: width)
+        let widened: [Slot] = taken.map { slot in
+            Slot(column: slot.column, width: max(slot.width, needed.first { $0.column == slot.column }?.width ?? 0))
+        }
+        let hasColumns = needed.allSatisfy { slot in taken.contains { $0.column == slot.column } }
+        let continues = hasColumns && excess(of: widened, over: width ?? .max / 2) <= 0
+        taken = continues ? widened : needed
+        return text(of: continues ? rows : lines, in: taken)
+    }
+
+    private func text(of lines: [[String]], in slots: [Slot]) -> String {
+        lines.map { line in
             Self.line(slots.map { (line[$0.column], $0.width, columns[$0.column].alignment) }) + "\n"
         }.joined()
     }

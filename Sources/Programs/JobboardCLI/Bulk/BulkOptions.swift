@@ -51,9 +51,10 @@ struct BulkOptions: ParsableArguments {
             let notices = if let preview { preview.notices } else { await client.notices(before: request) }
             NoticePrinter.print(warnings: notices.warnings)
             await BulkHints.warnOfHooks(before: request, client)
+            await BulkHints.warnOfExpiry(before: request, preview, client)
             NoticePrinter.print(refusals: notices.refusals, of: request.action)
             if let preview {
-                if preview.changeable == 0 { await BulkHints.warn(unchangedBy: request, client) }
+                await BulkHints.warn(of: request, changesNothing: preview.changeable == 0, client)
                 guard try confirms(request, preview) else { return }
                 // What was posted since was not counted. But a request that is made again under its key must be the same.
                 if idempotency.key == nil, !request.purgesDisks, request.filter.terms.count < BoardLimits().filterTerms {

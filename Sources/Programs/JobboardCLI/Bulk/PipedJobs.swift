@@ -48,6 +48,7 @@ struct PipedJobs: Sendable {
             var records: [FileRecord] = try splitter.add(piece ?? [])
             if isAtEnd { records += splitter.finish() }
             var targets: [Target] = []
+            records.removeAll { Self.isFiller($0) }
             for record in records {
                 guard let target = Self.target(in: record.text) else { break }
                 targets.append(target)
@@ -56,6 +57,8 @@ struct PipedJobs: Sendable {
                 let batch = Array(targets[start..<min(start + Self.atOnce, targets.count)])
                 let results = await outcomes(of: batch)
                 var fatal: CommandFailure?
+                // The search that feeds the pipe may have its progress on this line.
+                if Console.isErrorTerminal { Console.noteRaw("\r\u{1B}[K") }
                 for (target, result) in zip(batch, results) {
                     count += 1
                     switch result {
@@ -104,9 +107,20 @@ struct PipedJobs: Sendable {
         }
     }
 
+    /// A spreadsheet's only filled cell in a row, without its quotes and the empty cells around it.
+    private static func cell(in text: [UInt8]) -> String {
+        let isPadding: (UInt8) -> Bool = { $0 <= 0x20 || "\",;".utf8.contains($0) }
+        return String(decoding: text.drop(while: isPadding).reversed().drop(while: isPadding).reversed(), as: UTF8.self)
+    }
+
+    /// An empty row, or the title of a column of ids.
+    private static func isFiller(_ record: FileRecord) -> Bool {
+        record.text.first != UInt8(ascii: "{") && ["", "id", "uuid"].contains(cell(in: record.text).lowercased())
+    }
+
     private static func target(in text: [UInt8]) -> Target? {
         guard text.first == UInt8(ascii: "{") else {
-            return JobID(spelled: String(decoding: text, as: UTF8.self)).map { Target(id: $0, board: nil) }
+            return JobID(spelled: cell(in: text)).map { Target(id: $0, board: nil) }
         }
         guard (try? JSONReader.read(text, deepest: JSONSyntax.maxEnclosingDepth)) != nil, let members = JSONMember.all(in: text)
         else { return nil }

@@ -33,7 +33,9 @@ struct CancelCommand: AsyncParsableCommand, JobCommand {
                 client, id, board in try await client.cancel(id, board: board)
             }
         }
-        let cancelled = try await cluster.withClient(board: board.board, key: idempotency.key) { try await $0.cancel(job) }
+        let cancelled = try await cluster.withClient(board: board.board, key: idempotency.key) { client in
+            try await JobHints.explaining(.cancel, job, as: nil, client) { try await client.cancel(job) }
+        }
         try JobPrinter.printOne(cancelled, output.format)
         if cancelled.state == .trashed, !cancelled.isCancelled, !cancelled.isPartial, !cancelled.isGone {
             Console.warn("job \(job) was already in the trash, and still counts as failed; purge it to keep it from a bulk retry")

@@ -67,7 +67,15 @@ struct ClaimCommand: AsyncParsableCommand, JobCommand {
         }
         let jobs = try await claimNext()
         guard !jobs.isEmpty else {
-            throw CommandFailure(.nothingToClaim, code: "nothing_to_claim", "no job was available to claim")
+            var message = "no job was available to claim"
+            // A script that polls finds nothing all the time.
+            if Console.isErrorTerminal {
+                let cause: String? = try? await cluster.withClient(board: board.board) { client in
+                    await WaitHints.afterEmptyClaim(by: who, name: name, priorities: priority, client)
+                }
+                message += cause ?? ""
+            }
+            throw CommandFailure(.nothingToClaim, code: "nothing_to_claim", message)
         }
         var printer = JobPrinter(output.format, isList: true)
         for job in jobs { try printer.add(job) }

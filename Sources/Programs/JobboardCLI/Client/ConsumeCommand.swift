@@ -70,6 +70,12 @@ struct ConsumeCommand: AsyncParsableCommand, JobCommand {
         } catch let error as JobboardError where error.code == .notClaimed && folder?.isStrict == true {
             try folder?.add([json.map { String(decoding: JSONSyntax.compacted($0), as: UTF8.self) } ?? "null"], to: .lateResult)
             throw error
+        } catch var error as JobboardError where error.code == .notClaimed && credential.fence == nil {
+            let advice: String? = try? await cluster.withClient(finding: credential.job, board: board.board) { client in
+                try await JobHints.wayToConsume(client.job(credential.job, timeout: .seconds(1)), as: credential.who)
+            }
+            error.message += advice ?? ""
+            throw error
         }
         try JobPrinter.printOne(job, output.format)
     }

@@ -15,6 +15,7 @@ struct CountCommand: AsyncParsableCommand {
             Examples:
               jobboard count --state unclaimed
               jobboard count 'state=trashed failure~timeout' -o json
+              jobboard count details.customer=4711
 
             Manual: Docs/Values.md#filters, Docs/JobRules.md#reading-jobs
             """)

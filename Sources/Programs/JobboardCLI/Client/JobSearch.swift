@@ -56,7 +56,11 @@ struct JobSearch: Sendable {
         }
         if let failure { throw failure }
         if count == 0, format != nil, Console.isErrorTerminal {
-            let others = query.filter.states.isEmpty && !query.isStored ? "; others need --state trashed or --stored" : ""
+            var others = ""
+            if query.filter.states.isEmpty, !query.isStored {
+                others += "; to search the trash: " + Suggestion.retyped { $0.insert("--state=trashed", at: 1) }
+                others += "; or complete jobs: " + Suggestion.retyped { $0.insert("--stored", at: 1) }
+            }
             Console.note("none of \(Figures.grouped(scanned)) jobs matches\(others)")
         }
         return count

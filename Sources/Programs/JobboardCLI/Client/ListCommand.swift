@@ -15,6 +15,7 @@ struct ListCommand: AsyncParsableCommand {
             Examples:
               jobboard list --state claimed --owner worker-7
               jobboard list 'state=trashed name^=re failure~timeout' --limit 20 -o id
+              jobboard list 'running>=10m'
               jobboard list --stored tag=customer:7 -o jsonl
               jobboard list details.order=4711 -o id | jobboard cancel -
 

@@ -151,10 +151,20 @@ struct PostCommand: AsyncParsableCommand {
             }
         }
         try await cluster.withClient(board: board.board, key: idempotency.key) { client in
-            let posted = try await client.post(withDependencies(job, client))
+            let posted: PostedJob
+            do {
+                posted = try await client.post(withDependencies(job, client))
+            } catch var error as JobboardError where error.code == .paused {
+                if let way = await WaitHints.wayToResume(.posts, of: job.name, client) { error.message += "; " + way }
+                throw error
+            }
             try JobPrinter.printOne(posted.job, duplicate: posted.duplicate, output.format)
             if let warning = CancelledJobs.warning(about: posted) { return Console.warn(warning) }
             if let warning = JobHints.expiry(of: posted.job) { Console.warn(warning) }
+            let readsInput = fields.details == "-" || fields.onTrashDetails == "-"
+            if onConflict == nil, let warning = JobHints.merge(of: job, into: posted, isRepeatable: !readsInput) {
+                return Console.warn(warning)
+            }
             // Only on a terminal, since cron mails any output.
             if posted.duplicate, Console.isErrorTerminal { Console.note("this job already exists; nothing was posted") }
             if !posted.duplicate, let warning = await GroupWait.warning(about: posted.job, client) { Console.warn(warning) }

@@ -39,6 +39,7 @@ struct RestoreCommand: AsyncParsableCommand, SelectingCommand {
             return try await jobs.runPiped(.restore) { client, job, board in
                 let warnings = await client.warnings(beforeRestoring: job, reset ?? .keepSteps, board: board)
                 for warning in warnings { Console.warn(warning) }
+                await JobHints.warn(beforeRestoring: job, reset, client, board: board)
                 return try await client.restoreOne(job, on: board, reset, withDependants: revives)
             }
         }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import BoardRules
+import CommandSupport
 import Jobboard
 
 /// `jobboard set`.
@@ -27,7 +28,9 @@ struct SetCommand: AsyncParsableCommand, SelectingCommand {
         if jobs.id == .piped {
             let changes = change.changes
             return try await jobs.runPiped(.set(changes)) { client, job, board in
-                try await client.set(job, changes, board: board)
+                let changed = try await client.set(job, changes, board: board)
+                if changes.notBefore != nil, let warning = JobHints.expiry(of: changed) { Console.warn(warning) }
+                return changed
             }
         }
         try await jobs.run(.set(change.changes)) { client, job in try await client.set(job, change.changes) }

@@ -28,17 +28,28 @@ struct WaitCommand: AsyncParsableCommand, JobCommand {
     @OptionGroup var output: OutputOptions
 
     func run() async throws {
-        let ended = try await cluster.withClient(finding: job, board: board.board) { client in
-            // The wait itself may be answered by a node that has not seen the job yet.
-            _ = try await client.job(job)
-            while true {
-                let ended = try await client.finishedJob(job, within: limit ?? .seconds(3600))
-                if ended != nil || limit != nil { return ended }
-            }
-        }
+        let ended = try await cluster.withClient(finding: job, board: board.board) { try await wait($0) }
         guard let ended else { throw CommandFailure(.nothingToClaim, code: "not_finished", "job \(job) has not finished") }
         try JobPrinter.printOne(ended, output.format)
         guard ended.state == .trashed else { return }
         throw CommandFailure(.refused, code: "trashed", "job \(job) \(ended.isCancelled ? "was cancelled" : "is in the trash")")
+    }
+
+    private func wait(_ client: JobboardClient) async throws -> Job? {
+        // The wait itself may be answered by a node that has not seen the job yet.
+        let found = try await client.job(job)
+        var left = limit
+        if let warning = JobHints.expiry(of: found) {
+            Console.warn(warning)
+        } else if found.state == .unclaimed, Console.isErrorTerminal {
+            let patience: Duration = min(limit ?? .seconds(2), .seconds(2))
+            if let ended = try await client.finishedJob(job, within: patience) { return ended }
+            if let warning = await WaitHints.obstacle(to: found, client) { Console.warn(warning) }
+            left = limit.map { $0 - patience }
+        }
+        while true {
+            let ended = try await client.finishedJob(job, within: left ?? .seconds(3600))
+            if ended != nil || left != nil { return ended }
+        }
     }
 }

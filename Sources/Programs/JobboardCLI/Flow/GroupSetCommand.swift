@@ -72,9 +72,24 @@ struct GroupSetCommand: AsyncParsableCommand {
         if try policy() == GroupPolicy(), !reset { throw ValidationError("specify at least one limit, such as --running 2") }
     }
 
+    /// Nil unless the pattern is a prefix as regular expressions, AMQP or SQL write it. `eu.*` is a prefix of ours.
+    private var meantPattern: String? {
+        let isAnchored = pattern.hasPrefix("^")
+        var text = pattern.dropFirst(isAnchored ? 1 : 0)
+        let wildcard: String? = [".*", ".+", "#", "%"].first { text.hasSuffix($0) }
+        text = text.dropLast(wildcard?.count ?? 0)
+        guard !text.contains(where: { "*$|([\\".contains($0) }) else { return nil }
+        let endsPart = text.last.map { ":./".contains($0) } ?? true
+        return isAnchored || endsPart && (wildcard != nil || text.last == ":") ? "\(text)*" : nil
+    }
+
     func run() async throws {
         let policy = try policy()
         try CommandValidator.checkLocally(.setGroup(pattern: pattern, policy, resets: reset))
+        if let meant = meantPattern {
+            let command = Suggestion.retyped { words in words = words.map { $0 == pattern ? meant : $0 } }
+            Console.warn("'\(pattern)' is taken literally, since the only wildcard is a * at the end; for a prefix: \(command)")
+        }
         try await options.withFlow { flow in
             guard try options.allows("set the policy for groups '\(pattern)'") else { return }
             try await flow.setPolicy(policy, for: pattern, resets: reset)

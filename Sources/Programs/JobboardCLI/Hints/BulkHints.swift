@@ -12,11 +12,24 @@ enum BulkHints {
 
     /// An operation that is still running is known to change nothing only if it has nothing to look at.
     static func warn(after operation: BulkOperation, of request: BulkRequest, _ client: JobboardClient) async {
-        guard operation.changed == 0, operation.state == .done || operation.expected == 0 else { return }
-        await warn(unchangedBy: request, client)
+        let isIdle = operation.changed == 0 && (operation.state == .done || operation.expected == 0)
+        await warn(of: request, changesNothing: isIdle, client)
     }
 
-    static func warn(unchangedBy request: BulkRequest, _ client: JobboardClient) async {
+    /// If a delay ends after a job expires. Only on a terminal is it worth a request, if there is no preview.
+    static func warnOfExpiry(before request: BulkRequest, _ preview: BulkPreview?, _ client: JobboardClient) async {
+        guard case .set(let changes) = request.action, let start = changes.notBefore, start > .now else { return }
+        var seen: [Job] = Array((preview?.sample ?? []).prefix(request.limit ?? .max))
+        if Console.isErrorTerminal, request.limit == nil { seen += await jobs(.unclaimed, request, client) }
+        guard let job = seen.first(where: { $0.state == .unclaimed && $0.expiresOn ?? start < start }) else { return }
+        Console.warn(
+            "jobs that expire before this delay ends will never run, such as \(job.id); choose a shorter one, or end it "
+                + "afterwards: \(job.command("set", "--now"))")
+    }
+
+    static func warn(of request: BulkRequest, changesNothing: Bool, _ client: JobboardClient) async {
+        // Emptying the trash is routine in a script.
+        guard changesNothing || request.action == .purge && Console.isErrorTerminal else { return }
         // A filter that names a state is meant so.
         guard request.filter.states.isEmpty else { return }
         switch request.action {

@@ -1,6 +1,7 @@
 import BoardRules
 import CommandSupport
 import Jobboard
+import WireFormat
 
 /// Names the command that does what was meant, if a command about one job can't.
 enum JobHints {
@@ -21,9 +22,28 @@ enum JobHints {
     }
 
     /// Without a reset, such a restore is refused, and its error says the same.
-    static func warn(beforeRestoring id: JobID, _ reset: StepReset?, _ client: JobboardClient) async {
-        guard reset != nil, let job = try? await client.job(id), let text = await unfinishedHook(of: job, client) else { return }
-        Console.warn(text)
+    static func warn(beforeRestoring id: JobID, _ reset: StepReset?, _ client: JobboardClient, board: String? = nil) async {
+        guard reset != nil, let job = try? await client.job(id, board: board) else { return }
+        if let text = await unfinishedHook(of: job, client) { Console.warn("job \(id): \(text)") }
+    }
+
+    /// The end of the error for consuming a job that has no owner.
+    static func wayToConsume(_ job: Job, as worker: String) -> String {
+        guard job.state == .unclaimed, !job.isStillDelayed else { return "" }
+        return "; claim it first: \(job.command("claim", "--who=\(worker)"))"
+    }
+
+    /// Nil unless a key has merged the post into a job with other details. `isRepeatable`: the command reads no input.
+    static func merge(of new: NewJob, into posted: PostedJob, isRepeatable: Bool) -> String? {
+        let job = posted.job
+        guard posted.duplicate, new.key != nil, !job.isPartial, !job.isGone, !job.details.isEmpty, !new.details.isEmpty,
+            JSONSyntax.compacted(job.details) != JSONSyntax.compacted(new.details)
+        else { return nil }
+        let text = "nothing was posted: job \(job.id) holds this key, and keeps its other details"
+        guard job.state == .unclaimed, job.name == new.name else { return text }
+        let command = Suggestion.retyped { $0.insert(contentsOf: ["--on-conflict", "replace"], at: 1) }
+        return text + "; to replace them"
+            + (isRepeatable && command.count <= 500 ? ": \(command)" : ", add --on-conflict replace")
     }
 
     /// Runs `change`. If the job's state stands in its way, the error says what to do. `action` is nil for a claim.
@@ -49,6 +69,8 @@ enum JobHints {
         switch (action, job.state) {
         case (.purge?, .unclaimed), (.purge?, .claimed):
             return "to delete it: \(job.command("cancel")) && \(job.command("purge"))"
+        case (.cancel?, .complete):
+            return "to see its result: \(job.command("show"))"
         case (.trash?, .claimed):
             return "to stop it: \(job.command("cancel"))"
         case (.restore?, .unclaimed), (.none, .unclaimed):
@@ -70,7 +92,7 @@ extension Job {
 
     var isStillDelayed: Bool { (notBefore?.milliseconds ?? 0) > JobTimestamp.now.milliseconds }
 
-    fileprivate func command(_ verb: String, _ options: String...) -> String {
+    func command(_ verb: String, _ options: String...) -> String {
         Suggestion.command([verb, "\(id)"] + options, board: board)
     }
 }

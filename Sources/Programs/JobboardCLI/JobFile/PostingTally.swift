@@ -17,8 +17,8 @@ struct PostingTally {
     private var losses: [FiledJob.Loss: Int] = [:]
     /// The jobs that were posted after an unknown group, and one such group.
     private var unawaited = (jobs: 0, group: "")
-    /// The jobs that expire before their delay ends, and the warning about one of them.
-    private var expiring = (jobs: 0, example: "")
+    /// The jobs that expire before their delay ends, and one of them.
+    private var expiring: (jobs: Int, example: Job?) = (0, nil)
     private let start = ContinuousClock.now
 
     init(path: String, refused: RefusedLines?, done: Int) { (self.path, self.refused, self.done) = (path, refused, done) }
@@ -36,9 +36,7 @@ struct PostingTally {
         for answer in answers where !answer.duplicate && answer.job.isAfterUnknownGroup {
             unawaited = (unawaited.jobs + 1, answer.job.parentGroup ?? "")
         }
-        for answer in answers where !answer.duplicate {
-            if let warning = JobHints.expiry(of: answer.job) { expiring = (expiring.jobs + 1, warning) }
-        }
+        for answer in answers where !answer.duplicate && answer.job.expiresUnseen { expiring = (expiring.jobs + 1, answer.job) }
         for loss in lost { losses[loss, default: 0] += 1 }
     }
 
@@ -73,7 +71,9 @@ struct PostingTally {
             let jobs = Self.count(unawaited.jobs, "job")
             Console.warn("\(jobs) will not wait for \"after_group\": no job is known in that group, such as \(unawaited.group)")
         }
-        if expiring.jobs > 0 { Console.warn("\(Self.count(expiring.jobs, "job")) will expire; for example, \(expiring.example)") }
+        if let job = expiring.example, let example = JobHints.expiry(of: job) {
+            Console.warn("\(Self.count(expiring.jobs, "job")) will expire; for example, \(example)")
+        }
         if losses[.conflict] != nil { throw CommandFailure(.refused, code: "duplicate", "not all listed jobs were copied") }
         guard counts.refused > 0, let refused else { return }
         let count = Figures.grouped(counts.refused)

@@ -51,7 +51,7 @@ enum ExplanationText {
         }
     }
 
-    private static func reason(_ reason: WaitReason, _ now: JobTimestamp) -> String {
+    static func reason(_ reason: WaitReason, _ now: JobTimestamp) -> String {
         let until = reason.until.map { " until \(RFC3339.text($0)), \(span(from: now, to: $0))" } ?? ""
         let (jobs, group) = (reason.jobs ?? 0, reason.text ?? "")
         let others = reason.waitsFor.isEmpty ? "" : ": " + reason.waitsFor.map(\.description).joined(separator: " ")

@@ -44,21 +44,18 @@ struct JobPrinter {
         pending.removeAll(keepingCapacity: true)
     }
 
-    /// Prints the jobs so far. Later rows get a table of their own.
+    /// Prints the jobs so far.
     mutating func flush() throws(CommandFailure) {
         guard count > flushed else { return }
         flushed = count
-        if format == .table {
-            pending += Array(table.text.utf8)
-            table = TextTable(table.columns)
-        }
+        if format == .table { pending += Array(table.takeText().utf8) }
         try Console.write(pending)
         pending.removeAll(keepingCapacity: true)
     }
 
     mutating func finish() throws(CommandFailure) {
         switch format {
-        case .table where count > flushed: pending += Array(table.text.utf8)
+        case .table where count > flushed: pending += Array(table.takeText().utf8)
         case .json where isList: pending += Array((count == 0 ? "[]\n" : "\n]\n").utf8)
         case .json: pending += Array("\n".utf8)
         case .table, .jsonl, .id: break
