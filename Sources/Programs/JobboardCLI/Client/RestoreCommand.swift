@@ -37,9 +37,9 @@ struct RestoreCommand: AsyncParsableCommand, SelectingCommand {
         let (reset, revives) = (steps.reset, withDependants)
         if jobs.id == .piped {
             return try await jobs.runPiped(.restore) { client, job, board in
-                let warnings = await client.warnings(beforeRestoring: job, reset ?? .keepSteps, board: board)
-                for warning in warnings { Console.warn(warning) }
-                await JobHints.warn(beforeRestoring: job, reset, client, board: board)
+                var warnings = await client.warnings(beforeRestoring: job, reset ?? .keepSteps, board: board)
+                if let hook = await JobHints.warning(beforeRestoring: job, on: board, reset, client) { warnings.append(hook) }
+                for warning in warnings { Console.warn("job \(job): \(warning)") }
                 return try await client.restoreOne(job, on: board, reset, withDependants: revives)
             }
         }

@@ -22,9 +22,11 @@ enum JobHints {
     }
 
     /// Without a reset, such a restore is refused, and its error says the same.
-    static func warn(beforeRestoring id: JobID, _ reset: StepReset?, _ client: JobboardClient, board: String? = nil) async {
-        guard reset != nil, let job = try? await client.job(id, board: board) else { return }
-        if let text = await unfinishedHook(of: job, client) { Console.warn("job \(id): \(text)") }
+    static func warning(beforeRestoring id: JobID, on board: String, _ reset: StepReset?, _ client: JobboardClient) async
+        -> String?
+    {
+        guard reset != nil, let job = try? await client.job(id, board: board) else { return nil }
+        return await unfinishedHook(of: job, client)
     }
 
     /// The end of the error for consuming a job that has no owner.

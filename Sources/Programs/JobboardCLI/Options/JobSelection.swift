@@ -70,8 +70,8 @@ struct JobSelection: ParsableArguments {
             var warnings: [String] = []
             if isPurge { warnings = await client.warnings(beforePurging: job) }
             if action == .restore { warnings = await client.warnings(beforeRestoring: job, reset ?? .keepSteps) }
+            if let hook = await JobHints.warning(beforeRestoring: job, on: client.board, reset, client) { warnings.append(hook) }
             for warning in warnings { Console.warn(warning) }
-            await JobHints.warn(beforeRestoring: job, reset, client)
             if confirmation.dryRun || (isPurge && !confirmation.yes) {
                 let found = try await client.job(job)
                 if action == .restore, reset == nil, let refusal = JobboardError(restoring: found) { throw refusal }
