@@ -18,7 +18,7 @@ from matching import differences, relative_time
 
 _HELLO = b"JBCL"
 _REFUSED, _STATUS, _EVENTS, _FAILED, _DIGEST, _ALIVE, _SESSIONS, _BULK_OPERATIONS = 6, 11, 14, 15, 17, 20, 21, 61
-_EXPLANATION, _BACKUP, _FLOW = 50, 90, 100
+_BOARDS, _EXPLANATION, _BACKUP, _FLOW = 19, 50, 90, 100
 # A time is a zigzag varint of six bytes until 2039.
 _TIME = re.compile(rb"([\x80-\xff]{5}[\x00-\x7f])")
 
@@ -99,6 +99,16 @@ def _without_warnings(explanation: bytes) -> bytes:
     return explanation.removesuffix(reader.rest) if flags & 1 << 3 else explanation
 
 
+def _without_oldest_claims(page: bytes) -> bytes:
+    """Since 0.6.0, a page of boards may end with a time or none for each, which older clients skip."""
+    reader = Reader(page)
+    if not (flags := reader.varint()) & 1 << 3:
+        return page
+    reader.varint(), flags & 1 and reader.string()
+    tail = rb"(?:\0|\x01%s){%d}\Z" % (_TIME.pattern, reader.varint())
+    return bytes([flags & ~(1 << 3)]) + re.sub(tail, b"", page[1:])
+
+
 def _without_history(hello, data_format):
     """This extension is the last one. Clients before format 3 skip it."""
     if not (history := re.search(rb"\x04.\d+(\.\d+){5}\Z", hello, re.S)):
@@ -156,6 +166,8 @@ def described(body, data_format=2):
             fences = reader.rest
             reader.varints(reader.varint())
             reader.rest = fences[: len(fences) - len(reader.rest)]
+    elif answer["tag"] == _BOARDS and data_format < 6:
+        reader.rest = _without_oldest_claims(reader.rest)
     elif answer["tag"] == _EXPLANATION:
         reader.rest = _without_warnings(reader.rest)
     elif answer["tag"] == _BACKUP:
