@@ -38,7 +38,7 @@ import WireFormat
             "claimEnd": ["lease_until", "session"], "isPartial": ["partial"], "isGone": ["gone"], "origin": [], "options": [],
             "rare": [], "extras": [], "turn": [], "part": [], "marks": [], "parents": kin, "workflow": [], "hasWaited": [],
             "inbox": ["signals"], "suspension": ["suspended"], "caller": ["called_by"], "hook": ["on_trash"],
-            "hookJob": ["on_trash_job"], "omitted": ["omitted_steps"], "overcome": ["overcome_failures"], "rank": [],
+            "hookJobs": ["on_trash_job"], "omitted": ["omitted_steps"], "overcome": ["overcome_failures"], "rank": [],
             "needsRaces": [], "hasClaimStart": ["claimed_on"], "movedResultBytes": [], "referencedBytes": [],
             "cancelledRun": [], "undone": [], "ownerSeesRaces": ["steps_version"],
             "ownerKnowsStrict": ["steps_version"], "strictness": ["strict", "held"],

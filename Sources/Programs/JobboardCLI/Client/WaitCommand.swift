@@ -42,10 +42,10 @@ struct WaitCommand: AsyncParsableCommand, JobCommand {
         if let warning = JobHints.expiry(of: found) {
             Console.warn(warning)
         } else if found.state == .unclaimed, Console.isErrorTerminal {
-            let patience: Duration = min(limit ?? .seconds(2), .seconds(2))
-            if let ended = try await client.finishedJob(job, within: patience) { return ended }
+            let firstWait: Duration = min(limit ?? .seconds(2), .seconds(2))
+            if let ended = try await client.finishedJob(job, within: firstWait) { return ended }
             if let warning = await WaitHints.obstacle(to: found, client) { Console.warn(warning) }
-            left = limit.map { $0 - patience }
+            left = limit.map { $0 - firstWait }
         }
         while true {
             let ended = try await client.finishedJob(job, within: left ?? .seconds(3600))

@@ -36,7 +36,7 @@ enum WaitHints {
         return "\(cause); for all reasons: " + Suggestion.command(words, board: client.board)
     }
 
-    /// Nil unless the job can't run until somebody acts.
+    /// Nil unless the job can't run without an operator's help.
     static func obstacle(to job: Job, _ client: JobboardClient) async -> String? {
         let found = try? await client.explain(job.id, timeout: .seconds(1))
         guard let reason = found?.reasons.first(where: { isLasting($0) }) else { return nil }
