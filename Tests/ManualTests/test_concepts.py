@@ -21,7 +21,7 @@ sleep() {
 
 def comparable(lines: list[str]) -> list[list[str]]:
     """The words of each line, without the ids, times and ages that differ between runs."""
-    varying = r"[-0-9a-f]{36}|\S+T\S+Z|(\d+(ms|s|m) )+(?=old|left)|(?<=session )\d+"
+    varying = r"[-0-9a-f]{36}|\S+T\S+Z|(\d+(ms|s|m) )+(?=old|left)|(?<=ran )[^,]+|(?<=session )\d+"
     return [re.sub(varying, "", line).split() for line in lines]
 
 

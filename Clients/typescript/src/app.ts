@@ -16,7 +16,7 @@ import type {
   Definition,
   JobOptions,
   JobQuery,
-  KeyOption,
+  KeyedTaskOptions,
   RepeatOptions,
   ScheduleOptions,
   TaskOptions,
@@ -74,13 +74,13 @@ export class App {
   /** Defines a task whose details a schema checks, both at the post and in the worker. The handler gets the schema's output. */
   task<Input, Output, Result>(
     name: string,
-    options: Omit<TaskOptions, "key"> & KeyOption<Input> & { schema: StandardSchema<Input, Output> },
+    options: TaskOptions & { schema: StandardSchema<Input, Output> },
     handler: Handler<Output, Result, Input>,
   ): Task<Input, Stored<Awaited<Result>>>;
   /** Defines a task with options. Its details have the type of the handler's parameter, and are not checked at run time. */
   task<Details = void, Result = unknown>(
     name: string,
-    options: Omit<TaskOptions, "key"> & KeyOption<Details> & { schema?: undefined },
+    options: TaskOptions & { schema?: undefined },
     handler: Handler<Details, Result, Details>,
   ): Task<Details, Stored<Awaited<Result>>>;
   /** Defines a task without options. */
@@ -88,10 +88,27 @@ export class App {
     name: string,
     handler: Handler<Details, Result, Details>,
   ): Task<Details, Stored<Awaited<Result>>>;
+  /** Defines a task with a schema, whose key depends on each job's details. */
+  task<Input, Output, Result>(
+    name: string,
+    options: KeyedTaskOptions<Input> & { schema: StandardSchema<Input, Output> },
+    handler: Handler<Output, Result, Input>,
+  ): Task<Input, Stored<Awaited<Result>>>;
+  /** Defines a task whose key depends on each job's details. */
+  task<Details = void, Result = unknown>(
+    name: string,
+    options: KeyedTaskOptions<Details> & { schema?: undefined },
+    handler: Handler<Details, Result, Details>,
+  ): Task<Details, Stored<Awaited<Result>>>;
+  /** Declares such a task that another program runs. */
+  task<Details = unknown, Result = unknown>(
+    name: string,
+    options: KeyedTaskOptions<Details> & { schema?: StandardSchema<Details, unknown> },
+  ): Task<Details, Result>;
   /** Declares a task that another program runs, so that this one can post and call it. */
   task<Details = unknown, Result = unknown>(
     name: string,
-    options?: Omit<TaskOptions, "key"> & KeyOption<Details> & { schema?: StandardSchema<Details, unknown> },
+    options?: TaskOptions & { schema?: StandardSchema<Details, unknown> },
   ): Task<Details, Result>;
   task(name: string, second: Definition | Rules["handler"] = {}, third?: Rules["handler"]): Task<never> {
     if (typeof second === "function" && third !== undefined) throw invalid("a task's options come before its handler");

@@ -25,7 +25,7 @@ export type {
   CallOptions,
   JobOptions,
   JobQuery,
-  KeyOption,
+  KeyedTaskOptions,
   Logger,
   RepeatOptions,
   ScheduleOptions,

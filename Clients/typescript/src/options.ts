@@ -101,15 +101,6 @@ export interface JobOptions {
   onTrash?: NewJob | { job(details: never): NewJob } | undefined;
 }
 
-/** A task's `key`, which may depend on each job's details. */
-export interface KeyOption<Details> {
-  /**
-   * A function gets the details as they are posted, unless the post has its own key. If it gives `undefined`, `null` or `""`,
-   * the job has no key.
-   */
-  key?: string | ((details: Details) => string | null | undefined) | undefined;
-}
-
 /** The options of a task. Its job options are defaults for its posts; the worker applies the others to every job of its name. */
 export interface TaskOptions extends JobOptions {
   /** Whether the task follows the rules of strict apps. Default: the app's option. */
@@ -146,8 +137,17 @@ export interface TaskOptions extends JobOptions {
   waitForNewerWorker?: boolean | undefined;
 }
 
+/** The options of a task whose `key` depends on each job's details. */
+export interface KeyedTaskOptions<Details> extends Omit<TaskOptions, "key"> {
+  /**
+   * Gets the details as they are posted, unless the post has its own key. If it gives `undefined`, `null` or `""`, the job has
+   * no key.
+   */
+  key: (details: Details) => string | null | undefined;
+}
+
 /** The options of any task, whatever its details. */
-export type Definition = Omit<TaskOptions, "key"> & KeyOption<never> & { schema?: StandardSchema | undefined };
+export type Definition = (TaskOptions | KeyedTaskOptions<never>) & { schema?: StandardSchema | undefined };
 
 /** The options of `App.work`. */
 export interface WorkOptions {
