@@ -103,7 +103,7 @@ class TaskOptions(JobOptions, RunOptions, total=False):
     `timeout`: how long each step, and the code between two, may take before that is a failure. Without `strict`, it limits the
       whole run, and also sets a slightly longer `max_run`.
     `isolated`: run each job alone in a process, which can be interrupted at once. Default: False.
-    `at_most_once`: never start a job again by itself; one that fails or is interrupted goes to the trash. Default: False.
+    `at_most_once`: never start a job a second time; one that fails or is interrupted goes to the trash. Default: False.
     `backoff`: the delay after a failure. A duration is used as it is, and so are those of a list, whose last one repeats.
       Default: the board's backoff.
     `retry_on`: the only exceptions that are retried; others trash the job. A timeout is retried regardless. Default: all.

@@ -259,7 +259,7 @@ class TestBoard:
         return len(boards) > MAX_BOARDS and any(self.client.using(board=board).explain_claim().job for board in self._boards())
 
     def now(self) -> datetime:
-        """The time of the node's test clock, which also runs by itself. `datetime.now()` in a task doesn't follow it."""
+        """The time of the node's test clock, which keeps running between jumps. `datetime.now()` in a task doesn't follow it."""
         now: datetime = _time(self._ask_clock(calls.Request("GET", "/v1/clock"))["now"])
         return now
 

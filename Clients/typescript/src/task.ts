@@ -46,7 +46,7 @@ export class Task<Details = unknown, Result = unknown> {
   constructor(app: Home, name: string, options: Definition, rules: PostRules) {
     const { timeout, strict } = rules;
     // The worker's limit comes first. The cluster's ends the claim of a handler that blocks forever.
-    // A strict task's timeout isn't that of a whole run, and must follow the code.
+    // A strict task's timeout doesn't cover a whole run, and must follow the code.
     const maxRun = timeout && !strict ? Math.min(Math.round(1.05 * timeout) + 15_000, LONGEST_RUN) : undefined;
     const defaults = { max_failures: 20, [MARK_KEY]: strict ? "always" : "if known", max_run_ms: maxRun };
     this.name = checkedName(name, "a task's name");

@@ -41,7 +41,7 @@ export interface TestBoard {
   runUntilIdle(options?: IdleOptions): Promise<void>;
   /** Moves the node's clock on, and runs the jobs that become ready at each timer on the way. Needs `testClock`. */
   advance(duration: Duration, options?: Pick<IdleOptions, "concurrency" | "signal">): Promise<void>;
-  /** The node's time, which also passes by itself. Needs `testClock`. */
+  /** The node's time, which keeps running between jumps. Needs `testClock`. */
   now(): Promise<Date>;
 }
 

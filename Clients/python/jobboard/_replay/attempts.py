@@ -7,7 +7,7 @@ from collections import defaultdict
 
 from jobboard._replay.history import History, NewWait
 
-#: Of the step's name, within that of its attempt.
+#: How much of a step's name goes into its attempts' names.
 _NAME_BYTES = 200
 
 
