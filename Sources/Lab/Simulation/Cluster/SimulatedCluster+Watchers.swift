@@ -120,6 +120,8 @@ extension SimulatedCluster {
             watchers[watcher].next = nil
             watchers[watcher].connection = 0
         case .failed(let error) where error.code == .unavailable || error.code == .overloaded:
+            // This may be the answer to a history, and a watch that stayed open would use up the node's budget.
+            queue.plan(.disconnect(node: watchers[watcher].node, connection: connection), at: time + 1)
             watchers[watcher].connection = 0
         default:
             throw Violation("a watch from event \(watchers[watcher].next ?? 0) on was answered \(response)")
