@@ -58,6 +58,7 @@ SUBSTITUTIONS = {
         r"r\.holdsUp": "r.today().flow.holdsUp", r"r\.owesEnd": "r.flow.owesEnd",
         r"work\{job: job, run: r,": "work{Job: &r.held, Run: r, Kept: keptOutcome(job),", r"\.run\.": ".Run.(*run).",
         r"finishedRun\{each, ": "finishedRun{Work: each, Ending: ",
+        r"h\.delay\(failures\)": "h.backoff(failures+1, nil)",
         r"a\.claim\.pause\(\)": "claimPause(a.claim)", r"\.core\.err\b": ".core.Err", r"\.report\)": ".Report)",
         r"w\.core\.settings\.grace": "lastSettings.Grace", r"\bworkerCore": "worker.Core", "workerSettings": "worker.Settings",
     },
