@@ -193,7 +193,9 @@ import Testing
         let result = try await run(
             """
             : >"$3"
-            "$0" work --nodes $1 --who w --lease 10m --timeout 1s -- sh -c "kill -STOP $2" 2>"$3" &
+            # The node's threads don't stop at once, and one of them could still take the outcome.
+            freeze="kill -STOP $2; while grep -qs '^State:.[^T]' /proc/$2/task/*/status; do sleep 0.01; done"
+            "$0" work --nodes $1 --who w --lease 10m --timeout 1s -- sh -c "$freeze" 2>"$3" &
             for i in $(seq 1200); do grep -q 'outcome failed' "$3" && break; sleep 0.1; done
             kill -CONT $2
             for i in $(seq 600); do [ "$("$0" count --nodes $1 --state complete)" = 1 ] && break; sleep 0.1; done
