@@ -82,7 +82,7 @@ class Checkpoint:
 
     def hide_misfits(self) -> None:
         """Gives the task its job as it was before the delays."""
-        if self._misfit is not None and self._job.checkpoint is not None:
+        if self._misfit is not None:
             self._job.__dict__["checkpoint"] = _stored(_without_misfit(self._job.checkpoint))
 
 

@@ -18,6 +18,7 @@ from jobboard._replay.final_errors import FinalErrors
 from jobboard._rules import DEFAULT, warn_of_refusal
 from jobboard._tasks.checkpoint import Checkpoint
 from jobboard._tasks.deadlines import Deadline, Deadlines
+from jobboard._tasks.lazy import Lazy
 from jobboard._waits import Suspended
 from jobboard.errors import ClaimLost, JobboardError, ReadOnly
 from jobboard.models import Job
@@ -45,11 +46,8 @@ class _App(Protocol):
 
 class RunState:
     app: _App
-    rules = DEFAULT
     #: The kinds of waits that a test lets end at once.
     skipped: frozenset[str] = frozenset()
-    #: The thread that has called the task, unless that is a coroutine.
-    thread: threading.Thread | None = None
     #: Whether the worker could run a child while this run keeps its slot.
     has_free_slot: Callable[[], bool] = staticmethod(lambda: False)
     #: Whether the worker has been told to stop.
@@ -102,12 +100,27 @@ class RunState:
         self.session = session
         #: By the monotonic clock.
         self.claimed = time.monotonic()
-        self.checkpoint = Checkpoint(job, client)
+        self.rules = DEFAULT
+        #: The thread that has called the task, unless that is a coroutine.
+        self.thread: threading.Thread | None = None
         self.finals = FinalErrors()
-        #: The run's calls in the event loop's threads, which a cancel doesn't end.
-        self.threads: set[object] = set()
-        #: The run's asyncio tasks.
-        self.tasks: set[Any] = set()
+        if job.checkpoint is not None:
+            # Before the worker hides its own members from the task.
+            self.checkpoint = Checkpoint(job, client)
+
+    @Lazy
+    def checkpoint(self) -> Checkpoint:
+        return Checkpoint(self.job, self.client)
+
+    @Lazy
+    def threads(self) -> set[object]:
+        """The run's calls in the event loop's threads, which a cancel doesn't end."""
+        return set()
+
+    @Lazy
+    def tasks(self) -> set[Any]:
+        """The run's asyncio tasks."""
+        return set()
 
     @property
     def is_lost(self) -> bool:
@@ -159,7 +172,8 @@ class RunState:
         if self.rules.strict:
             self.older_threads = threading.enumerate()
             self.deadlines = Deadlines(self.rules.timeout, self.note_deadline)
-        self.checkpoint.hide_misfits()
+        if self.job.checkpoint is not None:
+            self.checkpoint.hide_misfits()
         if self.job.failures and self.job.max_failures_is_default:
             self._claimed_job = copy.copy(self.job)
             self._show_limit()

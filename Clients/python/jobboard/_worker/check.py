@@ -25,8 +25,6 @@ from jobboard._worker.logs import log
 from jobboard._worker.run import Run
 from jobboard._workflows.context import Context
 from jobboard._workflows.journal import Journal, new_step
-from jobboard._workflows.open_steps import OpenSteps
-from jobboard._workflows.workflow import Workflow
 from jobboard.errors import InvalidArgument, NotFound
 from jobboard.models import Job
 
@@ -76,12 +74,9 @@ class _Context(Context):
     def __init__(self, job: Job, client: Client) -> None:
         super().__init__(job, client, cast(Session, None))
         self._state = _State(job, client, cast(Session, None))
-        self._steps = OpenSteps(self._state)
 
-    @functools.cached_property
-    def _workflow(self) -> Workflow:
-        workflow: Workflow = vars(self).setdefault("_workflow", Workflow(self._state, self._steps, _Journal(self._state)))
-        return workflow
+    def _new_journal(self) -> Journal:
+        return _Journal(self._state)
 
     def progress(self, value: Any) -> None:
         pass

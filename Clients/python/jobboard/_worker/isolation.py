@@ -30,7 +30,6 @@ from jobboard._worker.processes import Command, Process, Role
 from jobboard._worker.run import Run
 from jobboard._worker.signals import handling_stops
 from jobboard._workflows.context import Context
-from jobboard._workflows.open_steps import OpenSteps
 from jobboard._workflows.step import current_step
 from jobboard._workflows.strict_step import StrictStep
 from jobboard.errors import JobFailed
@@ -272,7 +271,6 @@ class _IsolatedContext(Context):
     def __init__(self, job: Job, client: Client, channel: Channel) -> None:
         super().__init__(job, client, cast(Session, None))
         self._state = _IsolatedState(job, client, channel)
-        self._steps = OpenSteps(self._state)
 
     @property
     def lost(self) -> bool:

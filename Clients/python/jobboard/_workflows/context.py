@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import functools
 from collections.abc import Awaitable, Callable, Iterable
 from typing import TYPE_CHECKING, Any, NoReturn, ParamSpec, TypeVar, overload
 
@@ -15,6 +14,7 @@ from jobboard._replay.history import copied
 from jobboard._rules import Exceptions, StepOptions
 from jobboard._tasks.checkpoint import VALUE, warn_of_transaction
 from jobboard._tasks.follow_ups import Postable, add_follow_up
+from jobboard._tasks.lazy import Lazy
 from jobboard._tasks.parents import Parents
 from jobboard._tasks.run_state import RunState, in_thread
 from jobboard._workflows.journal import Journal
@@ -54,22 +54,24 @@ class Context:
 
     job: Job
     follow_ups: list[NewJob]
+    _is_workflow = False
 
     def __init__(self, job: Job, client: Client, session: Session) -> None:
         self.job = job
         self.follow_ups = []
         self._state = RunState(job, client, session)
-        self._steps = OpenSteps(self._state)
 
-    @functools.cached_property
+    @Lazy
+    def _steps(self) -> OpenSteps:
+        return OpenSteps(self._state)
+
+    @Lazy
     def _workflow(self) -> Workflow:
-        """Most jobs need none. If two threads make one, both get the first."""
-        workflow: Workflow = vars(self).setdefault("_workflow", Workflow(self._state, self._steps, Journal(self._state)))
+        workflow, self._is_workflow = Workflow(self._state, self._steps, self._new_journal()), True
         return workflow
 
-    @property
-    def _is_workflow(self) -> bool:
-        return "_workflow" in vars(self)
+    def _new_journal(self) -> Journal:
+        return Journal(self._state)
 
     @property
     def lost(self) -> bool:
