@@ -87,10 +87,14 @@ def send_claim_next(cluster: Cluster, fields: Mapping[str, Any], end: float, key
     return Claimed(list(map(Job.from_json, found)), request.was_repeated)
 
 
-def credential(claim: Claim | Job) -> dict[str, Any]:
+def owner_of(claim: Claim | Job) -> str:
     if not isinstance(claim, (Job, Claim)) or claim.owner is None or claim.fence is None:
         raise InvalidArgument(f"expected a job that a claim returned, or a Claim; got {claim!r}")
-    return {"who": claim.owner, "fence": claim.fence}
+    return claim.owner
+
+
+def credential(claim: Claim | Job) -> dict[str, Any]:
+    return {"who": owner_of(claim), "fence": claim.fence}
 
 
 def claim(cluster: Cluster, job: jobs.JobRef, *, who: str | None = None, lease: Duration | None = None) -> Call[Job]:

@@ -7,11 +7,12 @@ import time
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
+from operator import attrgetter
 from typing import Any
 
 from jobboard._core import calls, exchange, formats, jobs, values
 from jobboard._core.calls import Call, Pause, Request
-from jobboard._core.claims import credential
+from jobboard._core.claims import credential, owner_of
 from jobboard._core.cluster import Cluster, default_name
 from jobboard._core.posts import NewJob, new_jobs
 from jobboard._core.requests import is_of_proxy, is_proxy_limit
@@ -32,6 +33,8 @@ from jobboard.models import Claim, Job
 #: In one request, which leaves room for a claim.
 _MAX_ENDINGS = 1023
 _MAX_BYTES = 1 << 20
+_NO_JOBS: tuple[object, ...] = (), []
+_WHO = attrgetter("who")
 _REFUSALS = (InvalidArgument, TooLarge, Duplicate, ReadOnly, QuotaExceeded, Unsupported)
 _PASSING_REFUSALS = (ReadOnly, QuotaExceeded, NotFound, Unsupported)
 
@@ -54,7 +57,7 @@ class Ending:
     _lost_signals, _signal_warning = 0, ""
 
     def __init__(self, claim: Claim | Job, action: str, fields: Mapping[str, Any], encoded: Mapping[str, bytes | None]) -> None:
-        self.who: str = credential(claim)["who"]
+        self.who = owner_of(claim)
         self.claim = claim
         self._action, self._fields = action, fields
         self._encode(encoded)
@@ -112,7 +115,7 @@ class Consume(Ending):
     """For `finish`: completes a claimed job, like `Client.consume`."""
 
     def __init__(self, claim: Claim | Job, result: Any = None, *, post: Iterable[NewJob] = ()) -> None:
-        follow_ups = [] if post in ([], ()) else new_jobs(post, "post")
+        follow_ups = [] if post in _NO_JOBS else new_jobs(post, "post")
         for job in follow_ups:
             check_follow_up(claim, job)
             if job._time_limit_ms is not None:
@@ -236,13 +239,15 @@ def finish_and_claim(cluster: Cluster, endings: Iterable[Ending], who: str, clai
 
 def _batches(endings: list[Ending]) -> list[tuple[str, list[Ending]]]:
     batches: list[tuple[str, list[Ending]]] = []
-    size = 0
-    for ending in sorted(endings, key=lambda each: each.who):
-        size += len(ending._item)
-        if not batches or batches[-1][0] != ending.who or len(batches[-1][1]) == _MAX_ENDINGS or size > _MAX_BYTES:
-            batches.append((ending.who, []))
-            size = len(ending._item)
-        batches[-1][1].append(ending)
+    for who, group in itertools.groupby(sorted(endings, key=_WHO), _WHO):
+        # Each owner begins a batch.
+        size, batch = _MAX_BYTES, list[Ending]()
+        for ending in group:
+            size += len(ending._item)
+            if size > _MAX_BYTES or len(batch) == _MAX_ENDINGS:
+                batches.append((who, batch := []))
+                size = len(ending._item)
+            batch.append(ending)
     return batches
 
 
@@ -251,7 +256,8 @@ def _exchange_batch(
 ) -> Call[None]:
     # The claim may get follow-ups, but must not take back what is being abandoned.
     first = [ending for ending in batch if ending._action != "abandon"]
-    batch = first + [ending for ending in batch if ending._action == "abandon"]
+    if len(first) < len(batch):
+        batch = first + [ending for ending in batch if ending._action == "abandon"]
     items, operations = [ending._operation() for ending in batch], None
     if claim:
         items.insert(len(first), values.encode_object({"action": "claim_next", **claim}))

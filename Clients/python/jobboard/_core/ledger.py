@@ -57,15 +57,15 @@ class Ledger:
     def add(self, jobs: Iterable[Job]) -> list[Job]:
         """Records the answer to a claim. Returns the jobs that may be worked on."""
         with self._lock:
-            kept = [job for job in jobs if self.is_live and not job.gone and job.fence not in self._disowned]
-            self._jobs.update((job.fence, job) for job in kept)
+            kept = [job for job in jobs if not job.gone and job.fence not in self._disowned] if self.is_live else []
+            self._jobs.update({job.fence: job for job in kept})
             return kept
 
     def start_ending(self, claims: Iterable[Claim | Job]) -> None:
         with self._lock:
             for claim in claims:
                 job = self._jobs.get(claim.fence)
-                if job is not None and (job.uuid, job.owner) == (claim.uuid, claim.owner):
+                if job is claim or (job is not None and (job.uuid, job.owner) == (claim.uuid, claim.owner)):
                     self._ending.add(claim.fence)
 
     def doubt(self, claims: Iterable[Claim | Job]) -> None:
@@ -74,7 +74,7 @@ class Ledger:
 
     def stop_ending(self, claims: Iterable[Claim | Job], kept: set[int | None]) -> None:
         with self._lock:
-            fences = self._ending.intersection(claim.fence for claim in claims)
+            fences = self._ending.intersection([claim.fence for claim in claims])
             self._ending -= fences
             for fence in fences - kept:
                 self._jobs.pop(fence, None)
