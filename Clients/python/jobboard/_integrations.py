@@ -43,6 +43,7 @@ _TRACING, _SENTRY = "opentelemetry.trace", "sentry_sdk"
 _FLUSH = 1.5
 #: The runs of this process, by the `id` of their job. A run's list is emptied when its failure is reported.
 _runs: dict[int, list[_Observer]] = {}
+_UNOBSERVED = nullcontext()
 
 
 @contextmanager
@@ -125,7 +126,7 @@ def start() -> None:
 
 def observing(job: Job) -> AbstractContextManager[object]:
     """Encloses a run, its middleware, and the log record of its failure. The run has a fresh `contextvars.Context`."""
-    return _observing(job) if (_TRACING in sys.modules or _SENTRY in sys.modules) and _in_use() else nullcontext()
+    return _observing(job) if (_TRACING in sys.modules or _SENTRY in sys.modules) and _in_use() else _UNOBSERVED
 
 
 @contextmanager

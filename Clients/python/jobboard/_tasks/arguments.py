@@ -52,7 +52,7 @@ def arguments(job: Job, converter: _convert.Converter, args: list[Any], kwargs: 
 def bind_details(
     job: Job, function: Callable[..., Any], converter: _convert.Converter | None, signature: inspect.Signature
 ) -> Callable[[], Any]:
-    if not isinstance(job.details, dict | None):
+    if job.details is not None and not isinstance(job.details, dict):
         raise Reject(f"the details of {job.name} must be a JSON object, not {type(job.details).__name__}")
     details = job.details or {}
     if converter is None:

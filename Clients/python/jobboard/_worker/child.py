@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import dataclasses
-import math
 import os
 import time
 
@@ -28,6 +27,8 @@ class Supervision:
         os.close(role.channel)
         self._measured = 0.0
         RunState.tell_of_ending = self.status.note_ending
+        # Once glibc has freed a block of this size, it keeps twice that, instead of paging memory in for each batch of jobs.
+        bytes(1 << 20)
         self.status.advance(State.SERVING)
 
     def tend(self, client: Client, session: Session) -> None:
@@ -36,8 +37,8 @@ class Supervision:
         self.isolation.trim()
 
     def measure(self) -> int:
-        """This process's memory, or 0 if it has no limit or was just measured."""
-        if self.settings.memory == math.inf or time.monotonic() - self._measured < 0.01:
+        """This process's memory, or 0 if it was just measured."""
+        if time.monotonic() - self._measured < 0.01:
             return 0
         self._measured = time.monotonic()
         return processes.memory()

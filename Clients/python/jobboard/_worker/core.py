@@ -51,7 +51,7 @@ class WorkerCore:
         self._claiming, self._replacing, self._claim_wait = 0, 0, 0.0
         #: The claim in flight was sent without any job, and none has been reported since: it sees all follow-ups.
         self._is_idle = False
-        self._is_gathering = self._is_retired = self.is_over = False
+        self._is_gathering = self._is_retired = self.is_stopping = self.is_over = False
         self._has_started, self._failures = settings.is_replacement, 0
         self._last_job = self._report_sent = self.next_tick = now
         #: When running handlers are given up, and when the last of them was.
@@ -84,6 +84,7 @@ class WorkerCore:
         if self.running and self.deadline == math.inf:
             log.info("stopping; waiting for running jobs: %d", len(self.running))
         self.deadline = min(self.deadline, deadline)
+        self.is_stopping |= deadline != math.inf
 
     def fail(self, error: BaseException, now: float) -> list[Action]:
         """Stops with an error, unless it is stopping anyway."""
@@ -105,7 +106,7 @@ class WorkerCore:
 
     def claim_failed(self, error: JobboardError, is_registered: bool, now: float) -> list[Action]:
         self._claiming, self._has_started = 0, self._has_started or is_registered
-        if not self._is_stopping and not self.names.explains(error, self.names.in_claim, now):
+        if not self.is_stopping and not self.names.explains(error, self.names.in_claim, now):
             if not _may_pass(error, self._has_started) or (self._is_idle and self._settings.until_idle is not None):
                 return self.fail(error, now)
             log.warning("can't claim jobs, retrying: %s", error)
@@ -118,7 +119,7 @@ class WorkerCore:
         # What a coroutine does about being cancelled at the end is no outcome.
         elif not self.is_over:
             self._retract(work, work.verdict or ending)
-            began = min(began, now)
+            began = began if began < now else now
             self.prefetch.ran(began - work.claimed, now - began)
         return self._advance(now, may_claim=False)
 
@@ -132,7 +133,7 @@ class WorkerCore:
         return [watch.end(work, verdict, now)]
 
     def measured(self, memory: int, now: float) -> list[Action]:
-        if memory > self._settings.memory and not self._is_stopping:
+        if memory > self._settings.memory and not self.is_stopping:
             log.info("this process uses %d MiB, more than --max-memory; replacing it", memory >> 20)
             self._retire(is_stuck=False)
         return self._advance(now)
@@ -152,10 +153,6 @@ class WorkerCore:
         self.outbox.settle(errors)
         self.outbox.add(instead, now)
         return self._take(works, self.names.in_report, now)
-
-    @property
-    def _is_stopping(self) -> bool:
-        return self._is_retired or self.deadline != math.inf
 
     @property
     def _is_empty(self) -> bool:
@@ -179,7 +176,8 @@ class WorkerCore:
         self._quota -= len(works)
         for work in works:
             work.claimed = self._last_job = now
-            self.quarantine.claimed(work.job, now)
+            if work.job.lost_claims:
+                self.quarantine.claimed(work.job, now)
         self.waiting += works
         if self._is_retired:
             self._abandon(works)
@@ -200,14 +198,14 @@ class WorkerCore:
             if self.waiting:
                 self._start(now)
             if self.outbox.refused:
-                self.outbox.release(now, is_stopping=self._is_stopping)
+                self.outbox.release(now, is_stopping=self.is_stopping)
             if self.outbox.waiting and not self.outbox.sent:
                 if not (self.running or self.outbox.pause):
                     self._send(now)
                 elif not self._is_gathering:
                     self._is_gathering = True
                     self._actions.append(("gather", self.outbox.pause or _GATHERING))
-            if self._is_stopping:
+            if self.is_stopping:
                 self._drain(now)
             elif may_claim:
                 self._claim_more(now)
@@ -218,7 +216,7 @@ class WorkerCore:
         waiting, quarantine = self.waiting, self.quarantine
         if self.deadline != math.inf or self.is_over:
             self._abandon(waiting)
-        while waiting and quarantine.turn is Turn.SHARED and len(self.running) < self._settings.concurrency:
+        while waiting and len(self.running) < self._settings.concurrency and quarantine.turn is Turn.SHARED:
             if quarantine.is_needed_by(waiting[0].job):
                 quarantine.begin(waiting[0].job, now)
             else:
@@ -276,12 +274,12 @@ class WorkerCore:
         """Another process takes over, and this one has as long as its runs need."""
         if is_stuck:
             self._abandon(self.waiting)
-        if is_stuck or not self._is_stopping:
-            self._is_retired = True
+        if is_stuck or not self.is_stopping:
+            self._is_retired = self.is_stopping = True
             self._actions.append(("retire", is_stuck))
 
     def _room(self, extra: int) -> int:
-        if self._is_stopping or self.quarantine.turn is not Turn.SHARED:
+        if self.is_stopping or self.quarantine.turn is not Turn.SHARED:
             return 0
         taken = len(self.running) + len(self.waiting) + self.outbox.slots(self._settings.concurrency)
         return int(max(min(self._settings.concurrency + extra - taken, self._quota) - self._claiming - self._replacing, 0))

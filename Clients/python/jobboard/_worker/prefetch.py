@@ -58,9 +58,11 @@ class AdaptivePrefetch:
 
     def ran(self, wait: float, duration: float) -> None:
         # One long task must not count against hundreds of later ones.
-        duration = min(duration, 1)
+        if duration > 1:
+            duration = 1
         self._task = duration if self._task == math.inf else self._task + (duration - self._task) / 32
-        self._wait = max(self._wait, wait)
+        if wait > self._wait:
+            self._wait = wait
 
     def replaced(self, asked: int, got: int, round_trip: float, now: float) -> None:
         if not self.are_tasks_short or now < self._rests_until:

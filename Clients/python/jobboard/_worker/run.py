@@ -6,6 +6,7 @@ import contextvars
 import dataclasses
 import functools
 import inspect
+import logging
 import math
 import threading
 import time
@@ -38,8 +39,6 @@ _is_async = functools.lru_cache(1024)(inspect.iscoroutinefunction)
 
 
 class Run:
-    #: When the handler was called, by the monotonic clock.
-    began = math.inf
     #: What to report, whatever the handler does from now on.
     verdict: Ending | None = None
     #: The handler raised KeyboardInterrupt.
@@ -47,17 +46,19 @@ class Run:
     #: Set while a coroutine runs.
     task: asyncio.Task[Any] | None = None
     _is_cancelled = False
-    _thread: object = None
     _error: Exception | None = None
     _handler: Callable[[], Any] | None = None
-    rules = DEFAULT
 
     def __init__(self, app: App, context: Context) -> None:
-        self.context, self.job, self._app = context, context.job, app
-        self.state = context._state
-        self.state.app = app
-        is_suspect = crashes.unmark(self.job)
-        self._kept = outcomes.kept(context) if self.job.checkpoint or self.job.steps else None
+        self.job = job = context.job
+        self.context, self.state = context, context._state
+        self._app = self.state.app = app
+        #: When the handler was called, by the monotonic clock.
+        self.began = math.inf
+        self._thread: object = None
+        self.rules = DEFAULT
+        is_suspect = crashes.unmark(job)
+        self._kept = outcomes.kept(context) if job.checkpoint or job.steps else None
         try:
             if self._kept is None:
                 self._find_handler()
@@ -287,7 +288,7 @@ class Run:
         """`ending` is None if a middleware has suppressed an exception."""
         if self.state.finals:
             failures.warn_of_swallowed(self.context, ())
-        if self.verdict is None:
+        if self.verdict is None and log.isEnabledFor(logging.DEBUG):
             log.debug("%s %s finished in %.3f s", self.job.name, self.job.uuid, time.monotonic() - self.began)
         ending = ending or Consume(self.job)
         if warning := workflows.signal_warning(self.context):

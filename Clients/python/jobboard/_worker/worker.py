@@ -154,6 +154,7 @@ class WorkerLoop:
         self._runners = Runners(self._lock, self._finished, supervision)
         self._limits = Limits(self._client, only_rates=settings.prefetch is not None)
         self._claims, self._reports, self._checks = (Errand(self._lock, self._fail) for _ in range(3))
+        self._measure = supervision.measure if supervision is not None and settings.memory != math.inf else None
         self._is_registered = False
 
     def _promise(self) -> None:
@@ -245,11 +246,12 @@ class WorkerLoop:
             if self._supervision is not None:
                 logs.log.warning("%s has raised KeyboardInterrupt, which replaces only its process", run.job.name)
             self._step(self._core.fail, run.interrupt)
-        self._wind_ups.note_end(run.context)
+        if run.state.has_recorded:
+            self._wind_ups.note_recorded(run.job)
         # No report follows for these.
         if (self._core.is_over or work in self._core.stuck) and self._wind_ups.add(run.job, ending) and not self._core.is_over:
             self._wind_ups.send_later()
-        if self._supervision is not None and (memory := self._supervision.measure()):
+        if self._measure is not None and (memory := self._measure()):
             self._step(self._core.measured, memory)
         # An isolated run takes its slot while its process starts.
         self._step(self._core.finished, work, ending, work.claimed if run.is_alone else run.began)
@@ -273,7 +275,7 @@ class WorkerLoop:
         return min(self._worker._deadline, self._core.deadline) < math.inf
 
     def _has_free_slot(self) -> bool:
-        return len(self._core.running) < self._worker._settings.concurrency and not self._core._is_stopping
+        return len(self._core.running) < self._worker._settings.concurrency and not self._core.is_stopping
 
     def _names(self) -> list[str] | None:
         """None if a claim can't list the jobs that the app takes. One with its own `handler`, like Django's, may take any."""

@@ -161,10 +161,9 @@ class WindUps:
         self._jobs: deque[tuple[Job | Claim, bytes | None]] = deque((each, None) for each in ended)
 
     @staticmethod
-    def note_end(context: Context) -> None:
+    def note_recorded(job: Job) -> None:
         # Of a run, only the job reaches the report.
-        if context._state.has_recorded:
-            vars(context.job)[_HAS_RECORDED] = True
+        vars(job)[_HAS_RECORDED] = True
 
     def add(self, job: object, ending: Ending) -> bool:
         """For a run that has ended without its claim. Returns whether the cluster may be waiting for it."""
