@@ -1,3 +1,5 @@
+import { without } from "../values/maps.js";
+
 const MAX_DISOWNED = 10_000;
 
 /** A claim as a heartbeat names it. */
@@ -16,7 +18,7 @@ export interface Claim {
 
 /** The claims of one session as the worker knows them, to compare with those that the cluster knows. */
 export class Ledger {
-  readonly claims = new Map<number, Claim>();
+  claims = new Map<number, Claim>();
   /** The fences that heartbeats name and that no answer has brought: since when, and from when they count as strays. */
   #unknown = new Map<number, { since: number; due: number }>();
   /** The requests in flight that may bring claims. */
@@ -44,7 +46,7 @@ export class Ledger {
 
   /** `isDoubted`: the cluster may still have it. */
   remove(fence: number, isDoubted = false): void {
-    this.claims.delete(fence);
+    this.claims = without(this.claims, fence);
     if (isDoubted) this.#lastDoubted = Math.max(this.#lastDoubted, fence);
   }
 

@@ -3,6 +3,7 @@
 // Each public method takes an event and the time, and returns actions. Nothing in this folder reads a clock, waits or does I/O.
 
 import { JobboardError } from "../../values/error.js";
+import { without } from "../../values/maps.js";
 import { messageOf } from "../../values/text.js";
 import { UNKNOWN_DELAY } from "../../workflow/core/claimed-job.js";
 import { abandon, type Ending, trash } from "../endings.js";
@@ -32,7 +33,7 @@ export class WorkerCore<W extends Work = Work> {
   readonly #filter: NameFilter<W>;
   readonly #reports: Reports<W>;
   /** By their key: the jobs whose handlers have not returned. */
-  readonly #running = new Map<string, W>();
+  #running = new Map<string, W>();
   /** Those among them that have been told to end, and when each counts as stuck. */
   readonly #told = new Map<W, number>();
   /** The stuck ones that no longer have a slot. */
@@ -127,7 +128,7 @@ export class WorkerCore<W extends Work = Work> {
   }
 
   finished(work: W, ending: Ending, now: number): Action<W>[] {
-    this.#running.delete(work.key);
+    this.#running = without(this.#running, work.key);
     if (work.verdict) this.#told.delete(work);
     if (work.isStuck) this.#slotless.delete(work);
     else this.#reports.report(work, work.verdict ? work.verdict.ending : ending);
