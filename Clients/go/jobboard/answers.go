@@ -3,6 +3,7 @@ package jobboard
 import (
 	"bytes"
 	"encoding/json"
+	"sync"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 	"jobboard.example/jobboard.git/Clients/go/internal/transport"
@@ -26,13 +27,18 @@ func (o *outcome) untyped() transport.Outcome {
 	return untyped
 }
 
-func decodeOutcomes(data []byte, count int) ([]transport.Outcome, error) {
-	answer := exchangeAnswer{make([]outcome, 0, count)}
-	err := decodeAnswer(data, &answer)
+var exchangeAnswers = sync.Pool{New: func() any { return &exchangeAnswer{} }}
+
+func decodeOutcomes(data []byte) ([]transport.Outcome, error) {
+	answer := exchangeAnswers.Get().(*exchangeAnswer)
+	err := decodeAnswer(data, answer)
 	outcomes := make([]transport.Outcome, len(answer.Outcomes))
 	for i := range outcomes {
 		outcomes[i] = answer.Outcomes[i].untyped()
 	}
+	clear(answer.Outcomes)
+	answer.Outcomes = answer.Outcomes[:0]
+	exchangeAnswers.Put(answer)
 	return outcomes, err
 }
 
@@ -116,7 +122,7 @@ var noJob JobInfo
 func readJob(r *jsontext.Reader, last *JobInfo) *JobInfo {
 	job := &JobInfo{}
 	r.Members(func(key []byte) {
-		if r.Take("null") {
+		if r.TakeNull() {
 			return
 		}
 		switch string(key) {

@@ -15,7 +15,8 @@ const sampleAnswer = `{"outcomes":[{"lost_signals":2},{"error":{"code":"paused",
 	`"fence":2,"session":3,"key":"k","group":"g","traceparent":"t","claims":4,"failures":5,"max_failures":6,"lost_claims":7,` +
 	`"max_failures_is_default":true,"steps_version":2,"claimed_on":"2032-01-02T03:04:05.006Z",` +
 	`"tags":["x","y"],"follow_ups":["f"],"max_lost_claims":0,"steps":[{"name":"s","value":[1]}],"later":{"x":1}},` +
-	`{"board":"b","name":"n","state":"COMPLETE","priority":"LOW","owner":"o2"},{"name":"n","priority":"HIGH"}]}]}`
+	`{"board":"b","name":"n","state":"COMPLETE","priority":"LOW","owner":"o2","created_on":"2031-01-02T03:04:05Z",` +
+	`"last_modified":"2032-01-02T03:04:05.006Z","claimed_on":"2030-01-02T03:04:05.678Z"},{"name":"n","priority":"HIGH"}]}]}`
 
 func TestAnswersAreReadAsEncodingJSONWould(t *testing.T) {
 	var want, got exchangeAnswer

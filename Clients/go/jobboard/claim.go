@@ -73,7 +73,7 @@ func (c *claim) perform(ctx context.Context, body jsontext.Object) error {
 	}
 	op := transport.Operation{Body: body.String("who", c.loop.session.who).End()}
 	return c.keepTrying(ctx, func() error {
-		err := c.loop.cluster.Share(ctx, op).Err
+		err := c.loop.cluster.Share(ctx, &op).Err
 		c.loop.warnIfFull(&c.held, err)
 		return err.Public()
 	})
@@ -116,7 +116,7 @@ func (c *claim) recordResult(ctx context.Context, result replay.NewStep) error {
 // recordWaits reports whether the cluster has taken the steps. The run's ending has to deal with a refusal that lasts.
 func (c *claim) recordWaits(steps []replay.NewStep) bool {
 	body := worker.WithSteps(c.about("record"), &c.held, steps).String("who", c.loop.session.who).End()
-	if err := c.loop.cluster.Share(c.ctx, transport.Operation{Body: body, HandlesOverload: true}).Err; err != nil {
+	if err := c.loop.cluster.Share(c.ctx, &transport.Operation{Body: body, HandlesOverload: true}).Err; err != nil {
 		c.loop.warnIfFull(&c.held, err)
 		return false
 	}

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -110,8 +109,11 @@ func (c *Client) post(ctx context.Context, key string, jobs []NewJob) ([]Posted,
 	if len(jobs) == 0 {
 		return nil, nil
 	}
-	isAnonymous := func(job NewJob) bool { return job.fields.UUID == "" && job.fields.Key == nil }
-	if err := checkEffect(ctx, key != "" || !slices.ContainsFunc(jobs, isAnonymous)); err != nil {
+	areNamed := true
+	for i := range jobs {
+		areNamed = areNamed && (jobs[i].fields.UUID != "" || jobs[i].fields.Key != nil)
+	}
+	if err := checkEffect(ctx, key != "" || areNamed); err != nil {
 		return nil, err
 	}
 	board := cmp.Or(jobs[0].board, c.board)
@@ -121,7 +123,8 @@ func (c *Client) post(ctx context.Context, key string, jobs []NewJob) ([]Posted,
 	}
 	var op transport.Operation
 	posted := make([]Posted, len(jobs))
-	for i, job := range jobs {
+	for i := range jobs {
+		job := &jobs[i]
 		if other := cmp.Or(job.board, c.board); other != board {
 			return nil, invalid("the jobs of one post must be on one board, not on %s and %s", board, other)
 		}
@@ -138,64 +141,69 @@ func (c *Client) post(ctx context.Context, key string, jobs []NewJob) ([]Posted,
 		if op.Body, err = postBody(jobs, posted, board, trace, isMarked); err != nil {
 			return err
 		}
-		fresh := transport.Operation{Body: op.Body, PrefersKey: op.PrefersKey, NeedsKey: op.NeedsKey}
-		op.Outcome = c.cluster.Post(ctx, fresh, key)
+		op.Outcome = c.cluster.Post(ctx, &op, key)
 		return op.Err.Public()
 	}); err != nil {
 		return nil, err
 	}
+	// After a failure, an exchange that others share may still need it.
+	postBuffers.Put(op.Body)
 	if len(op.Posted) != len(jobs) {
 		return nil, wire.NewError(wire.BadAnswer, "a post was answered without its jobs").After(true).Public()
 	}
-	for i, each := range op.Posted {
+	for i := range op.Posted {
+		each := &op.Posted[i]
 		// What our own earlier attempt has posted isn't a duplicate to the caller.
 		posted[i] = Posted{each.UUID, board, each.Duplicate && each.UUID != posted[i].UUID}
-		if posted[i].Duplicate && State(each.State) == Trashed {
-			c.Logger().Warn("nothing was posted: a cancelled or failed job has this uuid or key", "job", each.UUID)
-		}
-		if posted[i].Duplicate && jobs[i].hasTaskKey && !each.Partial && !each.Gone {
-			c.warnIfMerged(jobs[i], each.Details)
-		}
-		if each.AfterUnknownGroup && !each.Duplicate {
-			c.Logger().Warn("a job doesn't wait, since its group is unknown", "job", each.UUID, "group", each.ParentGroup)
-		}
+		c.warnOfPost(&jobs[i], each, posted[i].Duplicate)
 	}
 	return posted, nil
 }
 
+func (c *Client) warnOfPost(job *NewJob, answer *transport.PostedJob, isDuplicate bool) {
+	if isDuplicate && State(answer.State) == Trashed {
+		c.Logger().Warn("nothing was posted: a cancelled or failed job has this uuid or key", "job", answer.UUID)
+	}
+	if isDuplicate && job.hasTaskKey && !answer.Partial && !answer.Gone {
+		c.warnIfMerged(job, answer.Details)
+	}
+	if answer.AfterUnknownGroup && !answer.Duplicate {
+		c.Logger().Warn("a job doesn't wait, since its group is unknown", "job", answer.UUID, "group", answer.ParentGroup)
+	}
+}
+
 // warnIfMerged takes a job with its task's key, and the details of the job that holds that.
-func (c *Client) warnIfMerged(job NewJob, details []byte) {
-	if _, wasWarned := c.cluster.mergedTasks.Load(job.Name()); wasWarned || bytes.Equal(job.details, details) {
+func (c *Client) warnIfMerged(job *NewJob, details []byte) {
+	if _, wasWarned := c.cluster.mergedTasks.Load(job.fields.Name); wasWarned || bytes.Equal(job.details, details) {
 		return
 	}
 	if bytes.Equal(jsontext.AppendCanonical(nil, job.details), jsontext.AppendCanonical(nil, details)) {
 		return
 	}
-	if _, wasWarned := c.cluster.mergedTasks.LoadOrStore(job.Name(), true); !wasWarned {
+	if _, wasWarned := c.cluster.mergedTasks.LoadOrStore(job.fields.Name, true); !wasWarned {
 		const text = "a post was merged into a job with other details, since its task has a constant Key; " +
 			"for a key that depends on the details, use KeyFrom"
-		c.Logger().Warn(text, "task", job.Name(), "key", *job.fields.Key)
+		c.Logger().Warn(text, "task", job.fields.Name, "key", *job.fields.Key)
 	}
 }
 
+var postBuffers transport.Buffers
+
 // postBody gives each job without a UUID the one that it has in posted, if any.
 func postBody(jobs []NewJob, posted []Posted, board, trace string, isMarked bool) (body []byte, err error) {
-	prepared := func(i int) NewJob {
-		job := jobs[i].inTrace(trace)
-		job.fields.UUID = cmp.Or(job.fields.UUID, posted[i].UUID)
-		return job
-	}
-	first := prepared(0)
-	object := make(jsontext.Object, 0, first.room()+len(board)+40).String("action", "post").String("board", board)
+	object := jsontext.Object(postBuffers.Get(jobs[0].room() + len(board) + len(trace) + 80))
+	object = object.String("action", "post").String("board", board)
 	if len(jobs) == 1 {
-		object, err = first.addTo(object.Open("job"), board, isMarked)
+		object, err = jobs[0].addTo(object.Open("job"), board, posted[0].UUID, trace, isMarked)
 		return object.Close().End(), cmp.Or(err, checkBoard(board))
 	}
 	items := make([][]byte, len(jobs))
 	for i := range jobs {
-		if items[i], err = prepared(i).encode(board, trace, isMarked); err != nil {
+		item, err := jobs[i].addTo(make(jsontext.Object, 0, jobs[i].room()+len(trace)), board, posted[i].UUID, trace, isMarked)
+		if err != nil {
 			return nil, err
 		}
+		items[i] = item.End()
 	}
 	return object.Array("jobs", items).End(), checkBoard(board)
 }
@@ -234,7 +242,7 @@ func (c *Client) signal(ctx context.Context, by, job, name string, value any) er
 		return err
 	}
 	body := jsontext.Object{}.String("action", "signal").String("board", c.board).String(by, job).String("name", name)
-	return c.cluster.Share(ctx, transport.Operation{Body: body.Raw("value", data).End(), NeedsKey: true}).Err.Public()
+	return c.cluster.Share(ctx, &transport.Operation{Body: body.Raw("value", data).End(), NeedsKey: true}).Err.Public()
 }
 
 func checkName(name string) error {

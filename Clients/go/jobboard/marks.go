@@ -16,7 +16,7 @@ const (
 )
 
 func init() {
-	marked.JSON = func(job any) ([]byte, error) { return job.(NewJob).marshal(true) }
+	marked.JSON = func(job any) ([]byte, error) { return pointer(job.(NewJob)).marshal(true) }
 }
 
 // withMarks sends a request with new jobs, and again without their marks if the node is too old for them.

@@ -1,6 +1,7 @@
 package jobboard
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 	"strings"
@@ -87,24 +88,30 @@ func (j NewJob) Details() json.RawMessage { return slices.Clone(j.details) }
 
 // With returns a copy with further options, which override earlier ones.
 func (j NewJob) With(options ...Option) NewJob {
+	j.apply(options)
+	return j
+}
+
+// apply takes a pointer, as all of a post does. Copies of a job would make the caller's stack grow again after each collection.
+func (j *NewJob) apply(options []Option) {
 	if len(options) == 0 {
-		return j
+		return
 	}
 	// Only this copy moves to the heap.
-	changed := j
+	changed := *j
 	for _, option := range options {
 		if option.apply != nil {
 			option.apply(&changed)
 		}
 	}
-	return changed
+	*j = changed
 }
 
 // MarshalJSON implements [json.Marshaler].
 func (j NewJob) MarshalJSON() ([]byte, error) { return j.marshal(false) }
 
-func (j NewJob) marshal(isMarked bool) ([]byte, error) {
-	object, err := j.addTo(make(jsontext.Object, 0, j.room()), j.board, isMarked)
+func (j *NewJob) marshal(isMarked bool) ([]byte, error) {
+	object, err := j.addTo(make(jsontext.Object, 0, j.room()), j.board, "", j.fields.Traceparent, isMarked)
 	return object.String("board", j.board).End(), err
 }
 
@@ -127,9 +134,13 @@ func (j *NewJob) UnmarshalJSON(data []byte) error {
 }
 
 // addTo adds the job's members to an object. It takes the board that the job goes to, if that is known.
-func (j NewJob) addTo(object jsontext.Object, board string, isMarked bool) (jsontext.Object, error) {
-	f := &j.fields
-	hook := j.fields.OnTrash
+// The job gets the UUID and the trace unless it has its own.
+func (j *NewJob) addTo(object jsontext.Object, board, uuid, trace string, isMarked bool) (jsontext.Object, error) {
+	f := j.fields
+	f.UUID = cmp.Or(f.UUID, uuid)
+	if !j.hasTrace {
+		f.Traceparent = trace
+	}
 	if j.err != nil {
 		return nil, j.err
 	}
@@ -144,12 +155,12 @@ func (j NewJob) addTo(object jsontext.Object, board string, isMarked bool) (json
 		return nil, invalid("the OnTrash job of %q must be on the board %s, not on %s", f.Name, board, j.onTrashBoard)
 	}
 	start := len(object)
-	if object = f.addTo(object); !jsontext.KeepsText(j.fields, object[start:]) {
+	if object = f.addTo(object); !jsontext.KeepsText(&f, object[start:]) {
 		return nil, invalid("the name and options of the job %q must be UTF-8", f.Name)
 	}
 	object = object.Flag(markKey, isMarked && j.hasDefaultLimit)
-	if hook != nil {
-		data, err := hook.marshal(isMarked)
+	if f.OnTrash != nil {
+		data, err := f.OnTrash.marshal(isMarked)
 		if err != nil {
 			return nil, invalid("the OnTrash job of %q is invalid: %w", f.Name, err)
 		}
@@ -158,23 +169,14 @@ func (j NewJob) addTo(object jsontext.Object, board string, isMarked bool) (json
 	return object.Raw("details", j.details), nil
 }
 
-// inTrace returns the job in the trace, unless it has its own.
-func (j NewJob) inTrace(trace string) NewJob {
-	if !j.hasTrace {
-		j.fields.Traceparent = trace
-	}
-	return j
-}
-
 // room is enough for the JSON of most jobs.
-func (j NewJob) room() int {
+func (j *NewJob) room() int {
 	return len(j.fields.Name) + len(j.fields.Traceparent) + len(j.details) + 128
 }
 
 // encode returns the job as it is posted.
-func (j NewJob) encode(board, trace string, isMarked bool) ([]byte, error) {
-	j = j.inTrace(trace)
-	object, err := j.addTo(make(jsontext.Object, 0, j.room()), board, isMarked)
+func (j *NewJob) encode(board, trace string, isMarked bool) ([]byte, error) {
+	object, err := j.addTo(make(jsontext.Object, 0, j.room()+len(trace)), board, "", trace, isMarked)
 	return object.End(), err
 }
 
@@ -189,7 +191,7 @@ func encodeValue(value any, what string) (json.RawMessage, error) {
 		return nil, invalid("%s can't be written as JSON: %w", what, err)
 	case len(data) > wire.MaxValueBytes:
 		return nil, newError(ErrTooLarge, "%s would take %d bytes; the limit is %d", what, len(data), wire.MaxValueBytes)
-	case !jsontext.KeepsText(value, data):
+	case !jsontext.KeepsText(&value, data):
 		return nil, invalid("the text in %s must be UTF-8; use []byte for other data", what)
 	case jsontext.IsNull(data):
 		return nil, nil

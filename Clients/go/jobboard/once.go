@@ -61,7 +61,7 @@ func (r *run) begin(ctx context.Context) (err error) {
 	}
 	body := r.about("extend").Flag("at_most_once", true).String("who", r.loop.session.who).End()
 	err = r.keepTrying(r.ctx, func() error {
-		return r.loop.cluster.Share(r.ctx, transport.Operation{Body: body, MayBeUnsupported: true}).Err.Public()
+		return r.loop.cluster.Share(r.ctx, &transport.Operation{Body: body, MayBeUnsupported: true}).Err.Public()
 	})
 	// If the process was frozen, the confirmation may be older than the end of the session.
 	if err == nil && r.ctx.Err() == nil && r.ledger.timeLeft(time.Now()) > 0 {

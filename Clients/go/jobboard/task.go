@@ -39,11 +39,17 @@ func (t Task[D, R]) Name() string { return t.name }
 // Job returns a job of the task, for [Client.Post], [FollowUp], [CallAll], [OnTrash] or a schedule.
 // Later changes to the details have no effect on it.
 func (t Task[D, R]) Job(details D, options ...Option) NewJob {
-	job := NewJob{fields: jobFields{Name: t.name, MaxFailures: defaultMaxFailures}, hasDefaultLimit: true}
+	var job NewJob
+	t.fill(&job, details, options)
+	return job
+}
+
+func (t Task[D, R]) fill(job *NewJob, details D, options []Option) {
+	job.fields.Name, job.fields.MaxFailures, job.hasDefaultLimit = t.name, defaultMaxFailures, true
 	job.details, job.err = encodeValue(details, "the details")
-	job = job.With(t.options...)
+	job.apply(t.options)
 	job.hasTaskKey = job.fields.Key != nil
-	job = job.With(options...)
+	job.apply(options)
 	if compute, err := t.keyFunction(job.keyFrom); err != nil {
 		job.err = err
 	} else if compute != nil {
@@ -52,12 +58,13 @@ func (t Task[D, R]) Job(details D, options ...Option) NewJob {
 			job.fields.Key = &key
 		}
 	}
-	return job
 }
 
 // Post posts a job of the task. Concurrent posts share requests.
 func (t Task[D, R]) Post(ctx context.Context, client *Client, details D, options ...Option) (JobHandle[R], error) {
-	posted, err := client.Post(ctx, t.Job(details, options...))
+	var jobs [1]NewJob
+	t.fill(&jobs[0], details, options)
+	posted, err := client.Post(ctx, jobs[:]...)
 	if err != nil {
 		return JobHandle[R]{}, err
 	}

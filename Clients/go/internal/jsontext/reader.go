@@ -10,89 +10,90 @@ import (
 // Reader walks through compact JSON several times as fast as encoding/json. It doesn't check the values that it skips.
 // At anything that it doesn't expect, it fails and reads no further; the caller can then use encoding/json.
 type Reader struct {
-	rest      []byte
-	hasFailed bool
+	data []byte
+	// at is beyond the data's length after a failure.
+	at int
+	// The jobs of an answer have few different times.
+	times [2]struct {
+		text  []byte
+		value time.Time
+	}
 }
 
 // NewReader returns a reader of the data.
-func NewReader(data []byte) *Reader { return &Reader{rest: data} }
+func NewReader(data []byte) *Reader { return &Reader{data: data} }
 
 // Fail gives up.
-func (r *Reader) Fail() {
-	r.rest = nil
-	r.hasFailed = true
-}
+func (r *Reader) Fail() { r.at = len(r.data) + 1 }
 
 // IsDone reports whether it has read everything without a failure.
-func (r *Reader) IsDone() bool { return !r.hasFailed && len(bytes.TrimSpace(r.rest)) == 0 }
+func (r *Reader) IsDone() bool {
+	return r.at <= len(r.data) && len(bytes.TrimSpace(r.data[r.at:])) == 0
+}
 
-// Take skips the text if it comes next.
-func (r *Reader) Take(text string) bool {
-	if len(r.rest) < len(text) || string(r.rest[:len(text)]) != text {
+// TakeNull skips a null if it comes next.
+func (r *Reader) TakeNull() bool {
+	if r.at+4 > len(r.data) || string(r.data[r.at:r.at+4]) != "null" {
 		return false
 	}
-	r.rest = r.rest[len(text):]
+	r.at += 4
 	return true
 }
 
-func (r *Reader) expect(text string) {
-	if !r.Take(text) {
-		r.Fail()
+func (r *Reader) take(c byte) bool {
+	if r.at >= len(r.data) || r.data[r.at] != c {
+		return false
 	}
+	r.at++
+	return true
+}
+
+func (r *Reader) expect(c byte) bool {
+	if r.take(c) {
+		return true
+	}
+	r.Fail()
+	return false
 }
 
 // Items calls read for each item of an array.
-func (r *Reader) Items(read func()) { r.sequence("[", "]", read) }
+func (r *Reader) Items(read func()) {
+	for hasMore := r.expect('[') && !r.take(']'); hasMore; hasMore = !r.take(']') && r.expect(',') {
+		read()
+	}
+}
 
 // Members calls read with the key of each member of an object. It must read the value.
 func (r *Reader) Members(read func(key []byte)) {
-	r.sequence("{", "}", func() {
-		r.expect(`"`)
-		end := bytes.IndexByte(r.rest, '"')
-		if end < 0 || r.hasFailed {
+	for hasMore := r.expect('{') && !r.take('}'); hasMore && r.expect('"'); hasMore = !r.take('}') && r.expect(',') {
+		rest := r.data[r.at:]
+		end := bytes.IndexByte(rest, '"')
+		r.at += end + 1
+		if end < 0 || !r.take(':') {
 			r.Fail()
 			return
 		}
-		key := r.rest[:end]
-		r.rest = r.rest[end+1:]
-		r.expect(":")
-		read(key)
-	})
-}
-
-func (r *Reader) sequence(open, end string, read func()) {
-	r.expect(open)
-	if r.Take(end) {
-		return
-	}
-	for !r.hasFailed {
-		read()
-		if !r.Take(",") {
-			r.expect(end)
-			return
-		}
+		read(rest[:end])
 	}
 }
 
 // Raw returns the next value's JSON, which shares its memory with the data.
 func (r *Reader) Raw() []byte {
-	depth := 0
-	for i := 0; i < len(r.rest); i++ {
-		switch r.rest[i] {
+	data, start, depth := r.data, r.at, 0
+	for i := start; i < len(data); i++ {
+		switch data[i] {
 		case '"':
-			i = endOfString(r.rest, i)
+			i = endOfString(data, i)
 		case '{', '[':
 			depth++
 		case '}', ']', ',':
 			if depth == 0 {
-				value := r.rest[:i]
-				r.rest = r.rest[i:]
-				if i == 0 {
+				if r.at = i; i == start {
 					r.Fail()
 				}
-				return value
+				return data[start:i]
 			}
-			if r.rest[i] != ',' {
+			if data[i] != ',' {
 				depth--
 			}
 		}
@@ -148,11 +149,20 @@ func (r *Reader) Int() int64 {
 }
 
 // Time reads a time.
-func (r *Reader) Time() (t time.Time) {
-	if t.UnmarshalJSON(r.Raw()) != nil {
+func (r *Reader) Time() time.Time {
+	text := r.Raw()
+	for i := range r.times {
+		if bytes.Equal(text, r.times[i].text) {
+			return r.times[i].value
+		}
+	}
+	r.times[1] = r.times[0]
+	latest := &r.times[0]
+	latest.text, latest.value = text, time.Time{}
+	if latest.value.UnmarshalJSON(text) != nil {
 		r.Fail()
 	}
-	return t
+	return latest.value
 }
 
 // Member reads a member's value with encoding/json, into the target's field for the key.

@@ -9,9 +9,9 @@ import (
 )
 
 // KeepsText reports whether data, the JSON of value, has all its text. encoding/json replaces bytes that are not UTF-8.
-func KeepsText[T any](value T, data []byte) bool {
+func KeepsText[T any](value *T, data []byte) bool {
 	mayBeReplaced := bytes.Contains(data, []byte(`\ufffd`)) || bytes.Contains(data, []byte("\ufffd"))
-	return utf8.Valid(data) && (!mayBeReplaced || hasOnlyUTF8(reflect.ValueOf(value), 0))
+	return utf8.Valid(data) && (!mayBeReplaced || hasOnlyUTF8(reflect.ValueOf(*value), 0))
 }
 
 // hasOnlyUTF8 looks at the strings that the encoder writes. That has refused any cycle, except through a field that it omits.

@@ -17,13 +17,7 @@ import (
 	"jobboard.example/jobboard.git/Clients/go/internal/wire"
 )
 
-const (
-	maxAnswerBytes = 256 << 20
-	maxKeptBuffer  = 4 << 20
-)
-
-// answerBuffers has the memory of answers that have been read.
-var answerBuffers = sync.Pool{New: func() any { return &bytes.Buffer{} }}
+const maxAnswerBytes = 256 << 20
 
 // attempt is one HTTP request to one address.
 type attempt struct {
@@ -223,8 +217,7 @@ func (a *attempt) roundTrip(outgoing *http.Request) (*reply, error) {
 		a.request.OnAnswer()
 	}
 	a.note(func(p *progress) { p.receive(0, time.Now()) })
-	body := answerBuffers.Get().(*bytes.Buffer)
-	body.Grow(int(min(max(response.ContentLength, 0), maxKeptBuffer)) + bytes.MinRead)
+	body := bytes.NewBuffer(answerBuffers.Get(int(min(max(response.ContentLength, 0), maxKeptBuffer)) + bytes.MinRead))
 	if _, err := body.ReadFrom(io.LimitReader(meter{response.Body, a}, maxAnswerBytes)); err != nil {
 		return nil, err
 	}

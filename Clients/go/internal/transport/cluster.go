@@ -3,7 +3,6 @@
 package transport
 
 import (
-	"bytes"
 	"context"
 	"crypto/tls"
 	"encoding/json"
@@ -29,8 +28,8 @@ type Settings struct {
 	Timeout   time.Duration
 	Log       *slog.Logger
 	UserAgent string
-	// DecodeOutcomes reads the answer to an exchange of that many operations.
-	DecodeOutcomes func(data []byte, count int) ([]Outcome, error)
+	// DecodeOutcomes reads the answer to an exchange.
+	DecodeOutcomes func(data []byte) ([]Outcome, error)
 }
 
 // Cluster has the connections to one cluster, and what is known of its nodes.
@@ -169,9 +168,7 @@ type reply struct {
 
 // release lets another answer use the body's memory. What was decoded from it has its own.
 func (r *reply) release() {
-	if len(r.body) <= maxKeptBuffer {
-		answerBuffers.Put(bytes.NewBuffer(r.body[:0]))
-	}
+	answerBuffers.Put(r.body)
 	r.body = nil
 }
 

@@ -28,7 +28,7 @@ type Operation struct {
 	KnowsStrict bool
 	// WasRepeated is set if it may have taken effect in a way that the cluster wouldn't recognise.
 	wasRepeated bool
-	// settled, if set, is closed as soon as the outcome is final.
+	// settled, if set, gets a value as soon as the outcome is final. From then on, the operation may be reused.
 	settled chan struct{}
 	Outcome
 }
@@ -61,7 +61,7 @@ func (op *Operation) settle(result Outcome) {
 		op.Err = result.Err.After(op.wasRepeated)
 	}
 	if op.settled != nil {
-		close(op.settled)
+		op.settled <- struct{}{}
 	}
 }
 
@@ -81,15 +81,15 @@ func (c *Cluster) Perform(ctx context.Context, who string, end time.Time, ops []
 }
 
 // perform settles every operation. Those that are refused for now are sent again until x.end.
-func (x exchange) perform(ctx context.Context, ops []*Operation) {
+// It reports whether the cluster has given any of them a final answer.
+func (x exchange) perform(ctx context.Context, ops []*Operation) (isAnswered bool) {
 	for round := 0; len(ops) > 0; round++ {
 		outcomes, wasRepeated, err := x.send(ctx, ops)
 		isTooNew := err.Has(wire.Unsupported) && slices.ContainsFunc(ops, func(op *Operation) bool { return op.MayBeUnsupported })
 		if len(ops) > 1 && (isTooNew || err.Has(wire.InvalidArgument, wire.TooLarge)) {
 			// Every copy was refused, perhaps for a single operation.
-			x.perform(ctx, ops[:len(ops)/2])
-			x.perform(ctx, ops[len(ops)/2:])
-			return
+			isAnswered = x.perform(ctx, ops[:len(ops)/2]) || isAnswered
+			return x.perform(ctx, ops[len(ops)/2:]) || isAnswered
 		}
 		var again []*Operation
 		var pause time.Duration
@@ -117,6 +117,7 @@ func (x exchange) perform(ctx context.Context, ops []*Operation) {
 			if err.Has(wire.SessionExpired) {
 				result.Err = wire.NewError(wire.Unavailable, "the answer was lost, and the cluster can no longer repeat it")
 			}
+			isAnswered = isAnswered || (!result.Err.IsTransient() && !result.Err.Has(wire.Interrupted))
 			op.settle(result)
 		}
 		ops = again
@@ -124,6 +125,7 @@ func (x exchange) perform(ctx context.Context, ops []*Operation) {
 			Sleep(ctx, pause)
 		}
 	}
+	return isAnswered
 }
 
 // send makes one exchange. WasRepeated says that a copy may have had effects that the outcomes don't show.
@@ -136,7 +138,7 @@ func (x exchange) send(ctx context.Context, ops []*Operation) (outcomes []Outcom
 		size += len(op.Body) + 1
 	}
 	decode := func(data []byte) (problem error) {
-		outcomes, problem = c.DecodeOutcomes(data, len(ops))
+		outcomes, problem = c.DecodeOutcomes(data)
 		return problem
 	}
 	r := &Request{Method: http.MethodPost, Path: ExchangePath, Key: x.key, Answer: decode, NeedsFormat4: true}
@@ -150,8 +152,9 @@ func (x exchange) send(ctx context.Context, ops []*Operation) (outcomes []Outcom
 	if s == nil && x.key == "" && (!x.avoidsKey || slices.ContainsFunc(ops, func(op *Operation) bool { return op.NeedsKey })) {
 		r.Key = NewKey()
 	}
+	var made [][]byte
 	r.makeBody = func(isRepeat bool) []byte {
-		body := make(jsontext.Object, 0, size).String("who", x.who)
+		body := jsontext.Object(exchangeBuffers.Get(size)).String("who", x.who)
 		if s != nil {
 			// A number whose copy was refused for certain may stay refused.
 			retry := "true"
@@ -162,7 +165,8 @@ func (x exchange) send(ctx context.Context, ops []*Operation) (outcomes []Outcom
 			numbers := jsontext.Object{}.String("session", s.Token).Int("number", s.number).Int("acknowledged", s.number-1)
 			body = body.Raw("sequence", numbers.Raw("retry", []byte(retry)).End())
 		}
-		return body.Array("operations", bodies).End()
+		made = append(made, body.Array("operations", bodies).End())
+		return made[len(made)-1]
 	}
 	sent := time.Now()
 	r.Timeout = max(x.end.Sub(sent), min(c.Timeout, time.Second))
@@ -199,6 +203,10 @@ func (x exchange) send(ctx context.Context, ops []*Operation) (outcomes []Outcom
 	}
 	if err != nil {
 		return nil, err.MayHaveActed(), err
+	}
+	// The node has read all that it has answered, but net/http may still be writing the body of any other attempt.
+	if len(made) == 1 && !r.WasRepeated {
+		exchangeBuffers.Put(made[0])
 	}
 	return outcomes, r.WasRepeated && s == nil && r.Key == "", nil
 }
@@ -239,7 +247,7 @@ func (r *Request) doubtfulRefusals(outcomes []Outcome) (refusals []*wire.Error) 
 func NewKey() string { return "auto-" + wire.NewUUID() }
 
 // Post performs a post. It takes the caller's idempotency key, if any.
-func (c *Cluster) Post(ctx context.Context, op Operation, key string) Outcome {
+func (c *Cluster) Post(ctx context.Context, op *Operation, key string) Outcome {
 	if key == "" {
 		return c.Share(ctx, op)
 	}

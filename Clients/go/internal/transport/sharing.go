@@ -2,6 +2,7 @@ package transport
 
 import (
 	"context"
+	"runtime"
 	"slices"
 	"sync"
 	"time"
@@ -23,6 +24,8 @@ type queue struct {
 	mu       sync.Mutex
 	waiting  []*call
 	inFlight int
+	// hadCompany is set if the last exchange was shared.
+	hadCompany bool
 	// timer is set while calls wait, so that a slow exchange holds up no other for long.
 	timer *time.Timer
 	// answered is when an exchange last got an answer. Waiting behind such exchanges doesn't use up a call's timeout.
@@ -46,8 +49,10 @@ type call struct {
 	isWithdrawn bool
 }
 
+var freeCalls = sync.Pool{New: func() any { return &call{Operation: Operation{settled: make(chan struct{}, 1)}} }}
+
 type batch struct {
-	calls  []*call
+	ops    []*Operation
 	end    time.Time
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -56,7 +61,8 @@ type batch struct {
 }
 
 // Share performs an operation in an exchange with those of other goroutines. The end of ctx affects only this one.
-func (c *Cluster) Share(ctx context.Context, op Operation) Outcome {
+// It works on a copy of the operation.
+func (c *Cluster) Share(ctx context.Context, op *Operation) Outcome {
 	if ctx.Err() != nil {
 		return Outcome{Err: wire.Interruption(ctx)}
 	}
@@ -68,15 +74,26 @@ func (c *Cluster) Share(ctx context.Context, op Operation) Outcome {
 	}
 	defer c.work.Done()
 	q := &c.queue
-	op.settled = make(chan struct{})
-	own := &call{Operation: op, began: time.Now()}
+	own := freeCalls.Get().(*call)
+	settled := own.settled
+	own.Operation = *op
+	own.settled, own.began = settled, time.Now()
 	q.mu.Lock()
 	q.waiting = append(q.waiting, own)
+	if q.inFlight == 0 {
+		q.inFlight++
+		q.gather()
+		q.inFlight--
+	}
 	c.dispatch(false)
 	q.mu.Unlock()
 	select {
 	case <-own.settled:
-		return own.Outcome
+		outcome := own.Outcome
+		*own = call{}
+		own.settled = settled
+		freeCalls.Put(own)
+		return outcome
 	case <-ctx.Done():
 	}
 	q.mu.Lock()
@@ -101,6 +118,17 @@ func (c *Cluster) Share(ctx context.Context, op Operation) Outcome {
 	return own.Outcome
 }
 
+// gather lets a busy client's goroutines that can run now add their calls. Otherwise the first of a burst would travel alone,
+// and hold up the others for a round trip. The caller holds the lock, and counts in inFlight so that they wait.
+func (q *queue) gather() {
+	for seen := -1; q.hadCompany && seen < len(q.waiting) && len(q.waiting) < wire.MaxOperations; {
+		seen = len(q.waiting)
+		q.mu.Unlock()
+		runtime.Gosched()
+		q.mu.Lock()
+	}
+}
+
 // dispatch starts the exchanges that are due. The caller holds the queue's lock.
 func (c *Cluster) dispatch(isOverdue bool) {
 	q := &c.queue
@@ -110,13 +138,15 @@ func (c *Cluster) dispatch(isOverdue bool) {
 			break
 		}
 		count := wire.Fitting(q.waiting, func(each *call) int { return len(each.Body) })
-		b := &batch{calls: slices.Clone(q.waiting[:count]), end: c.deadline(q.waiting[0]), interested: count}
+		b := &batch{ops: make([]*Operation, count), end: c.deadline(q.waiting[0]), interested: count}
 		b.ctx, b.cancel = context.WithCancel(c.Life)
-		for _, each := range b.calls {
+		for i, each := range q.waiting[:count] {
+			b.ops[i] = &each.Operation
 			each.batch = b
 		}
 		q.waiting = slices.Delete(q.waiting, 0, count)
 		q.inFlight++
+		q.hadCompany = count > 1
 		if q.timer != nil {
 			q.timer.Stop()
 			q.timer = nil
@@ -163,16 +193,13 @@ func (c *Cluster) prune() bool {
 func (c *Cluster) sendBatch(b *batch) {
 	defer c.work.Done()
 	defer b.cancel()
-	ops := make([]*Operation, len(b.calls))
-	for i, each := range b.calls {
-		ops[i] = &each.Operation
-	}
-	exchange{cluster: c, end: b.end}.perform(b.ctx, ops)
+	isAnswered := exchange{cluster: c, end: b.end}.perform(b.ctx, b.ops)
 	c.queue.mu.Lock()
 	defer c.queue.mu.Unlock()
-	if slices.ContainsFunc(ops, func(op *Operation) bool { return !op.Err.IsTransient() && !op.Err.Has(wire.Interrupted) }) {
+	if isAnswered {
 		c.queue.answered = time.Now()
 	}
+	c.queue.gather()
 	c.queue.inFlight--
 	c.dispatch(false)
 }
