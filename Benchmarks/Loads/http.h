@@ -17,12 +17,21 @@ static const char *after(const char *word, text t) {
     if (!found) fail("unexpected answer: ", t);
     return found + strlen(word);
 }
+/* The quote that ends the string, or `end`. A loop over the bytes would cost as much as a node's work for large details. */
+static const char *closing_quote(const char *quote, const char *end) {
+    while ((quote = memchr(quote + 1, '"', (size_t)(end - quote - 1)))) {
+        long backslashes = 0;
+        while (quote[-1 - backslashes] == '\\') backslashes++;
+        if (backslashes % 2 == 0) return quote;
+    }
+    return end;
+}
 /* Takes the next object off `list`, which begins inside an array of objects. */
 static text next_object(text *list) {
     const char *p = list->at + (list->at < list->end && *list->at == ','), *begin = p;
     if (p >= list->end || *p != '{') fail("an answer has too few items: ", *list);
     for (int depth = 0; p < list->end; p++) {
-        if (*p == '"') { for (p++; p < list->end && *p != '"'; p++) p += *p == '\\'; }
+        if (*p == '"') p = closing_quote(p, list->end);
         else if (*p == '{') depth++;
         else if (*p == '}' && !--depth) return (text){ begin, list->at = p + 1 };
     }

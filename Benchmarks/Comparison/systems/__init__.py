@@ -2,7 +2,7 @@
 
 from .beanstalkd import Beanstalkd
 from .etcd import Etcd
-from .jobboard import Jobboard, JobboardBatches, JobboardHTTP, JobboardHTTPBatches, JobboardShared
+from .jobboard import Jobboard, JobboardBatches, JobboardHTTP, JobboardHTTPBatches, JobboardShared, JobboardUnkept
 from .limit import Limit
 from .nats import Nats
 from .postgresql import PostgreSQL, PostgreSQLSingle
@@ -12,6 +12,6 @@ from .zookeeper import ZooKeeper
 
 US = Jobboard
 PEERS = (
-    JobboardShared, JobboardHTTP, JobboardBatches, JobboardHTTPBatches, Limit, Etcd, ZooKeeper, Nats, RabbitMQ, Valkey,
-    Redis, RedisSingle, PostgreSQL, PostgreSQLSingle, Beanstalkd,
+    JobboardShared, JobboardHTTP, JobboardBatches, JobboardHTTPBatches, JobboardUnkept, Limit, Etcd, ZooKeeper, Nats, RabbitMQ,
+    Valkey, Redis, RedisSingle, PostgreSQL, PostgreSQLSingle, Beanstalkd,
 )

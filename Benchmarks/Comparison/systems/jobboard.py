@@ -9,7 +9,7 @@ from pathlib import Path
 from nodes import Nodes
 
 from ..datafiles import allocated
-from ..processes import wait_for
+from ..processes import Stage, wait_for
 from ..tools import Failure, run
 from .base import DETAILS as DETAILS
 from .base import LARGE, OPERATIONS, System
@@ -128,6 +128,20 @@ class Jobboard(System):
             result[f"{latency['operation']}_p50_us"] = latency["p50"]["median"]
             result[f"{latency['operation']}_p99_us"] = latency["p99"]["median"]
         return result
+
+
+class JobboardUnkept(Jobboard):
+    name = "jobboard-unkept"
+    title = "jobboard, keeping no finished jobs"
+    note = "default settings, but the board has `--keep-complete 0`"
+    backlog = "the same, on a board that drops its finished jobs as the other systems do"
+
+    def obstacle(self) -> str:
+        return "it differs from jobboard only in a backlog"
+
+    def start_backlog(self, stage: Stage) -> None:
+        self.start(stage)
+        self.cluster.succeed("board", "set", "bench", "--keep-complete", 0, "--yes", "--config", "cluster.json")
 
 
 class JobboardBatches(Jobboard):
