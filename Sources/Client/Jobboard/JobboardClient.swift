@@ -30,6 +30,8 @@ public final class JobboardClient: Sendable {
     /// The board that a call uses if it names none.
     public var board: String { configuration.board }
 
+    /// In nanoseconds.
+    private let defaultTimeout: Int64
     private let transport: ClientTransport
     private let outbox: Outbox
     let connection: ConnectionFlag
@@ -72,6 +74,7 @@ public final class JobboardClient: Sendable {
     package init(_ configuration: Configuration, over transport: ClientTransport) {
         self.configuration = configuration
         self.transport = transport
+        defaultTimeout = configuration.timeouts.call.clampedNanoseconds
         connection = ConnectionFlag()
         outbox = transport.startCalls(configuration, connection)
         watches = NIOLockedValueBox(WatchRegister())
@@ -92,6 +95,7 @@ public final class JobboardClient: Sendable {
         (configuration, transport, outbox) = (origin.configuration, origin.transport, origin.outbox)
         (connection, watches) = (origin.connection, origin.watches)
         self.origin = origin
+        defaultTimeout = origin.defaultTimeout
         self.idempotencyKey = idempotencyKey
         self.onReplay = onReplay
     }
@@ -136,7 +140,7 @@ public final class JobboardClient: Sendable {
     /// Makes a call and waits until it ends or the task is cancelled.
     @inline(__always)
     func ask(_ work: Work, timeout: Duration?) async -> Reply {
-        let timeout = (timeout ?? configuration.timeouts.call).clampedNanoseconds
+        let timeout = timeout?.clampedNanoseconds ?? defaultTimeout
         guard let idempotencyKey else { return await outbox.ask(work, for: caller, timeout: timeout) }
         return await ask(work, under: idempotencyKey, of: work.keyedCommand, timeout: timeout)
     }
@@ -144,7 +148,7 @@ public final class JobboardClient: Sendable {
     /// Makes a call in place of one that the cluster can't decode. It has the same idempotency key, so either repeats the other.
     func ask(_ work: Work, replacing original: Work, timeout: Duration?) async -> Reply {
         guard let idempotencyKey else { return await ask(work, timeout: timeout) }
-        let timeout = (timeout ?? configuration.timeouts.call).clampedNanoseconds
+        let timeout = timeout?.clampedNanoseconds ?? defaultTimeout
         return await ask(work, under: idempotencyKey, of: original.keyedCommand, timeout: timeout)
     }
 

@@ -85,7 +85,7 @@ package struct AppliedState: Sendable {
     /// Completes the entry and returns its events.
     package mutating func end(_ entry: Entry) -> [JobEvent] {
         index = entry.index
-        history.append(lending: &events)
+        history.append(events)
         return events
     }
 
@@ -194,7 +194,7 @@ package struct AppliedState: Sendable {
 
     /// Applies an entry whose outcomes are not needed.
     package mutating func replay(_ entry: Entry, blockDecoder: BlockDecoder) throws(ApplyError) -> [JobEvent] {
-        var calls = try Self.commands(in: entry, blockDecoder: blockDecoder)
+        let calls = try Self.commands(in: entry, blockDecoder: blockDecoder)
         let configuration = try Self.configuration(in: entry)
         begin(entry)
         if let configuration { configure(configuration) }

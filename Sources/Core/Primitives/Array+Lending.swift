@@ -1,13 +1,34 @@
+/// Reading an element of an array, or of its span, first retains every reference in it. A mutable access doesn't, so these make
+/// one, which writes nothing.
 extension Array {
-    /// Calls `body` with each element, without copying it.
-    ///
-    /// Any loop that reads an array, or its span, first retains every reference in the element. A mutable access doesn't. The
-    /// array is left unchanged, but it is copied if it is shared.
+    /// Calls `body` with one element, without copying it.
     @inlinable @inline(__always)
-    package mutating func lendEach(to body: (Element) -> Void) {
-        for offset in indices { Self.lend(&self[offset], to: body) }
+    package func lend<Result, Failure>(at offset: Int, to body: (Element) throws(Failure) -> Result) throws(Failure) -> Result {
+        precondition(indices.contains(offset), "Index out of range")
+        return try withUnsafeBufferPointer { elements throws(Failure) in
+            try Self.lend(&UnsafeMutableBufferPointer(mutating: elements)[offset], to: body)
+        }
     }
 
     @inlinable @inline(__always)
-    static func lend(_ element: inout Element, to body: (Element) -> Void) { body(element) }
+    package func lendEach(to body: (Element) -> Void) {
+        withUnsafeBufferPointer { elements in
+            let lent = UnsafeMutableBufferPointer(mutating: elements)
+            for offset in lent.indices { Self.lend(&lent[offset], to: body) }
+        }
+    }
+
+    @inlinable @inline(__always)
+    package func sum(of value: (Element) -> Int) -> Int {
+        var sum = 0
+        lendEach { sum += value($0) }
+        return sum
+    }
+
+    @inlinable @inline(__always)
+    static func lend<Result, Failure>(_ element: inout Element, to body: (Element) throws(Failure) -> Result) throws(Failure)
+        -> Result
+    {
+        try body(element)
+    }
 }

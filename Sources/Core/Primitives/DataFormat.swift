@@ -17,7 +17,19 @@ package enum DataFormat: UInt16, Sendable, Comparable, CustomStringConvertible {
 
     package static let newest = DataFormat.six
 
-    package static func < (left: DataFormat, right: DataFormat) -> Bool { left.rawValue < right.rawValue }
+    /// Spelled out, since other modules can't inline a synthesised one, and the rules ask for it dozens of times for each job.
+    @inlinable package var rawValue: UInt16 {
+        switch self {
+        case .one: 1
+        case .two: 2
+        case .three: 3
+        case .four: 4
+        case .five: 5
+        case .six: 6
+        }
+    }
+
+    @inlinable package static func < (left: DataFormat, right: DataFormat) -> Bool { left.rawValue < right.rawValue }
 
     package var description: String { "\(rawValue)" }
 }

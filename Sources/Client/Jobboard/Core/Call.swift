@@ -52,10 +52,9 @@ package final class Call<Waiter> {
 
     /// Makes this a new call.
     func begin(
-        _ work: Work, keyed: (key: IdempotencyKey, keptUntil: Moment)?, waiter: Waiter?, ticket: UInt64, deadline: Moment,
+        _ work: consuming Work, keyed: (key: IdempotencyKey, keptUntil: Moment)?, waiter: Waiter?, ticket: UInt64, deadline: Moment,
         waitUntil: Moment, order: UInt64
     ) {
-        self.work = work
         self.keyed = keyed
         self.waiter = waiter
         self.ticket = ticket
@@ -69,10 +68,9 @@ package final class Call<Waiter> {
         uncertain = false
         isElsewhere = false
         addressed = AddressedTerm()
-        (sharing.bytes, sharing.width) = (keyed == nil ? work.sharedBytes : nil, 1)
-        if case .exchange(let operations)? = work.command {
-            sharing.width = min(max(1, operations.count), Int(SessionLane.window))
-        }
+        sharing.bytes = keyed == nil ? work.sharedBytes : nil
+        sharing.width = min(max(1, work.operationCount), Int(SessionLane.window))
+        self.work = work
     }
 
     /// Whether its last copy was sent at least this many nanoseconds ago.
@@ -201,6 +199,13 @@ package enum Work: Sendable {
         case .write(let command): command
         case .claimNext(let claim, wait: 0): .claimNext(claim)
         default: nil
+        }
+    }
+
+    fileprivate var operationCount: Int {
+        switch self {
+        case .write(let command), .repeated(let command): command.operationCount
+        default: 1
         }
     }
 

@@ -6,9 +6,8 @@ extension ClientStateMachine {
     /// Accepts a caller's request. `timeout`, in nanoseconds, comes on top of the time that the request itself waits.
     /// - Parameter ticket: identifies the call when its caller cancels it; 0 if it never will. Unique among the open calls.
     package mutating func submit(
-        _ work: Work, key: IdempotencyKey? = nil, for caller: Caller? = nil, timeout: Int64, ticket: UInt64 = 0, waiter: Waiter,
-        now: Moment,
-        actions: inout Actions<Waiter>
+        _ work: consuming Work, key: IdempotencyKey? = nil, for caller: Caller? = nil, timeout: Int64, ticket: UInt64 = 0,
+        waiter: Waiter, now: Moment, actions: inout Actions<Waiter>
     ) {
         if closingUntil != nil {
             actions.completions.append(.init(waiter: waiter, reply: .failed(Self.closedError(effect: .notApplied))))
@@ -113,7 +112,7 @@ extension ClientStateMachine {
     /// Adds a call to the table and the queue.
     @discardableResult
     mutating func file(
-        _ work: Work, key: IdempotencyKey? = nil, timeout: Int64, ticket: UInt64 = 0, waiter: Waiter?, now: Moment
+        _ work: consuming Work, key: IdempotencyKey? = nil, timeout: Int64, ticket: UInt64 = 0, waiter: Waiter?, now: Moment
     ) -> UInt64 {
         let number = open(work, key: key, timeout: timeout, ticket: ticket, waiter: waiter, now: now)
         queue.append(number)
@@ -123,7 +122,7 @@ extension ClientStateMachine {
     /// Adds a call to the table alone.
     @inline(__always)
     mutating func open(
-        _ work: Work, key: IdempotencyKey? = nil, timeout: Int64, ticket: UInt64 = 0, waiter: Waiter?, now: Moment
+        _ work: consuming Work, key: IdempotencyKey? = nil, timeout: Int64, ticket: UInt64 = 0, waiter: Waiter?, now: Moment
     ) -> UInt64 {
         let waitUntil = now.adding(work.wait)
         let deadline = timeout == .max ? .never : waitUntil.adding(timeout)

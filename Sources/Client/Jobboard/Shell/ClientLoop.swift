@@ -176,7 +176,7 @@ final class ClientLoop: NodeConversation {
     private func send(_ actions: inout Actions<Waiter>) {
         guard !actions.sends.isEmpty, let channel else { return }
         frames.removeAll(keepingCapacity: true)
-        var sends = exchange(&actions.sends, with: [])
+        let sends = exchange(&actions.sends, with: [])
         sends.lendEach { send in
             if let refusal = encode(send) { machine.unsendable(send.number, refusal, actions: &actions) }
         }

@@ -11,8 +11,9 @@ package final class Outbox: Sendable {
     package enum Item: Sendable {
         case call(Work, key: IdempotencyKey?, Caller?, timeout: Int64, ticket: UInt64, Waiter)
         case cancel(ticket: UInt64)
-        /// Closes the client. The continuation is nil if no caller waits for that.
-        case close(CheckedContinuation<Void, Never>?)
+        /// Closes the client. The continuation is nil if no caller waits for that. It is `indirect`, since the size of a
+        /// continuation is unknown until run time, and so would be that of every item.
+        indirect case close(CheckedContinuation<Void, Never>?)
     }
 
     private struct Contents {
@@ -31,9 +32,10 @@ package final class Outbox: Sendable {
     }
 
     @inline(__always)
-    func file(_ item: Item) {
+    func file(_ item: consuming Item) {
+        var item = consume item
         let first = contents.withLock { contents in
-            contents.items.append(item)
+            contents.items.append(exchange(&item, with: .cancel(ticket: 0)))
             defer { contents.scheduled = true }
             return !contents.scheduled
         }

@@ -28,11 +28,11 @@ struct Board: Sendable {
         /// `sign`: 1 for a job that is added, -1 for one that is removed.
         @inline(__always)
         mutating func count(_ slot: Slot, of slots: borrowing JobSlots, _ sign: Int) {
-            let (job, baseCost) = (slots[slot], slots.baseCost(of: slot))
-            if job.hasLargeDetails { large += sign * slots.detailsBytes(of: slot) }
-            all += sign * (baseCost + job.rareCost)
-            if job.rank > 0 { ranked += sign * (baseCost + job.rareCost) }
-            if job.workflow?.values.caller != nil { children += sign * baseCost } else { others += sign * baseCost }
+            let (baseCost, rareCost) = (slots.baseCost(of: slot), slots[slot].rareCost)
+            if slots[slot].hasLargeDetails { large += sign * slots.detailsBytes(of: slot) }
+            all += sign * (baseCost + rareCost)
+            if slots[slot].rank > 0 { ranked += sign * (baseCost + rareCost) }
+            if slots[slot].workflow?.values.caller != nil { children += sign * baseCost } else { others += sign * baseCost }
         }
     }
 

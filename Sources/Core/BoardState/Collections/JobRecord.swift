@@ -201,6 +201,7 @@ extension JobRecord {
     var expiresOn: JobTimestamp? { rare?.values.expiresOn }
     var leaseMilliseconds: UInt32? { rare?.values.leaseMilliseconds }
     var maxFailures: UInt32? { rare?.values.maxFailures }
+    @inline(__always)
     var movedResultBytes: Int { Int(rare?.values.movedResultBytes ?? 0) }
     var lastFailure: String? { rare?.values.lastFailure }
     var lostClaimCount: UInt32 { rare?.values.lostClaims ?? 0 }
@@ -231,5 +232,6 @@ extension JobRecord {
         if case .time? = rare?.values.keyEnd { false } else { true }
     }
 
+    @inline(__always)
     var rareCost: Int { rare.map { StateCost.rareFields + $0.values.textBytes } ?? 0 }
 }

@@ -50,7 +50,7 @@ struct JobSlots: Sendable {
         if let owner { record.ownerNumber = texts.add(owner) }
         // A job from a snapshot has its reference already.
         if record.hasLargeDetails { large.bytes += Int(details.withUnsafeBytes { DetailsReference(bytes: $0).length }) }
-        if slot.offset < records.count { self[slot] = record } else { records.append(record) }
+        if slot.offset < records.count { self[slot] = consume record } else { records.append(consume record) }
         if let key { refer(to: details, key: key, in: slot) } else { self.details.put(details, in: slot) }
         return slot
     }

@@ -28,17 +28,16 @@ struct SharedTexts: Sendable {
 
     /// Each call needs a `release` of its result.
     mutating func add(_ text: String) -> Int32 {
-        // Jobs come in runs of one name. Every other spelling of an ASCII text is longer.
-        if last >= 0, entries[Int(last)].uses > 0, self[last].utf8.count == text.utf8.count, self[last] == text {
+        // Jobs come in runs of one name.
+        if isASCII(last, equalTo: text) {
             entries[Int(last)].uses += 1
             return last
         }
         var text = text
-        let (place, known, isASCII) = text.withUTF8 { bytes in
-            let place = bytes.reduce(0) { $0 &* 31 &+ Int($1) } & (Self.cacheSize - 1)
-            return (place, isSpelled(cache[place], as: bytes), bytes.reduce(0, |) < 0x80)
+        let (place, isASCII) = text.withUTF8 { bytes in
+            (bytes.reduce(0) { $0 &* 31 &+ Int($1) } & (Self.cacheSize - 1), bytes.reduce(0, |) < 0x80)
         }
-        if known {
+        if isASCII ? self.isASCII(cache[place], equalTo: text) : isSpelled(cache[place], as: text) {
             entries[Int(cache[place])].uses += 1
         } else if firstFree >= 0 {
             cache[place] = firstFree
@@ -52,12 +51,16 @@ struct SharedTexts: Sendable {
         return cache[place]
     }
 
+    /// Precondition: the entry or the text is ASCII, of which every other spelling is longer.
+    @inline(__always)
+    private func isASCII(_ number: Int32, equalTo text: String) -> Bool {
+        number >= 0 && entries[Int(number)].uses > 0 && self[number].utf8.count == text.utf8.count && self[number] == text
+    }
+
     /// Compares bytes, since `==` would take another spelling of the same text for it.
     @inline(__always)
-    private func isSpelled(_ number: Int32, as bytes: UnsafeBufferPointer<UInt8>) -> Bool {
-        guard number >= 0, entries[Int(number)].uses > 0 else { return false }
-        var text = self[number]
-        return text.withUTF8 { $0.count == bytes.count && $0.elementsEqual(bytes) }
+    private func isSpelled(_ number: Int32, as text: String) -> Bool {
+        number >= 0 && entries[Int(number)].uses > 0 && self[number].utf8.elementsEqual(text.utf8)
     }
 
     mutating func release(_ number: Int32) {

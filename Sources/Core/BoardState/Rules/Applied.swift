@@ -5,13 +5,14 @@ enum Applied {
     /// The first job and the others, all of them new.
     case posted(Slot, [Slot])
     case claimed(Slot, [Slot])
-    /// Not a slot, since the job may be forgotten already.
-    case changed(Job)
     case other(Outcome)
     /// Without outcomes if no one asked for them.
     indirect case exchanged([Outcome], kept: [RetainedOutcome])
 
     static var nothingClaimed: Applied { .other(.claimed([])) }
+
+    /// Not a slot, since the job may be forgotten already.
+    static func changed(_ job: consuming Job) -> Applied { .other(.changed(job)) }
 }
 
 extension BoardMachine {
@@ -24,7 +25,6 @@ extension BoardMachine {
             .posted(jobs(first, others), duplicates: others.isEmpty ? Self.oneNew : Self.oneNew + others.map { _ in false })
         case .claimed(let first, let others):
             .claimed(others.isEmpty ? [claimedJob(in: first)] : ([first] + others).map { claimedJob(in: $0) })
-        case .changed(let job): .changed(job)
         case .other(let outcome): outcome
         case .exchanged(let outcomes, _): .exchanged(outcomes)
         }
@@ -43,7 +43,6 @@ extension BoardMachine {
         case .posted(let first, let others): .posted(slots[first].posted, others.isEmpty ? [] : others.map { slots[$0].posted })
         case .claimed(let first, let others):
             .claimed(slots[first].claimed, others.isEmpty ? [] : others.map { slots[$0].claimed })
-        case .changed(let job): job.changed
         case .other(let outcome): outcome.retained
         case .exchanged(_, let kept): .exchanged(kept)
         }

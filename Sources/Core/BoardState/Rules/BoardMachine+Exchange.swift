@@ -1,3 +1,5 @@
+import Primitives
+
 /// Many operations in one command. See `Docs/Design/Exchanges.md`.
 extension BoardMachine {
     /// The refusal of the operations for whose outcomes an answer has no room.
@@ -19,33 +21,43 @@ extension BoardMachine {
         var beganIndex = false
     }
 
+    /// An exchange while it is applied.
+    private struct Progress {
+        var room: Room
+        var claims = EarlierClaims()
+        /// Empty unless the node answers.
+        var outcomes: [Outcome] = []
+        var kept: [RetainedOutcome] = []
+    }
+
     /// Applies each operation as its single command, until the answer is full. `answers`: the outcomes are needed.
     mutating func exchange(_ operations: [Command], answers: Bool, events: inout [JobEvent]) -> Applied {
-        var (outcomes, kept) = ([Outcome](), [RetainedOutcome]())
-        kept.reserveCapacity(operations.count)
-        if answers { outcomes.reserveCapacity(operations.count) }
-        var (room, claims) = (Room(limits), EarlierClaims())
-        for offset in operations.indices {
-            if room.isUsedUp { break }
-            let operation = operations[offset]
-            let applied = operate(operation, &claims, events: &events)
-            let isBrief = applied.isPlainPost(operation)
-            room.answer -=
-                isBrief ? Self.briefBytes : answerBytes(of: applied) + operation.searchCost * (1 + applied.claimedCount)
-            // The exchange is answered once, so a claim that found nothing stays without a job.
-            let retained = retained(of: applied) ?? .done
-            room.kept -= retained.cost
-            kept.append(retained)
-            if hasDeferredWork { continueDeferredWork(into: &events) }
-            guard answers else { continue }
-            if isBrief, case .posted(let first, _) = applied {
-                outcomes.append(.created(position: slots[first].position, time: now))
-            } else {
-                outcomes.append(outcome(of: applied))
-            }
+        var progress = Progress(room: Room(limits))
+        progress.kept.reserveCapacity(operations.count)
+        if answers { progress.outcomes.reserveCapacity(operations.count) }
+        operations.lendEach { if !progress.room.isUsedUp { advance(&progress, by: $0, answers: answers, events: &events) } }
+        guard answers else { return .exchanged([], kept: progress.kept) }
+        let outcomes = completed(progress.outcomes, count: operations.count, mayBeTooLarge: progress.room.answer < 0)
+        return .exchanged(outcomes, kept: progress.kept)
+    }
+
+    /// Within a closure, its queries would each copy the machine.
+    @inline(never)
+    private mutating func advance(_ progress: inout Progress, by operation: Command, answers: Bool, events: inout [JobEvent]) {
+        let applied = operate(operation, &progress.claims, events: &events)
+        let isBrief = applied.isPlainPost(operation)
+        progress.room.answer -=
+            isBrief ? Self.briefBytes : answerBytes(of: applied) + operation.searchCost * (1 + applied.claimedCount)
+        // The exchange is answered once, so a claim that found nothing stays without a job.
+        progress.kept.append(retained(of: applied) ?? .done)
+        progress.room.kept -= progress.kept.lend(at: progress.kept.count - 1) { $0.cost }
+        if hasDeferredWork { continueDeferredWork(into: &events) }
+        guard answers else { return }
+        if isBrief, case .posted(let first, _) = applied {
+            progress.outcomes.append(.created(position: slots[first].position, time: now))
+        } else {
+            progress.outcomes.append(outcome(of: applied))
         }
-        guard answers else { return .exchanged([], kept: kept) }
-        return .exchanged(completed(outcomes, count: operations.count, mayBeTooLarge: room.answer < 0), kept: kept)
     }
 
     private static var briefBytes: Int { 32 }
@@ -85,12 +97,14 @@ extension BoardMachine {
     package static func buildingNameIndex(of board: String) -> JobboardError { StoredRefusal(.buildingNameIndex, [board]).error }
 
     /// The same on every node, also on those that build no outcome.
+    @inline(__always)
     private func answerBytes(of applied: Applied) -> Int {
         switch applied {
         case .posted(let first, let others), .claimed(let first, let others):
-            others.reduce(answerBytes(of: first)) { $0 + answerBytes(of: $1) }
-        case .changed(let job): job.answerBytes
-        case .other(let outcome): outcome.answerBytes
+            var bytes = answerBytes(of: first)
+            for slot in others { bytes += answerBytes(of: slot) }
+            return bytes
+        case .other(let outcome): return outcome.answerBytes
         case .exchanged: preconditionFailure("an exchange within an exchange")
         }
     }
@@ -161,6 +175,6 @@ extension Applied {
     /// Whether the poster can build the jobs from what it sent.
     fileprivate func isPlainPost(_ command: Command) -> Bool {
         guard case .posted = self, case .post(_, let jobs) = command else { return false }
-        return jobs.indices.allSatisfy { jobs[$0].isTakenVerbatim }
+        return jobs.indices.allSatisfy { jobs[$0].options == nil || jobs[$0].isTakenVerbatim }
     }
 }

@@ -3,6 +3,9 @@
 /// Small helper functions are inlined, here and in the rules. Otherwise a mutating function would copy the machine, nearly 500
 /// bytes, before it calls one.
 extension BoardMachine {
+    /// The number of priorities; `allCases` would be a call.
+    static var lanesOfBoard: Int { Int(JobPriority.veryLow.rawValue) + 1 }
+
     @inline(__always)
     func job(in slot: Slot) -> Job { slots.job(slot, on: boardName(of: slot)) }
 
@@ -17,7 +20,7 @@ extension BoardMachine {
 
     @inline(__always)
     func lane(_ board: BoardIndex, _ priority: JobPriority) -> Int {
-        board.offset * JobPriority.allCases.count + Int(priority.rawValue)
+        board.offset * Self.lanesOfBoard + Int(priority.rawValue)
     }
 
     /// The index of the board. Creates the board if it doesn't exist.
@@ -96,6 +99,7 @@ extension BoardMachine {
 
     /// Makes an unclaimed job ready now, or after its delay, unless it waits for other jobs or for its steps.
     mutating func becomeReadyOrWait(_ slot: Slot) {
+        guard slots[slot].rare != nil || slots[slot].lacksDetails else { return becomeReady(slot) }
         guard !slots[slot].isHeldBack else { return }
         if let moment = slots[slot].notBefore, moment > now {
             timers.insert(timer(.delay, moment, of: slot))

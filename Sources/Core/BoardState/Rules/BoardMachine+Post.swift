@@ -1,3 +1,5 @@
+import Primitives
+
 extension BoardMachine {
     /// What a post does with one of its jobs.
     enum PostStep {
@@ -28,11 +30,11 @@ extension BoardMachine {
         let steps: [PostStep]
         if jobs.count == 1 {
             // The usual post needs no list of steps.
-            let (job, board) = (jobs[0], boards.indexes[name])
-            let step = try plan(job, on: name, board: board, leaving: nil)
+            let board = boards.indexes[name]
+            let step = try jobs.lend(at: 0) { job throws(JobboardError) in try plan(job, on: name, board: board, leaving: nil) }
             try checkCapacity(news: step.isNew ? 1 : 0, on: name)
-            if job.extras != nil || hasQuota(board) { try admit(jobs, [step], on: name, leaving: nil) }
-            if step.hasEffect { try checkNotPaused(job.name, on: board) }
+            if jobs[0].options?.values.extras != nil || hasQuota(board) { try admit(jobs, [step], on: name, leaving: nil) }
+            if step.hasEffect { try checkNotPaused(jobs[0].name, on: board) }
             if maxBytes(of: board) != nil { try checkBytes(ofPost: jobs, [step], on: board) }
             if step.isNew { return .postNew(jobs, on: name) }
             steps = [step]
@@ -51,7 +53,7 @@ extension BoardMachine {
 
     mutating func post(new jobs: [NewJob], on name: String, events: inout [JobEvent]) -> Applied {
         let board = boardForPost(name)
-        guard jobs.count > 1 else { return .posted(insert(jobs[0], on: board, events: &events), []) }
+        guard jobs.count > 1 else { return .posted(jobs.lend(at: 0) { insert($0, on: board, events: &events) }, []) }
         let contents = NewJob.contents(of: jobs, on: boards[board].name)
         let slots = jobs.indices.map { insert(jobs[$0], on: board, batchContent: contents[$0], events: &events) }
         return .posted(slots[0], Array(slots.dropFirst()))
@@ -249,9 +251,9 @@ extension BoardMachine {
                 }
             }
         }
-        let record = JobRecord(new, rare: rare, content: content, board: board, position: position, at: now)
         let slot = slots.insert(
-            record, name: new.name, details: new.details, key: key(for: new.details), isPrefetched: batchContent != nil)
+            JobRecord(new, rare: rare, content: content, board: board, position: position, at: now), name: new.name,
+            details: new.details, key: key(for: new.details), isPrefetched: batchContent != nil)
         slots.bytes += slots.cost(of: slot)
         countBytes(of: slot, 1)
         if let key = new.key { takeKey(key, for: slot) }

@@ -1,3 +1,5 @@
+import Primitives
+
 /// The part of an outcome that a session keeps, to answer a retry. It has only what identifies the answer; everything else about
 /// the jobs is read from the board when the request is repeated.
 ///
@@ -78,7 +80,7 @@ package enum RetainedOutcome: Sendable, Equatable {
     }
 
     @inline(never)
-    private static func cost(of kept: [RetainedOutcome]) -> Int { kept.indices.reduce(StateCost.retained) { $0 + kept[$1].cost } }
+    private static func cost(of kept: [RetainedOutcome]) -> Int { StateCost.retained + kept.sum { $0.cost } }
 }
 
 extension Outcome {

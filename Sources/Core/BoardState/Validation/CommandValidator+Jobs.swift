@@ -1,3 +1,5 @@
+import Primitives
+
 /// The arguments of jobs to post.
 extension CommandValidator {
     func check(_ jobs: [NewJob]) throws(JobboardError) {
@@ -7,12 +9,14 @@ extension CommandValidator {
         var bytes = 0
         for index in jobs.indices {
             do throws(JobboardError) {
-                try check(jobs[index])
+                bytes += try jobs.lend(at: index) { job throws(JobboardError) in
+                    try check(job)
+                    return job.textBytes
+                }
             } catch {
                 guard jobs.count > 1 else { throw error }
                 throw JobboardError(error.code, "job \(index + 1) of \(jobs.count): \(error.message)")
             }
-            bytes += jobs[index].textBytes
         }
         guard bytes <= limits.postBytes else {
             throw JobboardError(.tooLarge, "one post has at most \(limits.postBytes) bytes, not \(bytes)")

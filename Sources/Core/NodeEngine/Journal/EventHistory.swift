@@ -55,12 +55,6 @@ package struct EventHistory: Sendable {
     }
 
     package mutating func append(_ new: [JobEvent]) {
-        var new = new
-        append(lending: &new)
-    }
-
-    /// The same without a copy of each event.
-    mutating func append(lending new: inout [JobEvent]) {
         new.lendEach { event in
             invariant(event.position == nextPosition, "event \(event.position) came in place of \(nextPosition)")
             bytes += open.append(event)

@@ -1,5 +1,6 @@
 import BoardRules
 import DequeModule
+import Primitives
 import WireFormat
 
 /// Writes that wait to be proposed, grouped into the blocks that will hold them. All batches but the last are full.
@@ -89,7 +90,7 @@ extension Command {
         case .resume(_, .some, _): BoardLimits().namesAtOnce
         case .closeOwningSession: BoardLimits().sessionClaims
         case .configure: BoardLimits().forgottenAtOnce
-        case .exchange(let operations): operations.indices.reduce(0) { $0 + operations[$1].maxJobs }
+        case .exchange(let operations): operations.sum { $0.maxJobs }
         default: 0
         }
     }

@@ -6,7 +6,7 @@ import WireFormat
 extension Engine {
     mutating func takeExchange(_ write: consuming Write) {
         var (growth, bodyBytes, haveDependencies) = (0, 0, false)
-        for operation in write.call.command.operations {
+        write.call.command.operations.lendEach { operation in
             let facts = operation.facts
             growth += facts.growth
             bodyBytes += facts.bodyBytes
@@ -104,7 +104,9 @@ extension Engine {
 
     /// Replaces the tokens of owning sessions by their hashes.
     mutating func hashTokens(in command: inout Command) {
-        guard !command.isExchange || command.operations.contains(where: { $0.owningSession != nil }) else { return }
+        var hasTokens = !command.isExchange
+        if !hasTokens { command.operations.lendEach { if $0.owningSession != nil { hasTokens = true } } }
+        guard hasTokens else { return }
         var last: (secret: SessionKey, key: SessionKey)?
         command.changeOperations { operation in
             guard let secret = operation.owningSession else { return }

@@ -50,9 +50,23 @@ package struct ByteReader {
     /// Accepts only the shortest form of a number, which is what `ByteWriter.varint` writes.
     @inline(__always)
     package mutating func varint() throws(WireError) -> UInt64 {
-        guard offset < bytes.count, bytes[offset] < 0x80 else { return try anyVarint() }
+        guard offset < bytes.count, bytes[offset] < 0x80 else { return try longVarint() }
         defer { offset += 1 }
         return UInt64(bytes[offset])
+    }
+
+    /// Reads up to eight bytes at once, and leaves all other cases to `anyVarint`.
+    @inline(never)
+    private mutating func longVarint() throws(WireError) -> UInt64 {
+        guard remaining >= 8 else { return try anyVarint() }
+        var word = UInt64(littleEndian: bytes.loadUnaligned(fromByteOffset: offset, as: UInt64.self))
+        let bits = (~word & 0x8080_8080_8080_8080).trailingZeroBitCount &+ 1
+        word &= 0x7f7f_7f7f_7f7f_7f7f &>> (64 &- bits)
+        guard bits <= 64, word &>> (bits &- 8) != 0 else { return try anyVarint() }
+        offset &+= bits >> 3
+        word = word & 0x007f_007f_007f_007f | (word & 0x7f00_7f00_7f00_7f00) >> 1
+        word = word & 0x0000_3fff_0000_3fff | (word & 0x3fff_0000_3fff_0000) >> 2
+        return word & 0x0fff_ffff | (word & 0x0fff_ffff_0000_0000) >> 4
     }
 
     @inline(never)
@@ -192,6 +206,7 @@ package struct ByteReader {
         return Int(value)
     }
 
+    @inline(__always)
     private mutating func load<Number: BitwiseCopyable>(_ size: Int, as type: Number.Type) throws(WireError) -> Number {
         guard size <= remaining else { throw endsEarly(size) }
         defer { offset += size }

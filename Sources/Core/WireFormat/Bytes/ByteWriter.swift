@@ -53,8 +53,8 @@ package struct ByteWriter: ~Copyable {
     /// Where the next `size` bytes may be written.
     @inline(__always)
     private mutating func room(for size: Int) -> UnsafeMutableRawPointer {
-        if memory.count - count < size { grow(by: size) }
-        return memory.baseAddress! + count
+        if memory.count &- count < size { grow(by: size) }
+        return memory.baseAddress.unsafelyUnwrapped + count
     }
 
     @inline(never)
@@ -68,16 +68,17 @@ package struct ByteWriter: ~Copyable {
     @inline(__always)
     private mutating func store<Value: BitwiseCopyable>(_ value: Value) {
         room(for: MemoryLayout<Value>.size).storeBytes(of: value, as: Value.self)
-        count += MemoryLayout<Value>.size
+        count &+= MemoryLayout<Value>.size
     }
 
     @inline(__always)
     private mutating func copy(_ source: UnsafeRawBufferPointer) {
         guard let start = source.baseAddress else { return }
         room(for: source.count).copyMemory(from: start, byteCount: source.count)
-        count += source.count
+        count &+= source.count
     }
 
+    @inline(__always)
     package mutating func u8(_ value: UInt8) { store(value) }
 
     package mutating func bool(_ value: Bool) { u8(value ? 1 : 0) }
@@ -96,14 +97,17 @@ package struct ByteWriter: ~Copyable {
 
     @inline(never)
     private mutating func longVarint(_ value: UInt64) {
-        let target = UnsafeMutableRawBufferPointer(start: room(for: 10), count: 10)
-        var (rest, last) = (value, 0)
-        while rest > 0x7f {
-            target[last] = UInt8(truncatingIfNeeded: rest) | 0x80
-            (rest, last) = (rest >> 7, last + 1)
+        // The low 56 bits, spread over eight bytes in three steps.
+        var word = value & 0x0fff_ffff | (value & 0x00ff_ffff_f000_0000) << 4
+        word = word & 0x0000_3fff_0000_3fff | (word & 0x0fff_c000_0fff_c000) << 2
+        word = word & 0x007f_007f_007f_007f | (word & 0x3f80_3f80_3f80_3f80) << 1
+        guard value >> 56 == 0 else {
+            store((word | 0x8080_8080_8080_8080).littleEndian)
+            return varint(value >> 56)
         }
-        target[last] = UInt8(truncatingIfNeeded: rest)
-        count += last + 1
+        let unused = word.leadingZeroBitCount & ~7
+        store((word | 0x0080_8080_8080_8080 &>> unused).littleEndian)
+        count &-= unused >> 3
     }
 
     /// A varint in which small negative numbers are short too: 0, -1, 1, -2, … become 0, 1, 2, 3, …
@@ -137,11 +141,11 @@ package struct ByteWriter: ~Copyable {
 
     /// The length in UTF-8 bytes as a varint, then the text.
     package mutating func string(_ value: String) {
-        var value = value
-        value.withUTF8 { utf8 in
-            varint(UInt64(utf8.count))
+        let done: Void? = value.utf8.withContiguousStorageIfAvailable { utf8 in
+            varint(UInt64(truncatingIfNeeded: utf8.count))
             copy(UnsafeRawBufferPointer(utf8))
         }
+        if done == nil { byteString(Array(value.utf8)) }
     }
 
     /// Begins a frame, or an item of an answer, and leaves space for its length. Returns the offset to pass to `endFrame`.

@@ -1,5 +1,6 @@
 extension UInt64 {
     /// Whether a bit of a flags field is set.
+    @inlinable @inline(__always)
     package func has(_ bit: UInt64) -> Bool {
         self >> bit & 1 == 1
     }

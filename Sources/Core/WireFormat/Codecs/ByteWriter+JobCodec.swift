@@ -1,4 +1,5 @@
 package import BoardRules
+import Primitives
 
 // The encoding of a job, and of a job to post. The bits of a flags varint say which optional fields are present, in the order
 // of these fields.
@@ -72,7 +73,7 @@ extension ByteWriter {
     mutating func newJobs(_ jobs: [NewJob]) {
         varint(UInt64(jobs.count))
         if jobs.count > 1 { reserve(jobs.indices.reduce(0) { $0 + jobs[$1].details.count + Self.usualJobBytes }) }
-        for offset in jobs.indices { newJob(jobs[offset]) }
+        jobs.lendEach { newJob($0) }
     }
 
     /// `withBoard`: false if the reader knows the board.
@@ -155,7 +156,7 @@ extension ByteWriter {
     package mutating func jobs(_ jobs: [Job]) {
         varint(UInt64(jobs.count))
         reserve(for: jobs)
-        for offset in jobs.indices { answered(jobs[offset]) }
+        jobs.lendEach { answered($0) }
     }
 
     /// More than most jobs take besides their details.
@@ -202,8 +203,9 @@ extension ByteReader {
     mutating func newJob(mayHaveHook: Bool = true) throws(WireError) -> NewJob {
         let flags = try flags(known: 0x7fff)
         let priority = try priority()
+        guard flags != 0 else { return NewJob(id: try jobID(), name: try name(), details: try byteString(), priority: priority) }
         var job = NewJob(id: try jobID(), name: try name(), details: try byteString(), priority: priority)
-        if flags != 0 { job.options = try postOptions(flags, mayHaveHook: mayHaveHook) }
+        job.options = try postOptions(flags, mayHaveHook: mayHaveHook)
         return job
     }
 

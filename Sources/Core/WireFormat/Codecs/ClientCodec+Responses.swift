@@ -1,4 +1,5 @@
 import BoardRules
+import Primitives
 
 extension ClientCodec {
     private enum Tag: UInt8 {
@@ -276,7 +277,7 @@ extension ClientCodec {
             writer.timestamp(time)
         case .exchanged(let outcomes):
             writer.varint(UInt64(outcomes.count))
-            for outcome in outcomes {
+            outcomes.lendEach { outcome in
                 let tag = tag(of: outcome)
                 writer.u8(tag.rawValue)
                 let item = tag == .refused ? writer.beginFrame() : nil

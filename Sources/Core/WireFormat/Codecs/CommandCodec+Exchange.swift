@@ -1,4 +1,5 @@
 import BoardRules
+import Primitives
 
 // An exchange is a count, and for each operation the tag and the fields of its single command.
 extension CommandCodec {
@@ -8,7 +9,7 @@ extension CommandCodec {
 
     static func append(operations: [Command], to writer: inout ByteWriter) {
         writer.varint(UInt64(operations.count))
-        for operation in operations {
+        operations.lendEach { operation in
             switch operation {
             case .refuse(let error):
                 writer.u8(refusal)

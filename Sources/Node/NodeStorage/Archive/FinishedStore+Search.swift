@@ -10,7 +10,7 @@ extension FinishedStore {
     /// The work of one step of a scan, and what reading a block counts for.
     private static let (scannedRecords, recordsPerBlock) = (8192, 16)
 
-    static func entries(for jobs: inout [FinishedJob]) -> [JournalIndex.Entry] {
+    static func entries(for jobs: [FinishedJob]) -> [JournalIndex.Entry] {
         var (entries, shared): ([JournalIndex.Entry], Set<UInt32>) = ([], [])
         entries.reserveCapacity(jobs.count)
         jobs.lendEach { record in

@@ -29,10 +29,7 @@ package final class FinishedStore {
         options.kind = .finished
         files = EventJournal(
             on: disk, cluster: BlockCodec.clusterTag(cluster), options: options,
-            indexer: { block in
-                guard var jobs = block.finishedJobs else { return nil }
-                return Self.entries(for: &jobs)
-            },
+            indexer: { $0.finishedJobs.map(Self.entries) },
             newestTime: { $0.finishedJobs.map { UInt64(clamping: $0.last?.job.lastModified.milliseconds ?? 0) } })
         notes = try files.openOrReport()
         erasure = try Erasure(on: disk)
@@ -103,10 +100,10 @@ package final class FinishedStore {
         let time = pending.first.map { UInt64(max(0, $0.job.lastModified.milliseconds)) } ?? max(newestTime, logTime)
         newestTime = min(time, JournalOptions.latestTime)
         if !pending.isEmpty || newestTime > 0 {
-            let entries = Self.entries(for: &pending)
+            let entries = Self.entries(for: pending)
             // A replay may bring back what was erased.
             try? erasure.reopen(from: positions.lowerBound, hasMarks: entries.contains { $0.hash == Self.markHash })
-            files.store(JournalBlock(positions, time: newestTime, jobs: &pending, compressed: compressed), entries: entries)
+            files.store(JournalBlock(positions, time: newestTime, jobs: pending, compressed: compressed), entries: entries)
         }
         pending.removeAll(keepingCapacity: true)
         (positions, pendingBytes) = (positions.upperBound..<positions.upperBound, 0)

@@ -15,7 +15,7 @@ extension JournalBlock {
     }
 
     /// `compressed`: the details of the jobs that have references, by their keys.
-    init(_ positions: Range<UInt64>, time: UInt64, jobs: inout [FinishedJob], compressed: [UInt64: [UInt8]] = [:]) {
+    init(_ positions: Range<UInt64>, time: UInt64, jobs: [FinishedJob], compressed: [UInt64: [UInt8]] = [:]) {
         var (layout, bytes) = (Layout.jobs, 0)
         jobs.lendEach {
             if $0.fate != .complete, layout == .jobs { layout = .records }
@@ -73,7 +73,7 @@ extension JournalBlock {
 
     /// This block with only some of its positions and records; nil if it can't be decoded.
     func keeping(_ positions: Range<UInt64>, where isKept: (FinishedJob) -> Bool = { _ in true }) -> JournalBlock? {
-        guard var jobs = finishedJobs?.filter({ positions.contains($0.consumed) && isKept($0) }) else { return nil }
-        return JournalBlock(positions, time: time, jobs: &jobs)
+        guard let jobs = finishedJobs?.filter({ positions.contains($0.consumed) && isKept($0) }) else { return nil }
+        return JournalBlock(positions, time: time, jobs: jobs)
     }
 }
