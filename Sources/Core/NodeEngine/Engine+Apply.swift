@@ -3,8 +3,27 @@ import BoardState
 import WireFormat
 
 extension Engine {
+    /// The caller must carry out the effects, and run turns at once until this is false. One without inputs is enough.
+    package var hasPostponedApply: Bool { turn.hasPostponedApply }
+
+    /// A follower learns of a commit together with the next entries. The leader waits for their sync, and no client for the apply.
+    mutating func committed(through index: LogIndex) {
+        if leader.term == 0, case .persist(let write)? = effects.last, !write.entries.isEmpty {
+            turn.hasPostponedApply = true
+        } else {
+            apply(through: index)
+        }
+    }
+
+    /// Only the end of the sync goes first, so that its acknowledgement leaves. Any other input finds the commit applied.
+    mutating func applyPostponed(before input: EngineInput?) {
+        if case .persisted? = input { return }
+        turn.hasPostponedApply = false
+        apply(through: replica.commit)
+    }
+
     /// Applies committed entries and answers the requests that waited for them.
-    mutating func apply(through index: LogIndex) {
+    private mutating func apply(through index: LogIndex) {
         while state.index < index {
             let next = state.index + 1
             guard let entry = replica.log.entry(at: next) else {
@@ -45,7 +64,7 @@ extension Engine {
 
     /// Applies an entry that this node proposed, and sends the outcomes to its clients.
     private mutating func apply(_ entry: Entry, _ proposal: inout Proposal) -> [JobEvent] {
-        var writes = exchange(&proposal.writes, with: [])
+        let writes = exchange(&proposal.writes, with: [])
         room.memory.settled(proposal.growth)
         // The fast path: an outcome is an answer and needs no further decision, unless it is a claim's.
         if !Self.haveClaims(writes) {

@@ -68,13 +68,13 @@ package struct Engine: Sendable {
         if settings.hasTestClock { resumeTestClock() }
     }
 
-    /// Runs one turn.
+    /// Runs one turn, and another if that has postponed an apply.
     package mutating func step(_ inputs: [EngineInput], at moment: Moment, into buffer: inout [EngineEffect]) {
         var inputs = inputs
-        step(taking: &inputs, at: moment, into: &buffer)
+        repeat { step(taking: &inputs, at: moment, into: &buffer) } while hasPostponedApply
     }
 
-    /// The same without a copy of each input. Empties the array.
+    /// Runs one turn, without a copy of each input. Empties the array.
     package mutating func step(taking inputs: inout [EngineInput], at moment: Moment, into buffer: inout [EngineEffect]) {
         swap(&effects, &buffer)
         defer { swap(&effects, &buffer) }
@@ -82,7 +82,11 @@ package struct Engine: Sendable {
         let firstEffect = effects.count
         refreshRoom()
         reviewHolds()
-        for offset in inputs.indices { take(exchange(&inputs[offset], with: .tick)) }
+        if inputs.isEmpty, turn.hasPostponedApply { applyPostponed(before: nil) }
+        for offset in inputs.indices {
+            if turn.hasPostponedApply { applyPostponed(before: inputs[offset]) }
+            take(exchange(&inputs[offset], with: .tick))
+        }
         inputs.removeAll(keepingCapacity: true)
         if archive.hasNews { archive.sendReport(archiveContext, into: &effects) }
         if !snapshots.held.isEmpty { releaseHeldSnapshots() }
@@ -267,7 +271,7 @@ package struct Engine: Sendable {
         case .persist(let write): effects.append(.persist(write))
         case .send(let peer, let message): send(message, to: peer)
         case .load(let peer, let index, let bytes): effects.append(.load(for: peer, from: index, maxBytes: bytes))
-        case .committed(let index): apply(through: index)
+        case .committed(let index): committed(through: index)
         case .readReady(let read, let index): readIsReady(read, index)
         case .readFailed(let read): readFailed(read)
         case .leader(let leader, let term, let reason): leaderChanged(leader, term, reason)

@@ -14,6 +14,8 @@ struct Turn: Sendable {
     var answers = 0
     /// A buffer for the outputs of a replica step; nil while these are carried out, see `Engine.drive`.
     var outputs: [ReplicaOutput]? = []
+    /// Committed entries wait for the next turn; see `Engine.committed`.
+    var hasPostponedApply = false
 
     var testClock = TestClock()
 

@@ -298,7 +298,7 @@ final class EngineLoop: PeerListener, ClientListener, NIOScheduledCallbackHandle
             var effects = turns.run(at: Self.now())
             carryOut(&effects)
             turns.reuse(&effects)
-        } while submitToDisk()
+        } while submitToDisk() || turns.hasPostponedApply && !phase.contains(.isStopped)
         finishLeadershipTransfer()
         if turns.hasDeferredWork { scheduleDeferred() }
     }
@@ -333,9 +333,11 @@ final class EngineLoop: PeerListener, ClientListener, NIOScheduledCallbackHandle
 
     /// The disk comes last in a turn, since it may sync on this thread. Returns true if it has, and another turn is due at once.
     private func submitToDisk() -> Bool {
+        guard storage.hasWork else { return false }
         // That turn comes without a look at the sockets. So writes that follow from each other, such as a single node's bulk
         // steps, go to the disk's thread.
-        guard storage.hasWork, let number = storage.submit(mayBlock: phase.remove(.hasReadSockets) != nil) else { return false }
+        let hasReadSockets = phase.remove(.hasReadSockets) != nil
+        guard let number = storage.submit(mayBlock: !turns.takeIsBusy() && hasReadSockets) else { return false }
         turns.add(.persisted(upTo: number))
         return !turns.engine.awaitsFollowers
     }

@@ -1,6 +1,7 @@
 import BoardRules
 import Dispatch
 import EventLog
+import Glibc
 import Logging
 import NIOConcurrencyHelpers
 import NodeEngine
@@ -15,6 +16,9 @@ import WireFormat
 final class JournalWorker: @unchecked Sendable {
     /// Pages are written together once they have this size: waking the queue for each would cost as much as writing it.
     private static let gatheredBytes = 512 << 10
+    /// That takes a millisecond or more, which a turn on the same core would have to wait. So the queue yields the core after each
+    /// page, but only for this long, or busy neighbours could starve it.
+    private static let yieldingTime = DispatchTimeInterval.milliseconds(10)
 
     private let gathered = NIOLockedValueBox((pages: [EventPage](), finished: [FinishedPage](), bytes: PerPart(all: 0)))
     private let queue = DispatchQueue(label: "jobboard.journal", qos: .utility)
@@ -66,12 +70,19 @@ final class JournalWorker: @unchecked Sendable {
     }
 
     /// Queues the pages that were gathered. To be called a few times a second.
-    func flush() {
+    func flush(yieldsUntil end: DispatchTime? = nil) {
         let (pages, finished, bytes) = gathered.withLockedValue { exchange(&$0, with: ([], [], PerPart(all: 0))) }
         guard !pages.isEmpty || !finished.isEmpty else { return }
         queue.async { [self] in
-            for page in pages { service.write(page) }
-            for page in finished { service.store(page) }
+            func giveWay() { if let end, .now() < end { sched_yield() } }
+            for page in pages {
+                service.write(page)
+                giveWay()
+            }
+            for page in finished {
+                service.store(page)
+                giveWay()
+            }
             answer(service.stored(bytes))
         }
     }
@@ -90,14 +101,14 @@ final class JournalWorker: @unchecked Sendable {
                 gathered.bytes.events += page.byteCount
                 return gathered.bytes.events
             }
-            if bytes >= Self.gatheredBytes { flush() }
+            if bytes >= Self.gatheredBytes { flush(yieldsUntil: .now() + Self.yieldingTime) }
         case .store(let page):
             let bytes = gathered.withLockedValue { gathered in
                 gathered.finished.append(page)
                 gathered.bytes.finished += page.byteCount
                 return gathered.bytes.finished
             }
-            if bytes >= Self.gatheredBytes { flush() }
+            if bytes >= Self.gatheredBytes { flush(yieldsUntil: .now() + Self.yieldingTime) }
         case .read, .tend, .fill, .beginArchive:
             flush()
             queue.async { [self] in answer(service.carryOut(work)) }
