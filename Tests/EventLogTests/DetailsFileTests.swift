@@ -134,6 +134,14 @@ import Testing
         #expect(try reader.details(right, from: first) == DetailsFolder.details(1))
     }
 
+    @Test(arguments: [0, 9, 60]) func `one read brings a run of records, except for a damaged one`(byte: UInt64) throws {
+        let (disk, copies) = try DetailsFolder.disk(with: 1...5)
+        disk.flipBit(0, ofByte: UInt64(copies[2].offset) + byte, in: "details-00000001")
+        let run = copies.map { (reference: DetailsFolder.record($0.key).reference, copy: $0) }
+        let found = try DetailsReader(on: disk, cluster: tag).details(inRun: run[1...], asStored: false)
+        #expect(found == [DetailsFolder.details(2), nil, DetailsFolder.details(4), DetailsFolder.details(5)])
+    }
+
     @Test func `a reader keeps only a few files open, and lets go of a removed one`() throws {
         let disk = SimulatedDisk()
         let (folder, watched) = (try DetailsFolder(on: disk, maxFileBytes: 1), WatchedDisk(disk))

@@ -73,8 +73,12 @@ struct DetailsLayout {
 
     /// Nil unless the bytes are exactly what `append` has added for this offset.
     func record(in bytes: UnsafeRawBufferPointer, at offset: Int) -> DetailsRecord? {
-        guard size(startingWith: bytes, at: offset) == bytes.count else { return nil }
-        return DetailsRecord(checking: bytes.part(Self.anchorBytes..<bytes.count))
+        anchored(bytes, at: offset).flatMap { DetailsRecord(checking: $0) }
+    }
+
+    /// The record's own bytes, which are yet to be checked; nil if its anchor or its size is wrong.
+    func anchored(_ bytes: UnsafeRawBufferPointer, at offset: Int) -> UnsafeRawBufferPointer? {
+        size(startingWith: bytes, at: offset) == bytes.count ? bytes.part(Self.anchorBytes..<bytes.count) : nil
     }
 
     private func anchor(of record: UnsafeRawBufferPointer, at offset: Int) -> UInt64 {

@@ -23,22 +23,30 @@ package final class DetailsReader {
     package func details(
         _ reference: DetailsReference, from copy: DetailsCopy, asStored: Bool = false
     ) throws(EventLogError) -> [UInt8] {
-        let record = try record(copy)
-        guard record.reference == reference, let details = asStored ? record.stored : record.details() else {
-            throw Self.damage(copy, "has other details than the job's")
+        if let details = try details(inRun: [(reference, copy)], asStored: asStored)[0] { return details }
+        _ = try record(copy)
+        throw Self.damage(copy, "has other details than the job's")
+    }
+
+    /// The same with one read for copies that follow each other in a file. Each that is damaged gives nil.
+    package func details(
+        inRun run: ArraySlice<(reference: DetailsReference, copy: DetailsCopy)>, asStored: Bool
+    ) throws(EventLogError) -> [[UInt8]?] {
+        guard let first = run.first?.copy else { return [] }
+        let bytes = try read(from: first, count: run.reduce(0) { $0 + Int($1.copy.size) })
+        return bytes.withUnsafeBytes { bytes in
+            run.map { reference, copy in
+                let place = Int(copy.offset - first.offset)..<Int(copy.end) - Int(first.offset)
+                guard place.upperBound <= bytes.count, let record = layout.anchored(bytes.part(place), at: Int(copy.offset))
+                else { return nil }
+                return DetailsRecord.details(reference, checking: record, asStored: asStored)
+            }
         }
-        return details
     }
 
     /// The record with the copy's key, still compressed. A caller that has the reference compares it with the record's.
     package func record(_ copy: DetailsCopy) throws(EventLogError) -> DetailsRecord {
-        guard DetailsLayout.copyBytes.contains(Int(copy.size)) else { throw Self.damage(copy, "has an impossible size") }
-        let bytes: [UInt8]
-        do {
-            bytes = try disk.read(try open(copy.file), at: UInt64(copy.offset), count: Int(copy.size))
-        } catch {
-            throw EventLogError(reading: error)
-        }
+        let bytes = try read(from: copy, count: Int(copy.size))
         guard let record = bytes.withUnsafeBytes({ layout.record(in: $0, at: Int(copy.offset)) }),
             record.reference.key == copy.key
         else { throw Self.damage(copy, "is damaged") }
@@ -47,6 +55,15 @@ package final class DetailsReader {
 
     /// To be called once a file is removed, since its space is free only when no descriptor is left.
     package func closeAll() { for (_, file) in exchange(&opened, with: []) { disk.close(file) } }
+
+    private func read(from copy: DetailsCopy, count: Int) throws(EventLogError) -> [UInt8] {
+        guard DetailsLayout.copyBytes.contains(count) else { throw Self.damage(copy, "has an impossible size") }
+        do {
+            return try disk.read(try open(copy.file), at: UInt64(copy.offset), count: count)
+        } catch {
+            throw EventLogError(reading: error)
+        }
+    }
 
     private func open(_ number: UInt32) throws(DiskError) -> FileID {
         if let slot = opened.lastIndex(where: { $0.number == number }) {

@@ -27,20 +27,28 @@ package struct DetailsRecord: Sendable, Equatable {
 
     /// Nil unless the bytes are exactly one intact record. Accepts any bytes, and decompresses nothing.
     package init?(checking bytes: UnsafeRawBufferPointer) {
-        guard Self.size(startingWith: bytes) == bytes.count, bytes.integer(at: 0) == XXH64.checksum(bytes.part(8..<bytes.count))
-        else { return nil }
-        reference = DetailsReference(key: bytes.integer(at: 8), length: bytes.integer(at: 16), checksum: bytes.integer(at: 24))
+        guard let reference = Self.reference(checking: bytes) else { return nil }
+        self.reference = reference
         self.bytes = Array(bytes)
     }
 
-    /// The details, which are compressed if they are shorter than their reference says.
-    var stored: [UInt8] { Array(bytes[Self.headerBytes...]) }
-
     /// The details that `reference` names; nil if the record was made with other bytes.
-    package func details() -> [UInt8]? {
-        let details = bytes.withUnsafeBytes {
-            Compression.restored($0.part(Self.headerBytes..<$0.count), count: Int(reference.length))
-        }
+    package func details() -> [UInt8]? { bytes.withUnsafeBytes { Self.restored(reference, from: $0) } }
+
+    /// The same for bytes that are yet to be checked, without a copy of the record. `asStored`: without decompressing them.
+    static func details(_ reference: DetailsReference, checking bytes: UnsafeRawBufferPointer, asStored: Bool) -> [UInt8]? {
+        guard Self.reference(checking: bytes) == reference else { return nil }
+        return asStored ? Array(bytes.part(headerBytes..<bytes.count)) : restored(reference, from: bytes)
+    }
+
+    private static func reference(checking bytes: UnsafeRawBufferPointer) -> DetailsReference? {
+        guard size(startingWith: bytes) == bytes.count, bytes.integer(at: 0) == XXH64.checksum(bytes.part(8..<bytes.count))
+        else { return nil }
+        return DetailsReference(key: bytes.integer(at: 8), length: bytes.integer(at: 16), checksum: bytes.integer(at: 24))
+    }
+
+    private static func restored(_ reference: DetailsReference, from record: UnsafeRawBufferPointer) -> [UInt8]? {
+        let details = Compression.restored(record.part(headerBytes..<record.count), count: Int(reference.length))
         return details.flatMap { XXH64.checksum($0) == reference.checksum ? $0 : nil }
     }
 

@@ -18,6 +18,8 @@ package protocol Disk: AnyObject {
     func refresh(_ file: FileID) throws(DiskError)
     /// A hint that the file won't be read again soon.
     func dropCache(of file: FileID)
+    /// The same for a file that is being written: the disk may begin to write it out, and free what it has written.
+    func writeBehind(_ file: FileID)
     func size(_ file: FileID) throws(DiskError) -> UInt64
     /// Returns up to `count` bytes; fewer only at the end of the file.
     func read(_ file: FileID, at offset: UInt64, count: Int) throws(DiskError) -> [UInt8]
@@ -44,6 +46,8 @@ extension Disk {
     }
 
     package func dropCache(of file: FileID) {}
+
+    package func writeBehind(_ file: FileID) {}
 
     /// A disk in memory takes no time.
     package func probe() throws(DiskError) {}

@@ -25,6 +25,7 @@ package final class PosixDisk: Disk {
     /// The device and inode of open files that `isInPlace` has looked at, which it does after every sync.
     private var identities: [Int32: (dev_t, ino_t)] = [:]
     private var direct = DirectWrites()
+    private var nextWriteBehind = ContinuousClock.now
 
     /// The number of descriptors that all instances in this process hold.
     package static var openDescriptors: Int { descriptors.load(ordering: .relaxed) }
@@ -120,6 +121,15 @@ package final class PosixDisk: Disk {
     }
 
     package func dropCache(of file: FileID) { _ = posix_fadvise(file.rawValue, 0, 0, Int32(POSIX_FADV_DONTNEED)) }
+
+    /// Linux starts writing the dirty pages and drops the clean ones. That waits while the disk's queue is full, so it gets a
+    /// fifth of the time at most, and the page cache still absorbs a burst for a slow disk.
+    package func writeBehind(_ file: FileID) {
+        let start = ContinuousClock.now
+        guard start >= nextWriteBehind else { return }
+        dropCache(of: file)
+        nextWriteBehind = start + start.duration(to: .now) * 5
+    }
 
     package func close(_ file: FileID) {
         direct.end(for: file.rawValue)

@@ -90,7 +90,10 @@ package final class EventJournal {
         let (last, offset) = (segments.count - 1, nextOffset)
         do throws(DiskError) {
             segments[last].sync.isDue = true
-            try disk.write(try open(last), at: offset, bytes)
+            let file = try open(last)
+            try disk.write(file, at: offset, bytes)
+            // A drain would fill the page cache with finished jobs, in place of the backlog that it has yet to read.
+            if block.hasCompressedParts, offset >> 20 != (offset + UInt64(bytes.count)) >> 20 { disk.writeBehind(file) }
         } catch {
             if error.reason != .transient { (needsNewSegment, segments[last].hasSurplus) = (true, true) }
             if segments[last].end == segments[last].first { try? remove(last) }

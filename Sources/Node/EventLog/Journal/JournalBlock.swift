@@ -30,18 +30,15 @@ package struct JournalBlock: Sendable, Equatable {
 
     /// The block as it is stored: a header, and the payload, compressed if that makes it smaller.
     func stored(cluster: UInt64, checksum: JournalBlockHeader.Checksum) -> [UInt8] {
-        payload.withUnsafeBytes { raw in
-            Compression.withCompressed(raw, limit: raw.count - 1, isHasty: hasCompressedParts) { compressed in
-                let body = compressed ?? raw
-                var bytes = [UInt8](repeating: 0, count: JournalBlockHeader.byteCount)
-                bytes.reserveCapacity(bytes.count + body.count)
-                bytes.append(contentsOf: body)
-                let header = JournalBlockHeader(
-                    checksum: checksum, storedBytes: UInt32(body.count), rawBytes: UInt32(raw.count), count: count, first: first,
-                    time: time)
-                bytes.withUnsafeMutableBytes { header.write(to: $0, cluster: cluster) }
-                return bytes
-            }
+        [UInt8](unsafeUninitializedCapacity: JournalBlockHeader.byteCount + payload.count) { buffer, initialized in
+            let block = UnsafeMutableRawBufferPointer(buffer)
+            let body = UnsafeMutableRawBufferPointer(rebasing: block[JournalBlockHeader.byteCount...])
+            let size = payload.withUnsafeBytes { Compression.store($0, in: body, isHasty: hasCompressedParts) }
+            let header = JournalBlockHeader(
+                checksum: checksum, storedBytes: UInt32(size), rawBytes: UInt32(payload.count), count: count, first: first,
+                time: time)
+            header.write(to: UnsafeMutableRawBufferPointer(rebasing: block[..<header.blockBytes]), cluster: cluster)
+            initialized = header.blockBytes
         }
     }
 }

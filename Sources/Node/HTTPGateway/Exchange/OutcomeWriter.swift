@@ -2,7 +2,7 @@ import BoardRules
 import Jobboard
 import WireFormat
 
-/// Writes the outcomes of an exchange, and minimal answers, straight to bytes. `Schemas.outcome` describes them.
+/// Writes the outcomes of an exchange, claimed jobs and minimal answers straight to bytes. `Schemas.outcome` describes them.
 struct OutcomeWriter {
     private(set) var bytes: [UInt8] = []
     /// The start of the last time's text, such as `"2026-03-01T`. Nearly all times of an answer have the same.
@@ -33,8 +33,7 @@ struct OutcomeWriter {
             list(#"{"posted":["#, count: sent.count) { $0.write(new: sent[$1].id, position + UInt64($1), time) }
         case (.posted(let jobs, let duplicates), .post(_, let sent)) where jobs.count == sent.count:
             list(#"{"posted":["#, count: jobs.count) { $0.write(posted: jobs[$1], duplicate: duplicates[$1], sent: sent[$1]) }
-        case (.claimed(let jobs), _):
-            list(#"{"jobs":["#, count: jobs.count) { $0.write(jobs[$1]) }
+        case (.claimed(let jobs), _): write(claimed: jobs)
         case (.changed(let job), _) where returnsJob:
             add(#"{"job":"#)
             write(job)
@@ -43,6 +42,8 @@ struct OutcomeWriter {
         default: write(Problem(refusing: outcome))
         }
     }
+
+    mutating func write(claimed jobs: [Job]) { list(#"{"jobs":["#, count: jobs.count) { $0.write(jobs[$1]) } }
 
     mutating func write(_ problem: Problem) {
         add(#"{"error":"#)

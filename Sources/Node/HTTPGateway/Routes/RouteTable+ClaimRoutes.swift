@@ -36,7 +36,9 @@ extension RouteTable {
 
     /// The answer to a claim.
     static func claimed(_ jobs: [Job], _ services: Services) -> RouteResponse {
-        var response = RouteResponse.json(jobs, as: Answers.jobs)
+        var writer = OutcomeWriter(for: [.claimed(jobs)])
+        writer.write(claimed: jobs)
+        var response = RouteResponse(body: .bytes(writer.bytes))
         response.abandonIfUnsent(jobs, services.client)
         return response
     }

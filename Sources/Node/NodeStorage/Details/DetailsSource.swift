@@ -4,6 +4,9 @@ package import NodeEngine
 
 /// Reads details from any intact copy, and tells the catalog of the damaged ones. Each thread needs its own.
 package final class DetailsSource {
+    /// The most that is read at once, so that it is still in the processor's cache when it is checked.
+    private static let runBytes: UInt64 = 128 << 10
+
     private let catalog: SharedCatalog
     private let reader: DetailsReader
     private var removals: UInt64 = 0
@@ -15,10 +18,33 @@ package final class DetailsSource {
 
     /// Answers `DetailsWork.read`.
     package func answer(_ number: UInt64, _ references: [DetailsReference], asStored: Bool) -> DetailsReport {
-        let found = try? references.compactMap { reference in
-            try details(reference, asStored: asStored).map { LargeDetails(reference, checked: $0) }
+        .read(number, try? details(references, asStored: asStored))
+    }
+
+    /// Those that a file has intact. Jobs mostly leave in the order of their posts, so many share one read.
+    private func details(_ references: [DetailsReference], asStored: Bool) throws(EventLogError) -> [LargeDetails] {
+        refresh()
+        let located: [(reference: DetailsReference, copy: DetailsCopy)] = catalog.with { state in
+            references.compactMap { reference in state.catalog.copies(of: reference.key).first.map { (reference, $0) } }
         }
-        return .read(number, found)
+        var found: [LargeDetails] = []
+        var rest = located.sorted { ($0.copy.file, $0.copy.offset) < ($1.copy.file, $1.copy.offset) }[...]
+        while let (_, first) = rest.first {
+            let next = rest.indices.dropFirst().first { index in
+                let copy = rest[index].copy
+                return copy.file != first.file || UInt64(copy.offset) != rest[index - 1].copy.end
+                    || copy.end - UInt64(first.offset) > Self.runBytes
+            }
+            let run = rest[..<(next ?? rest.endIndex)]
+            let read = (try? reader.details(inRun: run, asStored: asStored)) ?? run.map { _ in nil }
+            for ((reference, _), bytes) in zip(run, read) {
+                // On their own, they find another copy and report the damage.
+                let intact = if let bytes { bytes } else { try details(reference, asStored: asStored) }
+                if let intact { found.append(LargeDetails(reference, checked: intact)) }
+            }
+            rest = rest[run.endIndex...]
+        }
+        return found
     }
 
     /// Nil if no file has them intact. Throws only `transient`.
