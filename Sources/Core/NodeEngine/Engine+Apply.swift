@@ -6,7 +6,7 @@ extension Engine {
     /// The caller must carry out the effects, and run turns at once until this is false. One without inputs is enough.
     package var hasPostponedApply: Bool { turn.hasPostponedApply }
 
-    /// A follower learns of a commit together with the next entries. The leader waits for their sync, and no client for the apply.
+    /// A follower learns of a commit together with the next entries. Every write waits for their sync, so that goes first.
     mutating func committed(through index: LogIndex) {
         if leader.term == 0, case .persist(let write)? = effects.last, !write.entries.isEmpty {
             turn.hasPostponedApply = true

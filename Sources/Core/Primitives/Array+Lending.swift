@@ -1,5 +1,5 @@
 /// Reading an element of an array, or of its span, first retains every reference in it. A mutable access doesn't, so these make
-/// one, which writes nothing.
+/// one. It must never write, since the array's storage may be shared.
 extension Array {
     /// Calls `body` with one element, without copying it.
     @inlinable @inline(__always)

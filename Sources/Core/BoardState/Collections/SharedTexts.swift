@@ -29,7 +29,7 @@ struct SharedTexts: Sendable {
     /// Each call needs a `release` of its result.
     mutating func add(_ text: String) -> Int32 {
         // Jobs come in runs of one name.
-        if isASCII(last, equalTo: text) {
+        if isEqual(last, toASCII: text) {
             entries[Int(last)].uses += 1
             return last
         }
@@ -37,7 +37,7 @@ struct SharedTexts: Sendable {
         let (place, isASCII) = text.withUTF8 { bytes in
             (bytes.reduce(0) { $0 &* 31 &+ Int($1) } & (Self.cacheSize - 1), bytes.reduce(0, |) < 0x80)
         }
-        if isASCII ? self.isASCII(cache[place], equalTo: text) : isSpelled(cache[place], as: text) {
+        if isASCII ? isEqual(cache[place], toASCII: text) : isSpelled(cache[place], as: text) {
             entries[Int(cache[place])].uses += 1
         } else if firstFree >= 0 {
             cache[place] = firstFree
@@ -53,7 +53,7 @@ struct SharedTexts: Sendable {
 
     /// Precondition: the entry or the text is ASCII, of which every other spelling is longer.
     @inline(__always)
-    private func isASCII(_ number: Int32, equalTo text: String) -> Bool {
+    private func isEqual(_ number: Int32, toASCII text: String) -> Bool {
         number >= 0 && entries[Int(number)].uses > 0 && self[number].utf8.count == text.utf8.count && self[number] == text
     }
 

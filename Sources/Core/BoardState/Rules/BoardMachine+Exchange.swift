@@ -175,6 +175,7 @@ extension Applied {
     /// Whether the poster can build the jobs from what it sent.
     fileprivate func isPlainPost(_ command: Command) -> Bool {
         guard case .posted = self, case .post(_, let jobs) = command else { return false }
+        // The first test saves a copy of the usual job.
         return jobs.indices.allSatisfy { jobs[$0].options == nil || jobs[$0].isTakenVerbatim }
     }
 }

@@ -27,9 +27,8 @@ package enum Compression {
     ) -> Int? {
         precondition(limit <= target.count, "a limit of \(limit) bytes for \(target.count)")
         guard limit > 0, !raw.isEmpty, raw.count <= Int(LZ4_MAX_INPUT_SIZE) else { return nil }
-        let source = raw.bindMemory(to: CChar.self).baseAddress
-        let destination = target.bindMemory(to: CChar.self).baseAddress
-        let count = LZ4_compress_fast(source, destination, Int32(raw.count), Int32(limit), isHasty ? 64 : 1)
+        // Swift passes raw pointers to C's `char *`, which leaves the memory bound to its type.
+        let count = LZ4_compress_fast(raw.baseAddress, target.baseAddress, Int32(raw.count), Int32(limit), isHasty ? 64 : 1)
         return count > 0 ? Int(count) : nil
     }
 

@@ -24,6 +24,7 @@ package final class DetailsReader {
         _ reference: DetailsReference, from copy: DetailsCopy, asStored: Bool = false
     ) throws(EventLogError) -> [UInt8] {
         if let details = try details(inRun: [(reference, copy)], asStored: asStored)[0] { return details }
+        // Throws the more precise error if the record itself is damaged.
         _ = try record(copy)
         throw Self.damage(copy, "has other details than the job's")
     }

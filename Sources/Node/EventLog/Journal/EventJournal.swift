@@ -92,7 +92,7 @@ package final class EventJournal {
             segments[last].sync.isDue = true
             let file = try open(last)
             try disk.write(file, at: offset, bytes)
-            // A drain would fill the page cache with finished jobs, in place of the backlog that it has yet to read.
+            // Such blocks hold large finished jobs. In a drain they would push the unread backlog out of the page cache.
             if block.hasCompressedParts, offset >> 20 != (offset + UInt64(bytes.count)) >> 20 { disk.writeBehind(file) }
         } catch {
             if error.reason != .transient { (needsNewSegment, segments[last].hasSurplus) = (true, true) }

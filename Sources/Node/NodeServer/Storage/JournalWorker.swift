@@ -16,8 +16,8 @@ import WireFormat
 final class JournalWorker: @unchecked Sendable {
     /// Pages are written together once they have this size: waking the queue for each would cost as much as writing it.
     private static let gatheredBytes = 512 << 10
-    /// That takes a millisecond or more, which a turn on the same core would have to wait. So the queue yields the core after each
-    /// page, but only for this long, or busy neighbours could starve it.
+    /// Writing the gathered pages takes a millisecond or more, which would hold up a turn on the same core. So the queue yields
+    /// the core after each page, but only for this long, or busy neighbours could starve it.
     private static let yieldingTime = DispatchTimeInterval.milliseconds(10)
 
     private let gathered = NIOLockedValueBox((pages: [EventPage](), finished: [FinishedPage](), bytes: PerPart(all: 0)))
@@ -69,7 +69,7 @@ final class JournalWorker: @unchecked Sendable {
         }
     }
 
-    /// Queues the pages that were gathered. To be called a few times a second.
+    /// Queues the pages that were gathered. To be called a few times a second. `end`: see `yieldingTime`.
     func flush(yieldsUntil end: DispatchTime? = nil) {
         let (pages, finished, bytes) = gathered.withLockedValue { exchange(&$0, with: ([], [], PerPart(all: 0))) }
         guard !pages.isEmpty || !finished.isEmpty else { return }
