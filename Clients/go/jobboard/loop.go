@@ -3,7 +3,6 @@ package jobboard
 import (
 	"context"
 	"log/slog"
-	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -96,7 +95,10 @@ func (l *workerLoop) serve(ctx context.Context) {
 	for !l.core.IsOver {
 		select {
 		case first := <-l.finished:
-			runs = l.withCompany(append(runs[:0], first))
+			runs = append(runs[:0], first)
+			for len(l.finished) > 0 {
+				runs = append(runs, <-l.finished)
+			}
 			l.feed(func(now time.Time) []worker.Action { return l.core.Finished(runs, now) })
 			clear(runs)
 		case answer := <-l.answers:
@@ -116,20 +118,6 @@ func (l *workerLoop) serve(ctx context.Context) {
 			})
 		}
 	}
-}
-
-// withCompany adds the runs that have ended too. Those that are about to begin get a turn first, for as long as some end in it.
-func (l *workerLoop) withCompany(runs []worker.FinishedRun) []worker.FinishedRun {
-	for seen := 0; seen < len(runs); {
-		seen = len(runs)
-		if len(l.starts) > 0 {
-			runtime.Gosched()
-		}
-		for len(l.finished) > 0 {
-			runs = append(runs, <-l.finished)
-		}
-	}
-	return runs
 }
 
 // isStopping may be called from any goroutine.

@@ -2,7 +2,6 @@ package transport
 
 import (
 	"context"
-	"runtime"
 	"slices"
 	"sync"
 	"time"
@@ -24,8 +23,6 @@ type queue struct {
 	mu       sync.Mutex
 	waiting  []*call
 	inFlight int
-	// hadCompany is set if the last exchange was shared.
-	hadCompany bool
 	// timer is set while calls wait, so that a slow exchange holds up no other for long.
 	timer *time.Timer
 	// answered is when an exchange last got an answer. Waiting behind such exchanges doesn't use up a call's timeout.
@@ -80,11 +77,6 @@ func (c *Cluster) Share(ctx context.Context, op *Operation) Outcome {
 	own.settled, own.began = settled, time.Now()
 	q.mu.Lock()
 	q.waiting = append(q.waiting, own)
-	if q.inFlight == 0 {
-		q.inFlight++
-		q.gather()
-		q.inFlight--
-	}
 	c.dispatch(false)
 	q.mu.Unlock()
 	select {
@@ -118,17 +110,6 @@ func (c *Cluster) Share(ctx context.Context, op *Operation) Outcome {
 	return own.Outcome
 }
 
-// gather lets a busy client's goroutines that can run now add their calls. Otherwise the first of a burst would travel alone,
-// and hold up the others for a round trip. The caller holds the lock, and counts in inFlight so that they wait.
-func (q *queue) gather() {
-	for seen := -1; q.hadCompany && seen < len(q.waiting) && len(q.waiting) < wire.MaxOperations; {
-		seen = len(q.waiting)
-		q.mu.Unlock()
-		runtime.Gosched()
-		q.mu.Lock()
-	}
-}
-
 // dispatch starts the exchanges that are due. The caller holds the queue's lock.
 func (c *Cluster) dispatch(isOverdue bool) {
 	q := &c.queue
@@ -146,7 +127,6 @@ func (c *Cluster) dispatch(isOverdue bool) {
 		}
 		q.waiting = slices.Delete(q.waiting, 0, count)
 		q.inFlight++
-		q.hadCompany = count > 1
 		if q.timer != nil {
 			q.timer.Stop()
 			q.timer = nil
@@ -199,7 +179,6 @@ func (c *Cluster) sendBatch(b *batch) {
 	if isAnswered {
 		c.queue.answered = time.Now()
 	}
-	c.queue.gather()
 	c.queue.inFlight--
 	c.dispatch(false)
 }
