@@ -22,7 +22,7 @@ STAGES = {
     "validate": r"CommandValidator\.",
     "plan": r"BoardMachine\.plan\(checked",
     "apply": r"Engine\.apply\(through|BoardMachine\.(apply|replay|exchange|commit)\(",
-    "events": r"BoardMachine\.emit|EventHistory\.append",
+    "events": r"BoardMachine\.emit|EventHistory\.append|EventPage\.append|AppliedState\.end",
     "answer": r"BoardMachine\.(outcome\(of|claimedJob)|ClientTable\.reply",
     "archive": r"Journal(Service|Worker)\.|Engine\.(recordEvents|storeFinished)|BoardMachine\.keepOnDisk",
     "snapshots": r"Snapshot(Worker|Service|Encoder)\.",

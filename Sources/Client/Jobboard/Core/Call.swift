@@ -52,8 +52,8 @@ package final class Call<Waiter> {
 
     /// Makes this a new call.
     func begin(
-        _ work: consuming Work, keyed: (key: IdempotencyKey, keptUntil: Moment)?, waiter: Waiter?, ticket: UInt64, deadline: Moment,
-        waitUntil: Moment, order: UInt64
+        _ work: consuming Work, keyed: (key: IdempotencyKey, keptUntil: Moment)?, waiter: Waiter?, ticket: UInt64,
+        deadline: Moment, waitUntil: Moment, order: UInt64
     ) {
         self.keyed = keyed
         self.waiter = waiter
