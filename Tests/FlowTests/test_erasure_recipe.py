@@ -11,7 +11,7 @@ from Harness.backups import Board
 from jobboard import NewJob
 from jobboard._nodes import TIMEOUT, wait_for
 
-SECTION = (Path(__file__).parents[2] / "Docs/Jobs.md").read_text().split("### Erasing a customer's data")[1].split("\n## ")[0]
+SECTION = (Path(__file__).parents[2] / "Docs/JobRules.md").read_text().split("### Erasing every copy")[1].split("\n## ")[0]
 FIND, ERASE = re.findall(r"(?s)```sh\n(.*?)```", SECTION)
 
 
