@@ -59,6 +59,7 @@ nav:
       - Configuration.md
       - Values.md
       - JobRules.md
+      - Libraries.md
       - Commands:
           - Overview: CommandReference.md
           - Jobs: Commands/Jobs.md
@@ -78,7 +79,7 @@ nav:
       - Budgets.md
       - Glossary.md
       - Compatibility.md
-      - Without strict: [Compatibility/*.md]
+      - Older apps and clusters: [Compatibility/*.md]
       - ../CHANGELOG.md
   - Internals:
       - ../ARCHITECTURE.md

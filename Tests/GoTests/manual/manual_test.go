@@ -1,4 +1,4 @@
-// Package manual tests the code of Docs/Go.md.
+// Package manual tests the Go code of Docs/Go.md and Docs/Libraries.md.
 package manual
 
 import (
@@ -73,13 +73,15 @@ func TestRepair(t *testing.T) {
 
 func TestEveryBlockCompilesAndTheProgramAndTheTestRun(t *testing.T) {
 	root, _ := filepath.Abs("../../..")
-	page, err := os.ReadFile(filepath.Join(root, "Docs/Go.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
 	var blocks []string
-	for _, match := range regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(string(page), -1) {
-		blocks = append(blocks, match[1])
+	for _, name := range []string{"Docs/Go.md", "Docs/Libraries.md"} {
+		page, err := os.ReadFile(filepath.Join(root, name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, match := range regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(string(page), -1) {
+			blocks = append(blocks, match[1])
+		}
 	}
 	folder := t.TempDir()
 	for name, text := range map[string]string{
