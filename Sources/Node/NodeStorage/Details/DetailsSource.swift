@@ -21,7 +21,7 @@ package final class DetailsSource {
         .read(number, try? details(references, asStored: asStored))
     }
 
-    /// Those that a file has intact, in the files' order. Jobs mostly leave in the order of their posts, so neighbours share one read.
+    /// Those that a file has intact, in the files' order. Jobs mostly leave as they came, so neighbours share a read.
     private func details(_ references: [DetailsReference], asStored: Bool) throws(EventLogError) -> [LargeDetails] {
         refresh()
         let located: [(reference: DetailsReference, copy: DetailsCopy)] = catalog.with { state in
