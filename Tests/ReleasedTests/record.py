@@ -21,6 +21,7 @@ import record_format
 import record_languages
 import record_programs
 import record_restored
+import record_single
 import record_stopped
 import record_stored
 import scenarios
@@ -183,6 +184,7 @@ def record(program, sources, folder):
         save(folder / f"{name}.json.xz", value)
     record_stored.record(program, folder)
     record_restored.record(program, folder)
+    record_single.record(program, folder)
     record_stopped.record(program, folder / "stopped")
     record_programs.record(program, sources / "Clients/python", folder / "programs")
     record_languages.record(program, sources, folder / "programs")

@@ -12,6 +12,7 @@ import tempfile
 from pathlib import Path
 
 import record_restored
+import record_single
 import record_stored
 from Harness.cluster import Cluster
 from releases import RELEASES, full_hash
@@ -32,6 +33,7 @@ def main() -> None:
     with tempfile.TemporaryDirectory() as folder:
         record_stored.record(program, Path(folder))
         record_restored.record(program, Path(folder))
+        record_single.record(program, Path(folder))
         Path(folder, "commit").write_text(commit + "\n")
         shutil.copytree(folder, target)
     print(f"recorded {target}")

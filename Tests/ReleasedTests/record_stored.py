@@ -6,7 +6,7 @@ on one that starts with `log` after it.
 `compacted` has lost the start of its log: node 1 has released its first segment, and nodes 3 and 4 have joined from a snapshot.
 So they have copied the archive of the boards `snapshot`. The backup is of this cluster.
 
-`upgraded` is the cluster `compacted` of 0.4.0, finalized. Its older snapshot still has format 4.
+`upgraded` is the cluster `compacted` of 0.5.0, finalized. Its older snapshot still has format 5.
 """
 
 import json
@@ -20,10 +20,12 @@ from pathlib import Path
 import stored_archive
 import stored_boards
 import stored_control
+import stored_details
 import stored_exchanges
 import stored_flow
 import stored_races
 import stored_results
+import stored_strict
 import stored_upgrade
 import stored_workflows
 from Harness.cluster import Cluster
@@ -39,9 +41,10 @@ SETTINGS = {"snapshot_bytes": 1 << 18, "journal_days": 36500, "finished_bytes": 
 SETTINGS["election_timeout_ms"] = 3000
 # Log time never goes back, so whenever a cluster is opened, its leases still run and no schedule is due.
 CLOCK = datetime(2076, 6, 15, 10, tzinfo=UTC)
-OLD_CLUSTER = RELEASES / "0.4.0/compacted.tar.xz"
+OLD_CLUSTER = RELEASES / "0.5.0/compacted.tar.xz"
 # What a write changes with the time of the test, or with a restore.
 WRITTEN = ["created_on", "last_modified", "lease_until", "fence", "position", "started_on", "ended_on", "sent_on", "since"]
+WRITTEN.append("claimed_on")
 LEAD = run("transfer-leader 1", until=SUCCESS, varies=["out"], **LOST)
 ABOUT_NODES = [run("members list -o json", varies=NODES), run("members replace 4 2 --dry-run", shows=["invalid_argument"])]
 
@@ -53,12 +56,13 @@ def fail(message):
 def old_topics(place, writer):
     """OLD_CLUSTER has these already. Their filling must begin within a minute, or the session expires."""
     session = writer.perform(post("/v1/exchange/sessions", None))["out"][0]["session"]
-    topics = stored_exchanges.topics(place, session) + stored_workflows.topics(place) + stored_archive.topics(place)
+    topics = stored_races.topics(place) + stored_boards.topics(place)
+    topics += stored_exchanges.topics(place, session) + stored_workflows.topics(place) + stored_archive.topics(place)
     return [*topics, stored_flow.topic(place), *stored_results.topics(place), *stored_control.topics(place)]
 
 
 def new_topics(place):
-    return stored_races.topics(place) + stored_boards.topics(place)
+    return stored_strict.topics(place) + stored_details.topics(place)
 
 
 def put_clock_ahead(cluster, clock):

@@ -31,6 +31,10 @@ def data_format(folder):
     return {"0.1.0": 1, "0.2.0": 2, "0.3.0": 3, "0.4.0": 4, "0.5.0": 5}[folder.name]
 
 
+# These also have large details on disk, the cluster `crowded`, and the folder `unusual`.
+SINCE_FORMAT_6 = [folder for folder in COMPACTED if data_format(folder) >= 6]
+
+
 def commit_of(release: str) -> str:
     return (RELEASES / release / "commit").read_text().strip()
 

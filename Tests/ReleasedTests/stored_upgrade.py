@@ -5,8 +5,10 @@ import json
 from scenarios import get, uuid
 from scenarios_races import KNOWS_RACES
 from session_commands import consume, continue_with, together
+from stored_exchanges import LARGE
 from stored_races import reset_under_hook
 from stored_steps import FILLER, TRASHED, Board, Topic, id_of
+from stored_strict import STRICT, late_result
 
 # An entry cancels 1,000 children, and a request calls as many.
 PER_ENTRY = 1000
@@ -39,6 +41,17 @@ def crowd():
     )
 
 
+def old_details(board):
+    """Large details from before format 6 go from the state to the archive. Their job's old claim has no known start."""
+    whole = {"shows": [f'"{LARGE}"']}
+    return Topic(
+        reads=[board.get("jobs?filter=running%3E%3D1ms", shows=['"jobs": []'])],
+        writes=[board.consume("waits"), board.read("waits", "stored", **whole)],
+    )
+
+
 def topics():
-    """The snapshot has a hook's job that waits for a cancelled run. `compacted` can't, since its log must not have that post."""
-    return [reset_under_hook(Board("waiting-hook", KNOWS_RACES), "reset"), crowd()]
+    """The snapshot has hooks' jobs that wait for cancelled runs. `compacted` can't, since its log must not have those posts."""
+    hooks = [reset_under_hook(Board("waiting-hook", KNOWS_RACES), "reset")]
+    hooks.append(late_result(Board("earlier-hook", STRICT), "restored", True))
+    return [*hooks, old_details(Board("snapshot-large")), old_details(Board("log-large")), crowd()]
