@@ -121,6 +121,22 @@ def test_held_jobs_are_listed_while_a_node_is_down():
         assert f"details of {COUNT} jobs missing" in cluster.run(["status", "-o", "table"]).stdout
 
 
+@pytest.mark.long
+def test_a_returning_node_is_not_removed_before_its_only_copies_are_fetched():
+    with Flowing(3) as cluster:
+        fill(cluster).kill()
+        for node in (1, 2):
+            damage(cluster, node, range(10))
+        cluster.start(1, 2).prepare(4)
+        replacing = cluster.begin("members", "replace", 3, 4, "--yes")
+        wait_for(lambda: "10 jobs are held" in cluster.run(["check", "details"]).stdout, "the holds")
+        wait_for(lambda: "declare-lost" in cluster.run(["members", "list", "-o", "json"]).stdout, "the change to wait")
+        cluster.launch(3)
+        cluster.forget(3)
+        replacing.communicate()
+        assert all(any(has(cluster, node, number) for node in cluster.nodes) for number in range(10))
+
+
 def test_the_archive_returns_details_that_it_has_copied_compressed():
     rows = [{"uuid": job_id(number), "name": "job", "details": f"{number} " * (300 * number)} for number in range(1, 40)]
     with Flowing(1) as cluster:

@@ -75,7 +75,7 @@ package enum DetailsMessage: Sendable, Equatable {
 package struct DetailsCondition: Sendable, Equatable {
     /// It has all details that its state names, apart from those that no reachable member has.
     package var isWhole: Bool
-    /// There are such details.
+    /// There are such details, and a member that has not answered for them may have them.
     package var hasLosses: Bool
     package var isNearlyFull: Bool
 

@@ -35,6 +35,8 @@ struct DetailsRepair: Sendable {
     private var doubted: Set<UInt64> = []
     /// The same in two rounds.
     private(set) var lost: Set<UInt64> = []
+    /// Those of `lost` that every peer has denied having.
+    private var deniedByAll: Set<UInt64> = []
     /// The files have changed since the last audit began.
     private var needsAudit = false
     /// They have changed since the last round ended.
@@ -52,6 +54,9 @@ struct DetailsRepair: Sendable {
 
     /// The files durably have everything but what is `lost`.
     var isSettled: Bool { !isUnsure && missing == 0 }
+
+    /// A peer that was silent in the last round may have some of what is `lost`.
+    var mayRecoverLosses: Bool { deniedByAll.count < lost.count }
 
     /// The files may lack something else now. A round that is running goes on.
     mutating func suspect() { (needsAudit, isUnsure) = (true, true) }
@@ -88,17 +93,22 @@ struct DetailsRepair: Sendable {
         (stage, queue, lacking) = (.fetching, references[...], references.count)
         doubted.formIntersection(references.lazy.map(\.key))
         lost.formIntersection(references.lazy.map(\.key))
+        deniedByAll.formIntersection(lost)
     }
 
     /// `lost`: those that no reachable member has. The rest of the batch may be on a silent one.
-    mutating func fetched(_ number: UInt64, found: [UInt64], lost keys: [UInt64]) {
+    mutating func fetched(_ number: UInt64, found: [UInt64], lost keys: [UInt64], haveAllDenied: Bool) {
         guard number == round else { return }
         batches -= 1
         lacking -= found.count
         foundCount += UInt64(found.count)
         if !found.isEmpty { isUnsure = true }
         lost.subtract(found)
-        for key in keys where !doubted.insert(key).inserted { lost.insert(key) }
+        deniedByAll.subtract(found)
+        for key in keys where !doubted.insert(key).inserted {
+            lost.insert(key)
+            if haveAllDenied { deniedByAll.insert(key) } else { deniedByAll.remove(key) }
+        }
     }
 
     mutating func synced(now: UInt64) {

@@ -128,7 +128,8 @@ extension Engine {
                 let found = search.foundDetails
                 for copy in found { details.cache.keepUntilStored(copy) }
                 store(found)
-                details.repair.fetched(round, found: found.map(\.key), lost: lost)
+                let haveAllDenied = replica.peers.allSatisfy((search.attempt?.deniers ?? []).contains)
+                details.repair.fetched(round, found: found.map(\.key), lost: lost, haveAllDenied: haveAllDenied)
                 noteFetchedDetails()
                 advanceRepair()
             case .question(let peer, let number):
@@ -177,7 +178,7 @@ extension Engine {
 
     private var ownCondition: DetailsCondition {
         DetailsCondition(
-            isWhole: details.repair.isSettled, hasLosses: !details.repair.lost.isEmpty, isNearlyFull: room.backlog.isNearlyFull)
+            isWhole: details.repair.isSettled, hasLosses: details.repair.mayRecoverLosses, isNearlyFull: room.backlog.isNearlyFull)
     }
 
     /// Nil for a silent peer.
@@ -189,8 +190,8 @@ extension Engine {
     func lacksDetails(_ member: NodeID) -> Bool {
         guard state.machine.largeDetailsBytes > 0 else { return false }
         guard let condition = condition(of: member), condition.isWhole else { return true }
-        guard condition.hasLosses, turn.now.monotonic >= details.peers.acceptsLossesUntil else { return false }
-        return replica.peers.contains { self.condition(of: $0) == nil }
+        // That a peer has returned isn't enough: the member must have asked it since.
+        return condition.hasLosses && turn.now.monotonic >= details.peers.acceptsLossesUntil
     }
 
     // MARK: Operators
