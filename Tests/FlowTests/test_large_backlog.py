@@ -1,5 +1,6 @@
 """A backlog that is too large to be copied into snapshots while it grows."""
 
+import itertools
 import os
 import re
 import shutil
@@ -135,3 +136,27 @@ def test_a_full_disk_takes_posts_again_after_its_few_large_jobs_are_done(batch):
         assert len(details) > 1000
         drain(cluster, details)
         wait_for(lambda: post(batch(0)), "a post")
+
+
+@pytest.mark.long
+@needs_root
+def test_a_backlog_whose_details_never_fitted_on_the_disk_frees_it_when_it_is_drained():
+    with led_by_node_1(1, [1]) as cluster:
+
+        def post(jobs):
+            return cluster.request(1, "/v1/boards/default/jobs", jobs)[0] == 201
+
+        details = {}
+
+        def fill(numbers):
+            for jobs in itertools.takewhile(post, map(batch_on_disk, numbers)):
+                details.update({job["name"]: payload(job) for job in jobs})
+
+        fill(range(80))
+        # Its details stay, so that every later snapshot needs some.
+        assert post([batch_on_disk(-1)[0] | {"delay_ms": 86_400_000}])
+        with (cluster.folder / "n1/ballast").open("wb") as ballast:
+            os.posix_fallocate(ballast.fileno(), 0, shutil.disk_usage(cluster.folder / "n1").free - 12 * MIB)
+        fill(range(80, 1000))
+        drain(cluster, details)
+        wait_for(lambda: post(batch_on_disk(0)), "a post")

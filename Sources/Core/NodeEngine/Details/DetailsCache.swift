@@ -23,6 +23,8 @@ package struct DetailsCache: Sendable {
     /// Only looked up.
     private var unwritten: [UInt64: LargeDetails] = [:]
     private(set) var unwrittenBytes = 0
+    /// The keys of `unwritten` to which no job refers any more.
+    private(set) var unneeded: Set<UInt64> = []
 
     package init(limit: Int) { self.limit = limit }
 
@@ -45,6 +47,7 @@ package struct DetailsCache: Sendable {
         bytes += step.added
         for reference in changes.ended where end(reference.key) { step.ended += Int(reference.length) }
         for reference in changes.purged where end(reference.key) { step.purged += Int(reference.length) }
+        if !unwritten.isEmpty { unneeded.formUnion((changes.ended + changes.purged).map(\.key).filter(unwritten.keys.contains)) }
         return step
     }
 
@@ -77,6 +80,7 @@ package struct DetailsCache: Sendable {
 
     mutating func stored(_ keys: [UInt64]) {
         for key in keys { unwrittenBytes -= unwritten.removeValue(forKey: key)?.bytes.count ?? 0 }
+        if !unneeded.isEmpty { unneeded.subtract(keys) }
     }
 
     /// Returns whether a file has them, or will.

@@ -5,6 +5,8 @@ package import Primitives
 package enum DetailsWork: Sendable {
     /// `stored` answers, in parts if the disk is full.
     case store([LargeDetails])
+    /// Don't write these, if they still wait for space. `stored` answers.
+    case drop(keys: Set<UInt64>)
     /// Make all details so far durable. `synced` answers with the same number, once that has worked.
     case sync(UInt64)
     /// `read` answers with the same number. `asStored`: details that are compressed in their file stay so.

@@ -51,7 +51,7 @@ extension Engine {
             // Not the replica's base: a start moves that past damaged blocks, which may come back.
             if replica.durableIndex >= details.installed { orders.logBase = details.installed }
             orders.copies = replica.members.isOnlyVoter ? 2 : 1
-            orders.isDiskShort = room.backlog.isNearlyFull || replica.headroom != .ample
+            orders.isDiskShort = isDiskShortForDetails
             orders.isLacking = !details.repair.isSettled || !details.repair.lost.isEmpty
             effects.append(.details(.tend(orders)))
         }
@@ -62,6 +62,8 @@ extension Engine {
         }
         sweepHolds()
     }
+
+    var isDiskShortForDetails: Bool { room.backlog.isNearlyFull || replica.headroom != .ample }
 
     mutating func store(_ leaving: [LargeDetails]) { if !leaving.isEmpty { effects.append(.details(.store(leaving))) } }
 

@@ -15,7 +15,7 @@ extension Engine {
         let newestIsLost = snapshots.repair.unrecoverable != nil && snapshots.repair.unrecoverable == replica.snapshot
         let isDue = newestIsLost || snapshots.schedule.isMarkWanted || wantsSnapshot
         guard isDue, replica.isTermStartCommitted, turn.acceptsWrites, !replica.isTransferringLeadership,
-            snapshots.schedule.allowsMark(applied: state.index)
+            snapshots.schedule.allowsMark(applied: state.index, mayReplace: mayReplaceSnapshot)
         else { return }
         snapshots.schedule.markProposed(at: replica.log.lastIndex + 1, now: turn.now.monotonic)
         snapshots.repair.replaceUnrecoverable()
@@ -28,9 +28,22 @@ extension Engine {
         if replica.isLeader { snapshots.schedule.wantMark(now: turn.now.monotonic) }
     }
 
+    /// A full disk may never take the details that a snapshot waits for. Once some of their jobs have ended, a later one needs
+    /// fewer, so the next mark replaces it.
+    private var mayReplaceSnapshot: Bool {
+        snapshots.awaitingDetails != nil && !details.cache.unneeded.isEmpty && isDiskShortForDetails
+    }
+
     /// An entry was applied.
     mutating func countForSnapshots(_ entry: Entry, _ events: [JobEvent]) {
+        if entry.kind == .snapshotMark, mayReplaceSnapshot {
+            snapshots.awaitingDetails = nil
+            snapshots.schedule.ended()
+        }
         guard snapshots.schedule.applied(entry, events: events, jobBytes: state.machine.jobBytes) else { return }
+        if !details.cache.unneeded.isEmpty, isDiskShortForDetails {
+            effects.append(.details(.drop(keys: details.cache.unneeded)))
+        }
         let effect = EngineEffect.takeSnapshot(state.history.hasJournal ? state.forSaving : state, upTo: entry.summary)
         guard state.machine.largeDetailsBytes > 0 else { return holdForArchive(effect) }
         // It only refers to them, and the log that has them will be released.

@@ -102,8 +102,8 @@ struct SnapshotSchedule: Sendable {
         hasLargeBacklog && !isTaking ? growth.backlogBytes - min(growth.backlogBytes, max(minimum, newestBytes)) : 0
     }
 
-    /// No snapshot is being written, and no mark is in flight.
-    func allowsMark(applied: LogIndex) -> Bool { !isTaking && proposedMark <= applied }
+    /// No snapshot is being written, unless it may be replaced, and no mark is in flight.
+    func allowsMark(applied: LogIndex, mayReplace: Bool = false) -> Bool { (!isTaking || mayReplace) && proposedMark <= applied }
 
     mutating func wantMark(now: UInt64) {
         guard now >= nextRequest else { return }

@@ -32,6 +32,7 @@ package final class DetailsService: DetailsRecorder {
         var (new, answer): ([LargeDetails], DetailsReport?) = ([], nil)
         switch work {
         case .store(let details): (new, isIdle) = (details, false)
+        case .drop(let keys): writer.drop(keys.contains)
         case .sync(let number): wantedSync = number
         case .read(let number, let references, let asStored):
             return [writer.source.answer(number, references, asStored: asStored)]

@@ -16,6 +16,8 @@ final class DetailsWriter {
     private let disk: any Disk
     /// With less free space, no second copies are made.
     private let pairingBytes: UInt64
+    /// What new details leave free, unless all that wait fit into half of it.
+    private let reservedBytes: UInt64
     /// What a full disk hasn't taken.
     private var waiting: ArraySlice<LargeDetails> = []
     /// The keys that need no longer be kept in memory.
@@ -27,6 +29,7 @@ final class DetailsWriter {
             catalog.with { $0.add(file) }
         }
         (self.disk, batchBytes, pairingBytes) = (disk, settings.batchBytes, settings.freeBytes / 2)
+        reservedBytes = settings.freeBytes / 256
         unpaired = Set(catalog.files.map(\.number))
     }
 
@@ -38,6 +41,7 @@ final class DetailsWriter {
         while !waiting.isEmpty {
             var (bytes, seen) = (0, Set<UInt64>())
             let batch = waiting.prefix { exchange(&bytes, with: bytes + $0.bytes.count) < batchBytes }
+            try leaveRoom(after: batch)
             // A replay gives it again what an earlier process has stored.
             try append(
                 batch.filter { seen.insert($0.key).inserted && catalog.copies(of: $0.key).isEmpty }.map(DetailsRecord.init))
@@ -45,6 +49,15 @@ final class DetailsWriter {
             waiting = waiting.dropFirst(batch.count)
         }
         waiting = []
+    }
+
+    /// Only snapshots free the space of a drained backlog, so its details must not take the last bytes.
+    private func leaveRoom(after batch: ArraySlice<LargeDetails>) throws(EventLogError) {
+        func bytes(of details: ArraySlice<LargeDetails>) -> UInt64 { details.reduce(0) { $0 + UInt64($1.bytes.count) } }
+        guard let free = try? disk.freeSpace(), free < reservedBytes + bytes(of: batch), bytes(of: waiting) > free / 2 else {
+            return
+        }
+        throw EventLogError(.noSpace, "the rest of the disk is kept for snapshots")
     }
 
     func takeStored() -> [UInt64] { exchange(&stored, with: []) }
@@ -56,8 +69,13 @@ final class DetailsWriter {
             state.damaged = state.damaged.mapValues { $0.filter { !named.isDead($0.key) } }
             state.collectedThrough = max(state.collectedThrough, named.position)
         }
-        stored += waiting.map(\.key).filter(named.isDead)
-        waiting.removeAll { named.isDead($0.key) }
+        drop(named.isDead)
+    }
+
+    /// Forgets some of the details that wait.
+    func drop(_ isUnneeded: (UInt64) -> Bool) {
+        stored += waiting.map(\.key).filter(isUnneeded)
+        waiting.removeAll { isUnneeded($0.key) }
     }
 
     func append(_ records: [DetailsRecord]) throws(EventLogError) {
