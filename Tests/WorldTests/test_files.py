@@ -1,6 +1,9 @@
 """Job files, details, cluster files and secrets, as people and their programs save them."""
 
 import json
+import lzma
+import re
+from pathlib import Path
 
 import pytest
 from jobboard.testing import LocalCluster, TestBoard
@@ -102,6 +105,22 @@ def test_a_row_with_everyday_words_or_other_keys_is_data(shell, client):
 def test_keys_that_jobs_have_gained_stay_data(shell, client):
     shell("post", "report", "--from", "-", stdin=b'{"warnings": ["x"], "details": {"a": 1}}\n{"lost_signals": 3}')
     assert [job.details for job in client.jobs()] == [{"warnings": ["x"], "a": 1}, {"lost_signals": 3}]
+
+
+def test_no_key_that_jobs_have_gained_since_0_4_0_is_dropped_from_a_row(shell, client):
+    released = Path(__file__).parents[1] / "ReleasedTests/Releases/0.4.0/interface.json.xz"
+    known = set(re.findall(r"body\.(\w+) exists", lzma.decompress(released.read_bytes()).decode()))
+    reference = (Path(__file__).parents[2] / "Sources/Core/WireFormat/JSON/JobField+Table.swift").read_text()
+    gained = sorted(set(re.findall(r'JobField\(\s*"(\w+)"', reference)) - known)
+    assert {"strict", "held"} <= set(gained)
+    for key in gained:
+        shell("post", "report", "--from", "-", stdin=json.dumps({key: 1}).encode())
+    assert [job.details for job in client.jobs()] == [{key: 1} for key in gained]
+
+
+def test_a_post_that_meets_its_key_is_silent_outside_a_terminal(shell):
+    printed = [shell("post", "report", "--key", "k", "--details", number, "-o", "id") for number in (1, 2)]
+    assert printed[0] == printed[1]
 
 
 def test_the_ids_of_posts_tell_workers_that_no_task_has_checked_them(shell, client):

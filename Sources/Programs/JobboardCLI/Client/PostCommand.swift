@@ -162,11 +162,13 @@ struct PostCommand: AsyncParsableCommand {
             if let warning = CancelledJobs.warning(about: posted) { return Console.warn(warning) }
             if let warning = JobHints.expiry(of: posted.job) { Console.warn(warning) }
             let readsInput = fields.details == "-" || fields.onTrashDetails == "-"
-            if onConflict == nil, let warning = JobHints.merge(of: job, into: posted, isRepeatable: !readsInput) {
-                return Console.warn(warning)
-            }
             // Only on a terminal, since cron mails any output.
-            if posted.duplicate, Console.isErrorTerminal { Console.note("this job already exists; nothing was posted") }
+            if posted.duplicate, Console.isErrorTerminal {
+                if onConflict == nil, let warning = JobHints.merge(of: job, into: posted, isRepeatable: !readsInput) {
+                    return Console.warn(warning)
+                }
+                Console.note("this job already exists; nothing was posted")
+            }
             if !posted.duplicate, let warning = await GroupWait.warning(about: posted.job, client) { Console.warn(warning) }
         }
     }
