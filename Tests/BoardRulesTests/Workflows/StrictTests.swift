@@ -235,6 +235,15 @@ import Testing
         #expect(board.start(1, stepSupport: .strict)?.steps.map(\.state) == [.reopened, .done])
     }
 
+    @Test mutating func `a restore warns that it calls a child again whose result came late`() {
+        #expect(record(.call(2), waits: true).error == nil && board.start(2, stepSupport: .strict) != nil)
+        _ = board.runAndCheck(.cancel(board: "default", job: jobID(1)))
+        #expect(Explainer(board.machine).explain(jobID(1), on: "default")?.restoreWarnings == [])
+        #expect(board.runAndCheck(.workflow(.windUp(board.owner(2), steps: [], hasEnded: true, result: [52]))).error == nil)
+        let warnings = Explainer(board.machine).explain(jobID(1), on: "default")?.restoreWarnings ?? []
+        #expect(warnings.count == 1 && warnings[0].contains("'c2' calls its child again"))
+    }
+
     @Test mutating func `a child's late result doesn't erase a failure that its caller has made up for`() {
         #expect(record(.call(2), waits: true).error == nil && board.start(2, stepSupport: .strict) != nil)
         _ = board.runAndCheck(.cancel(board: "default", job: jobID(2)))

@@ -99,6 +99,10 @@ extension Explainer {
                 warnings.append(JobExplanation.stepWarningPrefix + steps[again].name + text)
             }
         }
+        if let late = reopened.filter({ steps[$0].kind == .child && steps[$0].isLate }).min() {
+            let text = "' calls its child again, although that has returned a result after the cancel"
+            warnings.append(JobExplanation.stepWarningPrefix + steps[late].name + text)
+        }
         let stays = steps.indices.first { offset in
             let step = steps[offset]
             return !reopened.contains(offset) && (step.isUnhandled || step.state == .timedOut && !isPassed(step))
