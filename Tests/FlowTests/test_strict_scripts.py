@@ -256,6 +256,15 @@ def test_a_race_that_a_job_has_passed_keeps_its_winner(node: Board) -> None:
     assert json.loads(text(node, "vote"))["index"] == 1
 
 
+def test_a_new_wait_takes_no_signal_while_the_job_is_in_another(node: Board) -> None:
+    job = post(node, "order")
+    with strictly(node, "jobboard step wait deposit"):
+        awaited(node, job, "deposit")
+    node.succeed("signal", job, "payment")
+    with strictly(node, "set -e; jobboard step run audit -- true; jobboard step wait payment"):
+        assert "'deposit'" in until(node, job, "held")["held"]["reason"]
+
+
 def test_without_strict_a_race_does_not_get_the_winner_of_a_skipped_one_of_its_name(node: Board) -> None:
     fetch = "jobboard step run fetch -- sh -c '[ -e ok ] || { touch ok; exit 1; }'"
     remedy = "{ [ $? = 10 ] || exit; jobboard step first pause signal:retry sleep:200ms; exit 1; }"

@@ -42,6 +42,7 @@ struct TranscriptJob: Sendable {
         }
         if kind == .signal { step.subject = .signal(line["signal"] ?? String(name.prefix { $0 != "#" })) }
         if kind == .child { step.subject = .child(JobLink(board: "default", id: .random(), position: 1)) }
+        if let name = line["of"] { step.subject = .attempt(name) }
         if hasFormatFive, let job = line["job"] { step.digest = NewStep(name, callingTask: job).digest }
         if hasFormatFive, let failed = line["after"] { step.digest = Branches.digest(after: failed) }
         return step

@@ -61,6 +61,7 @@ extension Replay {
 
     /// The position of a race's winner among the members that the code has now.
     mutating func position(of winner: JobStep, among members: [NewStep]) throws(Refusal) -> Int {
+        if let place = winner.newPlace(among: members) { return place }
         let own = members.firstIndex { $0.name.hasSameBytes(as: winner.name) }
         guard isStrict, claim[winner.name].map(claim.steps.hasPassed) == true else {
             if let own { return own }
@@ -74,16 +75,31 @@ extension Replay {
     /// Why the job must not be suspended for the halted waits: a new one has taken the place of a wait whose signal would be
     /// lost.
     var skippedWait: String? {
-        guard strict?.hasBegunNewStep == false else { return nil }
         let new = gate.waits.flatMap { wait in wait.new.filter { wait.isRace || $0.signal != nil } }
-        guard let first = new.first(where: { claim[$0.name] == nil }) else { return nil }
-        let skipped = claim.steps.first { (step: JobStep) -> Bool in
+        guard let first = new.first(where: { claim[$0.name] == nil }), let skipped = unaskedWait else { return nil }
+        return "the job waits in step '\(skipped.name)', but the code now waits in '\(first.name)' instead"
+    }
+
+    /// In a strict run: a wait for a signal at which the job stands, and that no branch has come to.
+    var unaskedWait: JobStep? {
+        guard isStrict else { return nil }
+        return claim.steps.first { (step: JobStep) -> Bool in
             guard step.kind == .signal, !names.contains(Array(step.name.utf8)), !cancelledWaits.contains(step.name) else {
                 return false
             }
             return step.state == .pending || step.isSettled && !claim.steps.hasPassed(step)
         }
-        return skipped.map { "the job waits in step '\($0.name)', but the code now waits in '\(first.name)' instead" }
+    }
+}
+
+extension JobStep {
+    /// Whether it shows that the job has come to a step of the handler, as a failed attempt does too.
+    package var showsProgress: Bool { !isInternal || attemptOf != nil && state != .withdrawn }
+
+    /// The position of a race's child among the members that the code has now; nil unless it has moved.
+    package func newPlace(among members: [NewStep]) -> Int? {
+        let equal = members.indices.filter { kind == .child && digest != 0 && members[$0].digest == digest }
+        return equal.contains { members[$0].name.hasSameBytes(as: name) } ? nil : equal.first
     }
 }
 
@@ -98,7 +114,7 @@ extension StepList {
         guard settled.isSettled, let end = settled.endedOn, let start = offset(of: settled.name) else { return false }
         return (start + 1..<count).reversed().contains { (offset: Int) -> Bool in
             let step = self[offset]
-            guard !step.isInternal, step.race == 0 || step.race != settled.race else { return false }
+            guard step.showsProgress, step.race == 0 || step.race != settled.race else { return false }
             // Several things may happen in one millisecond.
             return step.startedOn > end || step.startedOn == end && (step.order == 0 || step.order > settled.order)
         }

@@ -96,7 +96,8 @@ extension Replay {
         }
         try checkForm(of: stem, hasMembers: true)
         try checkRace(stem, recorded, against: members)
-        if let stranger = claim.steps.mismatch(among: members) { warn(.otherChild, stranger) }
+        let staying = members.filter { claim[$0.name]?.newPlace(among: members) == nil }
+        if let stranger = claim.steps.mismatch(among: staying) { warn(.otherChild, stranger) }
         let steps = recorded.allSatisfy { $0.state == .reopened } ? members : recorded.map(NewStep.init(placeholderFor:))
         return try Self.request(.race(members: members), steps, on: board, from: origin, family: name)
     }
@@ -185,6 +186,7 @@ extension Replay {
         // The wait may take over the step of a cancelled one, which is no longer polled.
         return wait.names.prefix(1).contains(where: cancelledWaits.contains)
             || wait.new.compactMap(\.signal).contains { name in news.inbox.contains { $0.name.hasSameBytes(as: name) } }
+                && unaskedWait == nil
     }
 
     /// The request's task was cancelled.

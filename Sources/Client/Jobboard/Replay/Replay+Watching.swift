@@ -6,7 +6,10 @@ extension Replay {
     /// The waits to record and to poll now.
     var watchedWaits: [SuspensionPlan.Wait] {
         if case .hold = strict?.ending { return gate.waits.filter { !working.isEmpty && $0.new.isEmpty } }
-        return working.isEmpty ? [] : gate.waits
+        guard !working.isEmpty else { return [] }
+        // A new wait may have replaced one that the job is in, and would then take its signal.
+        guard unaskedWait != nil else { return gate.waits }
+        return gate.waits.filter { wait in !wait.new.contains { wait.isRace || $0.signal != nil } }
     }
 
     /// The plan for the waits, without the steps that this run has recorded.

@@ -56,6 +56,7 @@ extension StepList {
     /// must not take both paths.
     /// - Parameter own: the offsets of the steps of earlier runs that the asking branch has got.
     package func hasPassed(besides asked: Set<[UInt8]>, own: [Int], isConcurrent: Bool) -> Bool {
+        if contains(where: { $0.attemptOf.map { !asked.contains(Array($0.utf8)) } ?? false }) { return true }
         // A wait that a deployment has put before this point is recorded after the old path's steps, so its offset says nothing.
         let reached: Int = own.filter { self[$0].kind == .value }.max() ?? -1
         let waits: [Int] = own.filter { self[$0].kind != .value }

@@ -63,7 +63,8 @@ public final class JobboardWorker: Service, Sendable {
     /// Registers a handler for the jobs of one name, whose details are an `Input` as JSON. The job is consumed when the handler
     /// returns.
     ///
-    /// Details that can't be decoded count as a failure of the job. Each name can be registered once, before `run`.
+    /// Details that can't be decoded count as a failure of the job, but a strict worker holds a job that has steps. Each name
+    /// can be registered once, before `run`.
     public func register<Input: Decodable & Sendable>(
         _ name: String, _ input: Input.Type, handler: @escaping @Sendable (Input, Context) async throws -> Void
     ) {

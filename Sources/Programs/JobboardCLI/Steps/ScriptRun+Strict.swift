@@ -40,8 +40,8 @@ extension ScriptRun {
 
     /// Before a wait or race that the job has not recorded.
     func requireNoUnaskedWait(before name: String, _ waits: [NewStep], in job: Job) throws(CommandFailure) {
-        guard isStrict, folder?.lines(of: .performed).isEmpty == true, job.stepList.offset(of: waits[0].name) == nil,
-            !waits.contains(where: { Self.endsAtOnce($0, in: job) }), let old = job.stepList.unaskedWait(passed: passed)
+        guard isStrict, job.stepList.offset(of: waits[0].name) == nil, !waits.contains(where: { $0.deadline == .after(.zero) }),
+            let old = job.stepList.unaskedWait(passed: passed)
         else { return }
         throw hold("the job waits in step '\(old.name)', but the script now waits in '\(name)' first")
     }
@@ -73,10 +73,6 @@ extension ScriptRun {
     private func unwind(_ note: RunFolder.Note, _ line: String) -> CommandFailure {
         do { try folder?.add([line], to: note) } catch { return error }
         return CommandFailure(.suspended, code: "", "")
-    }
-
-    private static func endsAtOnce(_ wait: NewStep, in job: Job) -> Bool {
-        wait.deadline == .after(.zero) || job.signals.contains { wait.signal?.hasSameBytes(as: $0.name) == true }
     }
 }
 

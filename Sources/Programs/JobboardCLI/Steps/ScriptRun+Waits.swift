@@ -72,8 +72,9 @@ extension ScriptRun {
         try requireRaces(of: job, for: "first")
         let name = name(ofRace: race, waits, in: job)
         try require(name, toBe: .race, in: job)
+        let wanted = waits.indices.map { waits[$0].named("\(name)[\($0)]") }
         if let misfit = job.stepList.misfit(ofRace: name, waits) {
-            if isStrict, let (index, step) = job.stepList.keptWinner(ofRace: name, among: waits) {
+            if isStrict, let (index, step) = job.stepList.keptWinner(ofRace: name, among: wanted) {
                 let winner = try await resolved([step], of: job)[0]
                 try pass(job.stepList.members(of: name).map(\.name))
                 return (index, winner)
@@ -81,8 +82,8 @@ extension ScriptRun {
             try requireFit(misfit)
             if !job.stepList.members(of: name).contains(where: \.isSettled) { folder?.advise(Self.changedRace) }
         }
-        let wanted = waits.indices.map { waits[$0].named("\(name)[\($0)]") }
-        if let mismatch = job.stepList.mismatch(among: wanted) { Console.warn("job \(id): \(mismatch)") }
+        let staying = wanted.filter { job.stepList[named: $0.name]?.newPlace(among: wanted) == nil }
+        if let mismatch = job.stepList.mismatch(among: staying) { Console.warn("job \(id): \(mismatch)") }
         if job.stepList.members(of: name).allSatisfy({ $0.state == .reopened }) {
             try requireNoUnaskedWait(before: name, wanted, in: job)
             if let refusal = try await recordWhatFits(wanted, in: job, childBoard: childBoard, isRace: true) {
@@ -95,12 +96,13 @@ extension ScriptRun {
         guard let index = members.firstIndex(where: \.isSettled) else {
             throw try await suspend(for: members.filter { $0.state == .pending }.map(\.name), isRace: true)
         }
-        guard index < waits.count else {
+        let place = members[index].newPlace(among: wanted) ?? index
+        guard place < waits.count else {
             throw rejection("step '\(members[index].name)' has won, but first now has only \(waits.count) waits")
         }
         let winner = try await resolved([members[index]], of: job)[0]
         try pass(members.map(\.name))
-        return (index, winner)
+        return (place, winner)
     }
 
     private static let changedRace = "the waits of a race have changed while a job was waiting in it"

@@ -67,6 +67,7 @@ extension StepList {
     func keptWinner(ofRace name: String, among waits: [NewStep]) -> (index: Int, step: JobStep)? {
         let recorded = members(of: name)
         guard let old = recorded.firstIndex(where: \.isSettled), hasGoneOn(after: recorded[old]) else { return nil }
+        if let place = recorded[old].newPlace(among: waits) { return (place, recorded[old]) }
         let fitting: [Int] = waits.indices.filter { recorded[old].isLike(waits[$0]) }
         return (fitting.contains(old) ? old : fitting.first).map { ($0, recorded[old]) }
     }
@@ -102,7 +103,7 @@ extension StepList {
     private func hasGoneOn(after step: JobStep) -> Bool {
         guard let end = step.endedOn, let own = offset(of: step.name) else { return false }
         return dropFirst(own + 1).contains { (later: JobStep) -> Bool in
-            !later.isInternal && later.startedOn >= end && (step.race == 0 || later.race != step.race)
+            later.showsProgress && later.startedOn >= end && (step.race == 0 || later.race != step.race)
         }
     }
 
