@@ -104,6 +104,25 @@ import Testing
         #expect(try open(disk).1.damage == nil)
     }
 
+    @Test func `a hole behind the snapshots is released although its segment is not full`() throws {
+        let (disk, options) = (SimulatedDisk(), EventLogOptions(segmentBytes: 64 << 10))
+        let entries = chain(7, bytes: 300)
+        let first = try open(disk, options: options).0
+        for range in [0..<3, 3..<6] { try first.append([write(Array(entries[range]))]) }
+        disk.flipBit(
+            0, ofByte: 4096 + UInt64(56 * 3 + entries[0].block.count + entries[1].block.count + 30), in: "segment-00000001")
+        let log = try open(disk, options: options).0
+        try SparePreparer.prepare(on: disk, segmentBytes: options.segmentBytes)
+        try log.adoptSpares()
+        try log.release(through: 4)
+        #expect(log.missing?.indexes == [3])
+        try log.append([write([entries[6]])])
+        try log.release(through: 6)
+        #expect(log.missing == nil && log.base == entries[5].summary)
+        let recovery = try open(disk, options: options).1
+        #expect(recovery.damage == nil && recovery.entries == [entries[6].summary])
+    }
+
     @Test func `a peer is given a block by its name and never a corrupt one`() throws {
         let disk = SimulatedDisk()
         let log = try open(disk).0

@@ -25,11 +25,7 @@ extension EventLog {
             try poisoning { () throws(DiskError) in try spares.remove(on: disk) }
             erasure = .awaitingSpare
         case .awaitingSpare where !spares.isEmpty:
-            try poisoning { () throws(DiskError) in
-                try roll(after: segments.last.number)
-                try flush()
-                try storeSuperblock()
-            }
+            try poisoning { () throws(DiskError) in try endSegment() }
             erasure = .releasing(through: state.last.index, before: segments.last.number)
         case .releasing(let index, let segment) where segments.firstNumber >= segment:
             erasure = nil

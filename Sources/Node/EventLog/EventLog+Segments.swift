@@ -39,6 +39,22 @@ extension EventLog {
             try poisoning { () throws(DiskError) in try releaseFirstSegment(newBase) }
         }
         try poisoning { () throws(DiskError) in try patches.release(through: state.base.index, on: disk) }
+        try endSegmentWithHoles(through: index)
+    }
+
+    /// Holes go only with their segment, which an idle cluster never fills. So it ends early, and the next release takes it.
+    private func endSegmentWithHoles(through index: LogIndex) throws(EventLogError) {
+        guard segments.files.count == 1, let missing, let first = missing.indexes.first, first <= index else { return }
+        // A segment that ends with a hole is not released. On a full disk, the spares are the reserve.
+        guard !missing.isMissing(lastIndex), !spares.isEmpty, headroom == .ample else { return }
+        try poisoning { () throws(DiskError) in try endSegment() }
+    }
+
+    /// Continues in a new segment, although the last one is not full.
+    func endSegment() throws(DiskError) {
+        try roll(after: segments.last.number)
+        try flush()
+        try storeSuperblock()
     }
 
     /// The superblock records the release first: a segment that disappears without that counts as lost. The folder is synced

@@ -184,6 +184,7 @@ final class DiskWorker: @unchecked Sendable {
         case .release(let index):
             try log.release(through: index)
             listener.report(.released(log.base.index))
+            reportMissing()
         case .erase: if !log.isErasing { try erase() }
         case .spareEnded(let failure):
             spares.ended()
