@@ -75,8 +75,8 @@ def _step(number, name, kind, state, options):
         step["until"] = _time(began + int(options["ms"]) / 1000)
     if kind == "signal":
         step["signal"] = options.get("signal", name.partition("#")[0])
-    if "attempt_of" in options:
-        step["attempt_of"] = options["attempt_of"]
+    if "of" in options:
+        step["attempt_of"] = options["of"]
     if "race" in options:
         step["race"] = int(options["race"])
     if "job" in options:

@@ -54,7 +54,6 @@ class Player:
             self.end_step(name)
             yield f"wait {pause}"
         elif step is None:
-            self.replay.has_run_step = True
             self.replay.versions.warn_of_older_code()
             self.replay.admit_result(name, self.history.has_own_place(name), False)
             yield f"run {name}"

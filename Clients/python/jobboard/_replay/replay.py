@@ -38,8 +38,8 @@ class Replay:
     their recorded steps. The caller tells `history` what the cluster has recorded and settled, and logs the `notices`.
     """
 
-    #: The function of a step has begun in this run.
-    has_run_step = False
+    #: A check has stopped a branch at a new step, so it can't tell which waits that one would ask for.
+    is_cut_short = False
 
     def __init__(self, job: Job, checkpoint: Mapping[str, Any], *, is_strict: bool = False) -> None:
         self.history = History(job, checkpoint)
@@ -207,8 +207,8 @@ class Replay:
         return bool(self.awaited)
 
     def unasked_wait(self) -> Step | None:
-        """In a strict run that has only replayed: a wait for a signal that the job is in, and that no branch has come to."""
-        return None if self._mismatches is None or self.has_run_step else self._mismatches.unasked_wait()
+        """In a strict run: a wait for a signal that the job is in, and that no branch has come to."""
+        return None if self._mismatches is None or self.is_cut_short else self._mismatches.unasked_wait()
 
     def growth(self, wait: Wait) -> str | None:
         """In a strict run: why a call of several children seems to have grown. Its new ones must not be sent meanwhile."""

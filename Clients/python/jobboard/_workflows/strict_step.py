@@ -89,7 +89,7 @@ class StrictStep(StepCall):
         if self.is_replayed:
             return self
         if self._state.is_check:
-            self.pause, self._journal.replay.has_run_step = _NEVER, True
+            self.pause, self._journal.replay.is_cut_short = _NEVER, True
         else:
             self.pause = self._journal.replay.attempts.pending(self.name)
         return self
@@ -127,7 +127,6 @@ class StrictStep(StepCall):
             with self._finals.marking():
                 checked_name(self.name)
         super().prepare()
-        journal.replay.has_run_step = True
         if journal.history.raised and not (self.is_nested or journal.replay.attempts.count(self.name)):
             self._or_fail(journal.record_handled)
             self._state.check_stop()
