@@ -113,7 +113,7 @@ class Player:
             wait = request(Asking(self.current, has_company, may_defer=False), *arguments)
         if wait.new:
             self.replay.versions.warn_of_older_code()
-            if wait.admit():
+            if self.replay.admit(wait):
                 yield from self.send([wait])
         if wait.pending:
             self.replay.block(wait)

@@ -185,6 +185,11 @@ class Replay:
         is_needed = asking.has_company or asking.branch.is_after_failure
         return asking.branch.digest if is_needed and self.history.is_format_5 else None
 
+    def admit(self, wait: Wait) -> bool:
+        """Keeps room for the new steps. Returns whether to record them at once, since a signal has come with the claim."""
+        wait.reserve()
+        return self.history.has_signal_for(wait.new) and self.unasked_wait() is None
+
     def block(self, wait: Wait) -> None:
         """A branch goes no further until this wait is over."""
         self.blocking[wait] = None

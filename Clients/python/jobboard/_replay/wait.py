@@ -50,15 +50,14 @@ class Wait:
         """Whether children's results have to be read before `results`."""
         return self.kind in ("child", "race") and any(self._history.steps[name].referenced for name in self.deciding)
 
-    def admit(self) -> bool:
-        """Keeps room for the new steps. Returns whether to record them at once, since a signal has come with the claim."""
+    def reserve(self) -> None:
+        """Keeps room for the new steps."""
         try:
             for each in self.new:
                 self._history.room.reserve(each.name, each.subject)
         except JobboardError:
             self.give_up()
             raise
-        return self._history.has_signal_for(self.new)
 
     def give_up(self) -> None:
         """The branch has left the wait, as after a cancel."""

@@ -95,7 +95,7 @@ class Journal:
         if not self.can_record(fresh=True):
             raise formats.unsupported(f"{KINDS[wait.kind]} needs", 4)
         self._end_replay()
-        if self.apply(wait.admit):
+        if self.apply(self.replay.admit, wait):
             self.record_waits(wait.new, is_race=wait.kind == "race", needs_room=True)
 
     def may_block(self, wait: Wait) -> bool:
