@@ -10,7 +10,7 @@ import functools
 import itertools
 import re
 from collections import defaultdict, deque
-from collections.abc import Hashable, Iterator, Mapping
+from collections.abc import Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import timedelta
 from typing import NamedTuple, cast
@@ -67,6 +67,13 @@ def members(steps: Mapping[str, Step], name: str) -> Iterator[Step]:
         if (step := steps.get(f"{name}[{index}]")) is None:
             return
         yield step
+
+
+def moved_children(race: Sequence[Step], keys: Sequence[Hashable]) -> dict[str, int]:
+    """The new index of each recorded child that the code has in another place. `keys`: the code's `member_key`s."""
+    places = {key: index for index, key in reversed(list(enumerate(keys)))}
+    children = ((index, step.name, member_key(step)) for index, step in enumerate(race) if step.kind == "child")
+    return {name: places[key] for index, name, key in children if key in places and key not in keys[index : index + 1]}
 
 
 def _is_of(job: NewJob, step: Step) -> bool:

@@ -16,7 +16,7 @@ from jobboard._members import Call, Member, Sleep, WaitFor
 from jobboard._replay.attempts import Attempts
 from jobboard._replay.branch import Asking, Branch
 from jobboard._replay.history import History, NewWait
-from jobboard._replay.matching import AFTER_RENAMING, NEW_THREAD, Matching, Want, members
+from jobboard._replay.matching import AFTER_RENAMING, NEW_THREAD, Matching, Want, members, moved_children
 from jobboard._replay.mismatches import Mismatches, check_kind, shape_of, winner_of
 from jobboard._replay.notice import Notice
 from jobboard._replay.versions import Versions
@@ -160,14 +160,15 @@ class Replay:
         winner = winner_of(recorded) if shape_of(recorded) != asked else None
         is_skipped = winner is not None and self._matching.has_skipped(winner, asking.branch)
         self._take(names, asking)
+        moved = moved_children(recorded, keys)
         for step, wait in zip(recorded, waits, strict=False):
-            if isinstance(wait, Call):
+            if isinstance(wait, Call) and step.name not in moved:
                 self._matching.check_child(name, wait.job, step)
         new = [
             NewWait(names[index], kind, index, keys[index][1] if kind == "child" else digest, signal)
             for index, (kind, signal) in enumerate(() if recorded else asked)
         ]
-        race = Race(history, names, new, asked)
+        race = Race(history, names, new, asked, moved)
         race.is_skipped = is_skipped
         race.is_outdated = bool(recorded and race.pending) and shape_of(recorded) != asked
         return race

@@ -91,9 +91,11 @@ class Race(Wait):
     #: The recorded race is one that the run has gone past, and not an older form of this one.
     is_skipped = False
 
-    def __init__(self, history: History, names: list[str], new: list[NewWait], asked: Shape) -> None:
+    def __init__(self, history: History, names: list[str], new: list[NewWait], asked: Shape, moved: dict[str, int]) -> None:
+        """`moved`: the indexes of the children that have changed places, by their steps' names."""
         super().__init__(history, "race", names, new)
         self._asked = asked
+        self._moved = moved
 
     @property
     def deciding(self) -> list[str]:
@@ -107,7 +109,7 @@ class Race(Wait):
     def results(self) -> list[Any]:
         """The winner's index and value."""
         step = self._history.steps[self.deciding[0]]
-        index = self.names.index(step.name)
+        index = self._moved.get(step.name, self.names.index(step.name))
         if self._asked[index : index + 1] != [member := (step.kind, step.signal)]:
             if self.is_skipped or member not in self._asked or not self._history.is_passed(step):
                 raise has_changed(step.name, f"{described(*member)} that has won its race", "something else")
