@@ -89,7 +89,7 @@ class Mismatches:
         # A quota, a request's size or a restore from one child may leave the job with only some of a call's children.
         if len(recorded) > count or not {step.digest for step in recorded} <= {None, *map(digests.of_child, jobs)}:
             raise error
-        if all(map(history.is_passed, recorded)):
+        if all(step.ended_on for step in recorded):
             last = max(reversed(recorded), key=lambda step: step.ended_on or step.started_on)
             self._short[name] = last, getattr(error, _REASON)
         return None
@@ -102,12 +102,18 @@ class Mismatches:
         is_listed_later, may_be_inside = True, False
         for step in reversed(self._history.job.steps):
             is_listed_later &= step is not last
-            if step.state == "reopened" or INTERNAL.match(step.name):
+            if step.attempt_of:
                 may_be_inside |= step.attempt_of in self._asked
+                is_unasked = step.attempt_of not in self._asked and step.state != "withdrawn"
+            elif step.state == "reopened" or INTERNAL.match(step.name):
+                continue
             elif step.name in self._asked:
                 may_be_inside |= step.kind == "value"
-            # No run asks again for a step inside one that has its result, nor while that one waits for its next attempt.
-            elif not (may_be_inside and step.kind == "value") and (step.started_on, is_listed_later) > (last.ended_on, False):
+                continue
+            else:
+                # No run asks again for a step inside one that has its result, nor while that one waits for its next attempt.
+                is_unasked = not (may_be_inside and step.kind == "value")
+            if is_unasked and (step.started_on, is_listed_later) > (last.ended_on, False):
                 return reason
         return None
 
