@@ -17,12 +17,13 @@ def test_a_task_that_compares_its_failures_with_the_limit_finds_its_last_run(
         job = current().job
         if job.failures >= 19:
             await calls.step("pack", int)
-        is_last.append((job.failures + 1 >= job.max_failures, job.failures - job.overcome_failures + 1 >= job.max_failures))
+        count, limit = job.failures + 1, job.max_failures
+        is_last.append({count >= limit, count == limit, count - job.overcome_failures >= limit})
         raise ConnectionError
 
     handle = shipping.post()
     job_board.run_until_idle(app)
-    assert is_last == [(False, False)] * (runs - 1) + [(True, True)]
+    assert is_last == [{False}] * (runs - 1) + [{True}]
     assert (direct.get(handle).state, direct.get(handle).max_failures) == ("TRASHED", 20)
     assert caplog.text.count("this began as its last attempt") == (runs == 39)
 

@@ -181,8 +181,9 @@ class RunState:
     def _show_limit(self) -> None:
         """A task may refund if `failures + 1 >= max_failures`. Where that would mislead, the limit includes all failures."""
         limit = self.max_failures
-        if self._claimed_job is not None and limit and self.failures + 1 < limit <= self.job.failures + 1:
-            vars(self.job).update(max_failures=limit + self.job.failures - self.failures)
+        if self._claimed_job is not None and limit and limit <= self.job.failures + 1:
+            # A task may also subtract `overcome_failures`, which must not count twice.
+            vars(self.job).update(max_failures=limit + self.job.failures - self.failures, overcome_failures=0)
 
     def note_step(self, is_progress: bool) -> None:
         self.has_recorded = True

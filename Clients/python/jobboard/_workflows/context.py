@@ -46,7 +46,8 @@ class Context:
     `follow_ups`: the jobs that `post` has collected.
 
     A failure trashes the job if `job.failures + 1 >= job.max_failures`. The default limit counts from the last new step. Where
-    that would make this test true too early, `max_failures` includes the earlier failures, also after a step of this run.
+    that would make this test true too early, `max_failures` includes the earlier failures, and `overcome_failures` is 0. That
+    holds up to the last run, and also after a step of this run.
 
     Some errors would recur in every run, such as an invalid follow-up or a step's name used twice. They trash the job unless the
     task catches them. If it does, the worker warns of them when the run ends.
