@@ -307,3 +307,14 @@ def test_a_pools_thread_that_has_inherited_an_earlier_steps_context_can_post(str
     handle = order.post()
     job_board.run_until_idle(strict_app)
     assert handle.result(0) == "mail"
+
+
+def test_the_attributes_of_a_subclass_leave_an_app_without_strict(job_board):
+    class Shop(jobboard.App):
+        def __init__(self):
+            super().__init__()
+            self._strict = self._has_strict_task = True
+
+    handle = (app := Shop()).task(name="order")(lambda: current().job.steps_version).post()
+    job_board.run_until_idle(app)
+    assert handle.result(0) == 2

@@ -59,7 +59,8 @@ class App:
     _stand_in: ClassVar[Callable[[str | None], str] | None] = None
     #: Added to the log line for a job whose name is unknown.
     _unknown_advice = ""
-    _strict = _has_strict_task = False
+    #: Prefixed, since subclasses have attributes of their own.
+    _jobboard_strict = _jobboard_has_strict_task = False
 
     def __init__(
         self,
@@ -81,8 +82,9 @@ class App:
         #: What this process has set without naming the schedule, by board and task.
         self._unnamed_schedules: dict[tuple[str, str], object] = {}
         self._urls, self._board, self._timeout = urls, None if board is None else board_name(board), timeout
-        self._credentials, self._convert, self._strict = Credentials(tls_ca, token, token_file), convert, strict
-        self._has_strict_task = strict and type(self).handler is not App.handler
+        self._credentials, self._convert = Credentials(tls_ca, token, token_file), convert
+        self._jobboard_strict = strict
+        self._jobboard_has_strict_task = strict and type(self).handler is not App.handler
         self._client: Client | None = None
         self._async_client: AsyncClient | None = None
 
@@ -147,14 +149,14 @@ class App:
         if unknown := job_options.keys() - TaskOptions.__annotations__.keys():
             known = ", ".join([*RunOptions.__annotations__, *JobOptions.__annotations__])
             raise TypeError(f"unknown job option {unknown.pop()!r}; the options of a task are {known}")
-        rules = Rules.take(job_options, self._convert, self._strict)
+        rules = Rules.take(job_options, self._convert, self._jobboard_strict)
 
         def register(function: Callable[_P, _R]) -> Task[_P, _R]:
             task = Task(self, function, name, rules).using(board=board, **cast(JobOptions, job_options))
             if (earlier := self.tasks.get(task.name)) is not None:
                 redefine(earlier, task)
             self.tasks[task.name], self._task_boards[task.board] = task, None
-            self._has_strict_task |= rules.strict
+            self._jobboard_has_strict_task |= rules.strict
             return task
 
         return register if function is None else register(function)
@@ -207,7 +209,7 @@ class App:
         return bind_details(job, task.function, task._converter, task._signature)
 
     def _rules_for(self, job: Job) -> Rules:
-        return task._rules if (task := self.tasks.get(job.name)) is not None else STRICT if self._strict else DEFAULT
+        return task._rules if (task := self.tasks.get(job.name)) is not None else STRICT if self._jobboard_strict else DEFAULT
 
     def _middleware_for(self, job: Job) -> list[Middleware]:
         return self._middleware

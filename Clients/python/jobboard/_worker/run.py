@@ -71,7 +71,7 @@ class Run:
 
     def _find_handler(self) -> None:
         app, job = self._app, self.job
-        if not (job.strict == "required" or (app._has_strict_task and app._rules_for(job).strict)):
+        if not (job.strict == "required" or (app._jobboard_has_strict_task and app._rules_for(job).strict)):
             self._handler = app.handler(job)
             self.rules = self.state.rules = app._rules_for(job)
         elif (job.steps_version or 0) < 3:

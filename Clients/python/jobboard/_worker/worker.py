@@ -158,7 +158,7 @@ class WorkerLoop:
         self._is_registered = False
 
     def _promise(self) -> None:
-        self._claiming.promise(3 if self._worker._app._has_strict_task else 2)
+        self._claiming.promise(3 if self._worker._app._jobboard_has_strict_task else 2)
 
     def run(self) -> None:
         core, supervision = self._core, self._supervision
