@@ -109,6 +109,11 @@ def test_classes_are_still_found_where_the_pickles_of_releases_name_them():
             assert pickle.loads(f"cjobboard.{module}\n{name}\n.".encode()).__name__ == name
 
 
+def test_annotations_and_defaults_can_be_read_as_in_releases():
+    assert [typing.get_type_hints(each)["name"] for each in (jobboard.Context.step, jobboard.Context.astep)] == [str, str]
+    assert isinstance(jobboard.Backoff.longest, int) and repr(jobboard.Backoff.longest) == "300"
+
+
 def test_pickles_name_the_modules_that_releases_have():
     for model in jobboard.models.Model.__subclasses__():
         assert pickle.dumps(model, 0).startswith(b"cjobboard.models\n")

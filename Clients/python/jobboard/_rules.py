@@ -29,7 +29,7 @@ _QUIET = 10
 _quiet_until: dict[tuple[str, str, str], float] = {}
 
 
-class _Usual(float):
+class _Usual(int):
     """Tells the default from the same number that the user has given."""
 
 

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import sys
+from collections import defaultdict
 from collections.abc import Awaitable, Callable, Iterable
 from typing import TYPE_CHECKING, Any, NoReturn, ParamSpec, TypeVar, overload
 
@@ -28,6 +30,11 @@ from jobboard.models import Job
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
+elif sys.version_info >= (3, 11):
+    from typing import Unpack
+else:
+    # `get_type_hints` evaluates the annotations of `step`.
+    Unpack = defaultdict(lambda: Any)
 
 _P = ParamSpec("_P")
 _T = TypeVar("_T")
