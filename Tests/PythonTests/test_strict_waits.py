@@ -10,7 +10,7 @@ from workflow_support import STYLES, task
 
 
 @STYLES
-@pytest.mark.parametrize(("has_new_step", "deposits"), [(False, [10, 20])])
+@pytest.mark.parametrize(("has_new_step", "deposits"), [(True, [10]), (False, [10, 20]), (True, [10, 20])])
 def test_a_replaced_wait_holds_its_job_at_every_offer(job_board, direct, style, has_new_step, deposits):
     direct.configure(first_backoff="1h", longest_backoff="1h")
     old, new = jobboard.App(strict=True), jobboard.App(strict=True)

@@ -127,9 +127,21 @@ class Mismatches:
 
     @functools.cached_property
     def _open_waits(self) -> list[Step]:
-        """The recorded waits for signals that the job has not passed."""
-        steps = (step for step in self._history.job.steps if step.kind == "signal")
-        return [step for step in steps if step.state in ("pending", "done", "timed_out") and not self._history.is_passed(step)]
+        """The recorded waits for signals that the job may not have passed.
+
+        Only a later such wait or race shows that it has. Changed code can record any other step without asking for them.
+        """
+        waits = [step for step in self._history.job.steps if (step.kind == "signal" or step.race) and step.state != "reopened"]
+        if not waits:
+            return []
+        last = max(reversed(waits), key=lambda step: step.started_on)
+        found, is_listed_before = [], True
+        for step in waits:
+            is_listed_before &= step is not last and not (step.race and step.race == last.race)
+            is_passed = step.ended_on is not None and (last.started_on, is_listed_before) > (step.ended_on, False)
+            if step.kind == "signal" and step.state != "withdrawn" and not is_passed:
+                found.append(step)
+        return found
 
     def unasked_wait(self) -> Step | None:
         return next((step for step in self._open_waits if step.name not in self._asked), None)
