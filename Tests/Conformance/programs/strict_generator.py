@@ -51,12 +51,14 @@ class _StrictGenerator(Generator):
         return {"body": [*self.block(0, least=0), child], "hook": True} | self.aftermath("restore later", None)
 
     def changed(self) -> Json:
-        change = self.random.choice([self.other_kind, self.other_signal, self.other_name, self.other_race, self.other_race])()
+        kinds = [self.other_kind, self.other_signal, self.other_name, self.other_race]
+        change = self.random.choice([*kinds, self.other_name, self.other_race, self.other_children])()
+        added = [step(added=True)] * ("renamed" in change and "added" in self.features and self.chance(0.5))
         if "was" in change and self.chance(0.2):
             change = parallel([change], self.block(0))
         # The sooner a job gets there, the more often it does so under the old code.
         before = self.block(1) if self.chance(0.4) else []
-        body = [*before, change, *self.block(0, least=0), *[wait("changed")] * self.chance(0.85), step()]
+        body = [*before, *added, change, *self.block(0, least=0), *[wait("changed")] * self.chance(0.85), step()]
         return {"body": [call(*body)] if self.chance(0.2) else body, "hook": True}
 
     # Changes of code
@@ -73,7 +75,7 @@ class _StrictGenerator(Generator):
         return wait("asked", was=wait(self.random.choice(["asked", "changed"])))
 
     def other_name(self) -> Json:
-        return wait("changed", renamed=True)
+        return wait("changed", renamed=True, copies=self.random.randint(1, 2))
 
     def other_race(self) -> Json:
         if "first" not in self.features:
@@ -82,6 +84,13 @@ class _StrictGenerator(Generator):
         waits = [winner, wait(None) if winner["do"] == "sleep" else sleep(DAY_MS), wait(None)]
         old, new = self.random.choice([([0, 1], [0, 1, 2]), ([0, 1], [2, 0, 1]), ([1, 0, 2], [1, 0]), ([0, 1], [1, 0])])
         return {"do": "first", "waits": waits, "sides": [self.side() for _ in waits], "old": old, "new": new}
+
+    def other_children(self) -> Json:
+        if "first" not in self.features:
+            return self.other_kind()
+        waits = [call(self.random.choice([step(), step(), wait("changed")])), call(sleep(DAY_MS)), call(sleep(DAY_MS))]
+        change = self.random.choice([{"new": [1, 0], "fits": True}, {"new": [2, 0, 1]}])
+        return {"do": "first", "waits": waits, "sides": [[step()] for _ in waits], "old": [0, 1], **change}
 
     # Parts
 

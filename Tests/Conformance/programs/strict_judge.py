@@ -115,12 +115,16 @@ class _StrictJudge(Judge):
                 yield _rule(3, "passed race", f"{at} did not keep its winner, although the job had passed it")
         elif was_trashed:
             yield _rule(3, "trashed", f"the job was trashed after {at} had changed")
+        elif "fits" in change.given:
+            if notes:
+                yield _rule(3, "held", f"{notes[0]['unfinished']} did not end, although {at} only has its children reordered")
         elif notes and not self.old_lines(change):
             yield _rule(3, "held", f"{notes[0]['unfinished']} did not end, although the old code had not reached {at}")
         elif self.must_be_held(change):
             if not (notes and change.job in notes[0]["held"]):
                 yield _rule(3, "not held", f"{change.job} was not held, although {at} doesn't fit its record")
             effects = [line["at"] for line in self.record.lines("effect") if self.generation(line) == _NEW]
+            effects = [each for each in effects if "added" not in self.places[each].given]
             if not change.within and (own := [each for each in effects if self.places[each].job == change.job]):
                 yield _rule(3, "effect", f"{own} had effects, although {at} doesn't fit the record")
 
