@@ -54,7 +54,6 @@ class Player:
             self.end_step(name)
             yield f"wait {pause}"
         elif step is None:
-            self.replay.has_run_step = True
             self.replay.versions.warn_of_older_code()
             self.replay.admit_result(name, self.history.has_own_place(name), False)
             yield f"run {name}"
@@ -114,7 +113,7 @@ class Player:
             wait = request(Asking(self.current, has_company, may_defer=False), *arguments)
         if wait.new:
             self.replay.versions.warn_of_older_code()
-            if wait.admit():
+            if self.replay.admit(wait):
                 yield from self.send([wait])
         if wait.pending:
             self.replay.block(wait)

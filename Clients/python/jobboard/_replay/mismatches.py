@@ -89,7 +89,7 @@ class Mismatches:
         # A quota, a request's size or a restore from one child may leave the job with only some of a call's children.
         if len(recorded) > count or not {step.digest for step in recorded} <= {None, *map(digests.of_child, jobs)}:
             raise error
-        if all(map(history.is_passed, recorded)):
+        if all(step.ended_on for step in recorded):
             last = max(reversed(recorded), key=lambda step: step.ended_on or step.started_on)
             self._short[name] = last, getattr(error, _REASON)
         return None
@@ -102,12 +102,18 @@ class Mismatches:
         is_listed_later, may_be_inside = True, False
         for step in reversed(self._history.job.steps):
             is_listed_later &= step is not last
-            if step.state == "reopened" or INTERNAL.match(step.name):
+            if step.attempt_of:
                 may_be_inside |= step.attempt_of in self._asked
+                is_unasked = step.attempt_of not in self._asked and step.state != "withdrawn"
+            elif step.state == "reopened" or INTERNAL.match(step.name):
+                continue
             elif step.name in self._asked:
                 may_be_inside |= step.kind == "value"
-            # No run asks again for a step inside one that has its result, nor while that one waits for its next attempt.
-            elif not (may_be_inside and step.kind == "value") and (step.started_on, is_listed_later) > (last.ended_on, False):
+                continue
+            else:
+                # No run asks again for a step inside one that has its result, nor while that one waits for its next attempt.
+                is_unasked = not (may_be_inside and step.kind == "value")
+            if is_unasked and (step.started_on, is_listed_later) > (last.ended_on, False):
                 return reason
         return None
 
@@ -121,9 +127,21 @@ class Mismatches:
 
     @functools.cached_property
     def _open_waits(self) -> list[Step]:
-        """The recorded waits for signals that the job has not passed."""
-        steps = (step for step in self._history.job.steps if step.kind == "signal")
-        return [step for step in steps if step.state in ("pending", "done", "timed_out") and not self._history.is_passed(step)]
+        """The recorded waits for signals that the job may not have passed.
+
+        Only a later such wait or race shows that it has. Changed code can record any other step without asking for them.
+        """
+        waits = [step for step in self._history.job.steps if (step.kind == "signal" or step.race) and step.state != "reopened"]
+        if not waits:
+            return []
+        last = max(reversed(waits), key=lambda step: step.started_on)
+        found, is_listed_before = [], True
+        for step in waits:
+            is_listed_before &= step is not last and not (step.race and step.race == last.race)
+            is_passed = step.ended_on is not None and (last.started_on, is_listed_before) > (step.ended_on, False)
+            if step.kind == "signal" and step.state != "withdrawn" and not is_passed:
+                found.append(step)
+        return found
 
     def unasked_wait(self) -> Step | None:
         return next((step for step in self._open_waits if step.name not in self._asked), None)

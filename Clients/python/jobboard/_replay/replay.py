@@ -16,7 +16,7 @@ from jobboard._members import Call, Member, Sleep, WaitFor
 from jobboard._replay.attempts import Attempts
 from jobboard._replay.branch import Asking, Branch
 from jobboard._replay.history import History, NewWait
-from jobboard._replay.matching import AFTER_RENAMING, NEW_THREAD, Matching, Want, members
+from jobboard._replay.matching import AFTER_RENAMING, NEW_THREAD, Matching, Want, members, moved_children
 from jobboard._replay.mismatches import Mismatches, check_kind, shape_of, winner_of
 from jobboard._replay.notice import Notice
 from jobboard._replay.versions import Versions
@@ -38,8 +38,8 @@ class Replay:
     their recorded steps. The caller tells `history` what the cluster has recorded and settled, and logs the `notices`.
     """
 
-    #: The function of a step has begun in this run.
-    has_run_step = False
+    #: A check has stopped a branch at a new step, so it can't tell which waits that one would ask for.
+    is_cut_short = False
 
     def __init__(self, job: Job, checkpoint: Mapping[str, Any], *, is_strict: bool = False) -> None:
         self.history = History(job, checkpoint)
@@ -160,14 +160,15 @@ class Replay:
         winner = winner_of(recorded) if shape_of(recorded) != asked else None
         is_skipped = winner is not None and self._matching.has_skipped(winner, asking.branch)
         self._take(names, asking)
+        moved = moved_children(recorded, keys)
         for step, wait in zip(recorded, waits, strict=False):
-            if isinstance(wait, Call):
+            if isinstance(wait, Call) and step.name not in moved:
                 self._matching.check_child(name, wait.job, step)
         new = [
             NewWait(names[index], kind, index, keys[index][1] if kind == "child" else digest, signal)
             for index, (kind, signal) in enumerate(() if recorded else asked)
         ]
-        race = Race(history, names, new, asked)
+        race = Race(history, names, new, asked, moved)
         race.is_skipped = is_skipped
         race.is_outdated = bool(recorded and race.pending) and shape_of(recorded) != asked
         return race
@@ -184,6 +185,11 @@ class Replay:
         """After a failure, the digest tells a version that the wait may be a pause between two tries."""
         is_needed = asking.has_company or asking.branch.is_after_failure
         return asking.branch.digest if is_needed and self.history.is_format_5 else None
+
+    def admit(self, wait: Wait) -> bool:
+        """Keeps room for the new steps. Returns whether to record them at once, since a signal has come with the claim."""
+        wait.reserve()
+        return self.history.has_signal_for(wait.new) and self.unasked_wait() is None
 
     def block(self, wait: Wait) -> None:
         """A branch goes no further until this wait is over."""
@@ -207,8 +213,8 @@ class Replay:
         return bool(self.awaited)
 
     def unasked_wait(self) -> Step | None:
-        """In a strict run that has only replayed: a wait for a signal that the job is in, and that no branch has come to."""
-        return None if self._mismatches is None or self.has_run_step else self._mismatches.unasked_wait()
+        """In a strict run: a wait for a signal that the job is in, and that no branch has come to."""
+        return None if self._mismatches is None or self.is_cut_short else self._mismatches.unasked_wait()
 
     def growth(self, wait: Wait) -> str | None:
         """In a strict run: why a call of several children seems to have grown. Its new ones must not be sent meanwhile."""

@@ -50,15 +50,14 @@ class Wait:
         """Whether children's results have to be read before `results`."""
         return self.kind in ("child", "race") and any(self._history.steps[name].referenced for name in self.deciding)
 
-    def admit(self) -> bool:
-        """Keeps room for the new steps. Returns whether to record them at once, since a signal has come with the claim."""
+    def reserve(self) -> None:
+        """Keeps room for the new steps."""
         try:
             for each in self.new:
                 self._history.room.reserve(each.name, each.subject)
         except JobboardError:
             self.give_up()
             raise
-        return self._history.has_signal_for(self.new)
 
     def give_up(self) -> None:
         """The branch has left the wait, as after a cancel."""
@@ -92,9 +91,11 @@ class Race(Wait):
     #: The recorded race is one that the run has gone past, and not an older form of this one.
     is_skipped = False
 
-    def __init__(self, history: History, names: list[str], new: list[NewWait], asked: Shape) -> None:
+    def __init__(self, history: History, names: list[str], new: list[NewWait], asked: Shape, moved: dict[str, int]) -> None:
+        """`moved`: the indexes of the children that have changed places, by their steps' names."""
         super().__init__(history, "race", names, new)
         self._asked = asked
+        self._moved = moved
 
     @property
     def deciding(self) -> list[str]:
@@ -108,7 +109,7 @@ class Race(Wait):
     def results(self) -> list[Any]:
         """The winner's index and value."""
         step = self._history.steps[self.deciding[0]]
-        index = self.names.index(step.name)
+        index = self._moved.get(step.name, self.names.index(step.name))
         if self._asked[index : index + 1] != [member := (step.kind, step.signal)]:
             if self.is_skipped or member not in self._asked or not self._history.is_passed(step):
                 raise has_changed(step.name, f"{described(*member)} that has won its race", "something else")

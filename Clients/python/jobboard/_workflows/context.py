@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import sys
+from collections import defaultdict
 from collections.abc import Awaitable, Callable, Iterable
 from typing import TYPE_CHECKING, Any, NoReturn, ParamSpec, TypeVar, overload
 
@@ -28,6 +30,11 @@ from jobboard.models import Job
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
+elif sys.version_info >= (3, 11):
+    from typing import Unpack
+else:
+    # `get_type_hints` evaluates the annotations of `step`.
+    Unpack = defaultdict(lambda: Any)
 
 _P = ParamSpec("_P")
 _T = TypeVar("_T")
@@ -46,7 +53,8 @@ class Context:
     `follow_ups`: the jobs that `post` has collected.
 
     A failure trashes the job if `job.failures + 1 >= job.max_failures`. The default limit counts from the last new step. Where
-    that would make this test true too early, `max_failures` includes the earlier failures, also after a step of this run.
+    that would make this test true too early, `max_failures` includes the earlier failures, and `overcome_failures` is 0. That
+    holds up to the last run, and also after a step of this run.
 
     Some errors would recur in every run, such as an invalid follow-up or a step's name used twice. They trash the job unless the
     task catches them. If it does, the worker warns of them when the run ends.
