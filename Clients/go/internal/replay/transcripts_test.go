@@ -40,7 +40,7 @@ type virtualRun struct {
 	// blocked has the waits that keep their branches, each with its event, and awaited the waits that were suspended.
 	blocked []blockedWait
 	awaited []*replay.Wait
-	// recorded has the steps that this run has sent, and order is that of the last settled step.
+	// recorded has the steps that the cluster has, and order is that of the last settled step.
 	recorded map[string]replay.Step
 	order    int
 	noted    []string
@@ -55,6 +55,9 @@ func newVirtualRun(claim replay.Claim, events []event) *virtualRun {
 	r := &virtualRun{core: replay.New(claim, time.Minute), now: time.Unix(1000, 0), order: len(claim.Steps)}
 	r.keeps = map[string]bool{}
 	r.recorded = map[string]replay.Step{}
+	for _, step := range claim.Steps {
+		r.recorded[step.Name] = step
+	}
 	r.current = &r.handler
 	r.core.LastSeen = r.now
 	for _, e := range events {
@@ -151,7 +154,8 @@ func (r *virtualRun) tell(e event) (*replay.Wait, error) {
 	case "settled":
 		r.order++
 		r.core.Learn([]replay.Step{{
-			Name: name, Kind: r.recorded[name].Kind, State: e.words[1], Value: e.value(), Order: r.order,
+			Name: name, Kind: r.recorded[name].Kind, Digest: r.recorded[name].Digest,
+			State: e.words[1], Value: e.value(), Order: r.order,
 		}}, 0, r.now)
 	case "limit":
 		r.core.EndsAt = r.now.Add(duration(name, "s"))

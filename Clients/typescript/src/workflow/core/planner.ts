@@ -7,7 +7,7 @@ import { checkedName, shown } from "../../values/text.js";
 import { positions } from "./children.js";
 import { hasFormatFive, type ReplayedJob } from "./claimed-job.js";
 import type { Journal } from "./journal.js";
-import type { Child, End, Member } from "./members.js";
+import { type Child, type End, type Member, positionOfChild } from "./members.js";
 import { haveSameMembers, Mismatch, otherKind, otherMembers } from "./mismatches.js";
 import { type Choice, Repeats } from "./repeats.js";
 import { type NewStep, newStep, type RecordedStep } from "./steps.js";
@@ -21,6 +21,8 @@ export interface Plan {
   missing: NewStep[];
   /** For a race that the job has passed with other members: the position that its winner has now. */
   winner?: number | undefined;
+  /** For a race: the members that it has in this code. */
+  members?: readonly Member[];
   /** For a strict `callAll` with more children than are recorded: how they differ, should that turn out to be a mismatch. */
   growth?: string | undefined;
 }
@@ -117,12 +119,12 @@ export class Planner {
     // The recorded members decide, even if the code has gained or lost some since.
     const known = recorded.map((step, index): Member => {
       const member = winner === undefined || all[index]?.kind === step.kind ? all[index] : undefined;
-      if (member?.digest && step.digest && step.digest !== member.digest()) this.#warnOfStranger(step.name);
+      if (member?.digest && step.digest && positionOfChild(step, index, all) === undefined) this.#warnOfStranger(step.name);
       return member ?? { kind: step.kind, isLike: () => true };
     });
     const chosen = known.length > 0 ? known : all;
     const names = Array.from(chosen.keys(), (index) => `${name}[${index}]`);
-    return { ...this.#plan("race", names, chosen, facts), winner };
+    return { ...this.#plan("race", names, chosen, facts), winner, members: all };
   }
 
   /** For a race, and in a strict run also for a `callAll`. */

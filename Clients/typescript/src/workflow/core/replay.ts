@@ -10,6 +10,7 @@ import { checkedName, shown } from "../../values/text.js";
 import { Attempts } from "./attempts.js";
 import { demandFormatFive, hasFormatFive, type ReplayedJob } from "./claimed-job.js";
 import { Journal } from "./journal.js";
+import { positionOfChild } from "./members.js";
 import { type Plan, Planner, type Warning } from "./planner.js";
 import { Postponement } from "./postponement.js";
 import { childFailed, remedy, resultOf, stepsBehind, timedOut } from "./step-errors.js";
@@ -208,8 +209,11 @@ export class Replay {
   }
 
   /** The position of the winner among the `count` members that a race has in this code. */
-  winnerOf(given: string, { names, winner }: Plan, count: number): number {
-    const index = winner ?? names.findIndex((name) => this.journal.recorded(name).state !== "withdrawn");
+  winnerOf(given: string, { names, winner, members = [] }: Plan, count: number): number {
+    const steps = names.map((name) => this.journal.recorded(name));
+    const place = steps.findIndex(({ state }) => state !== "withdrawn");
+    const step = steps[place];
+    const index = (step && positionOfChild(step, place, members)) ?? winner ?? place;
     if (index < 0 || index >= count) throw final(invalid(`the race ${shown(given)} was won by a wait that it no longer has`));
     return index;
   }
