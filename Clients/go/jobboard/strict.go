@@ -87,7 +87,7 @@ func (f *workflow) haltedEnding() *worker.Ending {
 		// A step was asked for after the suspension. If that came from another goroutine, it needs its turn.
 		c.loop.worker.isFirstTime(c.job.Name, lateRequest)
 		_ = f.abandon()
-	case !f.hasLateRequest:
+	default:
 		_ = f.refused(f.core.CheckAbandoned(f.root.awaited))
 	}
 	return f.halted

@@ -269,6 +269,10 @@ for (const [title, lines] of new Map([...shared, ...differences, ...own])) {
   test(title, () => {
     const start = lines.findIndex(({ event }) => !/^(strict$|(format|has|inbox) )/.test(event));
     const player = new Player(replayOf(lines.slice(0, start)));
-    for (const { event, expected } of lines.slice(start)) assert.deepEqual([event, ...player.play(event)], [event, ...expected]);
+    for (const { event, expected } of lines.slice(start)) {
+      // The reasons differ between the libraries, so the shared cases have none.
+      const answers = player.play(event).map((answer) => (shared.has(title) ? answer.replace(/^hold .*/, "hold") : answer));
+      assert.deepEqual([event, ...answers], [event, ...expected]);
+    }
   });
 }

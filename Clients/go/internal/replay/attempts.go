@@ -62,7 +62,7 @@ func (c *Core) Backoff(b *Branch, name string) *Wait {
 
 // SkipStep follows AskStep if the step's function may not run. It returns a wait that stands for the step, and never ends.
 func (c *Core) SkipStep(b *Branch, name string) *Wait {
-	c.hasRunStep = true
+	c.hasSkippedStep = true
 	c.journal.release(name)
 	return &Wait{Names: []string{name}, branch: b, kind: "value"}
 }

@@ -28,8 +28,10 @@ type Core struct {
 	journal *journal
 
 	hasNewWork bool
-	// hasRunStep is set once this run has come to a step whose function has to run.
-	hasRunStep bool
+	// hasSkippedStep is set once a branch has stopped at a step that may not run. Its recorded waits may come after that.
+	hasSkippedStep bool
+	// isInboxStale is set once a wait was left to take its signal on the cluster.
+	isInboxStale bool
 	// raised has the steps for Handled.
 	raised map[string]bool
 	// Pitfall is the last that a run without strict has met. The caller clears it.

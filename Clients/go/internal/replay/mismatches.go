@@ -168,17 +168,28 @@ func (c *Core) follows(step, settled Step) bool {
 // CheckAbandoned takes waits that are about to be recorded. If the code has renamed or removed a wait that the job is in,
 // that one would take the next signal, or has done so.
 func (c *Core) CheckAbandoned(waits []*Wait) error {
-	j := c.journal
 	index := slices.IndexFunc(waits, func(w *Wait) bool {
-		return (w.kind == "signal" || w.kind == RaceKind) && len(j.missing([]*Wait{w})) > 0
+		return (w.kind == "signal" || w.kind == RaceKind) && len(c.journal.missing([]*Wait{w})) > 0
 	})
-	if !c.claim.IsStrict || c.hasRunStep || index < 0 {
+	if c.hasSkippedStep || index < 0 {
 		return nil
 	}
-	for _, step := range c.claim.Steps {
-		if step.Kind == "signal" && !j.used[step.Name] && (step.State == "pending" || (step.isSettled() && !c.hasPassed(step))) {
-			const text = "the job is in the wait %q for the signal %q, but the code now waits in %q instead"
-			return refuse(Changed, text, step.Name, step.Signal, waits[index].Names[0])
+	if step := c.unaskedWait(); step != nil {
+		const text = "the job is in the wait %q for the signal %q, but the code now waits in %q instead"
+		return refuse(Changed, text, step.Name, step.Signal, waits[index].Names[0])
+	}
+	return nil
+}
+
+// unaskedWait returns a wait for a signal that a strict job hasn't passed, and that no branch has asked for; or nil.
+func (c *Core) unaskedWait() *Step {
+	if !c.claim.IsStrict {
+		return nil
+	}
+	for i, step := range c.claim.Steps {
+		isUnasked := step.Kind == "signal" && !c.journal.used[step.Name]
+		if isUnasked && (step.State == "pending" || (step.isSettled() && !c.hasPassed(step))) {
+			return &c.claim.Steps[i]
 		}
 	}
 	return nil

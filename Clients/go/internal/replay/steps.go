@@ -123,7 +123,6 @@ func (c *Core) RunStep(b *Branch, name, goroutine string, now time.Time) Branch 
 	b.passStep(name)
 	c.open[name] = openStep{b, now, goroutine}
 	if !IsInternal(name) {
-		c.hasRunStep = true
 		c.warnOfNewerCode()
 	}
 	return Branch{isInStep: true, passed: b.passed}

@@ -313,7 +313,7 @@ func (r *virtualRun) suspend(e event) {
 		return
 	}
 	if err := r.core.CheckAbandoned(r.awaited); err != nil {
-		r.note("refuse", string(err.(*replay.Refusal).Reason))
+		r.note("hold")
 		return
 	}
 	rule := r.core.RetryRule(r.awaited)

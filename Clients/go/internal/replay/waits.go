@@ -168,9 +168,11 @@ func (w *Wait) update(j *journal) {
 
 // HasSignalFor reports whether a new wait can take a signal that came with the claim. Only this run can take that signal, so
 // the wait's value is known, as long as the caller records such waits one at a time, and then calls Receive.
+// A wait that may be replacing a recorded one gets no signal. The cluster settles it, if it is recorded after all.
 func (c *Core) HasSignalFor(w *Wait) bool {
 	signal, _ := c.journal.oldestSignal(w.Unrecorded)
-	return signal >= 0
+	c.isInboxStale = c.isInboxStale || (signal >= 0 && c.unaskedWait() != nil)
+	return signal >= 0 && !c.isInboxStale
 }
 
 // Receive settles a wait with the oldest signal, which also wins a race.

@@ -53,6 +53,10 @@ export class Journal {
   /** What the steps and signals take, with those that have only begun. The bytes are counted when the first one begins. */
   #count: number;
   #bytes: number | undefined;
+  /** The waits for signals that the job is in. Those that this run has asked for may be left out. */
+  #openWaits: string[] | undefined;
+  /** A wait was left to take its signal on the cluster, so `inbox` may have signals that are gone. */
+  #isInboxStale = false;
 
   constructor(job: Recorded, isStrict = false) {
     this.#job = job;
@@ -167,6 +171,14 @@ export class Journal {
     return this.used.has(name) ? undefined : this.steps.get(name);
   }
 
+  /** In a strict run: a wait for a signal that the job hasn't passed, and that no branch has asked for. */
+  get unaskedWait(): string | undefined {
+    if (!this.isStrict) return undefined;
+    const isOpen = ({ name, kind }: RecordedStep) => kind === "signal" && !this.used.has(name) && !this.progress.hasPassed(name);
+    this.#openWaits ??= [...this.steps.values()].filter(isOpen).map(({ name }) => name);
+    return this.#openWaits.find((name) => !this.used.has(name));
+  }
+
   /** The error for a request that doesn't fit the record. */
   refusal(problem: string): Error {
     return this.isStrict ? new Mismatch(problem) : final(invalid(`${problem}; rename it`));
@@ -207,10 +219,11 @@ export class Journal {
     this.#free(name);
   }
 
-  /** The oldest signal in the inbox that has one of these names. */
+  /** The oldest signal in the inbox that has one of these names. A new wait gets none while it may be replacing another. */
   takeSignal(names: readonly string[]): WireSignal | undefined {
     const index = this.inbox.findIndex((signal) => names.includes(signal.name));
-    const [signal] = index < 0 ? [] : this.inbox.splice(index, 1);
+    this.#isInboxStale ||= index >= 0 && this.unaskedWait !== undefined;
+    const [signal] = index < 0 || this.#isInboxStale ? [] : this.inbox.splice(index, 1);
     if (signal) this.#free(signal.name);
     return signal;
   }

@@ -21,6 +21,8 @@ import { hasPassed, skippedVersion, VERSION_STEP } from "./versions.js";
 /** A replay without a turn gets its outcome at once. */
 export type StepAnswer = { kind: "run" | "postpone" } | { kind: "replay"; step: RecordedStep; turn: Turn | undefined };
 
+const mayReplaceWait = ({ kind, missing: [step] }: Plan) => step !== undefined && (kind === "race" || step.known.kind === "signal");
+
 export class Replay {
   readonly journal: Journal;
   /** Finds or makes the steps of a wait. `advance` then says what happens to its plan. */
@@ -42,7 +44,6 @@ export class Replay {
   /** The waits that aren't over. */
   readonly #waiting = new Set<Plan>();
   #hasCheckedVersions = false;
-  #hasNewStep = false;
   /** The steps of the last call that has failed, and whether the last step since then has failed too. */
   #failedChildren: string[] = [];
   #hasStepFailed = false;
@@ -61,7 +62,6 @@ export class Replay {
     const step = this.journal.take(checkedName(name, "a step's name"), "value");
     if (!step) {
       this.journal.reserve(name);
-      this.#hasNewStep = true;
       return { kind: this.postponement.takes(name, isLate) ? "postpone" : "run" };
     }
     const order = step.order ?? this.journal.estimates.turnOf([name], this.turns.reached);
@@ -158,10 +158,11 @@ export class Replay {
     return this.#waiting.size > 0;
   }
 
-  /** The steps of the waits that the cluster lacks. A held job begins none. */
+  /** The steps of the waits that the cluster lacks. A job that is held, or may yet be, must not be left with them. */
   get missing(): NewStep[] {
     if (this.hold !== undefined) return this.attempts.missing;
-    return [...this.#waiting].flatMap((plan) => plan.missing);
+    const isInDoubt = (plan: Plan) => mayReplaceWait(plan) && this.journal.unaskedWait !== undefined;
+    return [...this.#waiting].flatMap((plan) => (isInDoubt(plan) ? [] : plan.missing));
   }
 
   /** To be called when the journal has changed. It gives the waits that are now over. */
@@ -251,11 +252,11 @@ export class Replay {
 
   /** A new wait seems to replace a recorded one, which would take the job's signal or has taken it already. */
   #forsakenWait(): string | undefined {
-    const { steps, used, progress } = this.journal;
-    const added = this.#hasNewStep ? undefined : this.missing.find(({ known }) => known.kind === "signal" || known.race);
-    const isForsaken = ({ name, kind }: RecordedStep) => kind === "signal" && !used.has(name) && !progress.hasPassed(name);
-    const old = added && [...steps.values()].find(isForsaken);
-    return old && `the job has the wait ${shown(old.name)}, but the code now waits in ${shown(added.name)} instead`;
+    // The recorded wait may come after the step that was left out.
+    if (this.isCutShort) return undefined;
+    const added = [...this.#waiting].find(mayReplaceWait)?.missing[0];
+    const old = added && this.journal.unaskedWait;
+    return old && `the job has the wait ${shown(old)}, but the code now waits in ${shown(added.name)} instead`;
   }
 
   /** The ending of a run that was left at `continueWith`, if it was. A step between two attempts must end first. */
