@@ -44,6 +44,7 @@ func (c *Core) Attempt(name string, failure []byte, delay time.Duration) (NewSte
 
 // Attempted takes an Attempt of a step that the cluster has accepted.
 func (c *Core) Attempted(name string, attempt NewStep, failure []byte, now time.Time) {
+	c.journal.reached[name] = true
 	c.journal.note(attempt.recorded("pending", failure, now))
 	c.journal.attempts[name] = append(c.journal.attempts[name], attempt.Name)
 }
@@ -51,6 +52,9 @@ func (c *Core) Attempted(name string, attempt NewStep, failure []byte, now time.
 // Backoff returns the wait that must end before a step's function runs again, or nil.
 func (c *Core) Backoff(b *Branch, name string) *Wait {
 	attempts := c.journal.attempts[name]
+	if len(attempts) > 0 {
+		c.journal.reached[name] = true
+	}
 	if _, isRecorded := c.journal.steps[name]; isRecorded || len(attempts) == 0 || b.isInStep {
 		return nil
 	}
@@ -58,6 +62,11 @@ func (c *Core) Backoff(b *Branch, name string) *Wait {
 		return &Wait{Names: []string{last}, IsBackoff: true, branch: b, kind: "sleep"}
 	}
 	return nil
+}
+
+// isUnaskedAttempt reports whether a step is a failed attempt of one that this run has not come to.
+func (j *journal) isUnaskedAttempt(step Step) bool {
+	return step.AttemptOf != "" && step.State != "withdrawn" && !j.used[step.AttemptOf] && !j.reached[step.AttemptOf]
 }
 
 // SkipStep follows AskStep if the step's function may not run. It returns a wait that stands for the step, and never ends.

@@ -34,6 +34,8 @@ type journal struct {
 	series         map[string]*series
 	// attempts names the failed attempts of each step that still count.
 	attempts map[string][]string
+	// reached has the steps with attempts that this run has come to. Their names are in use only while their functions run.
+	reached map[string]bool
 	// earlier names the steps of earlier runs, and settled has those steps by order. Used steps are cut off the front of both.
 	earlier []string
 	settled []*Step
@@ -51,7 +53,7 @@ func newJournal(claim Claim) *journal {
 	j := &journal{
 		steps: make(map[string]Step, len(claim.Steps)), reopened: map[string]Step{}, inbox: slices.Clone(claim.Signals),
 		used: map[string]bool{}, received: map[string]bool{}, series: map[string]*series{},
-		places: make(map[string]int, len(claim.Steps)), attempts: map[string][]string{},
+		places: make(map[string]int, len(claim.Steps)), attempts: map[string][]string{}, reached: map[string]bool{},
 	}
 	for _, signal := range claim.Signals {
 		j.count++

@@ -119,8 +119,11 @@ func (c *Core) hasPassedAll(children []Step) bool {
 		if !used[step.Name] && !(mayBeInside && step.Kind == "value") && c.follows(step, last) {
 			return true
 		}
+		if c.journal.isUnaskedAttempt(step) && !mayBeInside && c.beganAfter(step, last) {
+			return true
+		}
 		isResult := step.Kind == "value" && step.State != "reopened" && !IsInternal(step.Name)
-		mayBeInside = mayBeInside || (isResult && used[step.Name]) || used[step.AttemptOf]
+		mayBeInside = mayBeInside || (isResult && used[step.Name]) || used[step.AttemptOf] || c.journal.reached[step.AttemptOf]
 	}
 	return false
 }
@@ -160,9 +163,12 @@ func (c *Core) HasGoneFurther(name string) bool {
 
 func (c *Core) follows(step, settled Step) bool {
 	isRival := step.Name == settled.Name || (step.Race != 0 && step.Race == settled.Race)
-	isLater := step.StartedOn.After(settled.EndedOn) ||
+	return c.beganAfter(step, settled) && !isRival && !IsInternal(step.Name) && step.State != "reopened"
+}
+
+func (c *Core) beganAfter(step, settled Step) bool {
+	return step.StartedOn.After(settled.EndedOn) ||
 		(step.StartedOn.Equal(settled.EndedOn) && c.journal.places[step.Name] > c.journal.places[settled.Name])
-	return isLater && !isRival && !IsInternal(step.Name) && step.State != "reopened"
 }
 
 // CheckAbandoned takes waits that are about to be recorded. If the code has renamed or removed a wait that the job is in,

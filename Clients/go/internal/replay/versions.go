@@ -23,7 +23,14 @@ func (c *Core) Version(b *Branch, name string) (step Step, isKnown, isNew bool) 
 // hasStepsAhead reports whether the job has work that this run has not asked for, and that may lie ahead of the branch.
 // Two kinds of step are never asked for again: a result from inside another step, and the pause of a retry that has succeeded.
 func (j *journal) hasStepsAhead(b *Branch) bool {
-	if j.isReplayed() {
+	// A failed attempt stands for its step, until that is recorded.
+	var attempts []string
+	for owner, names := range j.attempts {
+		if _, isRecorded := j.lookUp(owner); !isRecorded && j.isUnaskedAttempt(j.steps[names[0]]) {
+			attempts = append(attempts, names...)
+		}
+	}
+	if j.isReplayed() && len(attempts) == 0 {
 		return false
 	}
 	lastResult := 0
@@ -35,12 +42,13 @@ func (j *journal) hasStepsAhead(b *Branch) bool {
 			results[Digest([]byte(name))] = cmp.Or(j.places[name], math.MaxInt)
 		}
 	}
-	return slices.ContainsFunc(j.earlier, func(name string) bool {
+	return slices.ContainsFunc(slices.Concat(attempts, j.earlier), func(name string) bool {
 		step, _ := j.lookUp(name)
 		place := j.places[name]
-		wasInside := step.Kind == "value" && 0 < place && place < lastResult && b.passed.follows(step, place)
+		isAttempt := slices.Contains(attempts, name)
+		wasInside := (step.Kind == "value" || isAttempt) && 0 < place && place < lastResult && b.passed.follows(step, place)
 		wasPause := step.Kind == "sleep" && place < results[step.Digest]
-		return !j.used[name] && !IsInternal(name) && !wasInside && !wasPause
+		return !j.used[name] && (isAttempt || !IsInternal(name)) && !wasInside && !wasPause
 	})
 }
 

@@ -49,7 +49,7 @@ export class Progress {
   /** Whether a step was recorded after this one was settled. With `isAsked`, only one that is no other branch's. */
   hasPassed(name: string, isAsked?: (name: string) => boolean): boolean {
     const step = this.#steps.find((each) => each.name === name);
-    this.#latest ??= this.#last(this.#steps);
+    this.#latest ??= this.#last(this.#steps.filter((each) => !isInternal(each.name)));
     const later = isAsked ? this.#last(this.#unexplained(isAsked)) : this.#latest;
     if (!step?.ended_on || !later || later === step || (step.race && step.race === later.race)) return false;
     const gap = Date.parse(later.started_on) - Date.parse(step.ended_on);
@@ -70,13 +70,17 @@ export class Progress {
     const mayEnclose = ({ name, kind, state, attempt_of: owner }: WireStep) =>
       owner ? isAsked(owner) : kind === "value" && state !== "reopened" && !isInternal(name) && isAsked(name);
     const outer = this.#steps.map(mayEnclose).lastIndexOf(true);
-    return this.#steps.filter(({ name, kind }, offset) => !isAsked(name) && !(kind === "value" && offset < outer));
+    return this.#steps.filter(({ name, kind, state, attempt_of: owner }, offset) => {
+      // A failed attempt stands for its step.
+      if (owner) return state !== "withdrawn" && !isAsked(owner) && offset > outer;
+      return !isInternal(name) && !isAsked(name) && !(kind === "value" && offset < outer);
+    });
   }
 
   #last(steps: readonly WireStep[]): WireStep | undefined {
     let last: WireStep | undefined;
     for (const step of steps) {
-      if (!isInternal(step.name) && !(last && Date.parse(last.started_on) > Date.parse(step.started_on))) last = step;
+      if (!(last && Date.parse(last.started_on) > Date.parse(step.started_on))) last = step;
     }
     return last;
   }

@@ -16,14 +16,17 @@ export const VERSION_STEP = "$version:";
  * This yields each turn that must come before it can go on.
  */
 export function* hasPassed(job: ReplayedJob, journal: Journal, turns: TurnQueue): Generator<Turn, boolean> {
-  const steps = (job.steps ?? []).filter(({ name }) => !isInternal(name));
+  // A failed attempt stands for its step, until that is recorded.
+  const steps = (job.steps ?? []).filter(({ name, attempt_of: owner, state }) =>
+    owner ? state !== "withdrawn" && !journal.claimed(owner) : !isInternal(name),
+  );
   const orderOf = ({ name, order }: WireStep) => order ?? journal.estimates.orderOf(name) ?? Infinity;
   const results = steps.filter(({ name, kind }) => kind === "value" && journal.isUsed(name));
   const passed = Math.min(turns.reached, Math.max(...results.map(orderOf)));
   const later = [
     ...steps
-      .filter((step) => step.kind !== "value" || orderOf(step) >= passed)
-      .map((step) => [step.name, orderOf(step)] as const),
+      .filter((step) => (step.kind !== "value" && !step.attempt_of) || orderOf(step) >= passed)
+      .map((step) => [step.attempt_of ?? step.name, orderOf(step)] as const),
     ...storedNames(job).flatMap((name) => (journal.claimed(name) || isInternal(name) ? [] : [[name, Infinity] as const])),
   ];
   for (const [name, order] of later.sort(([, a], [, b]) => a - b || 0)) {
