@@ -64,7 +64,7 @@ func await(
 func (s *scope) beginWait(ctx context.Context, b *replay.Branch, request *replay.Request) (*replay.Wait, error) {
 	core := s.run.flow.core
 	if request.ShouldYield {
-		if err := s.letOthersReplay(ctx, b, func() bool { return core.IsSure(request) }); err != nil {
+		if err := s.letOthersReplay(ctx, b, 0, func() bool { return core.IsSure(request) }); err != nil {
 			return nil, err
 		}
 	}

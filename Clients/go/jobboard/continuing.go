@@ -37,7 +37,7 @@ func ContinueWith(ctx context.Context, details any) error {
 	if problem != nil {
 		return Reject(problem)
 	}
-	if err := s.letOthersReplay(ctx, s.branch(), f.core.IsReplayed); err != nil {
+	if err := s.letOthersReplay(ctx, s.branch(), 0, f.core.IsReplayed); err != nil {
 		return err
 	}
 	if len(f.followUps) > 0 {

@@ -70,6 +70,9 @@ func (r *run) execute() {
 	}
 	ctx := r.ctx
 	release := func() {}
+	if r.held.IsStrict {
+		r.flow.patience = shortestLimit(longestPatience, r.handler.timeLimit/4)
+	}
 	if limit := r.handler.timeLimit; limit > 0 && r.held.IsStrict {
 		release = r.limitStretches(limit)
 	} else if limit > 0 {

@@ -93,10 +93,10 @@ func (s *scope) branch() *replay.Branch {
 
 // letOthersReplay gives the other branches time to ask for their recorded steps, until isDone says that it needn't.
 // It releases the lock meanwhile, so it checks again that the scope may go on.
-func (s *scope) letOthersReplay(ctx context.Context, b *replay.Branch, isDone func() bool) error {
+func (s *scope) letOthersReplay(ctx context.Context, b *replay.Branch, atLeast time.Duration, isDone func() bool) error {
 	f := &s.run.flow
 	f.core.Yield(b, 1)
-	for began := time.Now(); !isDone() && time.Since(began) < f.core.YieldTime() && ctx.Err() == nil; {
+	for began := time.Now(); !isDone() && time.Since(began) < max(f.core.YieldTime(), atLeast) && ctx.Err() == nil; {
 		f.unlock()
 		transport.Sleep(ctx, 2*time.Millisecond)
 		f.mu.Lock()

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/jobboard"
 	"jobboard.example/jobboard.git/Clients/go/jobboardtest"
@@ -169,4 +170,35 @@ func TestACancelledChildReportsItsEndAlthoughItsResultIsRefused(t *testing.T) {
 	must(echo.Post(ctx, client, nil, jobboard.OnTrash(undo.Job(nil))))
 	<-isCompensated
 	equal(t, []int64{withResult.Load(), without.Load()}, []int64{1, 1})
+}
+
+func TestAGoroutineThatIsSlowToAskForItsStepIsNotTakenForChangedCode(t *testing.T) {
+	t.Parallel()
+	ctx, client := setUp(t)
+	listing := []byte(`{"uuid": "u", "name": "echo", "steps": [
+		{"name": "all[0]", "kind": "child", "state": "done", "ended_on": "2026-01-01T00:00:00Z"},
+		{"name": "reply", "kind": "signal", "signal": "reply", "state": "pending", "started_on": "2026-01-02T00:00:00Z"}]}`)
+	wait := func(ctx context.Context) (any, error) { return jobboard.WaitFor[any](ctx, "other") }
+	call := func(ctx context.Context) (any, error) {
+		return jobboard.CallAll[any](ctx, "all", []jobboard.NewJob{undo.Job(1), undo.Job(2)})
+	}
+	for _, own := range []func(context.Context) (any, error){wait, call} {
+		worker := strictWorker(client, func(ctx context.Context, _ *job) (any, error) {
+			defer time.AfterFunc(300*time.Millisecond, func() { _, _ = jobboard.WaitFor[any](ctx, "reply") }).Stop()
+			return own(ctx)
+		})
+		equal(t, len(must(worker.CheckListing(ctx, listing))), 0)
+	}
+}
+
+func TestARequestAfterTheSuspensionDoesNotLetANewWaitReplaceTheRecordedOne(t *testing.T) {
+	t.Parallel()
+	ctx, client := setUp(t)
+	listing := []byte(`{"uuid": "u", "name": "echo", "steps": [
+		{"name": "old", "kind": "signal", "signal": "old", "state": "pending"}]}`)
+	worker := strictWorker(client, func(ctx context.Context, _ *job) (any, error) {
+		_, err := jobboard.WaitFor[any](ctx, "new")
+		return nil, errors.Join(err, jobboard.Sleep(ctx, "nap", timeout))
+	})
+	equal(t, len(must(worker.CheckListing(ctx, listing))), 1)
 }

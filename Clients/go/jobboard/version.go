@@ -22,7 +22,7 @@ func HasVersion(ctx context.Context, name string) (has bool, err error) {
 	f.locked(func() {
 		if err = s.admit(ctx); err == nil {
 			b := s.branch()
-			err = s.letOthersReplay(ctx, b, func() bool { return f.core.IsSureOfVersion(b, name) })
+			err = s.letOthersReplay(ctx, b, 0, func() bool { return f.core.IsSureOfVersion(b, name) })
 		}
 	})
 	if err != nil {

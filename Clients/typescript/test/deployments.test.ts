@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setTimeout as pause } from "node:timers/promises";
 import { App, type Run, Wait } from "jobboard";
 import { ask, forgetTasks, pathOf, schemaOf, setUp } from "./on-node.js";
 import { hasCode, quiet } from "./support.js";
@@ -132,4 +133,32 @@ test("the check finds an error only before the end of the record, and a recorded
     Object.assign(whole.steps[0], { state: "failed", value: { message: "declined" }, handled });
     assert.equal((await reasons()).length, Number(handled));
   }
+});
+
+test("a branch that is slow to ask for its recorded wait isn't taken for changed code", async () => {
+  const { app, board, deploy } = shop();
+  let delay = 0;
+  const job = await deploy((run) => {
+    const slow = delay ? pause(delay).then(() => run.waitFor("delivered")) : run.waitFor("delivered");
+    return Promise.all([slow, run.waitFor("packed").then(() => run.waitFor("paid"))]);
+  }).post(null);
+  await board.runUntilIdle();
+  delay = 150;
+  await job.signal("packed", 1);
+  await job.signal("paid", 2);
+  assert.deepEqual(await app.check(), []);
+  await board.runUntilIdle();
+  const { held, steps = [] } = await job.get();
+  assert.deepEqual([held?.reason, steps.map(({ state }) => state)], [undefined, ["pending", "done", "done"]]);
+});
+
+test("the wait for slow branches ends in a hold before the task's timeout", async () => {
+  const { board, deploy } = shop();
+  const job = await deploy((run) => run.waitFor("old")).post(null);
+  await board.runUntilIdle();
+  deploy((run) => run.waitFor("new"), { timeout: "1s" });
+  await job.signal("old");
+  await board.runUntilIdle();
+  const { held, failures } = await job.get();
+  assert.deepEqual([held?.reason, failures], ['the job has the wait "old", but the code now waits in "new" instead', 0]);
 });

@@ -137,7 +137,7 @@ class Player {
       if (names.length > 0) this.#noted.push(`unhandled ${names.join(" ")}`);
     } else if (verb === "continue" || verb === "busy" || verb === "idle") {
       if (verb === "continue") replay.next = "null";
-      const answer = replay.idle(verb === "busy");
+      const answer = replay.idle(verb === "busy", true);
       if (answer === "attend") this.#record(replay.missing);
       if (answer === "suspend") this.#suspend();
     } else assert.equal(verb, "branch");

@@ -55,6 +55,15 @@ func (c *Core) Review(now time.Time) (next *Wait, suspendsAll bool) {
 	return next, false
 }
 
+// busyFor also gives slow branches time to avert a hold, even goroutines that the run has not seen.
+func (c *Core) busyFor(now time.Time) time.Duration {
+	busy := c.Branches.busyFor(now)
+	if rest := c.Patience - now.Sub(c.LastSeen); rest > busy && !c.IsSuspending && c.CheckAbandoned(c.blocked) != nil {
+		return rest
+	}
+	return busy
+}
+
 // NeedsEarlyRecord reports whether other branches of Parallel go on beside a wait that isn't settled.
 func (c *Core) NeedsEarlyRecord(w *Wait) bool { return !w.isSettled && c.running > 0 }
 

@@ -15,6 +15,10 @@ export class Turns {
     this.#onChange = onChange;
   }
 
+  get isEmpty(): boolean {
+    return this.#queue.isEmpty;
+  }
+
   take(turn: Turn): Promise<void> {
     this.#schedule();
     return new Promise((resolve) => this.#queue.add(turn, resolve));

@@ -3,7 +3,6 @@
 // A wait that the job is suspended for never settles. If it threw instead, every `catch` would take that for a failure, and a
 // branch that is not being awaited yet would end the process with an unhandled rejection.
 
-import { setImmediate } from "node:timers";
 import { WaitRaces } from "../guesses/index.js";
 import type { NewJob } from "../new-job.js";
 import type { StepOptions, WaitOptions } from "../run.js";
@@ -20,6 +19,7 @@ import type { Facts, Plan } from "./core/planner.js";
 import { Replay } from "./core/replay.js";
 import type { RecordedStep } from "./core/steps.js";
 import type { Fate, Host } from "./host.js";
+import { Idling } from "./idling.js";
 import { OpenStep } from "./open-step.js";
 import { Parking } from "./parking.js";
 import { PostponedSteps } from "./postponed-steps.js";
@@ -39,9 +39,7 @@ export class Workflow {
   readonly #turns: Turns;
   readonly #recorder: Recorder;
   readonly #versions = new Map<string, Promise<boolean>>();
-  /** Changes whenever a branch shows that it is going on. */
-  #activity = 0;
-  #isConsidering = false;
+  readonly #idling: Idling;
   /** The calls whose callers can't have had their outcome yet. */
   #freshCalls = 0;
 
@@ -49,6 +47,7 @@ export class Workflow {
     this.#host = host;
     this.replay = new Replay(host.claimed, host.isStrict);
     this.#turns = new Turns(this.replay.turns, () => this.consider());
+    this.#idling = new Idling(host, this.#turns, (hasWaited) => this.#onIdle(hasWaited));
     this.#recorder = new Recorder(host, this.replay.journal, () => {
       this.parking.review();
       this.consider();
@@ -221,26 +220,20 @@ export class Workflow {
 
   /** Acts once all branches are idle. The host calls it whenever it is no longer busy. */
   consider(): void {
-    const seen = ++this.#activity;
-    if (this.#isConsidering) return;
-    this.#isConsidering = true;
-    setImmediate(() => {
-      this.#isConsidering = false;
-      if (!this.replay.turns.isEmpty) this.#turns.release();
-      else if (seen !== this.#activity) this.consider();
-      else this.#onIdle();
-    });
+    this.#idling.consider();
   }
 
-  #onIdle(): void {
-    const answer = this.#host.isPastHandler ? undefined : this.replay.idle(this.#host.isBusy);
+  #onIdle(hasWaited: boolean): void {
+    const answer = this.#host.isPastHandler ? undefined : this.replay.idle(this.#host.isBusy, hasWaited);
     this.#logWarnings();
     if (answer === "suspend") this.#host.suspend();
+    else if (answer === "doubt") this.#idling.wait();
     else if (answer === "attend" || this.parking.holdsUpStep) this.parking.attend();
   }
 
   cancelTimers(): void {
     this.parking.stop();
+    this.#idling.cancelTimer();
     this.postponed.cancelTimer();
     for (const step of this.steps.open) step.cancelTimers();
   }

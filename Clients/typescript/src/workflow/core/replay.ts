@@ -21,7 +21,8 @@ import { hasPassed, skippedVersion, VERSION_STEP } from "./versions.js";
 /** A replay without a turn gets its outcome at once. */
 export type StepAnswer = { kind: "run" | "postpone" } | { kind: "replay"; step: RecordedStep; turn: Turn | undefined };
 
-const mayReplaceWait = ({ kind, missing: [step] }: Plan) => step !== undefined && (kind === "race" || step.known.kind === "signal");
+const mayReplaceWait = ({ kind, missing: [step] }: Plan) =>
+  step !== undefined && (kind === "race" || step.known.kind === "signal");
 
 export class Replay {
   readonly journal: Journal;
@@ -161,7 +162,7 @@ export class Replay {
   /** The steps of the waits that the cluster lacks. A job that is held, or may yet be, must not be left with them. */
   get missing(): NewStep[] {
     if (this.hold !== undefined) return this.attempts.missing;
-    const isInDoubt = (plan: Plan) => mayReplaceWait(plan) && this.journal.unaskedWait !== undefined;
+    const isInDoubt = (plan: Plan) => this.#hasGrown(plan) || (mayReplaceWait(plan) && this.journal.unaskedWait !== undefined);
     return [...this.#waiting].flatMap((plan) => (isInDoubt(plan) ? [] : plan.missing));
   }
 
@@ -221,15 +222,22 @@ export class Replay {
 
   // The end of a run
 
-  /** No branch is between requests. `attend`: other work keeps the claim, so the waits must be recorded and watched. */
-  idle(isBusy: boolean): "suspend" | "attend" | undefined {
+  /**
+   * No branch is between requests. `attend`: other work keeps the claim, so the waits must be recorded and watched.
+   * `doubt`: the job will be held unless a slow branch asks for its steps; give it time, and ask again with `hasWaited`.
+   */
+  idle(isBusy: boolean, hasWaited: boolean): "suspend" | "attend" | "doubt" | undefined {
     if (this.journal.hasNewWork && !this.#hasCheckedVersions) {
       this.#hasCheckedVersions = true;
       const name = skippedVersion(this.#job, this.journal);
       const message = `has passed the version ${shown(name)}, which this worker's code doesn't ask for; is it older?`;
       if (name) this.warnings.push({ subject: "older_code", message });
     }
-    if (this.journal.isStrict && this.hasWaits) this.hold ??= this.#grownCall() ?? (isBusy ? undefined : this.#forsakenWait());
+    if (this.journal.isStrict && this.hasWaits && !isBusy && this.hold === undefined) {
+      const reason = [...this.#waiting].find((plan) => this.#hasGrown(plan))?.growth ?? this.#forsakenWait();
+      if (reason !== undefined && !hasWaited) return "doubt";
+      this.hold = reason;
+    }
     const isUnwinding = this.hold !== undefined || this.isCutShort;
     if (!this.hasWaits && !this.postponement.wakeUp && this.next === undefined && !isUnwinding) return undefined;
     if (!isBusy) return "suspend";
@@ -237,17 +245,12 @@ export class Replay {
   }
 
   /** A `callAll` that lacks children, although it was complete: what the job did next is recorded, and no branch asks for it. */
-  #grownCall(): string | undefined {
+  #hasGrown({ growth, names, missing }: Plan): boolean {
     const { journal } = this;
-    for (const { growth, names, missing } of this.#waiting) {
-      const steps = growth && missing.length > 0 ? names.flatMap((name) => journal.claimed(name) ?? []) : [];
-      if (steps.length === 0 || steps.some(({ ended_on: end }) => !end)) continue;
-      const last = steps.reduce((one, other) =>
-        Date.parse(one.ended_on ?? "") > Date.parse(other.ended_on ?? "") ? one : other,
-      );
-      if (journal.progress.hasPassed(last.name, (name) => journal.isUsed(name))) return growth;
-    }
-    return undefined;
+    const steps = growth && missing.length > 0 ? names.flatMap((name) => journal.claimed(name) ?? []) : [];
+    if (steps.length === 0 || steps.some(({ ended_on: end }) => !end)) return false;
+    const last = steps.reduce((one, other) => (Date.parse(one.ended_on ?? "") > Date.parse(other.ended_on ?? "") ? one : other));
+    return journal.progress.hasPassed(last.name, (name) => journal.isUsed(name));
   }
 
   /** A new wait seems to replace a recorded one, which would take the job's signal or has taken it already. */
