@@ -55,12 +55,13 @@ test("a handler takes only the attempt that trashes its job for the last, althou
     const { job } = run;
     if (job.failures === 19) await run.step("charge", () => {});
     if (job.failures + 1 >= (job.maxFailures as number)) refunds.push(job.failures + 1);
+    if (job.failures + 1 === job.maxFailures) refunds.push(job.failures + 1);
     throw new Error("declined");
   });
   const job = await task.post();
   await board.runUntilIdle();
   const { state, failures } = await job.get();
-  assert.deepEqual([state, failures, refunds], ["TRASHED", 39, [39]]);
+  assert.deepEqual([state, failures, refunds], ["TRASHED", 39, [39, 39]]);
   assert.match(warnings.join("\n"), /^order \S+ goes on after 20 failures.*set maxFailures.*$/);
 });
 

@@ -45,14 +45,14 @@ export class Context implements Run {
   }
 
   /**
-   * A handler may refund an order if `failures + 1 >= maxFailures`. But a default limit counts only from the last new step, so
-   * the job could go on and ship. Where that test would mislead, `maxFailures` includes the failures that don't count.
+   * A handler may refund an order if `failures + 1` reaches `maxFailures`. But a default limit counts only from the last new
+   * step, so the job could go on and ship. From there on, `maxFailures` includes the failures that don't count.
    */
   #withTrueLimit(job: Job): Job {
     const { failures, maxFailures: limit = Infinity } = job;
     if (this.#execution.rules.atMostOnce) return { ...job, maxFailures: failures + 1 };
     if (!job.maxFailuresIsDefault || failures + 1 < limit) return job;
-    const get = () => (this.#execution.failures + 1 < limit ? limit + failures - this.#execution.failures : limit);
+    const get = () => failures + Math.max(limit - this.#execution.failures, 1);
     return Object.defineProperty(job, "maxFailures", { get });
   }
 
