@@ -19,7 +19,7 @@ import type {
   KeyedTaskOptions,
   RepeatOptions,
   ScheduleOptions,
-  TaskOptions,
+  TaskConfig,
   WatchOptions,
   WorkOptions,
 } from "./options.js";
@@ -74,13 +74,13 @@ export class App {
   /** Defines a task whose details a schema checks, both at the post and in the worker. The handler gets the schema's output. */
   task<Input, Output, Result>(
     name: string,
-    options: TaskOptions & { schema: StandardSchema<Input, Output> },
+    options: TaskConfig & { schema: StandardSchema<Input, Output> },
     handler: Handler<Output, Result, Input>,
   ): Task<Input, Stored<Awaited<Result>>>;
   /** Defines a task with options. Its details have the type of the handler's parameter, and are not checked at run time. */
   task<Details = void, Result = unknown>(
     name: string,
-    options: TaskOptions & { schema?: undefined },
+    options: TaskConfig & { schema?: undefined },
     handler: Handler<Details, Result, Details>,
   ): Task<Details, Stored<Awaited<Result>>>;
   /** Defines a task without options. */
@@ -108,7 +108,7 @@ export class App {
   /** Declares a task that another program runs, so that this one can post and call it. */
   task<Details = unknown, Result = unknown>(
     name: string,
-    options?: TaskOptions & { schema?: StandardSchema<Details, unknown> },
+    options?: TaskConfig & { schema?: StandardSchema<Details, unknown> },
   ): Task<Details, Result>;
   task(name: string, second: Definition | Rules["handler"] = {}, third?: Rules["handler"]): Task<never> {
     if (typeof second === "function" && third !== undefined) throw invalid("a task's options come before its handler");

@@ -29,6 +29,7 @@ export type {
   Logger,
   RepeatOptions,
   ScheduleOptions,
+  TaskConfig,
   TaskOptions,
   WatchOptions,
   WorkOptions,

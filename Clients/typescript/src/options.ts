@@ -115,17 +115,8 @@ export interface TaskOptions extends JobOptions {
    * continue, and each step gets one attempt. Needs format 6. Default: false.
    */
   atMostOnce?: boolean | undefined;
-  /**
-   * The delay after a failure: fixed; from a list, whose last repeats; doubling from `first` to `longest`, less up to 25 %; or
-   * from a function of the failure's number, from 1, and its error. `longest` defaults to 5 minutes, or to `first` if that is
-   * more. Default: the board's.
-   */
-  backoff?:
-    | Duration
-    | readonly Duration[]
-    | { first: Duration; longest?: Duration | undefined }
-    | ((failure: number, error: unknown) => Duration)
-    | undefined;
+  /** The delay after a failure: fixed, or doubling from `first` to `longest`. `TaskConfig` has further forms. */
+  backoff?: Duration | { first: Duration; longest: Duration } | undefined;
   /** Whether an error is worth a retry. If not, the job is trashed, or a strict task's step fails. Default: all are. */
   retryIf?: ((error: unknown) => boolean) | undefined;
   /**
@@ -137,8 +128,23 @@ export interface TaskOptions extends JobOptions {
   waitForNewerWorker?: boolean | undefined;
 }
 
+/** What `App.task` takes: the `TaskOptions`, with every form of `backoff`. */
+export interface TaskConfig extends Omit<TaskOptions, "backoff"> {
+  /**
+   * The delay after a failure: fixed; from a list, whose last repeats; doubling from `first` to `longest`, less up to 25 %; or
+   * from a function of the failure's number, from 1, and its error. `longest` defaults to 5 minutes, or to `first` if that is
+   * more. Default: the board's.
+   */
+  backoff?:
+    | Duration
+    | readonly Duration[]
+    | { first: Duration; longest?: Duration | undefined }
+    | ((failure: number, error: unknown) => Duration)
+    | undefined;
+}
+
 /** The options of a task whose `key` depends on each job's details. */
-export interface KeyedTaskOptions<Details> extends Omit<TaskOptions, "key"> {
+export interface KeyedTaskOptions<Details> extends Omit<TaskConfig, "key"> {
   /**
    * Gets the details as they are posted, unless the post has its own key. If it gives `undefined`, `null` or `""`, the job has
    * no key.
@@ -147,7 +153,7 @@ export interface KeyedTaskOptions<Details> extends Omit<TaskOptions, "key"> {
 }
 
 /** The options of any task, whatever its details. */
-export type Definition = (TaskOptions | KeyedTaskOptions<never>) & { schema?: StandardSchema | undefined };
+export type Definition = (TaskConfig | KeyedTaskOptions<never>) & { schema?: StandardSchema | undefined };
 
 /** The options of `App.work`. */
 export interface WorkOptions {

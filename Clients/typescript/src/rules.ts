@@ -1,4 +1,4 @@
-import type { Definition, TaskOptions } from "./options.js";
+import type { Definition, TaskConfig } from "./options.js";
 import type { Handler } from "./run.js";
 import type { StandardSchema } from "./schema.js";
 import { type Duration, toMilliseconds } from "./values/durations.js";
@@ -13,19 +13,19 @@ export interface FailureLog {
 }
 
 /** What a worker needs to know of a task. */
-export interface Rules extends Pick<TaskOptions, "schemaOutput" | "waitForNewerWorker" | "atMostOnce"> {
+export interface Rules extends Pick<TaskConfig, "schemaOutput" | "waitForNewerWorker" | "atMostOnce"> {
   readonly strict: boolean;
   readonly handler: Handler<unknown, unknown> | undefined;
   readonly schema: StandardSchema | undefined;
   readonly board: string | undefined;
   readonly timeout: number | undefined;
-  readonly retryIf: TaskOptions["retryIf"];
+  readonly retryIf: TaskConfig["retryIf"];
   /** The delay after a failure that had this many before it. Undefined leaves it to the board. */
   delay(failures: number, error: unknown, log: FailureLog | undefined): number | undefined;
 }
 
 /** Without a backoff, or if its function fails, `usual` applies. */
-export function delays(backoff: TaskOptions["backoff"], usual: Rules["delay"] = () => undefined): Rules["delay"] {
+export function delays(backoff: TaskConfig["backoff"], usual: Rules["delay"] = () => undefined): Rules["delay"] {
   if (backoff === undefined) return usual;
   if (typeof backoff === "function") {
     return (failures, error, log) => {
@@ -52,7 +52,7 @@ export function delays(backoff: TaskOptions["backoff"], usual: Rules["delay"] = 
   return (failures) => Math.round(Math.min(first * 2 ** Math.min(failures, 64), longest) * (1 - Math.random() / 4));
 }
 
-export function timeLimit(given: TaskOptions["timeout"]): number | undefined {
+export function timeLimit(given: TaskConfig["timeout"]): number | undefined {
   const timeout = given === undefined ? undefined : toMilliseconds(given, "timeout");
   if (timeout === 0) throw invalid("timeout must be above 0; omit it for no limit");
   return timeout;

@@ -1,6 +1,6 @@
 import type { Job, Stored } from "./models.js";
 import type { NewJob } from "./new-job.js";
-import type { JobOptions, TaskOptions } from "./options.js";
+import type { JobOptions, TaskConfig } from "./options.js";
 import type { Task } from "./task.js";
 import type { Duration } from "./values/durations.js";
 import type { ChildOptions, Wait, Winner } from "./wait.js";
@@ -19,7 +19,7 @@ export interface StepOptions {
   /** How often the step is tried. Then its error is recorded, and thrown as `step_failed`. Default: `maxFailures`, or 20. */
   attempts?: number | undefined;
   /** The delay after a failed attempt, in which the job holds no worker. Default: the task's. */
-  backoff?: TaskOptions["backoff"];
+  backoff?: TaskConfig["backoff"];
   /** How long an attempt may take. Then `run.signal`, if read inside the step, is aborted. Default: the task's. */
   timeout?: Duration | undefined;
   /** Whether an error is worth another attempt. Default: the task's. */

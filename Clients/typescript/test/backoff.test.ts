@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
-import { App, type Run, type TaskOptions } from "jobboard";
+import { App, type Run, type TaskConfig } from "jobboard";
 import { TestNode } from "jobboard/testing";
 import { delays } from "#internal/rules.js";
 import { hasCode } from "./support.js";
@@ -10,7 +10,7 @@ import { hasCode } from "./support.js";
 const node = await TestNode.start({ testClock: true });
 after(() => node.stop());
 
-type Backoff = TaskOptions["backoff"];
+type Backoff = TaskConfig["backoff"];
 
 const HOUR = 3_600_000;
 const fail = () => Promise.reject(new Error("busy"));

@@ -1,6 +1,6 @@
 // What the compiler must infer and refuse. This is compiled, and never run.
 
-import { App, type JobHandle, type Run, type StandardSchema, type TaskOptions, Wait } from "jobboard";
+import { App, type JobHandle, type Run, type StandardSchema, type TaskConfig, type TaskOptions, Wait } from "jobboard";
 
 type Same<A, B> = (<T>() => T extends A ? 1 : 2) extends <T>() => T extends B ? 1 : 2 ? true : false;
 declare function is<Expected>(): <Actual>(value: Actual, ...proof: Same<Actual, Expected> extends true ? [] : [never]) => void;
@@ -45,9 +45,12 @@ export async function check(run: Run): Promise<void> {
   is<JobHandle<number>>()(await fenced.post({ id: "a", total: 1 }));
   app.task("by day", { schema: Day, key: ({ day }) => day }, ({ day }, run) => day.getDay() + run.fence);
   app.task<Order, number>("declared", { key: ({ id }) => id });
-  const shared: TaskOptions = { key: "all", backoff: ["1m", 5000] };
+  const shared: TaskConfig = { key: "all", backoff: ["1m", 5000] };
   await app.post("plain", null, shared);
   app.task("shared", shared, (order: Order, run) => order.total + run.fence);
+  // Programs read this option, so its type can't gain forms.
+  const older: TaskOptions = { backoff: { first: "1s", longest: "1m" } };
+  app.task("older", older, () => (typeof older.backoff === "object" ? older.backoff.longest : older.backoff));
 
   // @ts-expect-error: a key is text
   app.task("wrong key", { key: (order) => order.total }, (order: Order) => order.id);
