@@ -119,8 +119,11 @@ func (c *Core) hasPassedAll(children []Step) bool {
 		if !used[step.Name] && !(mayBeInside && step.Kind == "value") && c.follows(step, last) {
 			return true
 		}
+		if c.journal.isUnaskedAttempt(step) && !mayBeInside && c.beganAfter(step, last) {
+			return true
+		}
 		isResult := step.Kind == "value" && step.State != "reopened" && !IsInternal(step.Name)
-		mayBeInside = mayBeInside || (isResult && used[step.Name]) || used[step.AttemptOf]
+		mayBeInside = mayBeInside || (isResult && used[step.Name]) || used[step.AttemptOf] || c.journal.reached[step.AttemptOf]
 	}
 	return false
 }
@@ -160,25 +163,39 @@ func (c *Core) HasGoneFurther(name string) bool {
 
 func (c *Core) follows(step, settled Step) bool {
 	isRival := step.Name == settled.Name || (step.Race != 0 && step.Race == settled.Race)
-	isLater := step.StartedOn.After(settled.EndedOn) ||
+	return c.beganAfter(step, settled) && !isRival && !IsInternal(step.Name) && step.State != "reopened"
+}
+
+func (c *Core) beganAfter(step, settled Step) bool {
+	return step.StartedOn.After(settled.EndedOn) ||
 		(step.StartedOn.Equal(settled.EndedOn) && c.journal.places[step.Name] > c.journal.places[settled.Name])
-	return isLater && !isRival && !IsInternal(step.Name) && step.State != "reopened"
 }
 
 // CheckAbandoned takes waits that are about to be recorded. If the code has renamed or removed a wait that the job is in,
 // that one would take the next signal, or has done so.
 func (c *Core) CheckAbandoned(waits []*Wait) error {
-	j := c.journal
 	index := slices.IndexFunc(waits, func(w *Wait) bool {
-		return (w.kind == "signal" || w.kind == RaceKind) && len(j.missing([]*Wait{w})) > 0
+		return (w.kind == "signal" || w.kind == RaceKind) && len(c.journal.missing([]*Wait{w})) > 0
 	})
-	if !c.claim.IsStrict || c.hasRunStep || index < 0 {
+	if c.hasSkippedStep || index < 0 {
 		return nil
 	}
-	for _, step := range c.claim.Steps {
-		if step.Kind == "signal" && !j.used[step.Name] && (step.State == "pending" || (step.isSettled() && !c.hasPassed(step))) {
-			const text = "the job is in the wait %q for the signal %q, but the code now waits in %q instead"
-			return refuse(Changed, text, step.Name, step.Signal, waits[index].Names[0])
+	if step := c.unaskedWait(); step != nil {
+		const text = "the job is in the wait %q for the signal %q, but the code now waits in %q instead"
+		return refuse(Changed, text, step.Name, step.Signal, waits[index].Names[0])
+	}
+	return nil
+}
+
+// unaskedWait returns a wait for a signal that a strict job hasn't passed, and that no branch has asked for; or nil.
+func (c *Core) unaskedWait() *Step {
+	if !c.claim.IsStrict {
+		return nil
+	}
+	for i, step := range c.claim.Steps {
+		isUnasked := step.Kind == "signal" && !c.journal.used[step.Name]
+		if isUnasked && (step.State == "pending" || (step.isSettled() && !c.hasPassed(step))) {
+			return &c.claim.Steps[i]
 		}
 	}
 	return nil

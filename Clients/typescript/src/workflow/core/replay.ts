@@ -10,6 +10,7 @@ import { checkedName, shown } from "../../values/text.js";
 import { Attempts } from "./attempts.js";
 import { demandFormatFive, hasFormatFive, type ReplayedJob } from "./claimed-job.js";
 import { Journal } from "./journal.js";
+import { positionOfChild } from "./members.js";
 import { type Plan, Planner, type Warning } from "./planner.js";
 import { Postponement } from "./postponement.js";
 import { childFailed, remedy, resultOf, stepsBehind, timedOut } from "./step-errors.js";
@@ -19,6 +20,9 @@ import { hasPassed, skippedVersion, VERSION_STEP } from "./versions.js";
 
 /** A replay without a turn gets its outcome at once. */
 export type StepAnswer = { kind: "run" | "postpone" } | { kind: "replay"; step: RecordedStep; turn: Turn | undefined };
+
+const mayReplaceWait = ({ kind, missing: [step] }: Plan) =>
+  step !== undefined && (kind === "race" || step.known.kind === "signal");
 
 export class Replay {
   readonly journal: Journal;
@@ -41,7 +45,6 @@ export class Replay {
   /** The waits that aren't over. */
   readonly #waiting = new Set<Plan>();
   #hasCheckedVersions = false;
-  #hasNewStep = false;
   /** The steps of the last call that has failed, and whether the last step since then has failed too. */
   #failedChildren: string[] = [];
   #hasStepFailed = false;
@@ -60,7 +63,6 @@ export class Replay {
     const step = this.journal.take(checkedName(name, "a step's name"), "value");
     if (!step) {
       this.journal.reserve(name);
-      this.#hasNewStep = true;
       return { kind: this.postponement.takes(name, isLate) ? "postpone" : "run" };
     }
     const order = step.order ?? this.journal.estimates.turnOf([name], this.turns.reached);
@@ -157,10 +159,11 @@ export class Replay {
     return this.#waiting.size > 0;
   }
 
-  /** The steps of the waits that the cluster lacks. A held job begins none. */
+  /** The steps of the waits that the cluster lacks. A job that is held, or may yet be, must not be left with them. */
   get missing(): NewStep[] {
     if (this.hold !== undefined) return this.attempts.missing;
-    return [...this.#waiting].flatMap((plan) => plan.missing);
+    const isInDoubt = (plan: Plan) => this.#hasGrown(plan) || (mayReplaceWait(plan) && this.journal.unaskedWait !== undefined);
+    return [...this.#waiting].flatMap((plan) => (isInDoubt(plan) ? [] : plan.missing));
   }
 
   /** To be called when the journal has changed. It gives the waits that are now over. */
@@ -208,23 +211,33 @@ export class Replay {
   }
 
   /** The position of the winner among the `count` members that a race has in this code. */
-  winnerOf(given: string, { names, winner }: Plan, count: number): number {
-    const index = winner ?? names.findIndex((name) => this.journal.recorded(name).state !== "withdrawn");
+  winnerOf(given: string, { names, winner, members = [] }: Plan, count: number): number {
+    const steps = names.map((name) => this.journal.recorded(name));
+    const place = steps.findIndex(({ state }) => state !== "withdrawn");
+    const step = steps[place];
+    const index = (step && positionOfChild(step, place, members)) ?? winner ?? place;
     if (index < 0 || index >= count) throw final(invalid(`the race ${shown(given)} was won by a wait that it no longer has`));
     return index;
   }
 
   // The end of a run
 
-  /** No branch is between requests. `attend`: other work keeps the claim, so the waits must be recorded and watched. */
-  idle(isBusy: boolean): "suspend" | "attend" | undefined {
+  /**
+   * No branch is between requests. `attend`: other work keeps the claim, so the waits must be recorded and watched.
+   * `doubt`: the job will be held unless a slow branch asks for its steps; give it time, and ask again with `hasWaited`.
+   */
+  idle(isBusy: boolean, hasWaited: boolean): "suspend" | "attend" | "doubt" | undefined {
     if (this.journal.hasNewWork && !this.#hasCheckedVersions) {
       this.#hasCheckedVersions = true;
       const name = skippedVersion(this.#job, this.journal);
       const message = `has passed the version ${shown(name)}, which this worker's code doesn't ask for; is it older?`;
       if (name) this.warnings.push({ subject: "older_code", message });
     }
-    if (this.journal.isStrict && this.hasWaits) this.hold ??= this.#grownCall() ?? (isBusy ? undefined : this.#forsakenWait());
+    if (this.journal.isStrict && this.hasWaits && !isBusy && this.hold === undefined) {
+      const reason = [...this.#waiting].find((plan) => this.#hasGrown(plan))?.growth ?? this.#forsakenWait();
+      if (reason !== undefined && !hasWaited) return "doubt";
+      this.hold = reason;
+    }
     const isUnwinding = this.hold !== undefined || this.isCutShort;
     if (!this.hasWaits && !this.postponement.wakeUp && this.next === undefined && !isUnwinding) return undefined;
     if (!isBusy) return "suspend";
@@ -232,26 +245,21 @@ export class Replay {
   }
 
   /** A `callAll` that lacks children, although it was complete: what the job did next is recorded, and no branch asks for it. */
-  #grownCall(): string | undefined {
+  #hasGrown({ growth, names, missing }: Plan): boolean {
     const { journal } = this;
-    for (const { growth, names, missing } of this.#waiting) {
-      const steps = growth && missing.length > 0 ? names.flatMap((name) => journal.claimed(name) ?? []) : [];
-      if (steps.length === 0 || steps.some(({ ended_on: end }) => !end)) continue;
-      const last = steps.reduce((one, other) =>
-        Date.parse(one.ended_on ?? "") > Date.parse(other.ended_on ?? "") ? one : other,
-      );
-      if (journal.progress.hasPassed(last.name, (name) => journal.isUsed(name))) return growth;
-    }
-    return undefined;
+    const steps = growth && missing.length > 0 ? names.flatMap((name) => journal.claimed(name) ?? []) : [];
+    if (steps.length === 0 || steps.some(({ ended_on: end }) => !end)) return false;
+    const last = steps.reduce((one, other) => (Date.parse(one.ended_on ?? "") > Date.parse(other.ended_on ?? "") ? one : other));
+    return journal.progress.hasPassed(last.name, (name) => journal.isUsed(name));
   }
 
   /** A new wait seems to replace a recorded one, which would take the job's signal or has taken it already. */
   #forsakenWait(): string | undefined {
-    const { steps, used, progress } = this.journal;
-    const added = this.#hasNewStep ? undefined : this.missing.find(({ known }) => known.kind === "signal" || known.race);
-    const isForsaken = ({ name, kind }: RecordedStep) => kind === "signal" && !used.has(name) && !progress.hasPassed(name);
-    const old = added && [...steps.values()].find(isForsaken);
-    return old && `the job has the wait ${shown(old.name)}, but the code now waits in ${shown(added.name)} instead`;
+    // The recorded wait may come after the step that was left out.
+    if (this.isCutShort) return undefined;
+    const added = [...this.#waiting].find(mayReplaceWait)?.missing[0];
+    const old = added && this.journal.unaskedWait;
+    return old && `the job has the wait ${shown(old)}, but the code now waits in ${shown(added.name)} instead`;
   }
 
   /** The ending of a run that was left at `continueWith`, if it was. A step between two attempts must end first. */
