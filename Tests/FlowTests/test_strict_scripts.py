@@ -256,11 +256,12 @@ def test_a_race_that_a_job_has_passed_keeps_its_winner(node: Board) -> None:
     assert json.loads(text(node, "vote"))["index"] == 1
 
 
-def test_a_new_wait_takes_no_signal_while_the_job_is_in_another(node: Board) -> None:
+@pytest.mark.parametrize("signal", ["payment", "deposit"])
+def test_a_new_wait_does_not_replace_the_one_that_the_job_is_in(node: Board, signal: str) -> None:
     job = post(node, "order")
     with strictly(node, "jobboard step wait deposit"):
         awaited(node, job, "deposit")
-    node.succeed("signal", job, "payment")
+    node.succeed("signal", job, signal)
     with strictly(node, "set -e; jobboard step run audit -- true; jobboard step wait payment"):
         assert "'deposit'" in until(node, job, "held")["held"]["reason"]
 

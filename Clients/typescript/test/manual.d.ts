@@ -8,7 +8,6 @@ declare global {
   const files: string[];
   const Delivery: StandardSchema<{ day: string }, { day: Date }>;
   const resize: Task<{ file: string; width: number }, string>;
-  const refund: Task<{ id: number }, null>;
   const pack: Task<{ item: string }, null>;
   const printLabel: Task<{ receipt: string }, string>;
   const backup: Task<{ database: string }, null>;

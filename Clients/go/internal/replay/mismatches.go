@@ -194,9 +194,16 @@ func (c *Core) unaskedWait() *Step {
 	}
 	for i, step := range c.claim.Steps {
 		isUnasked := step.Kind == "signal" && !c.journal.used[step.Name]
-		if isUnasked && (step.State == "pending" || (step.isSettled() && !c.hasPassed(step))) {
+		if isUnasked && (step.State == "pending" || (step.isSettled() && !c.hasWaitedSince(step))) {
 			return &c.claim.Steps[i]
 		}
 	}
 	return nil
+}
+
+// hasWaitedSince reports whether a wait for a signal or a race was recorded after this step was settled. Changed code can
+// record any other step without asking for this one.
+func (c *Core) hasWaitedSince(settled Step) bool {
+	isLater := func(step Step) bool { return (step.Kind == "signal" || step.Race != 0) && c.follows(step, settled) }
+	return slices.ContainsFunc(c.claim.Steps, isLater)
 }

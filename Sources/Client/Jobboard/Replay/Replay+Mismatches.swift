@@ -84,10 +84,8 @@ extension Replay {
     var unaskedWait: JobStep? {
         guard isStrict else { return nil }
         return claim.steps.first { (step: JobStep) -> Bool in
-            guard step.kind == .signal, !names.contains(Array(step.name.utf8)), !cancelledWaits.contains(step.name) else {
-                return false
-            }
-            return step.state == .pending || step.isSettled && !claim.steps.hasPassed(step)
+            step.kind == .signal && !names.contains(Array(step.name.utf8)) && !cancelledWaits.contains(step.name)
+                && claim.steps.mayStand(at: step)
         }
     }
 }
@@ -110,11 +108,20 @@ extension NewStep {
 
 extension StepList {
     /// Whether the job has recorded another step after this one was settled.
-    func hasPassed(_ settled: JobStep) -> Bool {
+    func hasPassed(_ settled: JobStep) -> Bool { hasStep(after: settled, where: \.showsProgress) }
+
+    /// Whether the job may not have passed a wait for a signal. Only a later such wait or race shows that it has: changed code
+    /// can record any other step without asking for this one.
+    package func mayStand(at wait: JobStep) -> Bool {
+        guard wait.isSettled else { return wait.state == .pending }
+        return !hasStep(after: wait) { ($0.kind == .signal || $0.race != 0) && $0.state != .reopened }
+    }
+
+    private func hasStep(after settled: JobStep, where counts: (JobStep) -> Bool) -> Bool {
         guard settled.isSettled, let end = settled.endedOn, let start = offset(of: settled.name) else { return false }
         return (start + 1..<count).reversed().contains { (offset: Int) -> Bool in
             let step = self[offset]
-            guard step.showsProgress, step.race == 0 || step.race != settled.race else { return false }
+            guard counts(step), step.race == 0 || step.race != settled.race else { return false }
             // Several things may happen in one millisecond.
             return step.startedOn > end || step.startedOn == end && (step.order == 0 || step.order > settled.order)
         }

@@ -74,10 +74,7 @@ extension StepList {
 
     /// A wait for a signal at which the job stands. A new wait before it would leave its signal unheard.
     func unaskedWait(passed: Set<[UInt8]>) -> JobStep? {
-        first { (step: JobStep) -> Bool in
-            guard step.kind == .signal, !passed.contains(Array(step.name.utf8)) else { return false }
-            return step.state == .pending || step.isSettled && !hasGoneOn(after: step)
-        }
+        first { (step: JobStep) -> Bool in step.kind == .signal && !passed.contains(Array(step.name.utf8)) && mayStand(at: step) }
     }
 
     /// The sleeps after the failed attempts of a step, since the last restore.

@@ -174,7 +174,8 @@ export class Journal {
   /** In a strict run: a wait for a signal that the job hasn't passed, and that no branch has asked for. */
   get unaskedWait(): string | undefined {
     if (!this.isStrict) return undefined;
-    const isOpen = ({ name, kind }: RecordedStep) => kind === "signal" && !this.used.has(name) && !this.progress.hasPassed(name);
+    const isOpen = ({ name, kind, state }: RecordedStep) =>
+      kind === "signal" && state !== "withdrawn" && !this.used.has(name) && !this.progress.hasWaitedSince(name);
     this.#openWaits ??= [...this.steps.values()].filter(isOpen).map(({ name }) => name);
     return this.#openWaits.find((name) => !this.used.has(name));
   }

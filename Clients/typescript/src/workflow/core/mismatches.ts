@@ -41,6 +41,8 @@ export class Progress {
   readonly #steps: readonly WireStep[];
   /** The step that has begun last. */
   #latest: WireStep | undefined;
+  /** The same among the waits for signals and the races. */
+  #latestWait: WireStep | undefined;
 
   constructor(steps: readonly WireStep[]) {
     this.#steps = steps;
@@ -48,12 +50,15 @@ export class Progress {
 
   /** Whether a step was recorded after this one was settled. With `isAsked`, only one that is no other branch's. */
   hasPassed(name: string, isAsked?: (name: string) => boolean): boolean {
-    const step = this.#steps.find((each) => each.name === name);
     this.#latest ??= this.#last(this.#steps.filter((each) => !isInternal(each.name)));
-    const later = isAsked ? this.#last(this.#unexplained(isAsked)) : this.#latest;
-    if (!step?.ended_on || !later || later === step || (step.race && step.race === later.race)) return false;
-    const gap = Date.parse(later.started_on) - Date.parse(step.ended_on);
-    return gap > 0 || (gap === 0 && this.#steps.indexOf(later) > this.#steps.indexOf(step));
+    return this.#follows(isAsked ? this.#last(this.#unexplained(isAsked)) : this.#latest, name);
+  }
+
+  /** Whether a wait for a signal or a race began after this step. Changed code can record any other without asking for it. */
+  hasWaitedSince(name: string): boolean {
+    const isWait = ({ kind, race, state }: WireStep) => (kind === "signal" || Boolean(race)) && state !== "reopened";
+    this.#latestWait ??= this.#last(this.#steps.filter(isWait));
+    return this.#follows(this.#latestWait, name);
   }
 
   /** For a race that the job has passed, the position that its winner has among other members. */
@@ -75,6 +80,13 @@ export class Progress {
       if (owner) return state !== "withdrawn" && !isAsked(owner) && offset > outer;
       return !isInternal(name) && !isAsked(name) && !(kind === "value" && offset < outer);
     });
+  }
+
+  #follows(later: WireStep | undefined, name: string): boolean {
+    const step = this.#steps.find((each) => each.name === name);
+    if (!step?.ended_on || !later || later === step || (step.race && step.race === later.race)) return false;
+    const gap = Date.parse(later.started_on) - Date.parse(step.ended_on);
+    return gap > 0 || (gap === 0 && this.#steps.indexOf(later) > this.#steps.indexOf(step));
   }
 
   #last(steps: readonly WireStep[]): WireStep | undefined {
