@@ -37,12 +37,12 @@ final class DetailsWriter {
 
     /// Appends what waits, and then these.
     func write(_ details: [LargeDetails] = []) throws(EventLogError) {
-        waiting += details
+        // A replay gives it again what an earlier process has stored, which must not wait for space.
+        for each in details { if catalog.copies(of: each.key).isEmpty { waiting.append(each) } else { stored.append(each.key) } }
         while !waiting.isEmpty {
             var (bytes, seen) = (0, Set<UInt64>())
             let batch = waiting.prefix { exchange(&bytes, with: bytes + $0.bytes.count) < batchBytes }
             try leaveRoom(after: batch)
-            // A replay gives it again what an earlier process has stored.
             try append(
                 batch.filter { seen.insert($0.key).inserted && catalog.copies(of: $0.key).isEmpty }.map(DetailsRecord.init))
             stored += batch.map(\.key)
