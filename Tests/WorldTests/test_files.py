@@ -107,8 +107,8 @@ def test_keys_that_jobs_have_gained_stay_data(shell, client):
     assert [job.details for job in client.jobs()] == [{"warnings": ["x"], "a": 1}, {"lost_signals": 3}]
 
 
-def test_no_key_that_jobs_have_gained_since_0_4_0_is_dropped_from_a_row(shell, client):
-    released = Path(__file__).parents[1] / "ReleasedTests/Releases/0.4.0/interface.json.xz"
+def test_no_key_that_jobs_have_gained_since_0_5_0_is_dropped_from_a_row(shell, client):
+    released = Path(__file__).parents[1] / "ReleasedTests/Releases/0.5.0/interface.json.xz"
     known = set(re.findall(r"body\.(\w+) exists", lzma.decompress(released.read_bytes()).decode()))
     reference = (Path(__file__).parents[2] / "Sources/Core/WireFormat/JSON/JobField+Table.swift").read_text()
     gained = sorted(set(re.findall(r'JobField\(\s*"(\w+)"', reference)) - known)
