@@ -54,7 +54,7 @@ class Versions:
         """
         steps = self._history.claimed_steps()
         asked = self._asked.copy()
-        if any(step.attempt_of and step.attempt_of not in asked for step in self._history.job.steps):
+        if any(step.attempt_of not in asked for step in self._history.job.steps if step.attempt_of and step.state != "withdrawn"):
             return True
         # The steps of this run that were not yet recorded when the one at hand was.
         later = list(asked.keys() - {step.name for step in steps})

@@ -38,7 +38,10 @@ extension Replay {
     }
 
     /// Frees the name for another try in this run.
-    mutating func abandon(step name: String) { names.remove(Array(name.utf8)) }
+    mutating func abandon(step name: String) {
+        names.remove(Array(name.utf8))
+        abandonedSteps.insert(Array(name.utf8))
+    }
 
     /// The step's function is about to run.
     mutating func beginWork(in branch: Branches.ID) {
@@ -108,7 +111,7 @@ extension Replay {
         // A strict run doesn't tell branches apart.
         let own: [Int] = isStrict ? [] : branches.offsets[branch] ?? []
         let hasPassed =
-            claim.steps.hasPassed(besides: names, own: own, isConcurrent: branches.isConcurrent)
+            claim.steps.hasPassed(besides: names, abandoned: abandonedSteps, own: own, isConcurrent: branches.isConcurrent)
             || checkpoint.stepNames.contains { !JobStep.isInternal(name: $0) && !names.contains(Array($0.utf8)) }
         let count = claim.steps.count { names.contains(Array($0.name.utf8)) }
         if hasPassed, count != replayed {

@@ -54,9 +54,11 @@ extension StepList {
 
     /// For a version: whether there is a step that the code after this point may have recorded. In doubt there is, since a job
     /// must not take both paths.
+    /// - Parameter abandoned: the steps that this run has come to, and left without a result.
     /// - Parameter own: the offsets of the steps of earlier runs that the asking branch has got.
-    package func hasPassed(besides asked: Set<[UInt8]>, own: [Int], isConcurrent: Bool) -> Bool {
-        if contains(where: { $0.attemptOf.map { !asked.contains(Array($0.utf8)) } ?? false }) { return true }
+    package func hasPassed(besides asked: Set<[UInt8]>, abandoned: Set<[UInt8]> = [], own: [Int], isConcurrent: Bool) -> Bool {
+        let tried: [[UInt8]] = compactMap { $0.state == .withdrawn ? nil : $0.attemptOf.map { Array($0.utf8) } }
+        if tried.contains(where: { !asked.contains($0) && !abandoned.contains($0) }) { return true }
         // A wait that a deployment has put before this point is recorded after the old path's steps, so its offset says nothing.
         let reached: Int = own.filter { self[$0].kind == .value }.max() ?? -1
         let waits: [Int] = own.filter { self[$0].kind != .value }
