@@ -256,14 +256,17 @@ def test_a_race_that_a_job_has_passed_keeps_its_winner(node: Board) -> None:
     assert json.loads(text(node, "vote"))["index"] == 1
 
 
-@pytest.mark.parametrize("signal", ["payment", "deposit"])
-def test_a_new_wait_does_not_replace_the_one_that_the_job_is_in(node: Board, signal: str) -> None:
-    job = post(node, "order")
+def test_a_new_wait_does_not_replace_the_one_that_the_job_is_in(node: Board) -> None:
+    unpaid, paid = post(node, "order"), post(node, "order")
+    node.succeed("signal", paid, "payment")
     with strictly(node, "jobboard step wait deposit"):
-        awaited(node, job, "deposit")
-    node.succeed("signal", job, signal)
+        for job in (unpaid, paid):
+            awaited(node, job, "deposit")
+    for job in (unpaid, paid):
+        node.succeed("signal", job, "deposit")
     with strictly(node, "set -e; jobboard step run audit -- true; jobboard step wait payment"):
-        assert "'deposit'" in until(node, job, "held")["held"]["reason"]
+        for job in (unpaid, paid):
+            assert "'deposit'" in until(node, job, "held")["held"]["reason"]
 
 
 def test_without_strict_a_race_does_not_get_the_winner_of_a_skipped_one_of_its_name(node: Board) -> None:
