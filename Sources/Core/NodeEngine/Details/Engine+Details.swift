@@ -180,7 +180,8 @@ extension Engine {
 
     private var ownCondition: DetailsCondition {
         DetailsCondition(
-            isWhole: details.repair.isSettled, hasLosses: details.repair.mayRecoverLosses, isNearlyFull: room.backlog.isNearlyFull)
+            isWhole: details.repair.isSettled, hasLosses: details.repair.mayRecoverLosses, isNearlyFull: room.backlog.isNearlyFull
+        )
     }
 
     /// Nil for a silent peer.
