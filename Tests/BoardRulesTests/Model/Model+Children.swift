@@ -7,9 +7,13 @@ extension Model {
     static let hookName = "undo"
 
     /// Posts, joins or restores a child for each step. Returns them by the steps' names, and those that it has restored.
-    func call(_ calls: [NewStep], from item: Item, on board: Board) throws -> (children: [String: Item], restored: [Item]) {
+    /// `race`: all members, if the calls are in a race.
+    func call(_ calls: [NewStep], in race: [NewStep], from item: Item, on board: Board) throws
+        -> (children: [String: Item], restored: [Item])
+    {
         var children: [String: Item] = [:]
-        for step in calls { children[step.name] = earlierChild(of: step.name, from: item, on: board) }
+        let sources = formerNames(of: calls, in: format >= .six ? race : [], of: item)
+        for step in calls { children[step.name] = sources[step.name].flatMap { earlierChild(of: $0, from: item, on: board) } }
         let (again, fresh) = (calls.compactMap { children[$0.name] }, calls.filter { children[$0.name] == nil })
         let lineage = Array(sequence(first: item) { $0.run.caller?.goneAs == nil ? $0.run.caller : nil })
         let callers = (format >= .five ? lineage : [item]).filter { $0.board === board }
@@ -41,6 +45,23 @@ extension Model {
         let rank = max(1, item.run.fifth.rank) + 1 + (item.run.entries.map(\.order).max() ?? 0)
         for child in children.values { promote(child, to: min(63, rank)) }
         return (children, restored)
+    }
+
+    /// The step that each call takes over: one with its digest, or else its own if that is left.
+    private func formerNames(of calls: [NewStep], in race: [NewStep], of item: Item) -> [String: String] {
+        func had(_ name: String, _ call: NewStep) -> Bool {
+            item.run.entry(name).map { $0.kind == .child && $0.digest == call.digest && call.digest != 0 } == true
+        }
+        var names: [String: String] = [:]
+        func assign(_ candidates: (NewStep) -> [String]) {
+            for call in calls where names[call.name] == nil {
+                names[call.name] = candidates(call).first { !names.values.contains($0) }
+            }
+        }
+        assign { had($0.name, $0) ? [$0.name] : [] }
+        assign { call in race.map(\.name).filter { had($0, call) } }
+        assign { [$0.name] }
+        return names
     }
 
     /// The child of a reopened step, if it is still of use.

@@ -21,6 +21,7 @@ extension Model {
         var race: Int?
         var isUnhandled = false
         var isLate = false
+        var digest: UInt64 = 0
 
         init(_ name: String) { self.name = name }
     }
@@ -72,7 +73,8 @@ extension Model {
         let waits = item.run.pending.count { $0.kind != .child } + new.count { $0.signal != nil || $0.deadline != nil }
         try require(waits <= limits.stepsAtOnce, else: .tooLarge)
         let winner = want.isRace ? immediateWinner(among: new, of: item) : nil
-        let calls = try call(new.filter { $0.child != nil && winner == nil }, from: item, on: board(want.boardOfChildren))
+        let wanted = new.filter { $0.child != nil && winner == nil }
+        let calls = try call(wanted, in: want.isRace ? new : [], from: item, on: board(want.boardOfChildren))
         let added = new.map { add($0, to: item, child: calls.children[$0.name], on: want.boardOfChildren) }
         if want.isRace { race(added, of: item) }
         for entry in added where winner ?? entry.name == entry.name { endIfPossible(entry, of: item) }
@@ -84,7 +86,7 @@ extension Model {
     /// `endIfPossible` must follow.
     func add(_ step: NewStep, to item: Item, child: Item? = nil, on board: String = "") -> Entry {
         let entry = Entry(step.name)
-        (entry.startedAt, entry.value) = (now, step.value)
+        (entry.startedAt, entry.value, entry.digest) = (now, step.value, step.digest)
         switch step.deadline {
         case .after(let milliseconds): entry.until = now + Int64(milliseconds)
         case .at(let time): entry.until = time.milliseconds

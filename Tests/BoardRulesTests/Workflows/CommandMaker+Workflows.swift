@@ -1,4 +1,5 @@
 import BoardRules
+import Primitives
 
 /// Commands that take a few workflows through their lives.
 extension CommandMaker {
@@ -91,6 +92,10 @@ extension CommandMaker {
         for name in Self.stepNames.shuffled(using: &random).prefix(random.pick([0, 1, 1, 1, 2, 2])) {
             guard !steps.contains(where: { $0.name == name }) else { continue }
             steps.append(NewStep(name, action(of: job, on: board)))
+        }
+        // The children of reopened steps change places.
+        for index in steps.indices where steps[index].child != nil && format >= .six {
+            steps[index].digest = UInt64(reopened.isEmpty ? index + 1 : steps.count - index)
         }
         var names = steps.map(\.name)
         if names.isEmpty || random.chance(15) { names.append(random.pick(Self.stepNames)) }

@@ -8,7 +8,9 @@ import Testing
 @Suite struct RaceTests {
     private var board = BoardFixture()
 
-    private mutating func race(_ steps: NewStep...) {
+    private mutating func race(_ steps: NewStep...) { race(steps) }
+
+    private mutating func race(_ steps: [NewStep]) {
         if board[1]?.state != .claimed { board.start(1, stepSupport: .races) }
         var want = StepRequest(board.owner(1), steps: steps, wait: StepWait(steps.map(\.name), needsAll: false))
         want.isRace = true
@@ -58,6 +60,23 @@ import Testing
         race(.call(2), .wait("w"))
         board.complete(2, "5")
         #expect(board.steps(1) == ["c2 done 5", "w withdrawn"])
+    }
+
+    @Test(arguments: [([3, 2], [3, 2]), ([4, 2], [4, 2]), ([4, 3], [2, 3]), ([4, 3, 2], [4, 3, 2]), ([2, 3], [2, 3])])
+    mutating func `the children of a restored race may change places`(members: [UInt64], called: [UInt64]) {
+        func calls(_ numbers: [UInt64]) -> [NewStep] {
+            numbers.enumerated().map { index, number in
+                var step = NewStep("pay[\(index)]", .child(newJob(number)))
+                step.digest = number
+                return step
+            }
+        }
+        race(calls([2, 3]))
+        _ = board.runAndCheck(.cancel(board: "default", job: jobID(1)))
+        board.restore(1, nil)
+        race(calls(members))
+        #expect(board[1]?.steps.map(\.child?.id) == called.map(jobID))
+        #expect(called.allSatisfy { board[$0]?.state == .unclaimed })
     }
 
     @Test mutating func `a job that continues keeps its key, its callers and its signals`() {

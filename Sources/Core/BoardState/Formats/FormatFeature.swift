@@ -99,6 +99,8 @@ package enum FormatFeature {
     case runningTime
     /// A claim can be made its job's last.
     case atMostOnce
+    /// A reopened race gets its children back even if they have changed places.
+    case movedChildren
 
     /// The first format with the feature. There is no `default`, so that a new feature must name its own.
     package var since: DataFormat {
@@ -115,7 +117,7 @@ package enum FormatFeature {
             .stepOrder, .races, .cancelledRuns, .ranks, .sharedChildren, .stepsForHooks, .limitsSinceProgress, .droppedOutcomes,
             .rateRefunds:
             .five
-        case .movedResults, .fastChecksums, .detailsOnDisk, .strictRules, .testClock, .runningTime, .atMostOnce:
+        case .movedResults, .fastChecksums, .detailsOnDisk, .strictRules, .testClock, .runningTime, .atMostOnce, .movedChildren:
             .six
         }
     }

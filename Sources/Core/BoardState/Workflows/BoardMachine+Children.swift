@@ -24,8 +24,10 @@ extension BoardMachine {
     func planCalls(of recording: Recording) throws(JobboardError) -> Calls {
         var planned = Calls()
         let (slot, board) = (recording.slot, recording.want.boardOfChildren)
-        for (new, offset) in recording.steps {
+        let moved = movedChildren(of: recording)
+        for (index, (new, own)) in recording.steps.enumerated() {
             guard case .child(let job, let isDetached) = new.action else { continue }
+            let offset: Int? = moved[index] ?? own.flatMap { moved.values.contains($0) ? nil : $0 }
             if let earlier = offset.flatMap({ slots[slot].steps[$0].child }), earlier.board == board,
                 let child = self.slot(of: earlier), slots[child].state != .trashed || mayCallAgain(child, from: slot)
             {
@@ -46,6 +48,22 @@ extension BoardMachine {
             1 + lineage(of: slot).count(where: { slots[$0].workflow?.values.caller != nil })
         }
         return planned
+    }
+
+    /// For each member of a race whose child was another reopened member's: the offset of that step.
+    private func movedChildren(of recording: Recording) -> [Int: Int] {
+        guard recording.want.isRace, format.has(.movedChildren) else { return [:] }
+        let old = slots[recording.slot].steps
+        func digest(at offset: Int?) -> UInt64 { offset.map { old[$0].kind == .child ? old[$0].digest : 0 } ?? 0 }
+        var left: [UInt64: [Int]] = [:]
+        for case (let new, let offset?) in recording.steps.reversed() where ![0, new.digest].contains(digest(at: offset)) {
+            left[digest(at: offset), default: []].append(offset)
+        }
+        var moved: [Int: Int] = [:]
+        for (index, (new, own)) in recording.steps.enumerated() where new.child != nil && new.digest != digest(at: own) {
+            moved[index] = left[new.digest]?.popLast()
+        }
+        return moved
     }
 
     func mayCallAgain(_ child: Slot, from caller: Slot) -> Bool {
