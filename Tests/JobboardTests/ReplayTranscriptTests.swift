@@ -43,7 +43,9 @@ private struct TranscriptRun {
 
     mutating func answers(to event: ReplayTranscript.Line) throws -> [String] {
         said = []
-        do { try handle(event) } catch let refusal as Replay.Refusal { said.append("refuse \(refusal.word)") }
+        do { try handle(event) } catch let refusal as Replay.Refusal {
+            said.append(job.isStrict && refusal.word == "changed" ? "hold" : "refuse \(refusal.word)")
+        }
         return (said + replay.takeWarnings().map { "warn \($0.subject.word)" }).sorted()
     }
 

@@ -92,14 +92,16 @@ class Player {
     this.#replay = replay;
   }
 
-  play(event: string): string[] {
+  /** The shared cases expect a mismatch at its request, and not only when the run ends. */
+  play(event: string, isShared: boolean): string[] {
     const { turns, warnings } = this.#replay;
     try {
       this.#tell(...parsed(event));
       while (!turns.isEmpty) turns.next()?.();
     } catch (error) {
       const [reason] = Object.entries(REFUSALS).find(([, pattern]) => pattern.test(String(error))) ?? [];
-      if (error instanceof Mismatch) this.#replay.hold ??= error.message;
+      if (error instanceof Mismatch && isShared) this.#noted.push("hold");
+      else if (error instanceof Mismatch) this.#replay.hold ??= error.message;
       else this.#noted.push(`refuse ${reason ?? assert.fail(error as Error)}`);
     }
     return [...this.#noted.splice(0), ...warnings.splice(0).map(({ subject }) => `warn ${subject}`)].sort();
@@ -271,7 +273,8 @@ for (const [title, lines] of new Map([...shared, ...differences, ...own])) {
     const player = new Player(replayOf(lines.slice(0, start)));
     for (const { event, expected } of lines.slice(start)) {
       // The reasons differ between the libraries, so the shared cases have none.
-      const answers = player.play(event).map((answer) => (shared.has(title) ? answer.replace(/^hold .*/, "hold") : answer));
+      const isShared = shared.has(title);
+      const answers = player.play(event, isShared).map((answer) => (isShared ? answer.replace(/^hold .*/, "hold") : answer));
       assert.deepEqual([event, ...answers], [event, ...expected]);
     }
   });

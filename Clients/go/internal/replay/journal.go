@@ -148,6 +148,20 @@ func (j *journal) lookUp(name string) (Step, bool) {
 	return step, ok
 }
 
+// binding finds a step that strict code must fit. A reopened call or race is one: another request would repeat its children.
+func (j *journal) binding(name string) (Step, bool) {
+	step, ok := j.lookUp(name)
+	if step.State != "reopened" || step.Kind == "child" {
+		return step, ok
+	}
+	for _, rival := range j.reopened {
+		if step.Race != 0 && rival.Race == step.Race && rival.Kind == "child" {
+			return step, true
+		}
+	}
+	return Step{}, false
+}
+
 // members returns the steps "NAME[0]", "NAME[1]" and so on.
 func (j *journal) members(name string) (steps []Step) {
 	for {

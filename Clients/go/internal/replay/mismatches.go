@@ -16,10 +16,10 @@ func (c *Core) checkKind(name, kind string) error {
 		return nil
 	}
 	j := c.journal
-	step, isRecorded := j.steps[name]
+	step, isRecorded := j.binding(name)
 	recorded := step.Kind
 	if !isRecorded || j.used[name] {
-		step, isRecorded = j.steps[memberName(name, 0)]
+		step, isRecorded = j.binding(memberName(name, 0))
 		if recorded = listKind; step.Race != 0 {
 			recorded = RaceKind
 		}
@@ -130,7 +130,9 @@ func (c *Core) hasPassedAll(children []Step) bool {
 
 // checkMembers takes the steps that the job has for a race.
 func (c *Core) checkMembers(name string, members []NewStep, recorded []Step) error {
-	recorded = slices.DeleteFunc(slices.Clone(recorded), func(step Step) bool { return step.State == "reopened" })
+	if recorded[0].State != "reopened" {
+		recorded = slices.DeleteFunc(slices.Clone(recorded), func(step Step) bool { return step.State == "reopened" })
+	}
 	if slices.EqualFunc(members, recorded, NewStep.isKindOf) || slices.ContainsFunc(recorded, c.hasPassed) {
 		return nil
 	}

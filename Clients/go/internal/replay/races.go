@@ -28,10 +28,13 @@ func (c *Core) addRace(w *Wait, name string, r *Request) error {
 	if len(recorded) > 0 && recorded[0].Race == 0 {
 		return refuse(Changed, "the step %q was recorded as a call, but is now a race; rename it", name)
 	}
-	if len(recorded) > 0 && recorded[0].State != "reopened" {
+	isRecorded := len(recorded) > 0 && recorded[0].State != "reopened"
+	if _, binds := c.journal.binding(memberName(name, 0)); isRecorded || (binds && c.claim.IsStrict) {
 		if err := c.checkMembers(name, r.steps, recorded); err != nil {
 			return err
 		}
+	}
+	if isRecorded {
 		for _, step := range recorded {
 			if err := c.add(w, NewStep{Name: step.Name, Kind: step.Kind}); err != nil {
 				return err

@@ -91,10 +91,10 @@ func (s Step) Failure() Failure {
 
 // AskStep uses up the name of a step with a function. ReplayStep must follow if the step is recorded, and otherwise RunStep.
 func (c *Core) AskStep(name string) (isRecorded bool, err error) {
-	if isRecorded, err = c.journal.take(name, "value", ""); !isRecorded && err == nil {
-		err = c.checkKind(name, "value")
+	if err := c.checkKind(name, "value"); err != nil {
+		return false, err
 	}
-	return isRecorded, err
+	return c.journal.take(name, "value", "")
 }
 
 // ReplayStep returns a recorded step. The goroutines that a step's function starts share that step's branch, and one must

@@ -31,6 +31,7 @@ func TestReplayTranscripts(t *testing.T) {
 // virtualRun stands in for the goroutines around a core, and notes what that answers. Time passes only at `pass` and `idle`.
 type virtualRun struct {
 	core     *replay.Core
+	isStrict bool
 	now      time.Time
 	handler  replay.Branch
 	names    []string
@@ -53,6 +54,7 @@ type blockedWait struct {
 
 func newVirtualRun(claim replay.Claim, events []event) *virtualRun {
 	r := &virtualRun{core: replay.New(claim, time.Minute), now: time.Unix(1000, 0), order: len(claim.Steps)}
+	r.isStrict = claim.IsStrict
 	r.keeps = map[string]bool{}
 	r.recorded = map[string]replay.Step{}
 	for _, step := range claim.Steps {
@@ -85,7 +87,9 @@ func (r *virtualRun) play(e event) []string {
 	if w != nil && (slices.Contains(r.awaited, w) || r.indexOf(w) >= 0) {
 		r.note("wait", strings.Join(w.Names, " "))
 	}
-	if err != nil {
+	if err != nil && r.isStrict && err.(*replay.Refusal).Reason == replay.Changed {
+		r.note("hold")
+	} else if err != nil {
 		r.note("refuse", string(err.(*replay.Refusal).Reason))
 	}
 	for _, warning := range r.core.TakeWarnings() {

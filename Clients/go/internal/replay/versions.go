@@ -46,7 +46,8 @@ func (j *journal) hasStepsAhead(b *Branch) bool {
 		step, _ := j.lookUp(name)
 		place := j.places[name]
 		isAttempt := slices.Contains(attempts, name)
-		wasInside := (step.Kind == "value" || isAttempt) && 0 < place && place < lastResult && b.passed.follows(step, place)
+		isResult := step.Kind == "value" && step.State != "reopened"
+		wasInside := (isResult || isAttempt) && 0 < place && place < lastResult && b.passed.follows(step, place)
 		wasPause := step.Kind == "sleep" && place < results[step.Digest]
 		return !j.used[name] && (isAttempt || !IsInternal(name)) && !wasInside && !wasPause
 	})

@@ -72,15 +72,24 @@ class Mismatches:
                 found.setdefault(match[1], []).append(step)
         return found
 
+    @functools.cached_property
+    def steps(self) -> dict[str, Step]:
+        """Those of the claim that the code must fit. A reopened call or race has children that another request would repeat."""
+        steps = self._history.job.steps
+        races = {step.race for step in steps if step.race and step.kind == "child"}
+        return {step.name: step for step in steps if step.state != "reopened" or step.kind == "child" or step.race in races}
+
     def check_single(self, name: str, kind: str) -> None:
-        """For a step that the job lacks."""
-        if (found := self._members.get(name)) and found[0].name not in self._asked and found[0].state != "reopened":
+        """For a step that the job lacks, or that is reopened."""
+        if name in self.steps:
+            check_kind(self.steps[name], kind)
+        elif (found := self._members.get(name)) and found[0].name not in self._asked and found[0].name in self.steps:
             raise has_changed(name, KINDS["race" if found[0].race else "children"], KINDS[kind])
 
     def check_children(self, name: str, jobs: list[NewJob]) -> None:
         history, count = self._history, len(jobs)
         if not (recorded := self._members.get(name)):
-            return check_kind(None if name in self._asked or not count else history.find(name), "children")
+            return check_kind(None if name in self._asked or not count else history.find(name) or self.steps.get(name), "children")
         if recorded[0].race:
             raise has_changed(name, KINDS["race"], KINDS["children"])
         if len(recorded) == count:
@@ -119,6 +128,8 @@ class Mismatches:
 
     def check_race(self, name: str, recorded: Sequence[Step], asked: Shape) -> None:
         """A race that the job has passed only needs a member for its winner."""
+        for step in (self.steps.get(name), *recorded):
+            check_kind(step, "race")
         shape, winner = shape_of(recorded), winner_of(recorded)
         is_passed = winner is not None and self._history.is_passed(winner) and (winner.kind, winner.signal) in asked
         if recorded and shape != asked and not is_passed:

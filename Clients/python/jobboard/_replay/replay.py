@@ -154,7 +154,7 @@ class Replay:
             check_kind(step, "race")
         asked = [(kind, subject if kind == "signal" else None) for kind, subject in keys]
         if self._mismatches is not None:
-            self._mismatches.check_race(numbered, recorded, asked)
+            self._mismatches.check_race(numbered, recorded or list(members(self._mismatches.steps, numbered)), asked)
         names = [f"{numbered}[{index}]" for index in range(len(recorded) or len(waits))]
         digest = self._digest(asking)
         winner = winner_of(recorded) if shape_of(recorded) != asked else None

@@ -71,7 +71,7 @@ class Versions:
             elif step.kind == "value":
                 # No run asks again for a step inside one that has its result.
                 is_earlier = is_behind or bool(reached and step.started_on and (step.started_on, step.order or 0) < reached)
-                if not (_is_answer(step) or (is_earlier and may_be_inside)):
+                if not (_is_answer(step) or (is_earlier and may_be_inside and step.state != "reopened")):
                     return True
             # Nor for the pauses between the tries of a step, once that has succeeded.
             elif step.kind != "sleep" or step.digest is None or step.digest not in map(digest_after, later):

@@ -210,7 +210,7 @@ class Context:
         the old code must have a step. Steps that you have removed may count too, as do those of branches that are slow to replay.
 
         A result that was recorded before one that this run has asked for doesn't count, since it may be from a step inside that.
-        So ask for the version before any `step` that you add with it.
+        So ask for the version before any `step` that you have added while old jobs exist.
         """
         return self._workflow.version(name)
 

@@ -46,9 +46,9 @@ extension Replay {
         return recorded.allSatisfy { digests.contains($0.digest) } && !recorded.allSatisfy(claim.steps.hasPassed)
     }
 
-    /// A race that the job has passed may change, since it keeps its winner.
+    /// A race that the job has passed may change, since it keeps its winner. So may a reopened one that has no child to repeat.
     mutating func checkRace(_ name: String, _ recorded: [JobStep], against members: [NewStep]) throws(Refusal) {
-        guard !recorded.allSatisfy({ $0.state == .reopened }),
+        guard recorded.contains(where: { $0.state != .reopened || isStrict && $0.kind == .child }),
             recorded.count != members.count || !zip(members, recorded).allSatisfy({ $0.isLike($1) }),
             recorded.first(where: \.isSettled).map(claim.steps.hasPassed) != true
         else { return }

@@ -73,7 +73,7 @@ extension StepList {
             } else if step.kind == .value {
                 // No run asks again for a step inside one that has its result.
                 let isBehind = index < reached || waits.contains { $0 < index && self[$0].outlasts(step) }
-                if !(mayBeInside && isBehind) { return true }
+                if !(mayBeInside && isBehind) || step.state == .reopened { return true }
             } else if step.kind != .sleep || !later.contains(step.digest) {
                 // Nor for the pauses between the tries of a step, once that has succeeded.
                 return true

@@ -160,15 +160,24 @@ export class Journal {
     const step = own?.kind === "value" && own.state !== "done" && stored?.state === "done" ? stored : (own ?? stored);
     if (step && step.kind !== kind) throw this.refusal(otherKind(name, step.kind, kind));
     // A race or a `callAll` has no step under its own name.
-    const member = this.isStrict && !step ? this.unasked(`${name}[0]`) : undefined;
+    const reopened = step ? undefined : this.binding(name);
+    if (reopened && reopened.kind !== kind) throw new Mismatch(otherKind(name, reopened.kind, kind));
+    const member = this.isStrict && !step && !reopened ? this.unasked(`${name}[0]`) : undefined;
     if (member?.race || member?.kind === "child") throw new Mismatch(otherKind(name, member.race ? "race" : "children", kind));
     this.used.add(name);
     return step;
   }
 
-  /** The step, if it is recorded and this run hasn't asked for it. */
+  /** A step that the code must fit. In a strict run a reopened call or race is one: another request would repeat its children. */
+  binding(name: string): RecordedStep | undefined {
+    const claimed = this.isStrict && !this.steps.has(name) ? this.claimed(name) : undefined;
+    const isRival = ({ kind, race }: WireStep) => kind === "child" && race === claimed?.race;
+    return claimed?.kind === "child" || (claimed?.race && this.#job.steps?.some(isRival)) ? claimed : this.steps.get(name);
+  }
+
+  /** The same, unless this run has asked for it. */
   unasked(name: string): RecordedStep | undefined {
-    return this.used.has(name) ? undefined : this.steps.get(name);
+    return this.used.has(name) ? undefined : this.binding(name);
   }
 
   /** In a strict run: a wait for a signal that the job hasn't passed, and that no branch has asked for. */

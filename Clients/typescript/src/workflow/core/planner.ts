@@ -106,7 +106,7 @@ export class Planner {
 
   first(given: string, all: readonly Member[], facts: Facts): Plan {
     const name = this.#numbered(given, all, true, facts);
-    const stepAt = (index: number) => this.#journal.steps.get(`${name}[${index}]`);
+    const stepAt = (index: number) => this.#journal.binding(`${name}[${index}]`);
     const recorded: RecordedStep[] = [];
     for (let step = stepAt(0); step; step = stepAt(recorded.length)) recorded.push(step);
     this.#checkKind(name, "race");
@@ -129,7 +129,7 @@ export class Planner {
 
   /** For a race, and in a strict run also for a `callAll`. */
   #checkKind(name: string, kind: "race" | "children"): void {
-    const member = this.#journal.steps.get(`${name}[0]`);
+    const member = this.#journal.binding(`${name}[0]`);
     const single = this.#journal.isStrict ? this.#journal.unasked(name) : undefined;
     const recorded = member ? (member.race ? "race" : "children") : single?.kind;
     if (recorded && recorded !== kind) throw this.#journal.refusal(otherKind(name, recorded, kind));
