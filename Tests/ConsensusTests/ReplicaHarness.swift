@@ -109,9 +109,10 @@ struct ReplicaHarness {
     }
 
     /// Takes a snapshot of everything applied, and compacts the log up to there.
-    mutating func compact(_ id: NodeID) {
+    mutating func compact(_ id: NodeID, keepsLog: Bool = false) {
         let last = nodes[id]!.log.summary(at: nodes[id]!.applied)!
         step(id, .snapshotTaken(.toy(last)))
+        guard !keepsLog else { return }
         step(id, .released(last.index))
         shelves[id]!.entries.removeAll { $0.index <= last.index }
         shelves[id]!.base = last

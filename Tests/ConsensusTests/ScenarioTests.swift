@@ -51,6 +51,7 @@ import Testing
 ///     read 1 7            Start a linearizable read with the number 7 at node 1.
 ///     lost 2 1            Tell node 2 that its connection to node 1 is closed.
 ///     compact 1           Take a snapshot of what node 1 has applied, and release its log up to there.
+///     snapshot 1          Take that snapshot, but keep the log.
 ///     fetch 3             Complete the snapshot fetch that node 3 has started.
 ///     crash 1             Stop node 1. Its pending writes and the messages to and from it are lost.
 ///     restart 1           Start node 1 from its disk.
@@ -113,6 +114,7 @@ enum ScenarioPlayer {
         case "read": harness.step(node(1), .read(UInt64(words[2])!))
         case "lost": harness.step(node(1), .connectionLost(node(2)))
         case "compact": harness.compact(node(1))
+        case "snapshot": harness.compact(node(1), keepsLog: true)
         case "fetch": harness.fetch(node(1))
         case "crash": harness.crash(node(1))
         case "restart": harness.start(node(1))

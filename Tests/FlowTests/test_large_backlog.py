@@ -160,3 +160,24 @@ def test_a_backlog_whose_details_never_fitted_on_the_disk_frees_it_when_it_is_dr
         fill(range(80, 1000))
         drain(cluster, details)
         wait_for(lambda: post(batch_on_disk(0)), "a post")
+
+
+@pytest.mark.long
+@needs_root
+@pytest.mark.parametrize("is_away", [False, True])
+def test_a_follower_whose_disk_is_too_small_for_a_backlog_catches_up_once_that_is_drained(is_away):
+    with led_by_node_1(3, [3], snapshot_bytes=16 * MIB) as cluster:
+        folder = cluster.folder / "n3"
+        with (folder / "ballast").open("wb") as ballast:
+            os.posix_fallocate(ballast.fileno(), 0, shutil.disk_usage(folder).free - 60 * MIB)
+        if is_away:
+            cluster.kill(3)
+        details = {}
+        for jobs in map(batch_on_disk, range(200)):
+            details |= {job["name"]: payload(job) for job in jobs}
+            cluster.call("jobs", jobs)
+        if is_away:
+            cluster.start(3)
+        wait_for(lambda: shutil.disk_usage(folder).free < 6 * MIB, "a full disk")
+        drain(cluster, details)
+        cluster.await_agreement()

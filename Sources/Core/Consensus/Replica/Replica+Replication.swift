@@ -35,7 +35,8 @@ extension Replica {
         var follower = Progress(next: 1, now: 0)
         swap(&follower, &leadership.followers[slot])
         while true {
-            guard follower.next > log.base.index else {
+            let isOutOfSpace = follower.headroom?.isShort == true && skipsToSnapshot(&follower)
+            guard follower.next > log.base.index, !isOutOfSpace else {
                 offerSnapshot(to: peer, &follower, &outputs)
                 break
             }
@@ -53,7 +54,15 @@ extension Replica {
         role = .leader(leadership)
     }
 
-    /// Offers a snapshot if the log no longer has the entries that the follower needs.
+    /// A follower whose disk takes no more entries never learns that its jobs have ended. A snapshot frees their space.
+    private func skipsToSnapshot(_ follower: inout Progress) -> Bool {
+        guard now.monotonic - follower.lastProgress > progressTimeout(of: follower), offer(after: follower.match) != nil
+        else { return false }
+        if case .streaming = follower.mode { follower.startProbing(from: follower.match + 1) }
+        return offer(after: follower.next - 1) != nil
+    }
+
+    /// Offers a snapshot in place of the entries that the follower needs.
     private func offerSnapshot(to peer: NodeID, _ follower: inout Progress, _ outputs: inout [ReplicaOutput]) {
         switch follower.mode {
         case .installing, .loading, .probing(sentAt: .some): return

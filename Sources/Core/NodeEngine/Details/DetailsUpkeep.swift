@@ -8,6 +8,7 @@ struct DetailsUpkeep: Sendable {
     private var erasing: UInt64?
     private var erased: UInt64?
     private(set) var fileBytes: UInt64 = 0
+    private(set) var isFull = false
 
     /// Returns the sync's number.
     mutating func sync(into effects: inout [EngineEffect]) -> UInt64 {
@@ -16,7 +17,7 @@ struct DetailsUpkeep: Sendable {
         return syncs.ordered
     }
 
-    mutating func synced(_ number: UInt64) { syncs.ended = number }
+    mutating func synced(_ number: UInt64) { (syncs.ended, isFull) = (number, false) }
 
     func hasEnded(sync number: UInt64) -> Bool { syncs.ended >= number }
 
@@ -30,7 +31,7 @@ struct DetailsUpkeep: Sendable {
     }
 
     mutating func endRound(_ progress: DetailsProgress, next: UInt64) {
-        (nextRound, fileBytes) = (progress.hasMore ? 0 : next, progress.fileBytes)
+        (nextRound, fileBytes, isFull) = (progress.hasMore ? 0 : next, progress.fileBytes, progress.isFull)
         guard let position = progress.erasedThrough else { return }
         erased = position
         if erasing == position { erasing = nil }

@@ -42,6 +42,8 @@ package struct DetailsProgress: Sendable, Equatable {
     package var erasedThrough: UInt64?
     /// The next round has work too.
     package var hasMore = false
+    /// Some details, or a sync, wait for space.
+    package var isFull = false
 
     package init() {}
 }

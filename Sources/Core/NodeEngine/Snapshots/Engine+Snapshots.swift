@@ -57,7 +57,8 @@ extension Engine {
             holdForArchive(effect)
         }
         // The files may be full of a former backlog, which only the new snapshot frees. The repair goes on afterwards.
-        let needsSpace = room.backlog.isNearlyFull && details.upkeep.fileBytes > settings.details.slackBytes
+        let isCrowded = details.upkeep.isFull || details.upkeep.fileBytes > settings.details.slackBytes
+        let needsSpace = room.backlog.isNearlyFull && isCrowded
         guard details.repair.isSettled || needsSpace, let incoming = snapshots.incoming.take() else { return }
         offer(incoming.snapshot, incoming.state, storedBytes: incoming.storedBytes)
         // The last audit was about that state.

@@ -73,6 +73,7 @@ package final class DetailsService: DetailsRecorder {
             hasOpenCopies = false
         }
         progress.fileBytes = catalog.with(\.catalog.bytes)
+        progress.isFull = writer.isBehind || wantedSync != nil
         return progress
     }
 
