@@ -7,5 +7,6 @@ extension StoredMessages {
         "a test clock needs format 6", "an attempt can't be in a race", "attempts, durations, handled and hold need strict",
         "handled", "it is held: %", "message", "outcome unknown: ", "abandoned", "released", ": ", "lease expired",
         "session expired", "the filter running>= needs format 6; upgrade all nodes and run 'jobboard upgrade finalize'",
+        "' calls its child again, although that has returned a result after the cancel",
     ]
 }

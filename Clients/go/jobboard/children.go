@@ -35,7 +35,7 @@ func callChildren[R any](ctx context.Context, name string, jobs []NewJob, isList
 	trace := traceOfChildren(ctx)
 	reply, err := await(ctx, "child", func(s *scope, core *replay.Core, b *replay.Branch) (*replay.Wait, error) {
 		if isSure := func() bool { return core.IsSureOfList(name, len(jobs)) }; isList && !isSure() {
-			if err := s.letOthersReplay(ctx, b, core.Patience, isSure); err != nil {
+			if err := s.letOthersReplay(ctx, b, core.BranchGrace, isSure); err != nil {
 				return nil, err
 			}
 		}

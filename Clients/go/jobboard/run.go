@@ -71,7 +71,7 @@ func (r *run) execute() {
 	ctx := r.ctx
 	release := func() {}
 	if r.held.IsStrict {
-		r.flow.patience = shortestLimit(longestPatience, r.handler.timeLimit/4)
+		r.flow.branchGrace = shortestLimit(longestBranchGrace, r.handler.timeLimit/4)
 	}
 	if limit := r.handler.timeLimit; limit > 0 && r.held.IsStrict {
 		release = r.limitStretches(limit)

@@ -10,8 +10,8 @@ import (
 	"jobboard.example/jobboard.git/Clients/go/internal/worker"
 )
 
-// longestPatience is how long a branch may work outside steps before its job is held for the steps that it hasn't asked for.
-const longestPatience = 2 * time.Second
+// longestBranchGrace is how long a branch may work outside steps before its job is held for the steps that it hasn't asked for.
+const longestBranchGrace = 2 * time.Second
 
 // Strict overrides [WorkerConfig.Strict] for a task, so that a program can switch one task at a time.
 func Strict(isStrict bool) HandlerOption {

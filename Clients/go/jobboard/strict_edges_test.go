@@ -191,7 +191,7 @@ func TestAGoroutineThatIsSlowToAskForItsStepIsNotTakenForChangedCode(t *testing.
 	}
 }
 
-func TestARequestAfterTheSuspensionDoesNotLetANewWaitReplaceTheRecordedOne(t *testing.T) {
+func TestARequestAfterTheSuspensionDoesNotLetAnotherWaitReplaceTheRecordedOne(t *testing.T) {
 	t.Parallel()
 	ctx, client := setUp(t)
 	listing := []byte(`{"uuid": "u", "name": "echo", "steps": [

@@ -19,8 +19,8 @@ type workflow struct {
 	stepGrace time.Duration
 	// endsAt is when the run reaches its time limit or the job's MaxRun, if there is either.
 	endsAt time.Time
-	// patience is set for a strict run.
-	patience time.Duration
+	// branchGrace is set for a strict run.
+	branchGrace time.Duration
 	// Goroutines take turns at asking for a version, and at recording a wait whose signal came with the claim.
 	versioning, receiving sync.Mutex
 
@@ -85,7 +85,7 @@ func (f *workflow) makeCore() {
 	}
 	f.core = replay.New(claimed, f.stepGrace)
 	f.core.EndsAt = f.endsAt
-	f.core.Patience = f.patience
+	f.core.BranchGrace = f.branchGrace
 	if f.awaitsGoroutines = claimed.IsStrict && f.claim.loop.worker.expectsGoroutines(job.Name); f.awaitsGoroutines {
 		f.core.ExpectGoroutines()
 	}

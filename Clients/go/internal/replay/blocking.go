@@ -58,7 +58,7 @@ func (c *Core) Review(now time.Time) (next *Wait, suspendsAll bool) {
 // busyFor also gives slow branches time to avert a hold, even goroutines that the run has not seen.
 func (c *Core) busyFor(now time.Time) time.Duration {
 	busy := c.Branches.busyFor(now)
-	if rest := c.Patience - now.Sub(c.LastSeen); rest > busy && !c.IsSuspending && c.CheckAbandoned(c.blocked) != nil {
+	if rest := c.BranchGrace - now.Sub(c.LastSeen); rest > busy && !c.IsSuspending && c.CheckAbandoned(c.blocked) != nil {
 		return rest
 	}
 	return busy

@@ -27,8 +27,8 @@ type Core struct {
 	claim   Claim
 	journal *journal
 
-	// Patience is how long other branches get to ask for their steps before the job is held for those. The caller sets it.
-	Patience time.Duration
+	// BranchGrace is how long other branches get to ask for their steps before the job is held for those. The caller sets it.
+	BranchGrace time.Duration
 
 	hasNewWork bool
 	// hasSkippedStep is set once a branch has stopped at a step that may not run. Its recorded waits may come after that.

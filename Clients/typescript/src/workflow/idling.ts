@@ -4,7 +4,7 @@ import type { Host } from "./host.js";
 import type { Turns } from "./turns.js";
 
 /** How long a branch may await something other than a step before its job is held for the steps that it hasn't asked for. */
-const PATIENCE = 2000;
+const BRANCH_GRACE = 2000;
 
 /** Finds the moments at which no branch of a run is going on. */
 export class Idling {
@@ -37,7 +37,7 @@ export class Idling {
 
   /** Gives slow branches time. That counts towards the task's timeout. */
   wait(): void {
-    const time = Math.min(PATIENCE, (this.#host.rules.timeout || Infinity) / 4);
+    const time = Math.min(BRANCH_GRACE, (this.#host.rules.timeout || Infinity) / 4);
     this.#cancelTimer = afterRealTime(time, () => this.consider(true));
   }
 

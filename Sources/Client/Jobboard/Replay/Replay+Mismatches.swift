@@ -84,7 +84,7 @@ extension Replay {
     var unaskedWait: JobStep? {
         guard isStrict else { return nil }
         return claim.steps.first { (step: JobStep) -> Bool in
-            step.kind == .signal && !names.contains(Array(step.name.utf8)) && !cancelledWaits.contains(step.name)
+            step.kind == .signal && !names.contains(Array(step.name.utf8)) && !abandoned.waits.contains(step.name)
                 && claim.steps.mayStand(at: step)
         }
     }

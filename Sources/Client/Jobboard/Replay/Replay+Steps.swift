@@ -40,7 +40,7 @@ extension Replay {
     /// Frees the name for another try in this run.
     mutating func abandon(step name: String) {
         names.remove(Array(name.utf8))
-        abandonedSteps.insert(Array(name.utf8))
+        abandoned.steps.insert(Array(name.utf8))
     }
 
     /// The step's function is about to run.
@@ -111,7 +111,7 @@ extension Replay {
         // A strict run doesn't tell branches apart.
         let own: [Int] = isStrict ? [] : branches.offsets[branch] ?? []
         let hasPassed =
-            claim.steps.hasPassed(besides: names, abandoned: abandonedSteps, own: own, isConcurrent: branches.isConcurrent)
+            claim.steps.hasPassed(besides: names, abandoned: abandoned.steps, own: own, isConcurrent: branches.isConcurrent)
             || checkpoint.stepNames.contains { !JobStep.isInternal(name: $0) && !names.contains(Array($0.utf8)) }
         let count = claim.steps.count { names.contains(Array($0.name.utf8)) }
         if hasPassed, count != replayed {
@@ -129,7 +129,7 @@ extension Replay {
     /// Warns of what may make new work differ from the work of earlier or later runs.
     mutating func warnBeforeNewWork() {
         // A wait that is recorded stays pending, so it may win its race in a later run.
-        if let name = cancelledWaits.first(where: { step(named: $0) != nil }) {
+        if let name = abandoned.waits.first(where: { step(named: $0) != nil }) {
             warn(.cancelledWait, "the wait '\(name)' was cancelled, but a later run may find it settled; race waits with first")
         }
         guard !claim.trueVersions.allSatisfy(names.contains) else { return }

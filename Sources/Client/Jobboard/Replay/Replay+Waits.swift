@@ -184,7 +184,7 @@ extension Replay {
             warnBeforeNewWork()
         }
         // The wait may take over the step of a cancelled one, which is no longer polled.
-        return wait.names.prefix(1).contains(where: cancelledWaits.contains)
+        return wait.names.prefix(1).contains(where: abandoned.waits.contains)
             || wait.new.compactMap(\.signal).contains { name in news.inbox.contains { $0.name.hasSameBytes(as: name) } }
                 && unaskedWait == nil
     }
@@ -193,7 +193,7 @@ extension Replay {
     /// - Parameter wait: nil unless the request had halted.
     mutating func cancelled(_ request: WaitRequest, haltedFor wait: SuspensionPlan.Wait?) {
         strict?.waiting.remove(Array(request.family.utf8))
-        cancelledWaits += wait?.names.prefix(1) ?? []
+        abandoned.waits += wait?.names.prefix(1) ?? []
         guard case .single(let choice) = request.kind, request.steps[0].signal != nil, request.steps[0].deadline == nil else {
             return
         }

@@ -80,9 +80,8 @@ struct Replay: Sendable {
     var working: [Branches.ID] = []
     /// The waits for signals that this run has asked for, and whose values it has not got.
     var unread: Set<[UInt8]> = []
-    var cancelledWaits: [String] = []
-    /// The steps that this run has come to, and left without a result.
-    var abandonedSteps: Set<[UInt8]> = []
+    /// What this run has come to, and left without an outcome.
+    var abandoned: (waits: [String], steps: Set<[UInt8]>) = ([], [])
     var thrown = ThrownErrors()
     var versions: [[UInt8]: (answer: Bool, isStored: Bool)] = [:]
     /// Nil unless the run follows the rules of strict apps.
