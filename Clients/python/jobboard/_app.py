@@ -23,11 +23,10 @@ from jobboard._core.values import Duration, board_name
 from jobboard._handle import JobHandle
 from jobboard._rules import DEFAULT, STRICT, Rules, RunOptions, TaskOptions, checked, warn_once, with_hook
 from jobboard._task import TaskSchedule as TaskSchedule
-from jobboard._task import current_trace
 from jobboard._tasks import keys, signatures
 from jobboard._tasks.arguments import bind_details, by_name
 from jobboard._tasks.definitions import redefine
-from jobboard._tasks.post_hooks import apply_hooks
+from jobboard._tasks.new_jobs import make_job
 from jobboard._tasks.run_state import in_thread
 from jobboard._workflows.context import Context
 from jobboard.errors import Forgotten, InvalidArgument, NotFound
@@ -221,20 +220,11 @@ class App:
 
     def _new_job(self, name: str, board: str | None, details: dict[str, Any], options: JobOptions, rules: Rules) -> NewJob:
         """Every job of a task is made here, however it is posted."""
-        options = options.copy()
-        is_chosen = "traceparent" in options
-        trace = options.setdefault("traceparent", current_trace())
-        if self._post_hooks:
-            apply_hooks(self._post_hooks, post := Post(name, self._client_for(board).board, details, options))
-            details, options = post.details, post.options
-        try:
-            job = NewJob(name, details, **options)
-        except InvalidArgument as error:
-            raise error if rules.convert else _convert.advised(error) from None
+        shown = self._client_for(board).board if self._post_hooks else ""
+        job, options = make_job(name, shown, details, options, self._post_hooks, rules.convert)
         job._board = board if board is None or self._redirect is None else self._client_for(board).board
         job._is_diverted = board is not None and name in self.tasks and self.tasks[name].board != board
         job._time_limit_ms, job._home = values.milliseconds(rules.max_run, "timeout"), self._board or ""
-        job._has_default_trace = not is_chosen and options.get("traceparent", trace) == trace
         if "key" in options and name in self.tasks:
             job._has_task_key = options["key"] == self.tasks[name]._options.get("key")
         undo = options.get("on_trash")
