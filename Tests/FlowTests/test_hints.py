@@ -173,10 +173,11 @@ def test_cancelling_too_late(node: Board) -> None:
 
 def test_a_merged_post(node: Board) -> None:
     post = [*POST, "--key", "k", "--details"]
-    for same in ('{"n":1}', '{ "n": 1 }'):
-        assert not node.succeed(*post, same).stderr
-    assert not node.succeed(*post, "2", "--on-conflict", "same").stderr
-    follow(node, node.succeed(*post, "2", "--idempotency-key", "merged").stderr)
+    for words in (['{"n":1}'], ['{ "n": 1 }'], ["2", "--on-conflict", "same"]):
+        done = on_terminal(node, *post, *words)
+        assert done.returncode == 0 and "other details" not in done.stderr
+    assert not node.succeed(*post, "2").stderr
+    follow(node, on_terminal(node, *post, "2", "--idempotency-key", "merged").stderr)
     assert [job["details"] for job in node.ask("list")] == [2]
 
 

@@ -148,7 +148,8 @@ def _is_public(name):
 
 def _text(value):
     """The same for 10 and 10.0, and in every process."""
-    return repr(float(value)) if type(value) is int else re.sub(r" at 0x\w+", "", repr(value))
+    is_whole = isinstance(value, int) and repr(value) == repr(int(value))
+    return repr(float(value)) if is_whole else re.sub(r" at 0x\w+", "", repr(value))
 
 
 @functools.cache

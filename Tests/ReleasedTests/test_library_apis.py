@@ -120,6 +120,7 @@ TYPESCRIPT_BREAKING = [
     ("options", "concurrency?:", "readonly concurrency?:", "WorkOptions.concurrency is read-only"),
     ("options", "warn(message: string): void;", "warn(message: string): void; info(): void;", "Logger requires info"),
     ("options", "JobQuery extends BoardOptions", "JobQuery extends CallOptions", "JobQuery.board is gone"),
+    ("options", "JobQuery extends BoardOptions", 'JobQuery extends Omit<BoardOptions, "board">', "JobQuery.board is gone"),
     ("models", "startedOn: Date", "startedOn: string", "Step.startedOn is string"),
     ("models", "? Json :", "? string :", "Stored is"),
     ("errors", "class Reject extends Error", "class Reject", "Reject does not extend Error"),

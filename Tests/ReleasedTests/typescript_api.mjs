@@ -81,8 +81,14 @@ function members(side, node) {
     const name = (has(member, ts.ModifierFlags.Static) ? "static " : "") + (member.name?.getText() ?? unnamed);
     own.set(name, [...(own.get(name) ?? []), member]);
   }
-  const inherited = bases(node).map(side.declared).filter((base) => base && isObject(base));
-  return new Map([...inherited.flatMap((base) => [...members(side, base)]), ...own]);
+  return new Map([...bases(node).flatMap((base) => inherited(side, base)), ...own]);
+}
+
+function inherited(side, base) {
+  const [whole, omitted] = base.expression?.getText() === "Omit" ? base.typeArguments : [base];
+  const declared = side.declared(whole);
+  const isKept = ([name]) => !(omitted?.types ?? [omitted]).some((each) => each?.literal?.text === name);
+  return declared && isObject(declared) ? [...members(side, declared)].filter(isKept) : [];
 }
 
 /** Its methods return the breaks between a released node and a later one. `isGiven`: programs give such values to the library. */
