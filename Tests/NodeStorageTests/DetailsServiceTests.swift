@@ -17,4 +17,23 @@ struct DetailsServiceTests {
         #expect(try service.carryOut(.store([details[2]])) == [])
         #expect(try service.carryOut(.store(Array(details[..<2]))) == [.stored(keys: [1, 2])])
     }
+
+    @Test func `only a sync lets details use the room that is kept for snapshots`() throws {
+        let disk = SimulatedDisk()
+        let service = try DetailsService(on: disk, settings: EngineSettings(cluster: "test", clientAddresses: [:]))
+        disk.capacity = disk.usedSpace + 1 << 20
+        #expect(try service.carryOut(.store([LargeDetails(key: 1, bytes: Array(repeating: 1, count: 5000))])) == [])
+        #expect(try service.carryOut(.sync(1)) == [.stored(keys: [1]), .synced(1)])
+    }
+
+    @Test func `a file whose records don't fit on the disk again is left alone`() throws {
+        let disk = SimulatedDisk()
+        let writer = try DetailsWriter(on: disk, cluster: 1, DetailsSettings())
+        try writer.write((1...8).map { LargeDetails(key: $0, bytes: (0..<50_000).map { _ in .random(in: 0...255) }) })
+        try writer.close()
+        let used = disk.usedSpace
+        disk.capacity = used + 200_000
+        #expect(throws: (any Error).self) { try writer.evacuate(writer.catalog.files.map(\.number)) }
+        #expect(disk.usedSpace == used && writer.catalog.files.count == 1)
+    }
 }

@@ -43,7 +43,7 @@ package final class DetailsService: DetailsRecorder {
         }
         var synced: UInt64?
         try tolerating { () throws(EventLogError) in
-            try writer.write(new)
+            try writer.write(new, isForSync: wantedSync != nil)
             guard wantedSync != nil else { return }
             try writer.close()
             synced = wantedSync.take()

@@ -16,7 +16,7 @@ final class DetailsWriter {
     private let disk: any Disk
     /// With less free space, no second copies are made.
     private let pairingBytes: UInt64
-    /// What new details leave free, unless all that wait fit into half of it.
+    /// What new details leave free, unless a sync needs them and all fit into half of it.
     private let reservedBytes: UInt64
     /// What a full disk hasn't taken.
     private var waiting: ArraySlice<LargeDetails> = []
@@ -36,13 +36,13 @@ final class DetailsWriter {
     var isBehind: Bool { !waiting.isEmpty }
 
     /// Appends what waits, and then these.
-    func write(_ details: [LargeDetails] = []) throws(EventLogError) {
+    func write(_ details: [LargeDetails], isForSync: Bool = false) throws(EventLogError) {
         // A replay gives it again what an earlier process has stored, which must not wait for space.
         for each in details { if catalog.copies(of: each.key).isEmpty { waiting.append(each) } else { stored.append(each.key) } }
         while !waiting.isEmpty {
             var (bytes, seen) = (0, Set<UInt64>())
             let batch = waiting.prefix { exchange(&bytes, with: bytes + $0.bytes.count) < batchBytes }
-            try leaveRoom(after: batch)
+            try leaveRoom(after: batch, isForSync: isForSync)
             try append(
                 batch.filter { seen.insert($0.key).inserted && catalog.copies(of: $0.key).isEmpty }.map(DetailsRecord.init))
             stored += batch.map(\.key)
@@ -52,11 +52,10 @@ final class DetailsWriter {
     }
 
     /// Only snapshots free the space of a drained backlog, so its details must not take the last bytes.
-    private func leaveRoom(after batch: ArraySlice<LargeDetails>) throws(EventLogError) {
+    private func leaveRoom(after batch: ArraySlice<LargeDetails>, isForSync: Bool) throws(EventLogError) {
         func bytes(of details: ArraySlice<LargeDetails>) -> UInt64 { details.reduce(0) { $0 + UInt64($1.bytes.count) } }
-        guard let free = try? disk.freeSpace(), free < reservedBytes + bytes(of: batch), bytes(of: waiting) > free / 2 else {
-            return
-        }
+        guard let free = try? disk.freeSpace(), free < reservedBytes + bytes(of: batch) else { return }
+        if isForSync, bytes(of: waiting) <= free / 2 { return }
         throw EventLogError(.noSpace, "the rest of the disk is kept for snapshots")
     }
 
@@ -110,12 +109,14 @@ final class DetailsWriter {
 
     /// Appends the live records of these files again, and then removes them, unless that has met damage.
     func evacuate(_ numbers: [UInt32]) throws(EventLogError) {
+        let bytes: UInt64 = catalog.files.reduce(0) { numbers.contains($1.number) ? $0 + $1.recordBytes : $0 }
+        // Copying that can't finish would free nothing, and leave no room for a snapshot.
+        if let free = try? disk.freeSpace(), free < bytes + bytes / 8 { throw EventLogError(.noSpace, "the records don't fit") }
         if catalog.files.contains(where: { numbers.contains($0.number) && !$0.isClosed }) { try close() }
-        let hasRecords = catalog.files.contains { numbers.contains($0.number) && $0.recordBytes > 0 }
         for number in numbers { _ = try copy(from: number, leaving: numbers) }
         guard catalog.with({ $0.unchecked.isDisjoint(with: numbers) }) else { return }
         // Also if nothing was copied, since the other copies may be in the open file.
-        if hasRecords { try close() }
+        if bytes > 0 { try close() }
         catalog.with { state in
             for number in numbers {
                 state.catalog.forget(file: number)
