@@ -89,7 +89,8 @@ class Mismatches:
     def check_children(self, name: str, jobs: list[NewJob]) -> None:
         history, count = self._history, len(jobs)
         if not (recorded := self._members.get(name)):
-            return check_kind(None if name in self._asked or not count else history.find(name) or self.steps.get(name), "children")
+            single = history.find(name) or self.steps.get(name)
+            return check_kind(None if name in self._asked or not count else single, "children")
         if recorded[0].race:
             raise has_changed(name, KINDS["race"], KINDS["children"])
         if len(recorded) == count:
