@@ -35,5 +35,13 @@ struct DetailsServiceTests {
         disk.capacity = used + 200_000
         #expect(throws: (any Error).self) { try writer.evacuate(writer.catalog.files.map(\.number)) }
         #expect(disk.usedSpace == used && writer.catalog.files.count == 1)
+
+        // With second copies, none has to be written.
+        (disk.capacity, writer.copies) = (.max, 2)
+        #expect(try writer.pairNext())
+        try writer.close()
+        (disk.capacity, writer.copies) = (disk.usedSpace, 1)
+        try writer.evacuate([writer.catalog.files[0].number])
+        #expect(writer.catalog.files.count == 1)
     }
 }

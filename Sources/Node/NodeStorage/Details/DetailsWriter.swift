@@ -109,14 +109,15 @@ final class DetailsWriter {
 
     /// Appends the live records of these files again, and then removes them, unless that has met damage.
     func evacuate(_ numbers: [UInt32]) throws(EventLogError) {
-        let bytes: UInt64 = catalog.files.reduce(0) { numbers.contains($1.number) ? $0 + $1.recordBytes : $0 }
+        if catalog.files.contains(where: { numbers.contains($0.number) && !$0.isClosed }) { try close() }
+        let bytes: UInt64 = numbers.flatMap { scarceRecords(in: $0, leaving: numbers) }.reduce(0) { $0 + UInt64($1.size) }
         // Copying that can't finish would free nothing, and leave no room for a snapshot.
         if let free = try? disk.freeSpace(), free < bytes + bytes / 8 { throw EventLogError(.noSpace, "the records don't fit") }
-        if catalog.files.contains(where: { numbers.contains($0.number) && !$0.isClosed }) { try close() }
+        let hasRecords = catalog.files.contains { numbers.contains($0.number) && $0.recordBytes > 0 }
         for number in numbers { _ = try copy(from: number, leaving: numbers) }
         guard catalog.with({ $0.unchecked.isDisjoint(with: numbers) }) else { return }
         // Also if nothing was copied, since the other copies may be in the open file.
-        if bytes > 0 { try close() }
+        if hasRecords { try close() }
         catalog.with { state in
             for number in numbers {
                 state.catalog.forget(file: number)
@@ -129,15 +130,20 @@ final class DetailsWriter {
         try store.remove(numbers)
     }
 
-    /// Appends those records of a file that have too few copies outside of `leaving`. Returns whether there were any.
-    private func copy(from number: UInt32, leaving: [UInt32]) throws(EventLogError) -> Bool {
-        let keys = catalog.with { [copies] state in
-            state.catalog.copies(inFile: number).map(\.key).filter { key in
-                let staying = state.catalog.copies(of: key).filter { !leaving.contains($0.file) }
+    /// Those records of a file that have too few copies outside of `leaving`.
+    private func scarceRecords(in number: UInt32, leaving: [UInt32]) -> [DetailsCopy] {
+        catalog.with { [copies] state in
+            state.catalog.copies(inFile: number).filter { record in
+                let staying = state.catalog.copies(of: record.key).filter { !leaving.contains($0.file) }
                 // Two copies in one file would be lost together.
                 return staying.count < copies && staying.allSatisfy { state.catalog[file: $0.file]?.isClosed == true }
             }
         }
+    }
+
+    /// Appends those records again. Returns whether there were any.
+    private func copy(from number: UInt32, leaving: [UInt32]) throws(EventLogError) -> Bool {
+        let keys: [UInt64] = scarceRecords(in: number, leaving: leaving).map(\.key)
         var (batch, bytes) = ([DetailsRecord](), 0)
         for key in keys {
             guard let record = try source.record(of: key) else { continue }
