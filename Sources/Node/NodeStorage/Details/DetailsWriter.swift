@@ -29,7 +29,7 @@ final class DetailsWriter {
             catalog.with { $0.add(file) }
         }
         (self.disk, batchBytes, pairingBytes) = (disk, settings.batchBytes, settings.freeBytes / 2)
-        reservedBytes = settings.freeBytes / 256
+        reservedBytes = min(settings.freeBytes / 256, UInt64(settings.unwrittenBytes / 16))
         unpaired = Set(catalog.files.map(\.number))
     }
 
