@@ -269,12 +269,12 @@ class TestTheOrderOfTries:
 
 def test_a_cancel_that_meets_the_client_s_own_timeout_is_not_lost():
     async def main(url):
-        async with jobboard.AsyncClient(url, timeout=0.5) as client:
+        async with jobboard.AsyncClient(url, timeout=3) as client:
             call = asyncio.ensure_future(client.count())
             await asyncio.to_thread(lambda: stack.enter_context(silent.accept()[0]).recv(1))
             # Both are due when the event loop gets its next turn.
-            asyncio.get_running_loop().call_later(0.6, call.cancel)
-            time.sleep(1)
+            asyncio.get_running_loop().call_later(3.1, call.cancel)
+            time.sleep(3.5)
             with pytest.raises(asyncio.CancelledError):
                 await call
 

@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 
 import pytest
-from jobboard import errors
+from jobboard import Client, errors
 from jobboard._nodes import TIMEOUT, free_port, is_ready, wait_for
 from jobboard.testing import LocalCluster
 
@@ -109,7 +109,16 @@ def test_the_17th_entity_is_not_told_to_retry(client):
             session.register("worker", str(number))
 
 
-def test_metrics_and_addresses(client):
+@pytest.fixture
+def own_client():
+    """The shared node may have more boards than the metrics list."""
+    with LocalCluster() as cluster, Client(cluster.urls) as client:
+        yield client
+
+
+def test_metrics_and_addresses(own_client):
+    client = own_client
+
     def metric(name):
         return re.search(rf"^{name}.* (\S+)$", ask(client.urls[0], "/metrics").body.decode(), re.MULTILINE)
 
