@@ -1,8 +1,8 @@
 /// Snapshots replace the beginning of the log (Raft paper, section 7).
 ///
-/// If a follower needs entries that the leader's log no longer has, the leader offers it its newest snapshot. The follower
-/// fetches the pieces outside of the replica, from any peer, and reports its progress whenever it gets another offer. When the
-/// whole snapshot is durable, one write empties the log and lets it continue after the snapshot.
+/// The leader offers its newest snapshot to a follower that needs entries which the leader's log no longer has, or whose disk is
+/// too full for them. The follower fetches the pieces outside of the replica, from any peer, and reports its progress whenever it
+/// gets another offer. When the whole snapshot is durable, one write empties the log and lets it continue after the snapshot.
 extension Replica {
     mutating func tookSnapshot(_ taken: SnapshotReference) {
         invariant(taken.index <= applied, "a snapshot of entry \(taken.index), with entries applied up to \(applied)")
