@@ -13,7 +13,7 @@ from flow import Flowing
 from jobboard._nodes import wait_for
 from jobboard.errors import InvalidArgument, Unavailable
 from results_proof import drain, job_id, parents, post
-from test_finished_jobs import await_snapshots
+from test_finished_jobs import await_snapshots, damage
 
 
 def started(cluster):
@@ -83,10 +83,7 @@ def test_a_search_says_that_it_skips_lost_jobs():
         await_archives(cluster)
         assert cluster.succeed("list", "--stored").stderr == ""
         cluster.stop(1)
-        oldest = min((cluster.folder / "n1").glob("finished-0*"))
-        damaged = bytearray(oldest.read_bytes())
-        damaged[115] ^= 1
-        oldest.write_bytes(damaged)
+        damage(min((cluster.folder / "n1").glob("finished-0*")))
         pass_through(cluster.start(), range(5, 10))
         wait_for(lambda: cluster.statuses()[1]["archive"]["finished"]["lost"], "noticing the loss")
         for command in (["list", "--stored"], ["bulk", "purge", "state=complete", "--dry-run"]):

@@ -2,6 +2,7 @@
 
 import os
 import unittest
+from pathlib import Path
 
 import pytest
 from flow import Flowing
@@ -25,6 +26,13 @@ def await_snapshots(cluster: Flowing) -> None:
         return all(status["snapshot_index"] >= index for status in cluster.statuses().values())
 
     wait_for(are_taken, "snapshots")
+
+
+def damage(file: Path) -> None:
+    """Flips a bit in the first byte of its first block's content. Later bytes may be padding, since a block can be empty."""
+    data = bytearray(file.read_bytes())
+    data[64 + 48] ^= 1
+    file.write_bytes(data)
 
 
 class FinishedJobs(unittest.TestCase):

@@ -14,7 +14,7 @@ from flow import Flowing
 from Harness.cluster import contents
 from jobboard._nodes import wait_for
 from results_proof import job_id
-from test_finished_jobs import await_snapshots
+from test_finished_jobs import await_snapshots, damage
 
 SMALL = 1 << 20
 
@@ -34,13 +34,6 @@ def finish_large_jobs(cluster: Flowing) -> None:
 
 def finished(cluster: Flowing, node: int = 1) -> Any:
     return cluster.statuses()[node]["archive"]["finished"]
-
-
-def damage(file: Path) -> None:
-    """Flips a bit in its first block."""
-    data = bytearray(file.read_bytes())
-    data[115] ^= 1
-    file.write_bytes(data)
 
 
 def restore(old: Flowing, *options: object, **settings: Any) -> Any:
