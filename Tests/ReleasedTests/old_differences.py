@@ -96,10 +96,10 @@ DIFFERENCES = [
     ),
     *(
         Difference(
-            release, "MemberTests/test_members.py::Waiting::test_a_change_outlives", "timed out after", ALLOWED,
+            release, "MemberTests/test_members.py::Waiting::test_a_change_outlives", "timed out after|timed out waiting", ALLOWED,
             "large details are no longer in memory, so the new nodes have enough for them",
         )
-        for release in ("0.4.0", "0.5.0")
+        for release in ("0.2.0", "0.3.0", "0.4.0", "0.5.0")
     ),
     *(
         Difference(
