@@ -63,6 +63,22 @@ import Testing
         }
     }
 
+    /// If the same state came of them, the totals and the hash would not notice.
+    @Test(arguments: DataFormat.all, (runsProofs ? 60 : 66)..<68 as Range<UInt64>)
+    func `records in another order are refused`(format: DataFormat, seed: UInt64) throws {
+        let bytes = try Self.sample(seed, blocks: 150, format: format)
+        var (records, rest) = ([bytes.prefix(8)], bytes.dropFirst(8))
+        while !rest.isEmpty {
+            records.append(rest.prefix(4 + rest.prefix(4).reversed().reduce(0) { $0 << 8 | Int($1) }))
+            rest = rest.dropFirst(records[records.count - 1].count)
+        }
+        for first in records.indices.dropLast() where records[first] != records[first + 1] {
+            var swapped = records
+            swapped.swapAt(first, first + 1)
+            #expect(throws: SnapshotError.self, "record \(first)") { try SnapshotService.read(Array(swapped.joined())) }
+        }
+    }
+
     @Test func `another version is named`() throws {
         var bytes = try Self.sample(55, blocks: 1)
         bytes[4] = 9

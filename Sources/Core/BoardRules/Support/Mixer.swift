@@ -1,5 +1,5 @@
 /// A simple 64-bit hash that is equal in all processes, unlike `Hasher`. Not cryptographic.
-package struct Mixer {
+package struct Mixer: Sendable {
     private var state: UInt64 = 0x243f_6a88_85a3_08d3
 
     package init() {}

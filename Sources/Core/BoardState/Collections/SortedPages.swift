@@ -30,7 +30,7 @@ package struct SortedPages<Element: Comparable & Sendable>: Sendable {
     /// For tests of the memory that it takes.
     var pageCount: Int { pages.count }
     @inlinable package var first: Element? { length > 0 ? pages[0][Int(taken)] : nil }
-    @inlinable var last: Element? { length > 0 ? pages[pages.count - 1].last : nil }
+    @inlinable package var last: Element? { length > 0 ? pages[pages.count - 1].last : nil }
 
     @inlinable package mutating func insert(_ element: Element) {
         let isLast = isEmpty || !(element < pages[pages.count - 1][pages[pages.count - 1].count - 1])

@@ -18,8 +18,10 @@ extension BoardMachine {
         return counters
     }
 
+    var boardsByName: [BoardIndex] { boards.indexes.unorderedIndexes.sorted { boards[$0].name < boards[$1].name } }
+
     package func save<Failure>(to sink: Sink<Failure>) throws(Failure) {
-        let order = boards.indexes.unorderedIndexes.sorted { boards[$0].name < boards[$1].name }
+        let order = boardsByName
         try sink(.section(.boards, count: order.count))
         for board in order { try save(board, to: sink) }
         try saveOwningSessions(to: sink)

@@ -13,19 +13,21 @@ package struct BoardRestorer: Sendable {
     /// The position of the last job in the required order: board, priority, whether trashed, posting position.
     private var lastPlace: (UInt32, UInt8, UInt8, UInt64) = (0, 0, 0, 0)
     /// The slot of the last session that was added.
-    private var session = SessionSlot.nowhere
+    var session = SessionSlot.nowhere
     /// The number of the last session that owns claims.
-    private var lastOwningSession: UInt64 = 0
+    var lastOwningSession: UInt64 = 0
     /// The last batch, and the last complete job under the shared limits.
     var lastSeries: UInt64 = 0
     private var lastShared: UInt64 = 0
+    /// Where the last complete job is remembered, in the required order: shared, each board's own, each board's pinned.
+    private var lastMemory: (kind: UInt8, board: UInt32) = (0, 0)
+    /// Of the parts of the flow, in the order in which they were added.
+    var flowHash = Mixer()
     /// The accounted size of the whole state according to the snapshot. Larger states are refused.
     let accountedBytes: Int
 
     /// The limit for all counters. Real logs stay far below it, and adding to it can't overflow.
     private static let largest: UInt64 = 1 << 62
-    /// The maximum size of a refusal's texts: fixed words and the names of at most two clients.
-    private static let longestRefusal = 4096
 
     /// `pageBytes`: if set, the parts are only checked, in pages of about this size.
     package init(limits: BoardLimits, counters: SavedCounters, format: DataFormat = .one, pageBytes: Int? = nil)
@@ -130,9 +132,10 @@ package struct BoardRestorer: Sendable {
         try require((1...machine.limits.nameBytes).contains(saved.key.utf8.count), "a key is longer than the limits allow")
         try require(saved.position >= 1 && saved.position <= machine.lastPosition, "the key of a job that was never posted")
         try require(saved.end >= 0 && saved.end < .max, "a key is held until an impossible time")
-        let isNew = machine.timedKeys.key(of: saved.position, on: board) == nil && machine.holder(of: saved.key, on: board) == nil
-        try require(isNew, "a key is held twice")
-        machine.hold(TimedKey(board: board, position: saved.position, job: saved.job, end: saved.end, key: saved.key))
+        let key = TimedKey(board: board, position: saved.position, job: saved.job, end: saved.end, key: saved.key)
+        try require(machine.holder(of: saved.key, on: board) == nil, "a key is held twice")
+        try require(machine.timedKeys.order.last.map { $0 < key } ?? true, "a key is out of order")
+        machine.hold(key)
         if saved.wasTrashed { machine.timedKeys.notePurge(ofJobAt: saved.position, on: board) }
         try requireWithinCount()
     }
@@ -215,7 +218,10 @@ package struct BoardRestorer: Sendable {
         let (entry, isPinned) = (machine.slots.completedEntry(slot), machine.slots[slot].has(.isPinned))
         let isShared = !isPinned && !machine.boards[board].completed.isOwn
         let last = (isPinned ? machine.boards[board].pinned : machine.boards[board].completed).entries.last?.consumed
-        try require(isShared ? lastShared < entry.consumed : last ?? 0 < entry.consumed, "the remembered jobs are out of order")
+        let memory: (UInt8, UInt32) = isShared ? (0, 0) : (isPinned ? 2 : 1, saved.board)
+        let isNext = lastMemory <= memory && (isShared ? lastShared : last ?? 0) < entry.consumed
+        try require(isNext, "the remembered jobs are out of order")
+        lastMemory = memory
         if isShared { lastShared = entry.consumed }
         if isPinned { machine.boards.pin(entry, on: board) } else { machine.enterMemory(entry, of: board) }
         try require(!machine.completed.isOver(machine.limits.sharedRetention), "too many complete jobs are remembered")
@@ -248,84 +254,6 @@ package struct BoardRestorer: Sendable {
         return slot
     }
 
-    /// Adds a session that owns claims. They must all be added before the jobs.
-    package mutating func add(_ saved: SavedOwningSession) throws(BrokenInvariant) {
-        try require(machine.slots.count == 0, "session \(saved.number) comes after its jobs")
-        try require(machine.owningSessions.count < machine.limits.owningSessions, "too many sessions own claims")
-        try require(saved.number > lastOwningSession, "session \(saved.number) is out of order")
-        try require(saved.number <= machine.sessions.lastID, "session \(saved.number) was never opened")
-        try require(machine.owningSessions.slot(of: saved.key) == nil, "two sessions have one key")
-        let command = Command.openOwningSession(saved.key, who: saved.who, ttlMilliseconds: saved.ttlMilliseconds)
-        if let error = machine.validator.validate(command) { throw BrokenInvariant(error.message) }
-        lastOwningSession = saved.number
-        machine.owningSessions.add(
-            OwningSession(
-                number: saved.number, key: saved.key, who: saved.who, ttlMilliseconds: saved.ttlMilliseconds,
-                openedOn: saved.openedOn))
-        try requireWithinCount()
-    }
-
-    /// Adds an entity to the last session that owns claims.
-    package mutating func add(_ saved: SavedEntity) throws(BrokenInvariant) {
-        guard let slot = machine.owningSessions.slot(of: lastOwningSession) else {
-            throw BrokenInvariant("an entity without a session")
-        }
-        let session = machine.owningSessions[slot]
-        try require(session.entity(saved.content.kind, saved.content.name) == nil, "an entity is registered twice")
-        do throws(JobboardError) {
-            try machine.validator.check(saved.content)
-            _ = try machine.registrable(saved.content, session.key)
-        } catch {
-            throw BrokenInvariant(error.message)
-        }
-        machine.owningSessions.register(
-            Entity(saved.content, session: session.number, worker: session.who, registeredOn: saved.registeredOn), in: slot)
-        try requireWithinCount()
-    }
-
-    package mutating func add(_ saved: SavedSession) throws(BrokenInvariant) {
-        try beginPartOfPage()
-        try require(machine.sessions.count < machine.limits.sessions, "there are too many sessions")
-        try require(saved.id >= 1 && saved.id <= machine.sessions.lastID, "session \(saved.id) was never opened")
-        try require(machine.sessions.slot(of: saved.id) == nil, "there are two sessions \(saved.id)")
-        try require(machine.sessions.slot(of: saved.key) == nil, "two sessions have one key")
-        var new = Session(
-            id: saved.id, key: saved.key, ttlMilliseconds: saved.ttlMilliseconds, lastUsed: saved.lastUsed, floor: saved.floor)
-        new.hasFullLife = saved.hasFullLife
-        session = machine.sessions.add(new)
-        machine.armSession(session)
-        try requireWithinCount()
-    }
-
-    /// Adds an outcome to the last session.
-    package mutating func add(_ saved: SavedOutcome) throws(BrokenInvariant) {
-        try require(session != .nowhere, "an outcome without a session")
-        let kept = machine.sessions[session].kept
-        try require(kept.count < machine.limits.sessionWindow, "session \(machine.sessions[session].id) keeps too much")
-        let isNext = saved.sequence >= max(1, machine.sessions[session].floor) && kept.last ?? 0 < saved.sequence
-        try require(isNext, "session \(machine.sessions[session].id) keeps what it should have forgotten")
-        if case .refused(let error) = saved.outcome {
-            try require(error.textBytes <= Self.longestRefusal, "a refusal of \(error.textBytes) bytes is kept")
-        } else {
-            try require(
-                machine.sessions[session].hasFullLife,
-                "session \(machine.sessions[session].id) has outcomes and not its whole time to live")
-        }
-        machine.sessions.keep(saved.outcome, sequence: saved.sequence, in: session, RetentionBounds(machine.limits))
-        try require(machine.sessions[session].kept.last == saved.sequence, "a session keeps too many bytes")
-        try requireWithinCount()
-    }
-
-    /// Adds an idempotency key. They must be added oldest first.
-    package mutating func add(_ saved: SavedKey) throws(BrokenInvariant) {
-        try beginPartOfPage()
-        try require(machine.idempotencyKeys[saved.name] == nil, "an idempotency key is there twice")
-        try require(!saved.outcome.isRefusal, "an idempotency key is kept for a refusal")
-        try require(!saved.isAutomatic || machine.format.has(.automaticKeys), "an automatic key before format 5")
-        machine.idempotencyKeys[isAutomatic: saved.isAutomatic].append(saved)
-        try requireWithinCount()
-    }
-
     /// Adds a bulk operation. They must be added by id, and before the jobs.
     package mutating func add(_ operation: BulkOperation) throws(BrokenInvariant) {
         // Checked here too, so that what a damaged snapshot adds stays within bounds.
@@ -335,10 +263,12 @@ package struct BoardRestorer: Sendable {
         try requireWithinCount()
     }
 
-    /// Returns the machine after checking all its invariants. `isCounted`: false if the size in the counters is only a bound.
+    /// Returns the machine after checking all its invariants. `isCounted`: false if the parts were changed after they were
+    /// saved, so that the size in the counters is only a bound.
     package mutating func finish(isCounted: Bool = true) throws(BrokenInvariant) -> BoardMachine {
         try require(!isCounted || machine.accountedBytes == accountedBytes, "the size of the state differs from its counters")
         try InvariantChecker(machine).check()
+        if isCounted { try requireFlowInOrder(of: machine) }
         return machine
     }
 }

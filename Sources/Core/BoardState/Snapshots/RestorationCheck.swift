@@ -47,6 +47,7 @@ extension BoardRestorer {
         for (index, board) in common.boards.enumerated() {
             try require(!check.hash.whole(board, at: index).isEmpty, "board \(board.name) is empty and was not dropped")
         }
+        try requireFlowInOrder(of: common)
         return check.hash.value(of: common, accountedBytes: bytes)
     }
 }

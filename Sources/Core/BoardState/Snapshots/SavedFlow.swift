@@ -40,6 +40,7 @@ extension BoardRestorer {
     /// These parts must all be added before the jobs.
     package mutating func add(_ part: SavedFlow) throws(BrokenInvariant) {
         try require(machine.format.has(.flow) && machine.slots.count == 0, "groups or schedules are out of place")
+        flowHash.combine(part)
         switch part {
         case .group(let number, let name, let serial, let passes, let pace):
             let board = try board(number)
@@ -80,6 +81,13 @@ extension BoardRestorer {
         case .result(let part): try add(part)
         }
         try requireWithinCount()
+    }
+
+    /// Most parts of the flow give the same state in any order, so only this notices one that is misplaced or needless.
+    func requireFlowInOrder(of machine: BoardMachine) throws(BrokenInvariant) {
+        var expected = Mixer()
+        for part in machine.savedFlow(of: machine.boardsByName) { expected.combine(part) }
+        try require(expected.value == flowHash.value, "the groups, schedules or deletions are out of order")
     }
 
     /// Checks that commands could have set these policies.
