@@ -60,6 +60,17 @@ def test_a_backlog_survives_kills_a_backup_and_a_restore():
             cluster.kill()
 
 
+def test_a_folder_with_a_damaged_superblock_is_backed_up_with_its_details():
+    with Flowing(1) as cluster:
+        fill(cluster).kill()
+        superblock = cluster.folder / "n1/superblock"
+        superblock.write_bytes(b"x" * superblock.stat().st_size)
+        cluster.succeed("backup", "folder.backup", "--data", "n1")
+        shutil.rmtree(cluster.folder / "n1")
+        cluster.restore("folder.backup")
+        assert drain(cluster.start(), JOBS) == list(range(COUNT))
+
+
 @pytest.mark.long
 def test_nodes_that_have_lost_different_records_heal_each_other():
     with Flowing(3) as cluster:

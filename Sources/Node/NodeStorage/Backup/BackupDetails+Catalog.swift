@@ -21,8 +21,7 @@ extension BackupDetails {
     package static func named(
         by snapshot: SnapshotFile, on disk: any Disk, mayLack: Bool, limits: BoardLimits = BoardLimits()
     ) throws(EventLogError) -> BackupDetails? {
-        guard EventLog.origin(on: disk).format >= .six else { return nil }
-        let (keys, cluster) = (try NamedDetails(in: snapshot, limits: limits).keys, snapshot.contents.cluster)
+        let (keys, cluster) = (try NamedDetails.ifAny(in: snapshot, limits: limits)?.keys ?? [], snapshot.contents.cluster)
         guard !keys.isEmpty else { return nil }
         let catalog = try SharedCatalog(checking: disk, cluster: cluster)
         if !mayLack, case let count = keys.count(where: { catalog.copies(of: $0).isEmpty }), count > 0 {

@@ -15,14 +15,11 @@ package struct DetailsInspection: Sendable {
 
     package init(of disk: any Disk, cluster: UInt64) throws(EventLogError) {
         let snapshots = SnapshotStore(on: disk, cluster: cluster, chunkBytes: SnapshotContents.usualChunkBytes)
-        let named =
-            EventLog.origin(on: disk).format < .six
-            ? nil
-            : try snapshots.indexes().first.flatMap { index -> NamedDetails? in
-                guard let file = try? snapshots.open(index) else { return nil }
-                defer { file.close() }
-                return try? NamedDetails(in: file, limits: BoardLimits())
-            }
+        let named = try snapshots.indexes().first.flatMap { index -> NamedDetails? in
+            guard let file = try? snapshots.open(index) else { return nil }
+            defer { file.close() }
+            return try? NamedDetails.ifAny(in: file, limits: BoardLimits())
+        }
         var faults: [String] = []
         let catalog = try SharedCatalog(checking: disk, cluster: cluster) { faults.append($0) }
         (files, self.faults) = (catalog.files.count, faults)
