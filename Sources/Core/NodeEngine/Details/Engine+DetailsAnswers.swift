@@ -151,8 +151,8 @@ extension Response {
         return found
     }
 
-    fileprivate mutating func changeOutcome(_ change: (Outcome) -> Outcome) {
+    mutating func changeOutcome(_ change: (Outcome) -> Outcome) {
         if case .outcome(let outcome) = self { self = .outcome(change(outcome)) }
-        if case .replayed(let outcome) = self { self = .replayed(change(outcome)) }
+        if case .replayed(let outcome) = self { self = .answer(change(outcome), isReplayed: true) }
     }
 }
