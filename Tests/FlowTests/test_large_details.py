@@ -60,7 +60,7 @@ def test_a_backlog_survives_kills_a_backup_and_a_restore():
             cluster.kill()
 
 
-def test_a_folder_with_a_damaged_superblock_is_backed_up_with_its_details():
+def test_a_folder_with_a_damaged_superblock_is_backed_up_with_its_details_and_archive():
     with Flowing(1) as cluster:
         fill(cluster).kill()
         superblock = cluster.folder / "n1/superblock"
@@ -68,6 +68,7 @@ def test_a_folder_with_a_damaged_superblock_is_backed_up_with_its_details():
         cluster.succeed("backup", "folder.backup", "--data", "n1")
         shutil.rmtree(cluster.folder / "n1")
         cluster.restore("folder.backup")
+        assert list((cluster.folder / "n1").glob("events-0*"))
         assert drain(cluster.start(), JOBS) == list(range(COUNT))
 
 

@@ -39,11 +39,13 @@ package final class BackupSource {
 
     /// `fromOldest`: starts at the oldest snapshot instead of the newest, to include more of the log. `time`: Unix milliseconds.
     /// `withArchive`: the caller adds the archive if the header says so, which it does from format 4 on.
+    /// `format`: reads a snapshot's, for a folder whose superblock may be damaged.
     /// `details`: finds those that the snapshot names; nil if there are none.
     ///
     /// Throws `damaged` if the folder lacks something that the backup needs, and `notInLog` if it has no entries.
     package init(
         on disk: any Disk, end: End, fromOldest: Bool, withArchive: Bool = false, version: String, time: UInt64,
+        format: (SnapshotFile) throws(EventLogError) -> DataFormat = { _ in .one },
         details find: (SnapshotFile) throws(EventLogError) -> BackupDetails?
     ) throws(EventLogError) {
         try RestoreMarker.refuse(on: disk)
@@ -53,7 +55,10 @@ package final class BackupSource {
             let extent = BackupExtent(reading, end)
             snapshot = try extent.snapshot(on: disk, oldest: fromOldest)
             var header = try extent.header(after: snapshot, version: version, time: time)
-            header.hasArchive = withArchive && EventLog.origin(on: disk).format >= .four
+            if withArchive {
+                let ofSnapshot: DataFormat? = try snapshot.map(format)
+                header.hasArchive = max(EventLog.origin(on: disk).format, ofSnapshot ?? .one) >= .four
+            }
             let details = try snapshot.flatMap(find)
             (header.hasDetails, header.lackingDetails) = (details != nil, UInt32(clamping: details?.lacking ?? 0))
             header.fileBytes += details?.fileBytes ?? 0

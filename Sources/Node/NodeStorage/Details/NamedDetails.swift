@@ -11,14 +11,9 @@ struct NamedDetails: Sendable {
     /// In ascending order.
     let keys: [UInt64]
 
-    /// Nil before format 6. The snapshot says which format it has; a folder's superblock may be damaged.
+    /// Nil before format 6.
     static func ifAny(in file: SnapshotFile, limits: BoardLimits) throws(EventLogError) -> NamedDetails? {
-        var decoder = SnapshotDecoder(findingReferences: limits)
-        var start: [UInt8] = []
-        for number in file.contents.chunks.indices where start.count < 8 { start += try file.chunk(number) }
-        // Reading it whole reports what is wrong with it.
-        if (try? decoder.take(Array(start.prefix(8)))) != nil, decoder.format < .six { return nil }
-        return try NamedDetails(in: file, limits: limits)
+        try file.format() < .six ? nil : NamedDetails(in: file, limits: limits)
     }
 
     /// Reads only the snapshot's jobs, one at a time.

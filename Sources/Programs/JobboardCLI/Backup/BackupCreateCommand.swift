@@ -101,8 +101,9 @@ struct BackupCreateCommand: AsyncParsableCommand {
             let disk = try PosixDisk(path: folder, access: .reader)
             let source = try BackupSource(
                 on: disk, end: end, fromOldest: fullLog, withArchive: !noArchive, version: RootCommand.number,
-                time: UInt64(JobTimestamp.now.milliseconds)
-            ) { snapshot throws(EventLogError) in try .named(by: snapshot, on: disk, mayLack: end == .damage) }
+                time: UInt64(JobTimestamp.now.milliseconds),
+                format: { snapshot throws(EventLogError) in try snapshot.format() },
+                details: { snapshot throws(EventLogError) in try .named(by: snapshot, on: disk, mayLack: end == .damage) })
             defer { source.close() }
             let archive = source.header.hasArchive ? try FolderArchive(on: disk, cluster: source.header.identity.cluster) : nil
             return try await copy.run { _, maxBytes in
