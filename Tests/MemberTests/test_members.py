@@ -209,18 +209,24 @@ class Replacing(unittest.TestCase):
             self.assertEqual(cluster.jobs(), jobs)
 
 
+def fill_memory(cluster):
+    """For a limit of 64 MiB. Larger details would not stay in memory."""
+    for _ in range(50):
+        cluster.post(1000, details=lambda _: "x" * 950)
+
+
 class Waiting(unittest.TestCase):
     @pytest.mark.long
     @pytest.mark.proof
     def test_a_node_with_the_same_limit_joins_while_the_memory_is_full(self):
         with Changing(1) as cluster:
             cluster.start()
-            for _ in range(26):
-                cluster.post(10, details=lambda _: "x" * 240_000)
+            fill_memory(cluster)
             cluster.kill()
             cluster.settings["memory_bytes"] = 64 << 20
             cluster.write_file()
             cluster.start()
+            self.assertIn("MEMORY CRITICAL", cluster.run(["check", "memory"]).stdout)
             cluster.prepare(2, 3)
             self.assertEqual(cluster.change("add", 2, 3), [1, 2, 3])
 
@@ -229,8 +235,7 @@ class Waiting(unittest.TestCase):
     def test_a_change_outlives_its_command_and_can_be_cancelled(self):
         with Changing(1) as cluster:
             cluster.start()
-            for _ in range(27):
-                cluster.post(10, details=lambda _: "x" * 240_000)
+            fill_memory(cluster)
             # The new nodes start with this limit, which is too low for the jobs.
             cluster.settings["memory_bytes"] = 64 << 20
             cluster.prepare(2, 3)
