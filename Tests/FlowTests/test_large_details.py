@@ -60,16 +60,30 @@ def test_a_backlog_survives_kills_a_backup_and_a_restore():
             cluster.kill()
 
 
-def test_a_folder_with_a_damaged_superblock_is_backed_up_with_its_details_and_archive():
+@pytest.mark.parametrize("has_snapshot", [False, True])
+def test_a_folder_with_a_damaged_superblock_is_read_and_backed_up_whole(has_snapshot):
     with Flowing(1) as cluster:
-        fill(cluster).kill()
+        cluster.start().call("set", {"keep_complete": 1})
+        post(cluster, JOBS, range(4))
+        drain(cluster, JOBS)
+        post(cluster, JOBS, range(4, COUNT))
+        if has_snapshot:
+            cluster.succeed("erase-purged", "--yes")
+        cluster.kill()
+        shutil.copytree(cluster.folder / "n1", cluster.folder / "intact")
         superblock = cluster.folder / "n1/superblock"
         superblock.write_bytes(b"x" * superblock.stat().st_size)
-        cluster.succeed("backup", "folder.backup", "--data", "n1")
+
+        checks = [json.loads(cluster.succeed("log", "verify", name, "-o", "json").stdout) for name in ("n1", "intact")]
+        assert checks[0]["archive"] == checks[1]["archive"]
+        assert cluster.succeed("log", "dump", "n1").stdout == cluster.succeed("log", "dump", "intact").stdout
+        cluster.succeed("log", "diff", "n1", "intact")
+
+        assert json.loads(cluster.succeed("backup", "folder.backup", "--data", "n1", "-o", "json").stdout)["archive"]
         shutil.rmtree(cluster.folder / "n1")
         cluster.restore("folder.backup")
-        assert list((cluster.folder / "n1").glob("events-0*"))
-        assert drain(cluster.start(), JOBS) == list(range(COUNT))
+        assert cluster.start().call(f"jobs/{job_id(0)}/stored")["details"] == JOBS.details(0)
+        assert drain(cluster, JOBS) == list(range(4, COUNT))
 
 
 @pytest.mark.long

@@ -25,8 +25,7 @@ package struct AffectedJobs: Sendable, Equatable {
     /// entries, or if the remaining data is not enough to tell. Throws disk errors.
     package init?(of report: LogReport, on disk: any Disk) throws(EventLogError) {
         guard let damage = report.damage, let first = damage.from else { return nil }
-        let snapshotService = SnapshotService(
-            on: disk, settings: EngineSettings(cluster: report.identity.cluster, clientAddresses: [:]))
+        let snapshotService = SnapshotService(on: disk, of: report)
         var state = AppliedState()
         if report.base.index > 0 {
             guard let snapshot = try snapshotService.oldest(fitting: report.summary(at:)).found, snapshot.state.index < first

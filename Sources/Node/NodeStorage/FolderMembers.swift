@@ -16,8 +16,7 @@ package enum FolderMembers {
             }
             return found
         }
-        let store = SnapshotStore(
-            on: disk, cluster: BlockCodec.clusterTag(report.identity.cluster), chunkBytes: SnapshotContents.usualChunkBytes)
+        let store = SnapshotStore(on: disk, cluster: report.cluster, chunkBytes: SnapshotContents.usualChunkBytes)
         guard let index = try? store.indexes().max(), let file = try? store.open(index) else { return nil }
         defer { file.close() }
         var decoder = SnapshotDecoder(limits: BoardLimits(), rememberedEvents: 1)

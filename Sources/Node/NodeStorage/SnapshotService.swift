@@ -21,15 +21,21 @@ package final class SnapshotService {
     private var reading: SnapshotFile?
 
     /// `pageBytes`: how much of a state is in memory at a time while a snapshot is checked.
+    /// `cluster`: its number in blocks, if `settings` may lack its name.
     package init(
-        on disk: any Disk, settings: EngineSettings, chunkBytes: Int = SnapshotContents.usualChunkBytes,
+        on disk: any Disk, settings: EngineSettings, cluster: UInt64? = nil, chunkBytes: Int = SnapshotContents.usualChunkBytes,
         pageBytes: Int = 4 << 20
     ) {
         self.disk = disk
         self.pageBytes = pageBytes
         self.settings = settings
-        store = SnapshotStore(on: disk, cluster: BlockCodec.clusterTag(settings.cluster), chunkBytes: chunkBytes)
+        store = SnapshotStore(on: disk, cluster: cluster ?? BlockCodec.clusterTag(settings.cluster), chunkBytes: chunkBytes)
         scrubber = SnapshotScrubber(store)
+    }
+
+    /// For a folder that is read without its cluster file.
+    package convenience init(on disk: any Disk, of log: LogReport) {
+        self.init(on: disk, settings: EngineSettings(cluster: log.identity.cluster, clientAddresses: [:]), cluster: log.cluster)
     }
 
     // MARK: Our own

@@ -60,8 +60,7 @@ package struct LogReplay {
     /// The state before the first entry to be replayed.
     private static func start(of report: LogReport, on disk: any Disk) throws -> AppliedState {
         if report.base.index == 0 { return AppliedState() }
-        let snapshotService = SnapshotService(
-            on: disk, settings: EngineSettings(cluster: report.identity.cluster, clientAddresses: [:]))
+        let snapshotService = SnapshotService(on: disk, of: report)
         let (snapshot, damaged) = try snapshotService.oldest(fitting: report.summary(at:))
         guard let snapshot else {
             let why = damaged.isEmpty ? "no snapshot covers the entries before it" : damaged.joined(separator: "; ")

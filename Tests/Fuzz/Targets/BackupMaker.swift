@@ -33,7 +33,7 @@ package enum BackupMaker {
             let source = try BackupSource(
                 on: disk, end: .last, fromOldest: false, withArchive: true, version: "0.4.0", time: 2000
             ) { _ in nil }
-            return try FolderArchive(on: files, cluster: Digests.cluster).appended(to: source.read(maxBytes: .max))
+            return try FolderArchive(on: files, cluster: source.header.cluster).appended(to: source.read(maxBytes: .max))
         } catch {
             preconditionFailure("\(error)")
         }

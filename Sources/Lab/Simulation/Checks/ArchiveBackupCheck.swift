@@ -17,7 +17,8 @@ struct ArchiveBackupCheck {
 
     /// Returns the whole backup.
     mutating func complete(_ start: [UInt8], settings: EngineSettings, _ random: inout SplitMix64) throws -> [UInt8] {
-        let (source, options) = (try FolderArchive(on: journal, cluster: settings.cluster), JournalOptions(maxBytes: 1 << 19))
+        let source = try FolderArchive(on: journal, cluster: BlockCodec.clusterTag(settings.cluster))
+        let options = JournalOptions(maxBytes: 1 << 19)
         let bytes = try source.appended(to: start)
         let (disk, limit) = (SimulatedDisk(), random.below(2) == 0 ? nil : random.below(UInt64(events.count) + 1))
         var replay = BackupReplay(until: limit.map { .position($0) }, settings: settings) { () throws(EventLogError) in

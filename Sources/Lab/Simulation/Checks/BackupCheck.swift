@@ -27,9 +27,11 @@ struct BackupCheck {
         let source: BackupSource
         do {
             source = try BackupSource(
-                on: folder, end: .commit, fromOldest: random.below(2) == 0, withArchive: archive != nil, version: "", time: 0
-            ) { [settings] file throws(EventLogError) in try .named(by: file, on: folder, mayLack: true, limits: settings.limits)
-            }
+                on: folder, end: .commit, fromOldest: random.below(2) == 0, withArchive: archive != nil, version: "", time: 0,
+                format: { file throws(EventLogError) in try file.format() },
+                details: { [settings] file throws(EventLogError) in
+                    try .named(by: file, on: folder, mayLack: true, limits: settings.limits)
+                })
         } catch {
             guard [.damaged, .missing, .notInLog].contains(error.code) else { throw Violation("a backup fails: \(error)") }
             return false
@@ -37,6 +39,9 @@ struct BackupCheck {
         var bytes = try source.read(maxBytes: .max)
         if source.header.hasArchive { bytes = try archive?.complete(bytes, settings: settings, &random) ?? bytes }
         let backup = try replay(bytes, into: SimulatedDisk())
+        guard archive == nil || source.header.hasArchive || !backup.state.machine.hasArchive else {
+            throw Violation("a backup lacks the archive")
+        }
         guard backup.lackingDetails == 0 || mayLackDetails else { throw Violation("a backup lacks some large details") }
         var expected = AppliedState(limits: settings.limits)
         let blocks = BlockDecoder { try? BlockCodec.payload(of: $0) }

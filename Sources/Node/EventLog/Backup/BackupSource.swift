@@ -56,8 +56,9 @@ package final class BackupSource {
             snapshot = try extent.snapshot(on: disk, oldest: fromOldest)
             var header = try extent.header(after: snapshot, version: version, time: time)
             if withArchive {
-                let ofSnapshot: DataFormat? = try snapshot.map(format)
-                header.hasArchive = max(EventLog.origin(on: disk).format, ofSnapshot ?? .one) >= .four
+                var found: DataFormat? = try Self.format(of: reading, on: disk)
+                if found == nil { found = try snapshot.map(format) }
+                header.hasArchive = found ?? .one >= .four
             }
             let details = try snapshot.flatMap(find)
             (header.hasDetails, header.lackingDetails) = (details != nil, UInt32(clamping: details?.lacking ?? 0))
@@ -74,6 +75,15 @@ package final class BackupSource {
         tip = header.base
         add(header.encoded())
         if let snapshot { add(item: snapshot.contents.encoded()) }
+    }
+
+    /// Nil if neither the superblock nor an entry tells.
+    private static func format(of reading: LogReading, on disk: any Disk) throws(EventLogError) -> DataFormat? {
+        guard reading.superblock.newest == nil else { return EventLog.origin(on: disk).format }
+        guard let index = reading.scan.summaries.last(where: { $0?.kind == .configuration })??.index else { return nil }
+        let files = LogFiles(segments: reading.segments, patches: reading.patches)
+        return try EntryReader(disk: disk, files: files, cluster: reading.cluster)
+            .read(reading.scan.state, from: index, through: index, maxBytes: blockBytes).first?.format
     }
 
     package func close() {

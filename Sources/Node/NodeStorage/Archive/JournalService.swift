@@ -21,8 +21,15 @@ package final class JournalService: EventRecorder {
     package let notes: [String]
 
     /// Opens the journal in a data folder. Throws `transient` if descriptors or memory are short.
-    package init(
+    package convenience init(
         on disk: any Disk, cluster: String, options: JournalOptions, finished: JournalOptions? = nil, budgets: Budgets = Budgets()
+    ) throws(EventLogError) {
+        try self.init(on: disk, tag: BlockCodec.clusterTag(cluster), options: options, finished: finished, budgets: budgets)
+    }
+
+    /// `tag`: the number that identifies the cluster in blocks.
+    init(
+        on disk: any Disk, tag: UInt64, options: JournalOptions, finished: JournalOptions?, budgets: Budgets = Budgets()
     ) throws(EventLogError) {
         func limited(_ options: JournalOptions) -> JournalOptions {
             var options = options
@@ -30,10 +37,10 @@ package final class JournalService: EventRecorder {
             return options
         }
         self.finished = try finished.map { options throws(EventLogError) in
-            try FinishedStore(on: disk, cluster: cluster, options: limited(options))
+            try FinishedStore(on: disk, cluster: tag, options: limited(options))
         }
         journal = EventJournal(
-            on: disk, cluster: BlockCodec.clusterTag(cluster), options: limited(options),
+            on: disk, cluster: tag, options: limited(options),
             indexer: { $0.events.map { Self.entries(for: EventPage($0)) } },
             newestTime: { $0.events?.last.map { UInt64(clamping: $0.time.milliseconds) } })
         notes = try journal.openOrReport() + (self.finished?.notes ?? [])

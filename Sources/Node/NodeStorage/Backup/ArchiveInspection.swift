@@ -11,15 +11,14 @@ package struct ArchiveInspection {
 
     /// `log`: the folder's.
     package init(on disk: any Disk, log: LogReport) throws(EventLogError) {
-        let generation = EventLog.origin(on: disk).generation
         let expected = try ExpectedArchive(on: disk, log: log)
         for part in ArchivePart.allCases {
             var options = JournalOptions()
             options.kind = part.kind
-            let files = EventJournal(on: disk, cluster: BlockCodec.clusterTag(log.identity.cluster), options: options)
+            let files = EventJournal(on: disk, cluster: log.cluster, options: options)
             var found = try files.inspect { part == .events ? $0.events != nil : $0.finishedJobs != nil }
             // A restore jumps to its generation.
-            found.holes = RangeSet(found.holes.ranges.filter { $0.upperBound != generation + 1 })
+            found.holes = RangeSet(found.holes.ranges.filter { $0.upperBound != log.generation + 1 })
             found.holes.subtract(expected.plans[part]?.skipped ?? RangeSet())
             found.missing = expected.missing(of: part, in: files)
             if found != JournalInspection() {

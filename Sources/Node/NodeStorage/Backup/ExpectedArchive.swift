@@ -62,8 +62,7 @@ struct ExpectedArchive {
     private static func newestSnapshot(
         on disk: any Disk, of log: LogReport
     ) throws(EventLogError) -> (EntrySummary, SnapshotDecoder.Outline)? {
-        let store = SnapshotStore(
-            on: disk, cluster: BlockCodec.clusterTag(log.identity.cluster), chunkBytes: SnapshotContents.usualChunkBytes)
+        let store = SnapshotStore(on: disk, cluster: log.cluster, chunkBytes: SnapshotContents.usualChunkBytes)
         for index in try store.indexes() {
             guard let file = try? store.open(index) else { continue }
             defer { file.close() }

@@ -6,8 +6,9 @@ import NodeEngine
 package struct FolderArchive {
     private let service: JournalService
 
-    package init(on disk: any Disk, cluster: String) throws(EventLogError) {
-        service = try JournalService(on: disk, cluster: cluster, options: JournalOptions(), finished: JournalOptions())
+    /// `cluster`: its number in blocks.
+    package init(on disk: any Disk, cluster: UInt64) throws(EventLogError) {
+        service = try JournalService(on: disk, tag: cluster, options: JournalOptions(), finished: JournalOptions())
     }
 
     /// The first stored blocks from a position on; none at the end.

@@ -105,7 +105,7 @@ struct BackupCreateCommand: AsyncParsableCommand {
                 format: { snapshot throws(EventLogError) in try snapshot.format() },
                 details: { snapshot throws(EventLogError) in try .named(by: snapshot, on: disk, mayLack: end == .damage) })
             defer { source.close() }
-            let archive = source.header.hasArchive ? try FolderArchive(on: disk, cluster: source.header.identity.cluster) : nil
+            let archive = source.header.hasArchive ? try FolderArchive(on: disk, cluster: source.header.cluster) : nil
             return try await copy.run { _, maxBytes in
                 try source.read(maxBytes: maxBytes)
             } archive: { part, position in

@@ -48,7 +48,7 @@ struct LogDifference {
     private let names: (String, String)
 
     init(_ first: LogReport, _ second: LogReport, names: (String, String)) throws(CommandFailure) {
-        guard first.identity.cluster == second.identity.cluster else {
+        guard first.cluster == second.cluster else {
             throw .failed("\(names.0) belongs to cluster \(first.identity.cluster), \(names.1) to \(second.identity.cluster)")
         }
         reports = (first, second)

@@ -55,8 +55,7 @@ struct LogCheck {
             return true
         }
         (self.entries, self.bytes) = (entries, bytes)
-        let store = SnapshotStore(
-            on: disk, cluster: BlockCodec.clusterTag(report.identity.cluster), chunkBytes: SnapshotContents.usualChunkBytes)
+        let store = SnapshotStore(on: disk, cluster: report.cluster, chunkBytes: SnapshotContents.usualChunkBytes)
         let indexes = try store.indexes()
         lacksSnapshot = indexes.max() ?? 0 < report.base.index
         snapshots = Self.snapshots(indexes, in: store, of: report)
@@ -92,11 +91,12 @@ struct LogCheck {
     /// The result as text; the first line says what was checked.
     var lines: [String] {
         let owner = "node \(report.identity.node) of cluster \(report.identity.cluster)"
+        let counts = report.counts
         let patches =
-            report.patches == 0
-            ? "" : ", \(counted(report.patchedBlocks, "repaired block")) in \(counted(report.patches, "patch", "patches"))"
+            counts.patches == 0
+            ? "" : ", \(counted(counts.patchedBlocks, "repaired block")) in \(counted(counts.patches, "patch", "patches"))"
         var lines = [
-            "\(owner): checked \(counted(report.frames, "frame")) in \(counted(report.segments, "segment")), "
+            "\(owner): checked \(counted(counts.frames, "frame")) in \(counted(counts.segments, "segment")), "
                 + "\(counted(entries, "entry", "entries")) (\(Figures.bytes(bytes)))\(patches); last entry "
                 + "\(report.last.index), committed through \(report.commit)"
         ]
