@@ -17,7 +17,7 @@ import (
 )
 
 // Version is the library's version.
-const Version = "0.6.0"
+const Version = "0.7.0"
 
 // Client posts and reads the jobs of a board. It is safe for concurrent use, and a program needs only one.
 //

@@ -3,7 +3,7 @@ import ArgumentParser
 /// `jobboard`. Each subcommand has its own file.
 struct RootCommand: AsyncParsableCommand {
     /// This program's version.
-    static let number = "0.6.0"
+    static let number = "0.7.0"
 
     static let configuration = CommandConfiguration(
         commandName: "jobboard",
