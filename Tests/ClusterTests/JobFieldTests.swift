@@ -41,7 +41,7 @@ import WireFormat
             "hookJobs": ["on_trash_job"], "omitted": ["omitted_steps"], "overcome": ["overcome_failures"], "rank": [],
             "needsRaces": [], "hasClaimStart": ["claimed_on"], "movedResultBytes": [], "referencedBytes": [],
             "cancelledRun": [], "undone": [], "ownerSeesRaces": ["steps_version"],
-            "ownerKnowsStrict": ["steps_version"], "strictness": ["strict", "held"],
+            "ownerKnowsAttempts": ["steps_version"], "errorRecording": ["strict", "held"],
             "isFailureLimitDefault": ["max_failures_is_default"], "isMaxFailuresDefault": ["max_failures_is_default"],
         ]
         let names = values.flatMap { Mirror(reflecting: $0).children.compactMap(\.label) }
@@ -69,7 +69,7 @@ import WireFormat
             try await fillTheBoardsFields(&interfaces)
             try await fillTheWorkflowsFields(&interfaces)
             try await fillTheFieldsOfFormatFive(&interfaces)
-            try await fillTheStrictFields(&interfaces)
+            try await fillTheAttemptFields(&interfaces)
             // The mark needs a loss, which Tests/FlowTests/test_lost_ranges.py makes. WorkflowRouteTests has the other two.
             let elsewhere = ["may_be_outdated", "steps_version", "warnings"]
             #expect(interfaces.keysWithValues == Set(JobField.outputs.map(\.key)).subtracting(elsewhere))
@@ -118,12 +118,12 @@ import WireFormat
         _ = try await interfaces.read(flow.runSchedule("yearly").id, on: board)
     }
 
-    private func fillTheStrictFields(_ interfaces: inout Interfaces) async throws {
+    private func fillTheAttemptFields(_ interfaces: inout Interfaces) async throws {
         let client = interfaces.client
         let job = try await client.post(NewJob("order"), board: "strict").job
         _ = try await client.claim(job.id, worker: "ann", board: "strict")
         var want = StepRequest(ClaimCredential(board: "strict", job: job.id, who: "ann"), steps: [])
-        (want.isStrict, want.hold) = (true, "changed")
+        (want.recordsErrors, want.hold) = (true, "changed")
         _ = try await client.perform(.record(want))
         #expect(try await interfaces.read(job.id, on: "strict").job.hold?.reason == "changed")
     }

@@ -238,7 +238,7 @@ def test_a_misfit_that_is_deployed_anyway_holds_its_jobs_until_it_is_rolled_back
     assert (held["failures"], held["strict"]) == (0, "required") and not (node.folder / "after").exists()
     for command in (["show", job], ["list"], ["explain", job]):
         assert "race 'reply'" in table(node, *command)
-    assert "1 jobs that strict workers" in table(node, "board", "show", held["board"])
+    assert "1 jobs that workers" in table(node, "board", "show", held["board"])
     with strictly(node, OLD):
         assert "on_trash_job" not in node.ask("wait", job)[0]
     assert text(node, "charged").split().count(job) == 1

@@ -30,7 +30,7 @@ extension RefusalTests {
         return cases
     }
 
-    /// Makes two strict jobs, a claimed and a trashed one, whose children have not been compensated yet.
+    /// Makes two jobs, a claimed and a trashed one, whose children have not been compensated yet.
     static func compensationCases(post: (String, String) async throws -> Void) async throws -> [(String, Case)] {
         let (claimed, trashed) = (id.replacing("0192", with: "a192"), id.replacing("0192", with: "b192"))
         for caller in [claimed, trashed] {

@@ -31,7 +31,7 @@ import Testing
             }
         }
         let waiting = try await bench.run(id, for: hour / 2, worker)
-        #expect(waiting.suspension != nil && waiting.failures == 0 && waiting.needsStrictWorker)
+        #expect(waiting.suspension != nil && waiting.failures == 0 && waiting.errorRecording.isRequired)
         #expect(waiting.steps.map(\.name) == ["$attempt:ship:1"] && waiting.steps[0].runMilliseconds > 0)
         #expect(try await bench.run(id, for: hour / 2, worker).state == .complete)
         #expect(notes.all == ["ship", "ship"])

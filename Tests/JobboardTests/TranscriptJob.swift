@@ -16,7 +16,7 @@ struct TranscriptJob: Sendable {
     init(_ transcript: ReplayTranscript) {
         for line in transcript.lines {
             switch line.words[0] {
-            case "strict": (isStrict, values.strictness) = (true, .begun)
+            case "strict": (isStrict, values.errorRecording) = (true, .begun)
             case "format": hasFormatFive = line.words[1] == "5"
             case "has" where line.words[3] == "checkpoint": checkpoint.add(line.value, of: line.words[1])
             case "has": values.steps.append(step(line))

@@ -76,5 +76,5 @@ extension JobboardClient {
 }
 
 extension Command {
-    fileprivate var refusalByOlderLeader: JobboardError? { isStrict ? .strictNeedsFormatSix : refusalBeforeFormatFive }
+    fileprivate var refusalByOlderLeader: JobboardError? { recordsErrors ? .attemptsNeedFormatSix : refusalBeforeFormatFive }
 }

@@ -238,7 +238,7 @@ struct InMemoryState: Sendable {
         var command = skipsSleeps ? command.skippingSleeps : command
         // As a client asks, and a leader passes on.
         command.stepSupport = machine.format.has(.workflows) ? max(command.stepSupport, .steps) : .checkpoint
-        if !machine.format.has(.strictRules) { command = command.withoutStrictClaims }
+        if !machine.format.has(.attempts) { command = command.withoutAttemptSupport }
         if !machine.format.has(.commandHints) { command = command.withoutHints }
         // The board rules want a session, but no command is ever sent twice here. So if the session has expired, a new one will
         // do.

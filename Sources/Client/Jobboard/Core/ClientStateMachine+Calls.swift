@@ -235,8 +235,8 @@ extension ClientStateMachine {
 
     /// A node of an older version would refuse the flags that it doesn't know.
     private func readable(_ command: consuming Command) -> Command {
-        guard case .ready(_, let health) = state, !health.knowsStrict else { return command }
-        if health.knowsHints { return command.withoutStrictClaims }
+        guard case .ready(_, let health) = state, !health.knowsAttempts else { return command }
+        if health.knowsHints { return command.withoutAttemptSupport }
         if health.exchangesFrom == .never { command.stepSupport = .checkpoint }
         return command.withoutHints
     }

@@ -100,14 +100,14 @@ package struct ClientStateMachine<Waiter>: ~Copyable {
         /// From when exchanges and unstarted claims may be sent; never to a node of an older version.
         var exchangesFrom: Moment
         let knowsHints: Bool
-        let knowsStrict: Bool
+        let knowsAttempts: Bool
 
         init(_ hello: ClientHello, now: Moment, move: String? = nil) {
             term = hello.term
             silentSince = now
             exchangesFrom = hello.knowsExchanges ? now : .never
             knowsHints = hello.knowsHints
-            knowsStrict = hello.knowsStrict
+            knowsAttempts = hello.knowsAttempts
             self.move = move
         }
     }

@@ -47,8 +47,8 @@ struct JobListing {
             createdOn: created, position: number("position"), state: state, lastModified: created)
         var steps: [JobStep] = []
         for item in self["steps"]?.value.items ?? [] { steps.append(try JobListing(value: item, text: text).step()) }
-        let strictness: Strictness = string("strict").map { $0 == "begun" ? .begun : .required } ?? .off
-        job.changeWorkflow { ($0.steps, $0.strictness) = (StepList(steps), strictness) }
+        let errorRecording: ErrorRecording = string("strict").map { $0 == "begun" ? .begun : .required } ?? .off
+        job.changeWorkflow { ($0.steps, $0.errorRecording) = (StepList(steps), errorRecording) }
         let checkpoint = json("checkpoint")
         if !checkpoint.isEmpty { job.changeRare { $0.extras = JobExtras.changing($0.extras) { $0.checkpoint = checkpoint } } }
         return job

@@ -98,10 +98,10 @@ extension JobLoop {
         configuration.isBusy(true)
         group.addTask {
             defer { configuration.isBusy(false) }
-            let lacksFormat = isStrict(job) && !job.ownerKnowsStrict
+            let lacksFormat = isStrict(job) && !job.ownerKnowsAttempts
             guard isAbandoning || lacksFormat else { return await handle(job, session) }
-            if lacksFormat, isFirstWarning(JobboardError.strictNeedsFormatSix.message) {
-                logger.error("\(JobboardError.strictNeedsFormatSix.message)")
+            if lacksFormat, isFirstWarning(JobboardError.attemptsNeedFormatSix.message) {
+                logger.error("\(JobboardError.attemptsNeedFormatSix.message)")
             }
             await abandon(unstarted: job, delay: lacksFormat ? .seconds(5) : nil)
             return .abandoned

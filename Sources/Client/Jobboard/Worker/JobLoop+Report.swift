@@ -226,7 +226,7 @@ extension JobLoop {
         case .continueWith(let details, let unread):
             let names = Array(unread.prefix(BoardLimits().stepsAtOnce))
             let command = WorkflowCommand.continueWith(
-                credential(of: job), details: details, unread: names, isStrict: isStrict(job))
+                credential(of: job), details: details, unread: names, recordsErrors: isStrict(job))
             if let refusal = await attempt(command) { throw refusal }
         case .held(let reason):
             var request = request([], of: job)

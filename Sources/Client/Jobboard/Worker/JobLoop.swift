@@ -33,7 +33,7 @@ struct JobLoop: Sendable {
     func handles(_ job: Job) -> Bool { jobNames.isEmpty || jobNames.contains(job.name) }
 
     /// Whether a run of the job follows the rules of strict apps.
-    func isStrict(_ job: Job) -> Bool { options.strict ?? configuration.strict || job.needsStrictWorker }
+    func isStrict(_ job: Job) -> Bool { options.strict ?? configuration.strict || job.errorRecording.isRequired }
 
     func run() async throws {
         try await withThrowingTaskGroup(of: Step.self) { group in

@@ -161,7 +161,7 @@ public final class JobboardWorker: Service, Sendable {
             JobLoop(
                 board: board, worker: name, jobNames: registered.names, configuration: configuration, sessions: sessions,
                 clock: clock, logger: logger, options: registered.options,
-                handler: isChecking ? registered.handler : wrapped(registered.handler), support: isStrict ? .strict : .races)
+                handler: isChecking ? registered.handler : wrapped(registered.handler), support: isStrict ? .attempts : .races)
         }
         guard !loops.isEmpty else { throw JobboardError(.invalidArgument, "no handler is registered") }
         guard !isStrict || board is any RacingJobBoard else { throw loops[0].lackOfRaces("strict") }

@@ -23,7 +23,7 @@ public struct BoardStatus: Sendable, Equatable {
     public var ready: Int { Int(summary.ready) }
     /// How many of the unclaimed jobs are suspended.
     public var suspended: Int { Int(summary.flow.suspended) }
-    /// The jobs that strict workers couldn't go on with.
+    /// The jobs that workers couldn't go on with.
     public var held: Int { Int(summary.flow.held) }
     /// The number of claimed jobs.
     public var claimed: Int { Int(summary.claimed) }

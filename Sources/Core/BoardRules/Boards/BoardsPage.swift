@@ -35,7 +35,7 @@ package struct BoardsPage: Sendable, Equatable {
         package var schedules: UInt64 = 0
         /// Unclaimed jobs that wait for their steps.
         package var suspended: UInt64 = 0
-        /// Jobs that strict workers couldn't go on with.
+        /// Jobs that workers couldn't go on with.
         package var held: UInt64 = 0
 
         package init() {}

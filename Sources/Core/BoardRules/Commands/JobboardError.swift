@@ -88,7 +88,7 @@ public struct JobboardError: Error, Sendable {
         public static let suspended = Reason(rawValue: "suspended")
         /// The job has steps that the worker could not see.
         public static let needsNewerWorker = Reason(rawValue: "needs_newer_worker")
-        /// A strict job can't call children, continue or drop steps until the `on_trash` job of an earlier child has ended.
+        /// A job can't call children, continue or drop steps until the `on_trash` job of an earlier child has ended.
         public static let compensating = Reason(rawValue: "compensating")
         /// No reachable node has the job's details.
         public static let detailsLost = Reason(rawValue: "details_lost")

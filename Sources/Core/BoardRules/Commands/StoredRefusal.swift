@@ -36,7 +36,7 @@ package final class StoredRefusal: Sendable {
         case noCancelledRun = 20
         case needsRaces = 21
         /// From format 6 on. The job's id.
-        case needsStrict = 22
+        case needsAttempts = 22
         /// The job's id, and the step's name.
         case handledFailure = 23
         /// The id of a child, and that of its `on_trash` job if it has been posted.
@@ -102,8 +102,8 @@ package final class StoredRefusal: Sendable {
                 JobboardError(
                     .unclaimable, "job \(value(0)) uses first, version or continue_with, which only a newer worker knows",
                     reason: .needsNewerWorker)
-            case .needsStrict:
-                JobboardError(.unclaimable, "job \(value(0)) has steps that need a strict worker", reason: .needsNewerWorker)
+            case .needsAttempts:
+                JobboardError(.unclaimable, "job \(value(0)) has steps that need a newer worker", reason: .needsNewerWorker)
             case .handledFailure:
                 JobboardError(
                     .invalidArgument,

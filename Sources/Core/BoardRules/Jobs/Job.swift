@@ -38,8 +38,8 @@ public struct Job: Sendable, Equatable {
     package var hasClaimStart = false
     /// The job is claimed, in format 5, by a worker that knows races.
     package var ownerSeesRaces = false
-    /// Likewise in format 6, by a worker that knows the rules of strict apps.
-    package var ownerKnowsStrict = false
+    /// Likewise in format 6, by a worker that knows attempts and holds.
+    package var ownerKnowsAttempts = false
     /// When the job last changed.
     public package(set) var lastModified: JobTimestamp
     /// The worker that has claimed the job or, if it is complete, that consumed it; otherwise nil.

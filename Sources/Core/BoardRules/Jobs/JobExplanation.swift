@@ -163,7 +163,7 @@ extension WaitReason.Kind {
     public static let suspended = Self(rawValue: "suspended")
     /// A worker has skipped the job, since it can't see the job's steps.
     public static let needsNewerWorker = Self(rawValue: "needs_newer_worker")
-    /// A strict worker couldn't go on with the job. `text` says why, and `until` is when it is offered again.
+    /// A worker couldn't go on with the job. `text` says why, and `until` is when it is offered again.
     public static let held = Self(rawValue: "held")
     /// The step `name` has failed `failures` times, last with the error `text`. Its next attempt is due at `until`.
     public static let stepBackoff = Self(rawValue: "step_backoff")

@@ -53,7 +53,7 @@ struct FilterParser {
         let name = written.lowercased()
         if name == "details" || name.hasPrefix("details.") { return .details(try details(String(written.dropFirst(7)))) }
         let symbol = name + take(while: Self.isOperator)
-        if let term = try strictTerm(symbol) { return term }
+        if let term = try exactTerm(symbol) { return term }
         guard let field = JobFilter.Field.allCases.first(where: { $0.symbol == symbol }) else {
             throw error(Self.hint(name: name, symbol: symbol))
         }
@@ -79,7 +79,7 @@ struct FilterParser {
     private static let detailsForms = "expected details.PATH=VALUE or details~TEXT"
 
     /// `failures>0` stands for `failures>=1`.
-    private mutating func strictTerm(_ symbol: String) throws(JobboardError) -> JobFilter.Term? {
+    private mutating func exactTerm(_ symbol: String) throws(JobboardError) -> JobFilter.Term? {
         func next(_ number: UInt64) -> UInt64 { number == .max ? number : number + 1 }
         switch symbol {
         case "failures>": return .failures(atLeast: next(try number(value())))

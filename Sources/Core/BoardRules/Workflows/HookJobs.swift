@@ -6,6 +6,6 @@ package struct HookJobs: Sendable, Equatable {
     package var current: JobID?
     /// Those that a restore has overtaken while they waited for the runs of cancelled children. Needs format 6.
     package var earlier: [JobID] = []
-    /// The job was strict at the last of those restores, so they get the children's late results.
+    /// The job recorded its errors at the last of those restores, so they get the children's late results.
     package var getLateResults = false
 }

@@ -65,7 +65,7 @@ public struct JobStep: Sendable, Equatable {
     public package(set) var digest: UInt64 = 0
     /// Its place in the order in which the job's steps were settled, from 1. It is 0 until then, and before format 5.
     public package(set) var order: UInt32 = 0
-    /// How long its function ran, in the attempt that settled it; 0 if that is unknown. Only strict workers say.
+    /// How long its function ran, in the attempt that settled it; 0 if that is unknown.
     public package(set) var runMilliseconds: UInt32 = 0
     /// The same number for all steps of one race; 0 for a step outside any.
     public package(set) var race: UInt16 = 0
@@ -90,7 +90,7 @@ public struct JobStep: Sendable, Equatable {
         get { marks.isLate }
         set { marks.isLate = newValue }
     }
-    /// A strict job has begun another step after it got this one's error, so a restore doesn't reopen it.
+    /// The job has begun another step after it got this one's error, so a restore doesn't reopen it.
     public package(set) var isHandled: Bool {
         get { marks.isHandled }
         set { marks.isHandled = newValue }

@@ -26,7 +26,7 @@ package final class JobWorkflow: Sendable, Equatable {
         /// In a complete job: the signals that were left in its inbox.
         package var lostSignals: UInt32 = 0
         /// Needs format 6.
-        package var strictness = Strictness.off
+        package var errorRecording = ErrorRecording.off
 
         package init() {}
 
@@ -72,7 +72,7 @@ package final class JobWorkflow: Sendable, Equatable {
             + (values.caller.map { StateCost.parent + $0.link.board.utf8.count } ?? 0)
             + (values.hook.map { StateCost.job + $0.textBytes } ?? 0) + values.undoneBytes
             + (values.cancelledRun.map { StateCost.parent + $0.owner.utf8.count } ?? 0)
-            + (values.strictness.hold.map { StateCost.parent + $0.reason.utf8.count } ?? 0)
+            + (values.errorRecording.hold.map { StateCost.parent + $0.reason.utf8.count } ?? 0)
             + values.hookJobs.earlier.count * StateCost.parent
     }
 

@@ -6,8 +6,8 @@ package enum StepSupport: UInt8, Sendable, Comparable, CaseIterable {
     case steps
     /// Also races, versions and continuing, and it reports the end of a cancelled run. Needs format 5.
     case races
-    /// Also attempts, holds and the other rules of strict apps. Needs format 6.
-    case strict
+    /// Also attempts, recorded errors and holds. Needs format 6.
+    case attempts
 
     package static func < (left: StepSupport, right: StepSupport) -> Bool { left.rawValue < right.rawValue }
 }

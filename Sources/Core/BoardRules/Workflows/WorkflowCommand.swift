@@ -5,8 +5,8 @@ package enum WorkflowCommand: Sendable, Equatable {
     /// `revives`: as `Command.revive`.
     case restore(board: String, job: JobID, StepReset, revives: Bool)
     /// Starts a claimed job again with other details and without its steps. The signals that the `unread` steps have taken go
-    /// back to its inbox. Needs format 5, and format 6 if it `isStrict`.
-    case continueWith(ClaimCredential, details: [UInt8], unread: [String], isStrict: Bool = false)
+    /// back to its inbox. Needs format 5, and format 6 if it `recordsErrors`.
+    case continueWith(ClaimCredential, details: [UInt8], unread: [String], recordsErrors: Bool = false)
     /// What a cancelled run may still do: record results, and say that it has ended. Needs format 5. `result`: its handler has
     /// returned this after all, which needs format 6.
     case windUp(ClaimCredential, steps: [NewStep], hasEnded: Bool, result: [UInt8]? = nil)
@@ -70,8 +70,8 @@ package struct StepRequest: Sendable, Equatable {
     package var isRace = false
     /// The steps whose errors end the run.
     package var unhandled: [String] = []
-    /// The run follows the rules of strict apps. Needs format 6, and the rest needs this.
-    package var isStrict = false
+    /// The run records its steps' errors. Needs format 6, and the rest needs this.
+    package var recordsErrors = false
     /// The steps whose errors the handler had got before it began another step.
     package var handled: [String] = []
     /// Ends the claim without a failure, and holds the job for this reason.
@@ -117,7 +117,7 @@ public struct NewStep: Sendable, Equatable {
         case signal(String, timeout: StepDeadline? = nil)
         /// Posts a job, and is settled when that ends. Trashing the caller cancels the child, unless it is detached.
         indirect case child(NewJob, isDetached: Bool = false)
-        /// The sleep after a failed attempt of another step, by default for the board's backoff. Only for strict workers.
+        /// The sleep after a failed attempt of another step, by default for the board's backoff.
         indirect case attempt(of: String, error: [UInt8], delayMilliseconds: UInt64? = nil)
     }
 

@@ -8,7 +8,7 @@ struct Board: Sendable {
         var dependent = 0
         /// Unclaimed jobs that wait for their steps, and those that wait for a worker that can see them.
         var (suspended, setAside) = (0, 0)
-        /// Jobs that strict workers couldn't go on with.
+        /// Jobs that workers couldn't go on with.
         var held = 0
     }
 

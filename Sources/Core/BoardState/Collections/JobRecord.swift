@@ -14,7 +14,7 @@ struct JobRecord: Sendable {
         static var ownerSeesRaces: Marks { Marks(rawValue: 16) }
         static var hasLargeDetails: Marks { Marks(rawValue: 32) }
         static var lacksDetails: Marks { Marks(rawValue: 64) }
-        static var ownerKnowsStrict: Marks { Marks(rawValue: 128) }
+        static var ownerKnowsAttempts: Marks { Marks(rawValue: 128) }
         static var hasClaimStart: Marks { Marks(rawValue: 256) }
 
         subscript(mark: Marks) -> Bool {
@@ -65,7 +65,7 @@ struct JobRecord: Sendable {
         (state, claimCount, failureCount) = (job.state, job.claimCount, job.failureCount)
         if let end = job.claimEnd { setClaimEnd(end) }
         ownerSeesRaces = job.ownerSeesRaces
-        ownerKnowsStrict = job.ownerKnowsStrict
+        ownerKnowsAttempts = job.ownerKnowsAttempts
         hasLargeDetails = job.referencedBytes > 0
         hasClaimStart = job.hasClaimStart
     }
@@ -83,7 +83,7 @@ struct JobRecord: Sendable {
             rare: rare)
         job.hasClaimStart = hasClaimStart
         (job.claimEnd, job.ownerSeesRaces) = (claimEnd, ownerSeesRaces)
-        job.ownerKnowsStrict = ownerKnowsStrict
+        job.ownerKnowsAttempts = ownerKnowsAttempts
         if hasLargeDetails { job.referencedBytes = details.withUnsafeBytes { DetailsReference(bytes: $0).length } }
         return job
     }
@@ -141,9 +141,9 @@ struct JobRecord: Sendable {
         set { marks[.ownerSeesRaces] = newValue }
     }
 
-    var ownerKnowsStrict: Bool {
-        get { marks[.ownerKnowsStrict] }
-        set { marks[.ownerKnowsStrict] = newValue }
+    var ownerKnowsAttempts: Bool {
+        get { marks[.ownerKnowsAttempts] }
+        set { marks[.ownerKnowsAttempts] = newValue }
     }
 
     var hasOwner: Bool { ownerNumber >= 0 }
@@ -183,14 +183,14 @@ struct JobRecord: Sendable {
         self.state = state
         lastModified = now
         ownerNumber = -1
-        marks.subtract([.ownerSeesRaces, .ownerKnowsStrict])
+        marks.subtract([.ownerSeesRaces, .ownerKnowsAttempts])
     }
 
     /// Ends the claim by which the job was consumed. Owner and fence stay, so that a repeated consume is recognised.
     mutating func complete(at now: JobTimestamp) {
         state = .complete
         lastModified = now
-        marks.subtract([.ownerSeesRaces, .ownerKnowsStrict])
+        marks.subtract([.ownerSeesRaces, .ownerKnowsAttempts])
     }
 }
 

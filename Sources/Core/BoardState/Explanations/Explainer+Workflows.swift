@@ -95,7 +95,7 @@ extension Explainer {
         let (steps, reopened, isPassed) = (values.steps, machine.stepsToReopen(of: slot), values.steps.passedErrors)
         if let again = reopened.filter({ steps[$0].kind == .child && steps[$0].hasFailed && isPassed(steps[$0]) }).min() {
             let text = "' calls its child again, although the job has recorded other steps since that child failed"
-            if machine.format.has(.sharedChildren), values.strictness == .off {
+            if machine.format.has(.sharedChildren), values.errorRecording == .off {
                 warnings.append(JobExplanation.stepWarningPrefix + steps[again].name + text)
             }
         }
@@ -148,7 +148,7 @@ extension JobRecord {
     /// Why it keeps failing; nil if it doesn't.
     fileprivate var trouble: WaitReason? {
         let next = state == .unclaimed && !isReady ? notBefore : nil
-        if let hold = strictness.hold {
+        if let hold = errorRecording.hold {
             return WaitReason(.held, until: next, failures: Int(hold.count), text: "it is held: \(hold.reason)")
         }
         if let values = workflow?.values, let wait = values.suspension {

@@ -25,7 +25,7 @@ package struct Explainer {
         case .unclaimed:
             explanation.reasons = dependencyReasons(of: slot) + workflowReasons(of: slot)
             if job.lacksDetails { explanation.reasons.insert(WaitReason(.detailsLost), at: 0) }
-            if let hold = job.strictness.hold {
+            if let hold = job.errorRecording.hold {
                 var held = WaitReason(
                     .held, until: job.isReady ? nil : job.notBefore, failures: Int(hold.count), text: hold.reason)
                 held.since = hold.since

@@ -91,8 +91,8 @@ package enum FormatFeature {
     case fastChecksums
     /// The state has references in place of large details, and a job whose details are lost can be held.
     case detailsOnDisk
-    /// Attempts, holds and the other rules of strict apps.
-    case strictRules
+    /// Attempts, recorded errors and holds.
+    case attempts
     /// Claims can be prolonged, so that they survive a jump of a test clock.
     case testClock
     /// A claimed job knows when its claim began.
@@ -117,7 +117,7 @@ package enum FormatFeature {
             .stepOrder, .races, .cancelledRuns, .ranks, .sharedChildren, .stepsForHooks, .limitsSinceProgress, .droppedOutcomes,
             .rateRefunds:
             .five
-        case .movedResults, .fastChecksums, .detailsOnDisk, .strictRules, .testClock, .runningTime, .atMostOnce, .movedChildren:
+        case .movedResults, .fastChecksums, .detailsOnDisk, .attempts, .testClock, .runningTime, .atMostOnce, .movedChildren:
             .six
         }
     }

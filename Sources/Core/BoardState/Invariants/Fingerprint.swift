@@ -100,7 +100,7 @@ package struct Fingerprint: Sendable {
             mixer.combine(record.expiryArmed ? 1 : 0 as UInt64)
             if record.hasLostKey { mixer.combine(1 as UInt64) }
             if let start = record.claimedOn { mixer.combine(start) }
-            if record.ownerSeesRaces { mixer.combine((record.ownerKnowsStrict ? 3 : 2) as UInt64) }
+            if record.ownerSeesRaces { mixer.combine((record.ownerKnowsAttempts ? 3 : 2) as UInt64) }
             if record.rare?.values.isMaxFailuresDefault == true { mixer.combine(3 as UInt64) }
             if record.hasLargeDetails { mixer.combine(record.lacksDetails ? 5 : 4 as UInt64) }
             sum &+= mixer.value

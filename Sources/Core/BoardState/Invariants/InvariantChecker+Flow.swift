@@ -15,7 +15,7 @@ extension InvariantChecker {
             }
             if let name = values.schedule, job.isOnBoard { live[BoardKey(board: job.board, key: name), default: []].insert(slot) }
             if job.isSuspended { counted[job.board.offset].suspended += 1 }
-            if job.strictness.hold != nil { counted[job.board.offset].held += 1 }
+            if job.errorRecording.hold != nil { counted[job.board.offset].held += 1 }
             if job.has(.isSetAside) { counted[job.board.offset].setAside += 1 }
             guard values.isWaiting else { continue }
             try require(!job.isReady && job.state != .claimed, "\(job.id) has not waited for its dependencies")

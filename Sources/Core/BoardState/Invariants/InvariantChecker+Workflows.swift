@@ -16,7 +16,7 @@ extension InvariantChecker {
             try require(!values.inbox.contains { awaited.contains(Array($0.name.utf8)) }, "\(job.id) has missed a signal")
             try require(values.suspension == nil || job.state == .unclaimed && !job.isReady, "\(job.id) is suspended and active")
             try require(values.isSuspensionSound, "\(job.id) waits for steps that are not pending")
-            try require(job.isStrictnessSound, "\(job.id) has strict steps or a hold that don't fit its state")
+            try require(job.isErrorRecordingSound, "\(job.id) has attempts or a hold that don't fit its state")
         }
         try machine.calls.check(against: special, in: slots)
         try machine.ranked.check(against: special, in: slots)
@@ -33,16 +33,16 @@ extension StepList {
 }
 
 extension JobRecord {
-    fileprivate var isStrictnessSound: Bool { workflow?.values.isStrictnessSound(in: state) ?? true }
+    fileprivate var isErrorRecordingSound: Bool { workflow?.values.isErrorRecordingSound(in: state) ?? true }
 }
 
 extension JobWorkflow.Values {
-    func isStrictnessSound(in state: JobState) -> Bool {
+    func isErrorRecordingSound(in state: JobState) -> Bool {
         let mayBeHeld = (state == .unclaimed || state == .claimed) && suspension == nil
-        let needsStrict = steps.contains { $0.attemptOf != nil || $0.kind == .value && $0.state == .reopened }
+        let needsAttempts = steps.contains { $0.attemptOf != nil || $0.kind == .value && $0.state == .reopened }
         let hasLateChild = steps.contains { $0.isLate && $0.kind == .child }
-        return (strictness.hold == nil || mayBeHeld) && (!needsStrict || strictness.isRequired)
-            && (!hasLateChild || state == .trashed && strictness != .off) && (state != .complete || strictness == .off)
+        return (errorRecording.hold == nil || mayBeHeld) && (!needsAttempts || errorRecording.isRequired)
+            && (!hasLateChild || state == .trashed && errorRecording != .off) && (state != .complete || errorRecording == .off)
     }
 
     var isSuspensionSound: Bool {
@@ -77,8 +77,8 @@ extension Mixer {
         let marks = UInt64(values.lostSignals) << 16 | UInt64(values.rank) << 1 | (values.needsRaces ? 1 : 0)
         if marks != 0 { combine(marks) }
         if values.overcome != Setbacks() { combine(UInt64(values.overcome.failures) << 32 | UInt64(values.overcome.lostClaims)) }
-        if values.strictness != .off { combine((values.strictness.isRequired ? 2 : 1) as UInt64) }
-        if let hold = values.strictness.hold {
+        if values.errorRecording != .off { combine((values.errorRecording.isRequired ? 2 : 1) as UInt64) }
+        if let hold = values.errorRecording.hold {
             combine(hold.reason)
             combine(hold.since)
             combine(UInt64(hold.count))

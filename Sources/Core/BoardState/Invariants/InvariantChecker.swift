@@ -77,7 +77,8 @@ package struct InvariantChecker {
             try require(job.hasOwner == hasOwner, "\(job.id): owner and state differ")
             try require(!job.ownerSeesRaces || isClaimed && machine.format.has(.races), "\(job.id) has an impossible owner")
             try require(
-                !job.ownerKnowsStrict || job.ownerSeesRaces && machine.format.has(.strictRules), "\(job.id) has a strict owner")
+                !job.ownerKnowsAttempts || job.ownerSeesRaces && machine.format.has(.attempts),
+                "\(job.id) has an owner that knows attempts")
             try require(!job.has(.isLastClaim) || isClaimed, "\(job.id) is not claimed and has the mark of a last claim")
             try require(job.progress == nil || isClaimed, "\(job.id) is not claimed and has the progress of an owner")
             try require((job.claimEnd != nil) == isClaimed, "\(job.id): lease and state differ")

@@ -62,7 +62,7 @@ extension BoardMachine {
         }
         if format.has(.runningTime) { slots[slot].hasClaimStart = true }
         if stepSupport >= .races { slots[slot].ownerSeesRaces = true }
-        if stepSupport == .strict { slots[slot].ownerKnowsStrict = true }
+        if stepSupport == .attempts { slots[slot].ownerKnowsAttempts = true }
         if slots[slot].extras != nil { beginRun(slot) }
         slots.bytes += who.utf8.count
         boards[slots[slot].board].lastClaim = now

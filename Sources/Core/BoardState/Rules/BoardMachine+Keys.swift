@@ -104,7 +104,7 @@ extension BoardMachine {
                     values.hook = new.onTrash
                     values.overcome = Setbacks()
                     values.needsRaces = false
-                    values.strictness = .off
+                    values.errorRecording = .off
                     values.cancelledRun?.isReset = true
                 }
                 if slots[slot].rank == 1 { setRank(0, of: slot) }

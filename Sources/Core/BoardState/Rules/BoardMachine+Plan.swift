@@ -15,7 +15,7 @@ extension BoardMachine {
             let session = try sessionToOwn(key)
             let slot = try claimable(id, on: board)
             if misreads(slot, with: stepSupport) {
-                guard !slots[slot].strictness.isRequired else { throw StoredRefusal(.needsStrict, ["\(id)"]).error }
+                guard !slots[slot].errorRecording.isRequired else { throw StoredRefusal(.needsAttempts, ["\(id)"]).error }
                 throw StoredRefusal(stepSupport == .steps ? .needsRaces : .hidesSteps, ["\(id)"]).error
             }
             return .claim(slot, who: who, leaseMilliseconds: lease, session, stepSupport)
@@ -152,8 +152,8 @@ extension BoardMachine {
         case .signal(let slot, let signal, let wait): return .changed(deliver(signal, to: slot, wait: wait, into: &events))
         case .restoreSteps(let slot, let reset, let revives):
             return .changed(restore(slot, reset, revives: revives, into: &events))
-        case .continueWith(let slot, let details, let unread, let isStrict):
-            return .changed(continueJob(slot, with: details, unread: unread, isStrict: isStrict, into: &events))
+        case .continueWith(let slot, let details, let unread, let recordsErrors):
+            return .changed(continueJob(slot, with: details, unread: unread, recordsErrors: recordsErrors, into: &events))
         case .windUp(let slot, let steps, let hasEnded, let result):
             if let result { passLate(result, toCallerOf: slot) }
             return .changed(windUp(slot, steps, hasEnded: hasEnded, into: &events))

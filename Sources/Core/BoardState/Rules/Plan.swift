@@ -34,7 +34,7 @@ enum Plan {
     indirect case record(BoardMachine.Recording)
     indirect case signal(Slot, JobSignal, wait: Int?)
     case restoreSteps(Slot, StepReset, revives: Bool)
-    case continueWith(Slot, details: [UInt8], unread: [String], isStrict: Bool)
+    case continueWith(Slot, details: [UInt8], unread: [String], recordsErrors: Bool)
     case windUp(Slot, [NewStep], hasEnded: Bool, result: [UInt8]?)
 
     // Boards

@@ -21,9 +21,9 @@ extension BoardRestorer {
         try require(Set(values.steps.map { Array($0.name.utf8) }).count == values.steps.count, "\(job.id) has a step twice")
         for step in values.steps { try require(isPossible(step), "\(job.id) has an impossible step") }
         try checkFormatFive(of: job, values)
-        let isKnown = values.strictness == .off && values.hookJobs.earlier.isEmpty || machine.format.has(.strictRules)
-        let fits = values.strictness.hold?.reason.utf8.count ?? 0 <= limits.failureBytes
-        try require(isKnown && fits && values.isStrictnessSound(in: job.state), "\(job.id) has an impossible hold or attempt")
+        let isKnown = values.errorRecording == .off && values.hookJobs.earlier.isEmpty || machine.format.has(.attempts)
+        let fits = values.errorRecording.hold?.reason.utf8.count ?? 0 <= limits.failureBytes
+        try require(isKnown && fits && values.isErrorRecordingSound(in: job.state), "\(job.id) has an impossible hold or attempt")
         if let caller = values.caller {
             let isEarlier = caller.link.position >= 1 && caller.link.position < job.position
             try require(isEarlier && caller.lead <= JobCaller.longestLead, "\(job.id) has an impossible caller")
@@ -41,9 +41,9 @@ extension BoardRestorer {
         let copyFits = undone.count <= limits.steps && values.undoneBytes <= limits.undoBytes && undone.allSatisfy(isPossible)
         try require(racesFit && copyFits, "\(job.id) has an impossible race, or impossible steps to undo")
         let isIdle = job.state == .unclaimed || job.state == .trashed
-        // In a strict job, a late step may stand in the place of a reopened one.
+        // If errors are recorded, a late step may stand in the place of a reopened one.
         let rest = values.steps.drop { !$0.isLate || $0.kind == .child }
-        let late: [JobStep] = rest.filter { !values.strictness.isRequired || $0.isLate && $0.kind != .child }
+        let late: [JobStep] = rest.filter { !values.errorRecording.isRequired || $0.isLate && $0.kind != .child }
         try require(
             late.isEmpty || isIdle && machine.format.has(.cancelledRuns) && late.allSatisfy { $0.isLate && $0.kind == .value },
             "\(job.id) has an impossible late step")
@@ -77,9 +77,9 @@ extension TimeRewind {
             for index in values.inbox.indices { values.inbox[index].sentOn = moved(values.inbox[index].sentOn) }
             values.undone = values.undone?.map(moved)
             if let run = values.cancelledRun { values.cancelledRun?.until = moved(run.until) }
-            if var hold = values.strictness.hold {
+            if var hold = values.errorRecording.hold {
                 hold.since = moved(hold.since)
-                values.strictness = .held(hold)
+                values.errorRecording = .held(hold)
             }
             guard let old = values.suspension else { return }
             values.suspension = JobSuspension(for: old.awaited, of: values.steps, needsAll: old.needsAll, since: moved(old.since))

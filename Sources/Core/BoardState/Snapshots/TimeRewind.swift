@@ -59,7 +59,7 @@ struct TimeRewind {
             createdOn: moved(old.createdOn), position: old.position, state: old.state, lastModified: moved(old.lastModified),
             owner: old.owner, fence: old.fence, claims: old.claimCount, failures: old.failureCount, rare: old.rare)
         (job.claimEnd, job.ownerSeesRaces) = (old.claimEnd.map { moved($0) }, old.ownerSeesRaces)
-        job.ownerKnowsStrict = old.ownerKnowsStrict
+        job.ownerKnowsAttempts = old.ownerKnowsAttempts
         job.referencedBytes = old.referencedBytes
         job.hasClaimStart = old.hasClaimStart
         if old.rare != nil {

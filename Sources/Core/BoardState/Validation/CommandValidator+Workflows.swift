@@ -23,7 +23,7 @@ extension CommandValidator {
             try Self.demand(!steps.isEmpty || hasEnded, "give at least one step, or say that the run has ended")
             try Self.demand(steps.allSatisfy { $0.kind == .value }, "a cancelled run can only record results and errors")
             var want = StepRequest(claim, steps: steps)
-            want.isStrict = want.hasStrictFields
+            want.recordsErrors = want.hasAttemptFields
             if steps.isEmpty { try check(claim) } else { try check(want) }
         }
     }
@@ -37,7 +37,7 @@ extension CommandValidator {
         try check(want.claim)
         if let board = want.childBoard { try check(board: board) }
         try Self.demand(!want.steps.isEmpty || want.wait != nil || want.hasMarks, "give at least one step")
-        if want.hasStrictFields { try checkStrictFields(of: want) }
+        if want.hasAttemptFields { try checkAttemptFields(of: want) }
         let areWaits = !want.isRace || !want.steps.isEmpty && want.steps.allSatisfy { $0.kind != .value }
         try Self.demand(areWaits, "first needs at least one step, and takes only sleeps, signals and children")
         try check(stepNames: want.unhandled, "unhandled")
@@ -54,8 +54,8 @@ extension CommandValidator {
         for name in wait.names { try check(name, "a step's name") }
     }
 
-    private func checkStrictFields(of want: StepRequest) throws(JobboardError) {
-        try Self.demand(want.isStrict, "attempts, durations, handled and hold need strict")
+    private func checkAttemptFields(of want: StepRequest) throws(JobboardError) {
+        try Self.demand(want.recordsErrors, "attempts, durations, handled and hold need strict")
         try check(stepNames: want.handled, "handled")
         for name in want.steps.compactMap(\.attemptOf) {
             try check(name, "a step's name")

@@ -36,7 +36,7 @@ package struct CommandValidator: Sendable {
 
     /// Throws `invalid_argument` or `too_large`.
     func check(_ command: Command) throws(JobboardError) {
-        if !format.has(.strictRules), command.isStrict || command.stepSupport == .strict { throw command.lackOfFormatSix }
+        if !format.has(.attempts), command.recordsErrors || command.stepSupport == .attempts { throw command.lackOfFormatSix }
         if !format.has(.commandHints), let refusal = command.refusalBeforeFormatFive { throw refusal }
         if !format.has(.commandHints), command.hasHints { throw .needsFormatFive("this request") }
         if !format.has(.workflows), command.needsFormatFour { throw BoardMachine.needsFormatFour }

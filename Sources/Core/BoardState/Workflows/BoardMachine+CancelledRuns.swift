@@ -5,8 +5,8 @@ extension BoardMachine {
         guard slots[slot].ownerSeesRaces, let owner = slots.owner(of: slot), let fence = slots[slot].fence else { return }
         var run = CancelledRun(owner: owner, fence: fence, until: now.adding(milliseconds: limits.windUpMilliseconds))
         run.holdsRestore = !slots[slot].steps.isEmpty || slots[slot].workflow?.values.hook != nil
-        // A strict worker reports the end of every run, so not even a first step is repeated beside itself.
-        if slots[slot].ownerKnowsStrict { run.holdsRestore = true }
+        // A worker that knows attempts reports the end of every run, so not even a first step is repeated beside itself.
+        if slots[slot].ownerKnowsAttempts { run.holdsRestore = true }
         changeWorkflow(of: slot) { $0.cancelledRun = run }
     }
 
@@ -21,7 +21,7 @@ extension BoardMachine {
     mutating func forgetCancelledRun(of slot: Slot) {
         let steps = slots[slot].steps
         // One that a restore had reopened keeps its place.
-        let hasLateSteps = steps.last?.isLate == true || slots[slot].strictness.isRequired && steps.contains(where: \.isLate)
+        let hasLateSteps = steps.last?.isLate == true || slots[slot].errorRecording.isRequired && steps.contains(where: \.isLate)
         guard slots[slot].cancelledRun != nil || hasLateSteps else { return }
         changeWorkflow(of: slot) { values in
             values.cancelledRun = nil
@@ -171,7 +171,7 @@ extension Job {
         job.fence = nil
         job.claimEnd = nil
         job.ownerSeesRaces = false
-        job.ownerKnowsStrict = false
+        job.ownerKnowsAttempts = false
         return job
     }
 }

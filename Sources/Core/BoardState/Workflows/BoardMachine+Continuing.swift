@@ -1,15 +1,15 @@
 /// The two ways in which a run is done with the job's steps: it starts the job again, or consumes it.
 extension BoardMachine {
-    func continuable(_ claim: ClaimCredential, isStrict: Bool) throws(JobboardError) -> Slot {
+    func continuable(_ claim: ClaimCredential, recordsErrors: Bool) throws(JobboardError) -> Slot {
         let slot = try held(claim)
         try checkMayRunAgain(slot)
         // The next round couldn't tell any more.
-        if isStrict { try checkCompensated(childrenOf: slot) }
+        if recordsErrors { try checkCompensated(childrenOf: slot) }
         return slot
     }
 
     mutating func continueJob(
-        _ slot: Slot, with details: [UInt8], unread: [String], isStrict: Bool, into events: inout [JobEvent]
+        _ slot: Slot, with details: [UInt8], unread: [String], recordsErrors: Bool, into events: inout [JobEvent]
     ) -> Job {
         let (owner, fence, steps) = (slots.owner(of: slot), slots[slot].fence, slots[slot].steps)
         let taken = Set(unread.compactMap(steps.offset(of:))).filter { steps[$0].state == .done }
@@ -20,7 +20,7 @@ extension BoardMachine {
         forgetCalls(of: slot, from: 0)
         endAttemptEarly(slot)
         replaceDetails(of: slot, with: details)
-        if isStrict {
+        if recordsErrors {
             slots[slot].failureCount = 0
             changeRare(of: slot) { ($0.lastFailure, $0.lostClaims) = (nil, 0) }
         }
@@ -28,7 +28,7 @@ extension BoardMachine {
         changeWorkflow(of: slot) { values in
             (values.steps, values.inbox, values.overcome) = (StepList(), signals + values.inbox, overcome)
             (values.hasWaited, values.needsRaces) = (true, true)
-            values.strictness = isStrict ? .begun : .off
+            values.errorRecording = recordsErrors ? .begun : .off
         }
         // It lines up like a new job, so that a loop without a wait doesn't keep a worker for itself.
         changeExtras(of: slot) { [turn = lastPosition + 1] in ($0.checkpoint, $0.turn) = (nil, turn) }

@@ -57,9 +57,9 @@ extension BoardMachine {
     /// To be called before a restore changes the job. Its hook's job still needs the steps, and to hear of cancelled children.
     mutating func leaveSteps(of slot: Slot, to hook: Slot) {
         keep(Array(slots[slot].steps), for: hook)
-        guard format.has(.strictRules), hasRunsBelow(slot) else { return }
+        guard format.has(.attempts), hasRunsBelow(slot) else { return }
         let ids = (earlierHookJobs(of: slot) + [hook]).suffix(HookJobs.maxEarlier).map { slots[$0].id }
-        changeWorkflow(of: slot) { ($0.hookJobs.earlier, $0.hookJobs.getLateResults) = (ids, $0.strictness != .off) }
+        changeWorkflow(of: slot) { ($0.hookJobs.earlier, $0.hookJobs.getLateResults) = (ids, $0.errorRecording != .off) }
     }
 
     /// Gives a hook's job its own copy of the steps that it is to undo, unless the job would outgrow a frame.

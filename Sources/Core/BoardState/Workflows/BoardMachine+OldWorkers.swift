@@ -30,7 +30,7 @@ extension BoardMachine {
     static var maxSetAside: Int { 256 }
 
     func misreads(_ slot: Slot, with stepSupport: StepSupport) -> Bool {
-        guard stepSupport < .strict, let extras = slots[slot].extras else { return false }
+        guard stepSupport < .attempts, let extras = slots[slot].extras else { return false }
         guard stepSupport >= slots[slot].leastSupport else { return true }
         return stepSupport == .checkpoint && extras.hidesSteps(most: limits.checkpointBytes)
     }
@@ -75,7 +75,7 @@ extension BoardMachine {
         guard want.stepSupport > .checkpoint, boards[board].flow.setAside > 0 else { return nil }
         var found: [SetAsideJob] = []
         for name in want.queues {
-            for needs in [StepSupport.steps, .races, .strict] where needs <= want.stepSupport {
+            for needs in [StepSupport.steps, .races, .attempts] where needs <= want.stepSupport {
                 if let job = firstAside(named: name, needs: needs, for: want, on: board) { found.append(job) }
             }
         }
@@ -110,5 +110,5 @@ extension BoardMachine {
 }
 
 extension JobRecord {
-    fileprivate var leastSupport: StepSupport { strictness.isRequired ? .strict : needsRaces ? .races : .checkpoint }
+    fileprivate var leastSupport: StepSupport { errorRecording.isRequired ? .attempts : needsRaces ? .races : .checkpoint }
 }

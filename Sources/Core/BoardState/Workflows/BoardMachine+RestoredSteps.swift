@@ -5,7 +5,7 @@ extension BoardMachine {
         if case .fromStep(let name) = reset, !stepNames(of: slot).contains(Array(name.utf8)) {
             throw StoredRefusal(.noStep, ["\(id)", name]).error
         }
-        if reset != .keepSteps, slots[slot].strictness != .off { try checkCompensated(childrenOf: slot) }
+        if reset != .keepSteps, slots[slot].errorRecording != .off { try checkCompensated(childrenOf: slot) }
         return .restoreSteps(slot, reset, revives: revives)
     }
 
@@ -53,7 +53,7 @@ extension BoardMachine {
     /// Signals that no wait has taken stay.
     mutating func forgetSteps(of slot: Slot) {
         forgetCalls(of: slot, from: 0)
-        changeWorkflow(of: slot) { ($0.steps, $0.hasWaited, $0.strictness) = (StepList(), false, .off) }
+        changeWorkflow(of: slot) { ($0.steps, $0.hasWaited, $0.errorRecording) = (StepList(), false, .off) }
     }
 
     /// The job is back on its board: its hook can fire again, and its next run tries again what it had not handled.
@@ -85,7 +85,7 @@ extension BoardMachine {
         let isPassed = steps.passedErrors
         let failed = steps.indices.filter { offset in
             let step = steps[offset]
-            if slots[slot].strictness != .off { return step.isReopenedIfStrict }
+            if slots[slot].errorRecording != .off { return step.isReopenedUnlessHandled }
             guard step.hasFailed, step.kind != .value else { return false }
             return step.isUnhandled || step.kind == .child && (!format.has(.sharedChildren) || !isPassed(step))
         }

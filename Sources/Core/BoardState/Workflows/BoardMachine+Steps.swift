@@ -21,8 +21,10 @@ extension BoardMachine {
         case .signal(let board, let target, let name, let value):
             try plan(JobSignal(name, value: value, sentOn: now), to: target, on: board)
         case .restore(let board, let id, let reset, let revives): try planRestore(of: id, on: board, reset, revives: revives)
-        case .continueWith(let claim, let details, let unread, let isStrict):
-            .continueWith(try continuable(claim, isStrict: isStrict), details: details, unread: unread, isStrict: isStrict)
+        case .continueWith(let claim, let details, let unread, let recordsErrors):
+            .continueWith(
+                try continuable(claim, recordsErrors: recordsErrors), details: details, unread: unread,
+                recordsErrors: recordsErrors)
         case .atMostOnce(let claim, let lease, let progress, let checkpoint):
             .atMostOnce(try held(claim), leaseMilliseconds: lease, progress: progress, checkpoint: checkpoint)
         case .windUp(let claim, let steps, let hasEnded, let result):
@@ -50,7 +52,7 @@ extension BoardMachine {
         recording.bytes = try checkRoom(for: recording, in: old)
         if want.isRace { recording.winner = immediateWinner(among: recording.steps.map(\.new), inbox: old.inbox) }
         if recording.winner == nil { recording.calls = try planCalls(of: recording) }
-        if want.isStrict, !recording.calls.all.isEmpty { try checkCompensated(childrenOf: recording.slot) }
+        if want.recordsErrors, !recording.calls.all.isEmpty { try checkCompensated(childrenOf: recording.slot) }
         return .record(recording)
     }
 
@@ -74,7 +76,7 @@ extension BoardMachine {
         let (slot, want) = (recording.slot, recording.want)
         let children = carryOut(recording.calls, of: slot, on: want.boardOfChildren, into: &events)
         var values = slots[slot].workflow?.values ?? JobWorkflow.Values()
-        if format.has(.strictRules) { values.noteStrictness(of: want) }
+        if format.has(.attempts) { values.noteErrorRecording(of: want) }
         var made = steps(of: recording, calling: children[...], inbox: &values.inbox)
         if want.isRace { race(&made, from: recording.steps.compactMap(\.offset).min() ?? values.steps.count) }
         for (step, reopened) in zip(made, recording.steps.map(\.offset)) {
@@ -215,10 +217,10 @@ extension BoardMachine {
     /// Keeps the job's timer and its board's count up to date, but not `calls`.
     mutating func changeWorkflow(of slot: Slot, _ change: (inout JobWorkflow.Values) -> Void) {
         let (old, wasSuspended) = (slots[slot].stepDeadline, slots[slot].isSuspended)
-        let wasHeld = slots[slot].strictness.hold != nil
+        let wasHeld = slots[slot].errorRecording.hold != nil
         changeExtras(of: slot) { $0.workflow = JobWorkflow.changing($0.workflow, change) }
         boards[slots[slot].board].flow.suspended += (slots[slot].isSuspended ? 1 : 0) - (wasSuspended ? 1 : 0)
-        boards[slots[slot].board].flow.held += (slots[slot].strictness.hold != nil ? 1 : 0) - (wasHeld ? 1 : 0)
+        boards[slots[slot].board].flow.held += (slots[slot].errorRecording.hold != nil ? 1 : 0) - (wasHeld ? 1 : 0)
         let new = slots[slot].stepDeadline
         guard new != old, slots[slot].isOnBoard else { return }
         if let old { timers.remove(timer(.step, old, of: slot)) }
@@ -235,7 +237,7 @@ extension BoardMachine {
         }
         if old == nil {
             if slots[slot].isSuspended { boards[slots[slot].board].flow.suspended += 1 }
-            if slots[slot].strictness.hold != nil { boards[slots[slot].board].flow.held += 1 }
+            if slots[slot].errorRecording.hold != nil { boards[slots[slot].board].flow.held += 1 }
         } else if new == nil || new == .complete {
             forgetCalls(of: slot, from: 0)
         }
@@ -249,7 +251,7 @@ extension JobRecord {
     /// Whether it counts as running although it may be unclaimed.
     var hasWaited: Bool { workflow?.values.hasWaited ?? false }
     var needsRaces: Bool { workflow?.values.needsRaces ?? false }
-    var strictness: Strictness { workflow?.values.strictness ?? .off }
+    var errorRecording: ErrorRecording { workflow?.values.errorRecording ?? .off }
     var cancelledRun: CancelledRun? { workflow?.values.cancelledRun }
     /// A job on a board has a timer for it.
     var stepDeadline: JobTimestamp? { workflow?.values.steps.firstDeadline }

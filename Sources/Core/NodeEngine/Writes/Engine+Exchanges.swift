@@ -19,8 +19,8 @@ extension Engine {
         {
             write.call.command.changeOperations { if let error = $0.refusalBeforeFormatFive { $0 = .refusing(error) } }
         }
-        if !state.machine.format.has(.strictRules), write.call.command.operations.contains(where: \.isStrict) {
-            write.call.command.changeOperations { if $0.isStrict { $0 = .refusing($0.lackOfFormatSix) } }
+        if !state.machine.format.has(.attempts), write.call.command.operations.contains(where: \.recordsErrors) {
+            write.call.command.changeOperations { if $0.recordsErrors { $0 = .refusing($0.lackOfFormatSix) } }
         }
         if haveDependencies, !state.machine.wasAnswered(write.call) {
             write.call.command.changeOperations { operation in

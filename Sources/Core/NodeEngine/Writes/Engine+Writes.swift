@@ -59,7 +59,7 @@ extension Engine {
         write.isIdentified = true
         hashTokens(in: &write.call.command)
         // Older nodes can't read these flags.
-        if !state.machine.format.has(.strictRules) { write.call.command = write.call.command.withoutStrictClaims }
+        if !state.machine.format.has(.attempts) { write.call.command = write.call.command.withoutAttemptSupport }
         if !state.machine.format.has(.commandHints) { write.call.command = write.call.command.withoutHints }
         if !state.machine.format.has(.workflows), write.call.command.stepSupport > .checkpoint {
             write.call.command.stepSupport = .checkpoint

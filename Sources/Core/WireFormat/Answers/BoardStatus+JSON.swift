@@ -18,7 +18,7 @@ extension BoardsPage.Board: JSONObject {
         .ifSet("suspended", "Unclaimed jobs that wait for a time, a signal or children. Omitted if there are none.") {
             $0.flow.suspended > 0 ? $0.flow.suspended : nil
         },
-        .ifSet("held", "Jobs that strict workers couldn't go on with. Omitted if there are none.") {
+        .ifSet("held", "Jobs that workers couldn't go on with. Omitted if there are none.") {
             $0.flow.held > 0 ? $0.flow.held : nil
         },
     ]).documented(inOrder: "groups limited dependent schedules paused").named("Board")

@@ -23,8 +23,8 @@ extension JobStep: JSONObject {
         .ifSet("race", "The same for all steps that were recorded together with first.") { $0.race == 0 ? nil : Int($0.race) },
         .ifSet("unhandled", "True if the job is known not to have handled its error.") { $0.isUnhandled ? true : nil },
         .ifSet("late", "True if it ended after its run was cancelled. The next run repeats it.") { $0.isLate ? true : nil },
-        .ifSet("handled", "True if a strict job has begun another step after it got this error.") { $0.isHandled ? true : nil },
-        .ifSet("duration_ms", "How long its function ran, if a strict worker has recorded it.") {
+        .ifSet("handled", "True if the job has begun another step after it got this error.") { $0.isHandled ? true : nil },
+        .ifSet("duration_ms", "How long its function ran, if the worker has recorded it.") {
             $0.runMilliseconds == 0 ? nil : Int($0.runMilliseconds)
         },
         .ifSet("attempt_of", as: Schemas.name, "In the sleep after a failed attempt: that step. value is the error.") {

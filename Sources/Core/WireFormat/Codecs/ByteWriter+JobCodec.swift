@@ -133,7 +133,7 @@ extension ByteWriter {
         let flags =
             flag(job.owner != nil, 0) | flag(job.fence != nil, 1) | flag(job.leaseUntil != nil, 2) | flag(job.isPartial, 11)
             | flag(job.session != nil, Self.sessionFlag) | flag(job.isGone, 21) | flag(job.mayBeOutdated, 23)
-            | flag(job.ownerSeesRaces, 25) | flag(job.ownerKnowsStrict, 26)
+            | flag(job.ownerSeesRaces, 25) | flag(job.ownerKnowsAttempts, 26)
             | flag(job.hasClaimStart, 27)
         guard let rare = job.rare?.values else { return flags }
         return flags | flag(rare.book != nil, 3) | flag(rare.key != nil, 4) | flag(rare.notBefore != nil, 5)
@@ -280,7 +280,7 @@ extension ByteReader {
         guard job.isPartial || !job.isGone else { throw WireError("a whole job that is gone") }
         job.hasClaimStart = flags.has(27)
         job.ownerSeesRaces = flags.has(25)
-        job.ownerKnowsStrict = flags.has(26)
+        job.ownerKnowsAttempts = flags.has(26)
         if let session { job.claimEnd = .session(session) }
         return job
     }

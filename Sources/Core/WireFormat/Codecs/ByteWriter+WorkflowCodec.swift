@@ -10,7 +10,7 @@ extension ByteWriter {
                 | flag(!values.inbox.isEmpty, 3) | flag(values.suspension != nil, 4) | flag(values.caller != nil, 5)
                 | flag(values.hasWaited, 6) | flag(values.omitted > 0, 7) | flag(values.rank > 0, 8)
                 | flag(values.needsRaces, 9) | flag(values.overcome != Setbacks(), 10) | flag(values.cancelledRun != nil, 11)
-                | flag(values.lostSignals > 0, 12) | flag(values.undone != nil, 13) | values.strictness.flags
+                | flag(values.lostSignals > 0, 12) | flag(values.undone != nil, 13) | values.errorRecording.flags
                 | flag(!values.hookJobs.earlier.isEmpty, 17) | flag(values.hookJobs.getLateResults, 18))
         if let hook = values.hook { newJob(hook) }
         if let id = values.hookJob { jobID(id) }
@@ -43,17 +43,17 @@ extension ByteWriter {
             for value in undone { rest(of: value) }
         }
         // Likewise for format 6.
-        for value in values.steps { strictRest(of: value) }
-        for value in values.undone ?? [] { strictRest(of: value) }
+        for value in values.steps { attemptFields(of: value) }
+        for value in values.undone ?? [] { attemptFields(of: value) }
         if !values.hookJobs.earlier.isEmpty { varint(UInt64(values.hookJobs.earlier.count)) }
         for id in values.hookJobs.earlier { jobID(id) }
-        guard let hold = values.strictness.hold else { return }
+        guard let hold = values.errorRecording.hold else { return }
         string(hold.reason)
         timestamp(hold.since)
         varint(UInt64(hold.count))
     }
 
-    private mutating func strictRest(of step: JobStep) {
+    private mutating func attemptFields(of step: JobStep) {
         if step.runMilliseconds != 0 { varint(UInt64(step.runMilliseconds)) }
         if let name = step.attemptOf { string(name) }
     }
@@ -77,7 +77,7 @@ extension ByteWriter {
             flag(step.endedOn != nil, 0) | flag(step.until != nil, 1) | flag(step.signal != nil, 2) | flag(step.child != nil, 3)
                 | flag(step.isReferenced, 4) | flag(step.state == .withdrawn, 5) | flag(step.isUnhandled, 6)
                 | flag(step.order != 0, 7) | flag(step.digest != 0, 8) | flag(step.race != 0, 9) | flag(step.isLate, 10)
-                | step.strictFlags)
+                | step.attemptFlags)
         u8(step.kind.rawValue)
         // Older clients refuse a state that they don't know.
         u8((step.state == .withdrawn ? .timedOut : step.state).rawValue)
@@ -123,13 +123,13 @@ extension ByteReader {
         try fieldsOfFormatFive(flags, &values)
         var undone = flags.has(13) ? try self.steps() : []
         try readRests(of: &undone)
-        values.steps = StepList(try withStrictRests(steps))
-        if flags.has(13) { values.undone = try withStrictRests(undone) }
+        values.steps = StepList(try withAttemptFields(steps))
+        if flags.has(13) { values.undone = try withAttemptFields(undone) }
         for _ in 0..<(flags.has(17) ? try count(minimumSize: 16, maximum: HookJobs.maxEarlier) : 0) {
             values.hookJobs.earlier.append(try jobID())
         }
         values.hookJobs.getLateResults = flags.has(18)
-        values.strictness = try strictness(flags)
+        values.errorRecording = try errorRecording(flags)
         guard flags != 0, flags.has(2) != values.steps.isEmpty, flags.has(3) != values.inbox.isEmpty,
             flags.has(7) == (values.omitted > 0), flags.has(17) != values.hookJobs.earlier.isEmpty,
             flags.has(17) || !flags.has(18)
@@ -150,13 +150,13 @@ extension ByteReader {
         else { throw WireError("a field for no rank, no failures or no lost signals") }
     }
 
-    private mutating func strictness(_ flags: UInt64) throws(WireError) -> Strictness {
+    private mutating func errorRecording(_ flags: UInt64) throws(WireError) -> ErrorRecording {
         switch flags >> 14 & 0b111 {
         case 0: .off
         case 0b001: .begun
         case 0b011: .required
         case 0b111: .held(WorkflowHold(reason: try string(), since: try timestamp(), count: try varint32()))
-        default: throw WireError("a job that is held but not strict")
+        default: throw WireError("a job that is held but records no errors")
         }
     }
 
@@ -191,7 +191,7 @@ extension ByteReader {
         }
     }
 
-    private mutating func withStrictRests(_ steps: [(step: JobStep, flags: UInt64)]) throws(WireError) -> [JobStep] {
+    private mutating func withAttemptFields(_ steps: [(step: JobStep, flags: UInt64)]) throws(WireError) -> [JobStep] {
         try steps.map { step, flags throws(WireError) in
             var step = step
             step.isHandled = flags.has(11)
@@ -234,10 +234,10 @@ extension ByteReader {
     }
 }
 
-extension Strictness {
+extension ErrorRecording {
     fileprivate var flags: UInt64 { flag(self != .off, 14) | flag(isRequired, 15) | flag(hold != nil, 16) }
 }
 
 extension JobStep {
-    fileprivate var strictFlags: UInt64 { flag(isHandled, 11) | flag(runMilliseconds != 0, 12) | flag(attemptOf != nil, 13) }
+    fileprivate var attemptFlags: UInt64 { flag(isHandled, 11) | flag(runMilliseconds != 0, 12) | flag(attemptOf != nil, 13) }
 }

@@ -17,16 +17,16 @@ extension CommandCodec {
             fence: try flags.has(0) ? reader.varint() : nil)
     }
 
-    static func supportFlags(_ stepSupport: StepSupport, _ steps: UInt64, _ races: UInt64, _ strict: UInt64) -> UInt64 {
-        flag(stepSupport >= .steps, steps) | flag(stepSupport >= .races, races) | flag(stepSupport == .strict, strict)
+    static func supportFlags(_ stepSupport: StepSupport, _ steps: UInt64, _ races: UInt64, _ attempts: UInt64) -> UInt64 {
+        flag(stepSupport >= .steps, steps) | flag(stepSupport >= .races, races) | flag(stepSupport == .attempts, attempts)
     }
 
-    static func stepSupport(in flags: UInt64, _ steps: UInt64, _ races: UInt64, _ strict: UInt64) throws(WireError)
+    static func stepSupport(in flags: UInt64, _ steps: UInt64, _ races: UInt64, _ attempts: UInt64) throws(WireError)
         -> StepSupport
     {
         guard flags.has(steps) || !flags.has(races) else { throw WireError("a claim that sees races but no steps") }
-        guard flags.has(races) || !flags.has(strict) else { throw WireError("a strict claim that sees no races") }
-        return flags.has(strict) ? .strict : flags.has(races) ? .races : flags.has(steps) ? .steps : .checkpoint
+        guard flags.has(races) || !flags.has(attempts) else { throw WireError("a claim with attempts that sees no races") }
+        return flags.has(attempts) ? .attempts : flags.has(races) ? .races : flags.has(steps) ? .steps : .checkpoint
     }
 
     static func append(_ claim: ClaimNext, to writer: inout ByteWriter) {

@@ -28,12 +28,12 @@ extension CommandCodec {
         case .record(let want):
             let hasDigests = want.steps.contains { $0.digest != 0 }
             let hasDurations = want.steps.contains { $0.runMilliseconds != 0 }
-            let strictFlags =
-                flag(want.isStrict, 7) | flag(hasDurations, 8) | flag(!want.handled.isEmpty, 9) | flag(want.hold != nil, 10)
+            let attemptFlags =
+                flag(want.recordsErrors, 7) | flag(hasDurations, 8) | flag(!want.handled.isEmpty, 9) | flag(want.hold != nil, 10)
             let flags =
                 flag(want.childBoard != nil, 1) | flag(want.wait != nil, 2) | flag(want.wait?.needsAll == true, 3)
                 | flag(want.isRace, 4) | flag(hasDigests, 5) | flag(!want.unhandled.isEmpty, 6)
-            append(want.claim, flags | strictFlags, to: &writer)
+            append(want.claim, flags | attemptFlags, to: &writer)
             if let board = want.childBoard { writer.string(board) }
             append(want.steps, to: &writer)
             if let wait = want.wait { append(names: wait.names, to: &writer) }
@@ -42,8 +42,8 @@ extension CommandCodec {
             if hasDurations { for step in want.steps { writer.varint(UInt64(step.runMilliseconds)) } }
             if !want.handled.isEmpty { append(names: want.handled, to: &writer) }
             if let reason = want.hold { writer.string(reason) }
-        case .continueWith(let claim, let details, let unread, let isStrict):
-            append(claim, flag(isStrict, 1), to: &writer)
+        case .continueWith(let claim, let details, let unread, let recordsErrors):
+            append(claim, flag(recordsErrors, 1), to: &writer)
             writer.byteString(details)
             append(names: unread, to: &writer)
         case .atMostOnce(let claim, let lease, let progress, let checkpoint):
@@ -140,7 +140,7 @@ extension CommandCodec {
         guard flags.has(5) == want.steps.contains(where: { $0.digest != 0 }), flags.has(6) != want.unhandled.isEmpty else {
             throw WireError("a field for no digests, or for no unhandled steps")
         }
-        want.isStrict = flags.has(7)
+        want.recordsErrors = flags.has(7)
         for offset in want.steps.indices where flags.has(8) { want.steps[offset].runMilliseconds = try reader.varint32() }
         if flags.has(9) { want.handled = try decodeNames(&reader) }
         if flags.has(10) { want.hold = try reader.string() }
@@ -153,7 +153,8 @@ extension CommandCodec {
     static func decodeContinue(_ reader: inout ByteReader) throws(WireError) -> WorkflowCommand {
         let flags = try reader.flags(known: 0b11)
         let claim = try decodeCredential(flags, &reader)
-        return .continueWith(claim, details: try reader.byteString(), unread: try decodeNames(&reader), isStrict: flags.has(1))
+        return .continueWith(
+            claim, details: try reader.byteString(), unread: try decodeNames(&reader), recordsErrors: flags.has(1))
     }
 
     static func decodeWindUp(_ reader: inout ByteReader) throws(WireError) -> WorkflowCommand {

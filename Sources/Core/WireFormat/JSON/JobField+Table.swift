@@ -75,7 +75,7 @@ extension JobField {
             posted: { .flag($0.isMaxFailuresDefault) }),
         JobField(
             "steps_version", .number, "While the job is claimed: its claim's Jobboard-Steps-Version, as far as the format goes.",
-            get: .ifSet { $0.ownerSeesRaces ? .number($0.ownerKnowsStrict ? 3 : 2) : nil }),
+            get: .ifSet { $0.ownerSeesRaces ? .number($0.ownerKnowsAttempts ? 3 : 2) : nil }),
         JobField(
             "claimed_on", .time, "While the job is claimed: when that claim began. Only for claims made in format 6.",
             get: .ifSet { $0.claimedOn.map { .time($0) } }),
@@ -145,10 +145,10 @@ extension JobField {
             "lost_signals", .number, "The signals that were still in the inbox when the job was consumed.",
             get: .inExtras { $0.lostSignals > 0 ? .number(UInt64($0.lostSignals)) : nil }),
         JobField(
-            "strict", .text, "begun if strict workers have recorded its steps; required if only those can get it.",
-            get: .inExtras { $0.strictness == .off ? nil : .text($0.needsStrictWorker ? "required" : "begun") }),
+            "strict", .text, "begun if its runs record their errors; required if only workers with steps_version 3 get it.",
+            get: .inExtras { $0.errorRecording == .off ? nil : .text($0.errorRecording.isRequired ? "required" : "begun") }),
         JobField(
-            "held", .object(WorkflowHold.jsonSchema), "Why a strict worker couldn't go on. The job is offered again later.",
+            "held", .object(WorkflowHold.jsonSchema), "Why a worker couldn't go on. The job is offered again later.",
             get: .inExtras { $0.hold.map { .json($0.jsonText) } }),
         JobField(
             "warnings", .object([String].jsonSchema), "In the response to a restore or purge: what it means for the workflow.",

@@ -4,8 +4,8 @@ extension ClientHello {
     private static let exchangesType: UInt64 = 5
     /// Likewise, for a version that can decode the requests of format 5.
     private static let hintsType: UInt64 = 6
-    /// Likewise, for a version that can decode the requests of strict workers.
-    private static let strictType: UInt64 = 7
+    /// Likewise, for a version that can decode the requests with attempts and holds.
+    private static let attemptsType: UInt64 = 7
 
     package var knowingExchanges: ClientHello {
         var hello = self
@@ -21,13 +21,13 @@ extension ClientHello {
     }
 
     /// To follow `knowingHints`.
-    package var knowingStrict: ClientHello {
+    package var knowingAttempts: ClientHello {
         var hello = self
-        hello.extensions.append(GreetingExtension(type: Self.strictType, value: []))
+        hello.extensions.append(GreetingExtension(type: Self.attemptsType, value: []))
         return hello
     }
 
-    package var knowsStrict: Bool { extensions.contains { $0.type == Self.strictType } }
+    package var knowsAttempts: Bool { extensions.contains { $0.type == Self.attemptsType } }
     package var knowsHints: Bool { extensions.contains { $0.type == Self.hintsType } }
     package var knowsExchanges: Bool { extensions.contains { $0.type == Self.exchangesType } }
 }

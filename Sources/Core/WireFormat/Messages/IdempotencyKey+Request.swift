@@ -67,8 +67,9 @@ extension Command {
         case .workflow(.record(let want)): return want.mapping(values: JSONSyntax.compacted, children: \.compacted)
         case .workflow(.signal(let board, let target, let name, let value)):
             return .workflow(.signal(board: board, to: target, name: name, value: JSONSyntax.compacted(value)))
-        case .workflow(.continueWith(let claim, let details, let unread, let isStrict)):
-            return .workflow(.continueWith(claim, details: JSONSyntax.compacted(details), unread: unread, isStrict: isStrict))
+        case .workflow(.continueWith(let claim, let details, let unread, let recordsErrors)):
+            return .workflow(
+                .continueWith(claim, details: JSONSyntax.compacted(details), unread: unread, recordsErrors: recordsErrors))
         case .workflow(.atMostOnce(let claim, let lease, let progress, let checkpoint)):
             return .workflow(
                 .atMostOnce(

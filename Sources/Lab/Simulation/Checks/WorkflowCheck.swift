@@ -14,7 +14,7 @@ struct WorkflowCheck {
         var wasRestored = false
         /// Its inbox has signals, and no event since has accounted for them.
         var hasUnread = false
-        /// It is strict, and has gone on after a failure.
+        /// It records errors, and has gone on after a failure.
         var hasHandledFailure = false
     }
 
@@ -33,8 +33,8 @@ struct WorkflowCheck {
     mutating func take(_ command: Command, _ outcome: Outcome, _ coverage: inout Coverage) throws(Violation) {
         guard command.facts.board == SimulatedWorkflows.board else { return }
         for job in command.facts.newJobs where job.onTrash != nil { jobs[job.id, default: Known()].hasHook = true }
-        if command.stepSupport < .strict, let job = outcome.claimedJobs.first(where: \.hasStrictSteps) {
-            throw Violation("a worker that isn't strict gets job \(job.id), which has an attempt or a hold")
+        if command.stepSupport < .attempts, let job = outcome.claimedJobs.first(where: \.hasAttemptOrHold) {
+            throw Violation("a worker without attempts gets job \(job.id), which has an attempt or a hold")
         }
         switch (command, outcome) {
         case (.restore(_, let id), .changed) where jobs[id]?.hasHandledFailure == true:
@@ -120,7 +120,7 @@ struct WorkflowCheck {
             progress += job.steps.count - known.steps.count
             (known.steps, known.signals, known.wasReset) = (job.steps, Set(found), false)
             (known.wasRestored, known.hasUnread) = (false, !job.signals.isEmpty)
-            known.hasHandledFailure = job.needsStrictWorker && job.steps.contains { $0.state == .failed && $0.isHandled }
+            known.hasHandledFailure = job.errorRecording.isRequired && job.steps.contains { $0.state == .failed && $0.isHandled }
             if job.hold != nil { coverage.add(.workflowsHeld) }
             jobs[id] = known
         }
@@ -175,5 +175,5 @@ struct WorkflowCheck {
 }
 
 extension Job {
-    fileprivate var hasStrictSteps: Bool { hold != nil || steps.contains { $0.attemptOf != nil } }
+    fileprivate var hasAttemptOrHold: Bool { hold != nil || steps.contains { $0.attemptOf != nil } }
 }

@@ -21,13 +21,13 @@ struct SimulatedWorkflows {
     private var last: ClaimCredential?
     private var hasConfigured = false
     private var isSupported = false
-    private var knowsStrict = false
+    private var knowsAttempts = false
 
     init(seed: UInt64, isOld: Bool) { (random, self.isOld) = (SplitMix64(seed: seed), isOld) }
 
     mutating func learn(_ format: DataFormat) {
         isSupported = format >= .four
-        knowsStrict = format >= .six
+        knowsAttempts = format >= .six
     }
 
     /// Nil if the client is to work on another board. Older formats get only a few of the requests that they must refuse.
@@ -73,7 +73,7 @@ struct SimulatedWorkflows {
     private func name(_ who: String) -> String { isOld ? Self.oldPrefix + who : who }
 
     private mutating func stepSupport() -> StepSupport {
-        isOld ? .checkpoint : [.steps, .races, .races, .strict, .strict][Int(random.below(5))]
+        isOld ? .checkpoint : [.steps, .races, .races, .attempts, .attempts][Int(random.below(5))]
     }
 
     private mutating func claimNext(as who: String) -> Command {
@@ -113,7 +113,7 @@ struct SimulatedWorkflows {
     private mutating func giveUp() -> Command? {
         guard random.below(8) < (isOld ? 7 : 1), let run = runs.popLast() else { return nil }
         let claim = run.claim
-        if knowsStrict, !isOld, random.below(4) == 0 {
+        if knowsAttempts, !isOld, random.below(4) == 0 {
             last = claim
             return .workflow(.atMostOnce(claim, leaseMilliseconds: 500))
         }
@@ -130,7 +130,7 @@ struct SimulatedWorkflows {
         let hasEnded = random.below(3) > 0
         if !hasEnded, random.below(2) == 0 { cancelled = claim }
         let steps = hasEnded && random.below(3) == 0 ? [] : [NewStep("late \(random.below(3))", .value([]))]
-        let result: [UInt8]? = hasEnded && knowsStrict && random.below(2) == 0 ? Array("1".utf8) : nil
+        let result: [UInt8]? = hasEnded && knowsAttempts && random.below(2) == 0 ? Array("1".utf8) : nil
         return .workflow(.windUp(claim, steps: steps, hasEnded: hasEnded, result: result))
     }
 

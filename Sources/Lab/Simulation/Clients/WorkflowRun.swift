@@ -29,7 +29,7 @@ struct WorkflowRun {
     /// The stages that are left, with their numbers as indices.
     private var stages: ArraySlice<Stage>
     private let knowsRaces: Bool
-    private let isStrict: Bool
+    private let recordsErrors: Bool
     /// The steps whose errors the run has got.
     private var failed: [String]
     /// If the job is to start again instead of ending: its waits for signals.
@@ -46,7 +46,7 @@ struct WorkflowRun {
         stages = all[(all.indices.first { !all[$0].isOver(at: $0, in: job) } ?? all.count)...]
         knowsRaces = job.ownerSeesRaces
         caller = job.calledBy?.id
-        isStrict = job.ownerKnowsStrict
+        recordsErrors = job.ownerKnowsAttempts
         failed = job.steps.filter { $0.state == .failed }.map(\.name)
         guard knowsRaces, job.details.isEmpty, job.name != Self.hook, dice.below(3) == 0 else { return }
         waitsToContinueWith = all.indices.flatMap { all[$0].names(at: $0) }
@@ -68,12 +68,12 @@ struct WorkflowRun {
             isOver = true
             if let waits = waitsToContinueWith {
                 let unread: [String] = random.below(3) == 0 ? [] : waits
-                return .workflow(.continueWith(claim, details: Array("1".utf8), unread: unread, isStrict: isStrict))
+                return .workflow(.continueWith(claim, details: Array("1".utf8), unread: unread, recordsErrors: recordsErrors))
             }
             return .consume(claim, result: Array("\(random.below(2000))".utf8), followUps: [])
         }
         let names = stage.names(at: stages.startIndex)
-        if isStrict, random.below(4) == 0, let setback = setback(in: stage, named: names[0], &random) {
+        if recordsErrors, random.below(4) == 0, let setback = setback(in: stage, named: names[0], &random) {
             return .workflow(.record(setback))
         }
         var steps = names.indices.map { NewStep(names[$0], Self.action($0, of: stage, &random)) }
@@ -87,15 +87,15 @@ struct WorkflowRun {
         isOver = stage != .value && random.below(3) > 0
         var want = StepRequest(claim, steps: steps, wait: isOver ? StepWait(names, needsAll: stage.needsAll) : nil)
         want.isRace = isRace
-        want.isStrict = isStrict
-        want.handled = isStrict ? failed : []
+        want.recordsErrors = recordsErrors
+        want.handled = recordsErrors ? failed : []
         return .workflow(.record(want))
     }
 
     /// A hold, a failed attempt of a step, or its last error.
     private mutating func setback(in stage: Stage, named name: String, _ random: inout SplitMix64) -> StepRequest? {
         var want = StepRequest(claim, steps: [])
-        want.isStrict = true
+        want.recordsErrors = true
         switch random.below(4) {
         case 0: want.hold = "the code has changed"
         case 1 where stage == .value:

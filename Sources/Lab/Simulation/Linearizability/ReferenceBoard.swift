@@ -59,7 +59,8 @@ struct ReferenceBoard {
             {
                 throw Violation("entry \(entry.index) has a command that nodes before format 5 can't decode")
             }
-            if state.machine.format < .six, call.command.operations.contains(where: { $0.isStrict || $0.stepSupport == .strict })
+            if state.machine.format < .six,
+                call.command.operations.contains(where: { $0.recordsErrors || $0.stepSupport == .attempts })
             {
                 throw Violation("entry \(entry.index) has a command that nodes before format 6 can't decode")
             }
@@ -179,8 +180,8 @@ struct ReferenceBoard {
                 facts[job] = ((facts[job]?.lost ?? 0) + 1, facts[job]?.place)
             }
             if event.kind == .consumed { gone.insert(job) }
-            // A strict job starts its counts again.
-            if event.kind == .continued, state.machine.job(job, on: event.board)?.strictness != .off { facts[job]?.lost = 0 }
+            // A job that records errors starts its counts again.
+            if event.kind == .continued, state.machine.job(job, on: event.board)?.errorRecording != .off { facts[job]?.lost = 0 }
             // An owner gives no other reason when it abandons a job.
             if event.kind == .abandoned, let reason = event.failure {
                 coverage.add(reason == JobEvent.unstarted ? .unstartedAbandons : .claimsReleased)

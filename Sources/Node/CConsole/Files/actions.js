@@ -94,7 +94,7 @@ const it = (jobs, one, many) => (jobs.length === 1 ? one : many);
 /** After its on_trash job, or a handled failure, a job's steps may no longer hold, so a restore must say what becomes of them. */
 const mayBeUndone = (job) => Boolean(job.on_trash_job || handledFailure(job));
 const isRestorable = (job) => job.state === 'TRASHED' && !mayBeUndone(job);
-/** A list doesn't show whether a strict job has handled a failure. */
+/** A list doesn't show whether a job has handled a failure. */
 const isUnsure = (job) => Boolean(job.strict && job.omitted_steps);
 
 const isCancelled = (job) => job.state === 'TRASHED' && job.last_failure === 'cancelled';

@@ -74,7 +74,7 @@ const Suspension = ({ since, count: number, all }) => html`
 
 /** The explanation's reason `held` says the same, but needs the leader. */
 const Hold = ({ job: { held, state, isDelayed, not_before: until } }) => html`
-  <p>It has been held since ${clock(held.since)}, for <${Age} at=${held.since} />, because a strict worker couldn't go on${
+  <p>It has been held since ${clock(held.since)}, for <${Age} at=${held.since} />, because a worker couldn't go on${
     held.count > 1 && `, ${count(held.count)} times in a row`}:</p>
   <pre class="failure">${held.reason}</pre>
   <p>${state === 'CLAIMED' ? 'A worker is trying again.'

@@ -80,7 +80,7 @@ function findings(boards, nodes, state, recent, schedules) {
     add(`${board.board}: ${pauseText(board)}`, `${plural(board.unclaimed, 'job')} unclaimed`, boardLink(board.board));
   }
   for (const { board, held } of boards.filter((one) => one.held).slice(0, 5)) {
-    add(`${board}: ${plural(held, 'job')} held`, "strict workers can't go on", stateLink(board, 'held'));
+    add(`${board}: ${plural(held, 'job')} held`, "workers can't go on", stateLink(board, 'held'));
   }
   for (const board of boards.filter((one) => waitOf(one) > longWait).sort((one, other) => waitOf(other) - waitOf(one)).slice(0, 5)) {
     add(`${board.board}: a job has been ready for ${span(waitOf(board))}`,

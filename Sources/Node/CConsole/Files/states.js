@@ -31,7 +31,7 @@ export const isOvercome = (job) => job.state === 'COMPLETE'
 /** @type {(job: Job) => number} The failures that count towards its limit. */
 export const countedFailures = (job) => job.failures - ((job.max_failures_is_default && job.overcome_failures) || 0);
 
-/** @type {(job: Job) => ?object} A failed step that a strict job may have made up for. Jobs in lists lack their steps. */
+/** @type {(job: Job) => ?object} A failed step that the job may have made up for. Jobs in lists lack their steps. */
 export const handledFailure = (job) => job.strict && job.steps?.findLast((step) => step.state === 'failed' && step.handled);
 
 /**

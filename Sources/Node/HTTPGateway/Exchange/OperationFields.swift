@@ -16,14 +16,14 @@ struct OperationFields {
         var isRace = false
         /// The unhandled steps of a record, or the unread ones of a continue.
         var names: [String] = []
-        var isStrict = false
+        var recordsErrors = false
         var handled: [String] = []
         var hold: String?
 
         func command(for claim: ClaimCredential) -> WorkflowCommand {
             var want = StepRequest(claim, steps: steps, childBoard: childBoard, wait: wait)
             (want.isRace, want.unhandled) = (isRace, names)
-            want.isStrict = isStrict
+            want.recordsErrors = recordsErrors
             want.handled = handled
             want.hold = hold
             return .record(want)
@@ -107,7 +107,8 @@ struct OperationFields {
         case .trash: return .trash(claim, reason: text)
         case .record: return .workflow(recording.command(for: claim))
         case .continue:
-            return .workflow(.continueWith(claim, details: json ?? [], unread: recording.names, isStrict: recording.isStrict))
+            return .workflow(
+                .continueWith(claim, details: json ?? [], unread: recording.names, recordsErrors: recording.recordsErrors))
         case .signal:
             let target = key.map { SignalTarget.key($0) } ?? .job(job)
             return .workflow(.signal(board: want.board, to: target, name: want.name ?? "", value: json ?? []))

@@ -89,7 +89,7 @@ extension OperationReader {
         case .inOrder: fields.sources.isInOrder = try cursor.flag()
         case .return: fields.returnsJob = try cursor.word(Self.returnWords) == 0
         case .steps: fields.recording.steps = try steps(&cursor)
-        case .strict: fields.recording.isStrict = try cursor.flag()
+        case .strict: fields.recording.recordsErrors = try cursor.flag()
         case .handled: fields.recording.handled = try cursor.array(Schemas.newSteps) { try $0.text(Schemas.name) }
         case .hold: fields.recording.hold = try cursor.text(Schemas.reason)
         case .first: fields.recording.isRace = try cursor.flag()

@@ -8,7 +8,7 @@ extension OperationReader {
     func recording(in item: RequestJSON) throws -> OperationFields.Recording {
         var recording = OperationFields.Recording(childBoard: item.string("child_board"))
         (recording.isRace, recording.names) = (item.flag("first") ?? false, item.strings("unhandled"))
-        recording.isStrict = item.flag("strict") ?? false
+        recording.recordsErrors = item.flag("strict") ?? false
         recording.handled = item.strings("handled")
         recording.hold = item.string("hold")
         for (index, value) in (item.items("steps") ?? []).enumerated() {

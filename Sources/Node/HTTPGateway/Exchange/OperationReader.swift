@@ -81,7 +81,7 @@ struct OperationReader {
         fields.returnsJob = item.string("return").map(Spelling.word) == "job"
         if action == .record { fields.recording = try recording(in: item) }
         if action == .continue { (fields.json, fields.recording.names) = (item.json("details"), item.strings("unread")) }
-        if action == .continue { fields.recording.isStrict = item.flag("strict") ?? false }
+        if action == .continue { fields.recording.recordsErrors = item.flag("strict") ?? false }
         if action == .signal { (fields.key, fields.json) = (item.string("key"), item.jsonUnlessNull("value")) }
         return fields
     }

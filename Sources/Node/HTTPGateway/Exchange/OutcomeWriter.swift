@@ -115,7 +115,7 @@ struct OutcomeWriter {
         add(#","key_until":null,"follow_ups":[]"#)
         if let lease = job.leaseMilliseconds { add(#","lease_ms":"#, UInt64(lease)) }
         if job.isMaxFailuresDefault { add(#","max_failures_is_default":true"#) }
-        if job.ownerSeesRaces { add(job.ownerKnowsStrict ? #","steps_version":3"# : #","steps_version":2"#) }
+        if job.ownerSeesRaces { add(job.ownerKnowsAttempts ? #","steps_version":3"# : #","steps_version":2"#) }
         if let start = job.claimedOn { add(#","claimed_on":"#, start) }
         add("}")
     }

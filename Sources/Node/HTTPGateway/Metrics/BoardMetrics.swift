@@ -35,7 +35,7 @@ enum BoardMetrics {
             ("board_limited", "Ready jobs that their groups hold back, by board.", \.limited),
             ("board_dependent", "Jobs that wait for other jobs, by board.", \.dependent),
             ("board_suspended", "Jobs that wait for a time, a signal or their children, by board.", \.suspended),
-            ("board_held", "Jobs that strict workers couldn't go on with, by board.", \.held),
+            ("board_held", "Jobs that workers couldn't go on with, by board.", \.held),
             ("board_schedules", "Schedules by board.", \.schedules),
         ]
         for (name, help, value) in flow {

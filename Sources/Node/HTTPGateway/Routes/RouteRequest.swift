@@ -39,7 +39,7 @@ final class RouteRequest: Sendable {
     var stepSupport: StepSupport {
         guard head[.steps].flatMap({ Spelling.wholeNumber($0) }) == 1 else { return .checkpoint }
         let version = head[.stepsVersion].flatMap { Spelling.wholeNumber($0) } ?? 1
-        return version >= 3 ? .strict : version == 2 ? .races : .steps
+        return version >= 3 ? .attempts : version == 2 ? .races : .steps
     }
 
     /// Quotes around a header field's value, as in a structured field, don't belong to it.

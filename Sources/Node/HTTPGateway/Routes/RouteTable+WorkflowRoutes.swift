@@ -26,8 +26,9 @@ extension RouteTable {
             refusals: holding + ["unclaimable", "too_large", "unsupported", "read_only"]
         ) { request, services in
             let (details, unread) = (request.body.json("details") ?? [], request.body.strings("unread"))
-            let isStrict = request.body.flag("strict") ?? false
-            let command = WorkflowCommand.continueWith(request.claim, details: details, unread: unread, isStrict: isStrict)
+            let recordsErrors = request.body.flag("strict") ?? false
+            let command = WorkflowCommand.continueWith(
+                request.claim, details: details, unread: unread, recordsErrors: recordsErrors)
             return request.response(try await services.client.leading.perform(command))
         },
         Route(

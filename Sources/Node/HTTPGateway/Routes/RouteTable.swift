@@ -28,7 +28,7 @@ enum RouteTable {
         Parameter(
             "Jobboard-Steps-Version", .number(1...1000),
             "2 if the worker also knows races, versions and continuing, and winds up cancelled runs; "
-                + "3 if it also knows the rules of strict apps. Default: 1."),
+                + "3 if it also knows attempts and holds. Default: 1."),
     ]
 
     static let idempotencyKey = Parameter(

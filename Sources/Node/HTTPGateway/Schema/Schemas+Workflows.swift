@@ -36,7 +36,7 @@ extension Schemas {
         .optional("suspend", suspend, "Also ends the claim, without a failure, to wait for steps."),
         .optional("first", .bool, "The steps race: the first one to be settled withdraws the others."),
         .optional("unhandled", stepNames, "The steps whose errors end this run. A restore reopens them."),
-        .optional("strict", .bool, "The run follows the rules of strict apps. Attempts, durations, handled and hold need this."),
+        .optional("strict", .bool, "The run records its steps' errors. Attempts, durations, handled and hold need this."),
         .optional("handled", stepNames, "The steps whose errors the handler had got before it began another step."),
         .optional("hold", reason, "Instead of suspend: ends the claim without a failure, and holds the job for this reason."),
     ]
@@ -45,7 +45,7 @@ extension Schemas {
     static let continuing: [Schema.Field] = [
         .optional("details", json, "The job's details from now on."),
         .optional("unread", stepNames, "Waits whose signals the run has not used. Those go back to the inbox."),
-        .optional("strict", .bool, "The run follows the rules of strict apps, so failures and lost claims count from 0 again."),
+        .optional("strict", .bool, "The run records its steps' errors, so failures and lost claims count from 0 again."),
     ]
     static let continueWith = Schema.object(credential + continuing)
 
@@ -53,7 +53,7 @@ extension Schemas {
         credential + [
             .optional("steps", .array(newStep, count: newSteps), "Results and errors of the steps that the run had begun."),
             .optional("ended", .bool, "The run has ended, so the job's on_trash can start."),
-            .optional("result", json, "With ended: what the handler has returned after all, for a strict caller's on_trash."),
+            .optional("result", json, "With ended: what the handler has returned after all, for the caller's on_trash."),
         ])
     static let record = Schema.object(credential + recording)
 

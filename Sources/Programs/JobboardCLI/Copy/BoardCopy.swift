@@ -40,7 +40,7 @@ struct BoardCopy {
 
     /// Whether a worker of 0.3.0 could have left the job like this.
     private static func hasOnlyPlainSteps(_ job: Job) -> Bool {
-        guard job.signals.isEmpty, job.onTrash == nil, job.calledBy == nil, job.strictness == .off else { return false }
+        guard job.signals.isEmpty, job.onTrash == nil, job.calledBy == nil, job.errorRecording == .off else { return false }
         let steps: [JobStep] = job.steps
         return !steps.isEmpty && steps.allSatisfy { $0.isPlain }
     }
@@ -126,7 +126,7 @@ struct BoardCopy {
         if plan.steps.contains(where: { $0.steps != nil }) || posts.contains(where: \.needsWorkflows) {
             try await target.requireWorkflows(board: board)
         }
-        if plan.steps.contains(where: { $0.steps?.strictness ?? .off != .off }) { try await target.requireStrictRules() }
+        if plan.steps.contains(where: { $0.steps?.errorRecording ?? .off != .off }) { try await target.requireStrictRules() }
         for step in (plan.steps + resumed + Array(writer.children.values)).flatMap({ $0.steps?.steps ?? [] })
         where step.state == .done {
             guard let link = step.child, writer.completeChildren[link.id] == nil else { continue }

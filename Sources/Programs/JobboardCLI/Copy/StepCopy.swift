@@ -8,7 +8,7 @@ struct StepCopy: Sendable {
     /// It may hold further steps, by a worker of 0.3.0.
     var checkpoint: [UInt8]?
     var suspension: JobSuspension?
-    var strictness = Strictness.off
+    var errorRecording = ErrorRecording.off
     /// The copy must be claimed to get its steps, so it gets its delay afterwards.
     var notBefore: JobTimestamp?
 
@@ -64,14 +64,15 @@ extension StepCopy {
         guard !job.steps.isEmpty || !job.signals.isEmpty else { return nil }
         let steps: [JobStep] = job.steps.filter { $0.counts && (!$0.isLate || $0.kind == .child || awaitsCompensation) }
         self.init(
-            steps: steps, signals: job.signals, checkpoint: job.checkpoint, suspension: job.suspension, strictness: job.strictness
+            steps: steps, signals: job.signals, checkpoint: job.checkpoint, suspension: job.suspension,
+            errorRecording: job.errorRecording
         )
     }
 
     /// Reads a printed job; nil if it shows neither steps nor signals.
     init?(_ job: JSONValue, of text: [UInt8]) throws(JobboardError) {
         let job = ListedFields(value: job, text: text)
-        self.init(steps: [], signals: try job.signals(), checkpoint: job["checkpoint"]?.json, strictness: job.strictness)
+        self.init(steps: [], signals: try job.signals(), checkpoint: job["checkpoint"]?.json, errorRecording: job.errorRecording)
         for step in try job.list("steps") where step["late"] == nil { steps.append(try step.step()) }
         steps.removeAll { !$0.counts }
         guard !steps.isEmpty || !signals.isEmpty else { return nil }

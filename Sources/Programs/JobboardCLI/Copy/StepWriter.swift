@@ -53,7 +53,8 @@ struct StepWriter {
         guard Self.mayBeUnfinished(job) else { return }
         if let copy, !copy.steps.isEmpty {
             // Steps with an order come with their marks of unhandled errors, so the cluster must not guess at those.
-            let support: StepSupport = copy.strictness != .off ? .strict : copy.steps.contains { $0.order > 0 } ? .races : .steps
+            let support: StepSupport =
+                copy.errorRecording != .off ? .attempts : copy.steps.contains { $0.order > 0 } ? .races : .steps
             if job.state == .unclaimed {
                 job = try await JobboardClient(sharing: client, stepSupport: support)
                     .claim(id, worker: Self.worker, lease: Self.lease, board: board)
@@ -70,9 +71,9 @@ struct StepWriter {
         }
         if trash.is {
             try await client.trash(id, worker: Self.worker, fence: job.fence, reason: trash.reason, board: board)
-        } else if let copy, copy.wait != nil || copy.strictness.hold != nil, job.state == .claimed {
+        } else if let copy, copy.wait != nil || copy.errorRecording.hold != nil, job.state == .claimed {
             var last = request([], of: job, copy)
-            if let hold = copy.strictness.hold { last.hold = hold.reason } else { last.wait = copy.wait }
+            if let hold = copy.errorRecording.hold { last.hold = hold.reason } else { last.wait = copy.wait }
             try await client.perform(.record(last))
         } else if job.state == .claimed {
             let left = max(0, (copy?.notBefore?.milliseconds ?? 0) - JobTimestamp.now.milliseconds)
@@ -83,7 +84,7 @@ struct StepWriter {
 
     private func request(_ steps: [NewStep], of job: Job, _ copy: StepCopy) -> StepRequest {
         var request = StepRequest(ClaimCredential(board: board, job: job.id, who: Self.worker, fence: job.fence), steps: steps)
-        request.isStrict = copy.strictness != .off
+        request.recordsErrors = copy.errorRecording != .off
         return request
     }
 
@@ -123,7 +124,7 @@ struct StepWriter {
         try await flush()
         try await finishChildren(before: .max)
         try await self.finishChildren(of: unsettled)
-        var handled = copy.steps.filter { $0.isHandled && copy.strictness != .off }.map(\.name)[...]
+        var handled = copy.steps.filter { $0.isHandled && copy.errorRecording != .off }.map(\.name)[...]
         while !handled.isEmpty {
             var marks = request([], of: job, copy)
             marks.handled = Array(handled.prefix(BoardLimits().stepsAtOnce))
@@ -138,7 +139,7 @@ struct StepWriter {
     private func newStep(_ step: JobStep, _ copy: StepCopy) -> NewStep {
         var new = NewStep(step.name, action(of: step))
         new.digest = step.digest
-        if copy.strictness != .off { new.runMilliseconds = step.runMilliseconds }
+        if copy.errorRecording != .off { new.runMilliseconds = step.runMilliseconds }
         return new
     }
 
@@ -219,7 +220,7 @@ extension JobboardClient {
 
     /// Throws unless the cluster can take the steps of strict jobs.
     func requireStrictRules() async throws {
-        guard try await status().formats.cluster >= 6 else { throw JobboardError.strictNeedsFormatSix }
+        guard try await status().formats.cluster >= 6 else { throw JobboardError.attemptsNeedFormatSix }
     }
 
     func jobIfKnown(_ id: JobID, board: String) async throws(JobboardError) -> Job? {

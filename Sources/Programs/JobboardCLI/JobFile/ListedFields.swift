@@ -55,7 +55,7 @@ struct ListedFields {
     }
 
     /// Of a job.
-    var strictness: Strictness {
+    var errorRecording: ErrorRecording {
         if let reason = self["held"]?["reason"]?.value.string {
             return .held(WorkflowHold(reason: reason, since: Self.anyTime, count: 1))
         }
@@ -90,7 +90,7 @@ extension Job {
         }
         var workflow = JobWorkflow.Values()
         for step in steps where !step.isTrue("late") { workflow.steps.append(try step.step()) }
-        (workflow.inbox, workflow.strictness) = (try job.signals(), job.strictness)
+        (workflow.inbox, workflow.errorRecording) = (try job.signals(), job.errorRecording)
         let rare = RareFields.changing(nil) { fields in
             (fields.lastProgress, fields.traceparent) = (job["last_progress"]?.json, job["traceparent"]?.value.string)
             fields.extras = JobExtras.changing(nil) { extras in

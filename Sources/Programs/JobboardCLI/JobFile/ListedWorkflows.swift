@@ -20,7 +20,7 @@ struct ListedWorkflows: Sendable {
         }
         try requireNoCascade(jobs)
         if let needing { try await client.requireWorkflows(board: board(of: needing)) }
-        if jobs.contains(where: { $0.steps?.strictness ?? .off != .off }) { try await client.requireStrictRules() }
+        if jobs.contains(where: { $0.steps?.errorRecording ?? .off != .off }) { try await client.requireStrictRules() }
         for (board, jobs) in claimed { try await StepWriter(client: client, board: board).requireQuietBoard(for: jobs) }
         return jobs.map { $0.keepingState(trashedParent: parents[$0.job.id]) }
     }

@@ -35,7 +35,7 @@ struct ResetOptions: ParsableArguments {
 extension JobboardError {
     /// What a plain restore of a strict job is refused with if the job has gone on after a failed step.
     init?(restoring job: Job) {
-        guard job.state == .trashed, job.onTrashJob == nil, job.strictness != .off,
+        guard job.state == .trashed, job.onTrashJob == nil, job.errorRecording != .off,
             let step = job.steps.last(where: { $0.state == .failed && $0.isHandled })
         else { return nil }
         self = StoredRefusal(.handledFailure, ["\(job.id)", step.name]).error

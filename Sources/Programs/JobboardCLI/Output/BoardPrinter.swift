@@ -48,7 +48,7 @@ enum BoardPrinter {
             ("suspended", flow.suspended == 0 ? nil : "\(flow.suspended) jobs wait for a time, a signal or children"),
             (
                 "held",
-                flow.held == 0 ? nil : "\(flow.held) jobs that strict workers couldn't go on with; 'jobboard list' says why"
+                flow.held == 0 ? nil : "\(flow.held) jobs that workers couldn't go on with; 'jobboard list' says why"
             ),
             ("schedules", flow.schedules == 0 ? nil : "\(flow.schedules)"),
         ]

@@ -163,7 +163,7 @@ struct ScriptRun {
     func record(_ steps: [NewStep], childBoard: String? = nil, isRace: Bool = false, handled: [String] = []) async throws {
         try endIfCheck()
         var request = StepRequest(credential, steps: steps, childBoard: childBoard)
-        (request.isRace, request.isStrict, request.handled) = (isRace, isStrict, handled)
+        (request.isRace, request.recordsErrors, request.handled) = (isRace, isStrict, handled)
         _ = try await repeating { try await client.perform(.record(request)) }
     }
 

@@ -66,7 +66,7 @@ extension JobLoop {
 
     func request(_ steps: [NewStep], of job: Job, childBoard: String? = nil, wait: StepWait? = nil) -> StepRequest {
         var request = StepRequest(credential(of: job), steps: steps, childBoard: childBoard, wait: wait)
-        request.isStrict = isStrict(job)
+        request.recordsErrors = isStrict(job)
         return request
     }
 

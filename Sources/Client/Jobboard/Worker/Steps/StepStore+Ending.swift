@@ -101,7 +101,7 @@ extension StepStore {
     /// `onTrash` of the job or of its callers.
     /// - Parameter result: what the handler has returned all the same.
     func reportEnd(result: [UInt8]? = nil) async {
-        guard job.ownerSeesRaces, job.ownerKnowsStrict || job.onTrash != nil || job.calledBy != nil || hasSteps else { return }
+        guard job.ownerSeesRaces, job.ownerKnowsAttempts || job.onTrash != nil || job.calledBy != nil || hasSteps else { return }
         let end = loop.clock.now + .milliseconds(Replay.limits.windUpMilliseconds)
         await withTaskGroup(of: Void.self) { group in
             // Tasks that the handler has left behind may be in the middle of a step.

@@ -3,7 +3,7 @@ import Testing
 
 @testable import WireFormat
 
-struct StrictCommandTests {
+struct AttemptCommandTests {
     private let claim = ClaimCredential(board: "b", job: JobID(high: 0, low: 0), who: "w")
     private let owner: [UInt8] = [1, 98] + [UInt8](repeating: 0, count: 16) + [1, 119]
 
@@ -14,29 +14,29 @@ struct StrictCommandTests {
         return bytes
     }
 
-    @Test func `a strict claim is only a flag, which an older cluster doesn't get`() throws {
+    @Test func `a claim's support for attempts is only a flag, which an older cluster doesn't get`() throws {
         var want = ClaimNext(board: "b", who: "w")
-        want.stepSupport = .strict
+        want.stepSupport = .attempts
         #expect(try encoded(.claimNext(want)) == [5, 0, 1, 1, 0, 0xd0, 0x08, 1, 98, 1, 119, 1])
-        let byID = Command.claim(board: "b", job: claim.job, who: "w", leaseMilliseconds: nil, stepSupport: .strict)
+        let byID = Command.claim(board: "b", job: claim.job, who: "w", leaseMilliseconds: nil, stepSupport: .attempts)
         #expect(try encoded(byID) == [4, 0, 1, 1, 0, 0x1c] + owner)
         let mixed = Command.exchange([byID, .claimNext(ClaimNext(board: "b", who: "w"))])
-        #expect(mixed.withoutStrictClaims.operations.map(\.stepSupport) == [.races, .checkpoint])
+        #expect(mixed.withoutAttemptSupport.operations.map(\.stepSupport) == [.races, .checkpoint])
         #expect(mixed.withoutHints.operations.map(\.stepSupport) == [.steps, .checkpoint])
     }
 
     @Test func `attempts, holds and late results have these bytes`() throws {
         var want = StepRequest(claim, steps: [NewStep("p", .attempt(of: "a", error: [49], delayMilliseconds: 5))])
-        (want.isStrict, want.handled, want.hold, want.steps[0].runMilliseconds) = (true, ["c"], "x", 7)
+        (want.recordsErrors, want.handled, want.hold, want.steps[0].runMilliseconds) = (true, ["c"], "x", 7)
         let samples: [(command: WorkflowCommand, start: [UInt8], end: [UInt8])] = [
             (.record(want), [16, 0, 1, 1, 0, 0x80, 0x0f], [1, 1, 112, 6, 1, 97, 1, 49, 1, 5, 7, 1, 1, 99, 1, 120]),
-            (.continueWith(claim, details: [49], unread: [], isStrict: true), [19, 0, 1, 1, 0, 2], [1, 49, 0]),
+            (.continueWith(claim, details: [49], unread: [], recordsErrors: true), [19, 0, 1, 1, 0, 2], [1, 49, 0]),
             (.atMostOnce(claim, leaseMilliseconds: 5), [6, 0, 1, 1, 0, 0x12], [5]),
             (.windUp(claim, steps: [], hasEnded: true, result: [49]), [23, 0, 1, 1, 0, 6], [0, 1, 49]),
         ]
         for (command, start, end) in samples {
             #expect(try encoded(.workflow(command)) == start + owner + end)
-            #expect(Command.workflow(command).isStrict)
+            #expect(Command.workflow(command).recordsErrors)
         }
     }
 
@@ -49,7 +49,7 @@ struct StrictCommandTests {
         var values = JobWorkflow.Values()
         (values.steps, values.undone) = (StepList([pause]), [pause])
         values.suspension = JobSuspension(for: [0], of: StepList([waiting]), needsAll: true, since: time)
-        values.strictness = .held(WorkflowHold(reason: "x", since: time, count: 2))
+        values.errorRecording = .held(WorkflowHold(reason: "x", since: time, count: 2))
         let workflow = try #require(JobWorkflow(values))
         var writer = ByteWriter()
         writer.workflow(workflow)

@@ -1,4 +1,4 @@
-/// The cluster's part of the rules of strict apps. See `Docs/Design/Strict.md`.
+/// The cluster's part of attempts, holds and recorded errors. See `Docs/Design/Attempts.md`.
 extension BoardMachine {
     /// A board without a backoff must not offer a held job in a tight loop.
     private static var shortestHoldMilliseconds: UInt64 { 100 }
@@ -16,10 +16,10 @@ extension BoardMachine {
     mutating func hold(_ slot: Slot, because reason: String, into events: inout [JobEvent]) {
         let owner = slots.owner(of: slot)
         let fence = slots[slot].fence
-        let earlier = slots[slot].strictness.hold
+        let earlier = slots[slot].errorRecording.hold
         let hold = WorkflowHold(reason: reason, since: earlier?.since ?? now, count: min(earlier?.count ?? 0, .max - 1) + 1)
         endAttemptEarly(slot)
-        changeWorkflow(of: slot) { ($0.strictness, $0.hasWaited) = (.held(hold), true) }
+        changeWorkflow(of: slot) { ($0.errorRecording, $0.hasWaited) = (.held(hold), true) }
         let pause = max(backoffMilliseconds(slot, failures: hold.count), Self.shortestHoldMilliseconds)
         changeRare(of: slot) { [end = now.adding(milliseconds: Int64(clamping: pause))] in $0.notBefore = end }
         becomeReadyOrWait(slot)
@@ -27,14 +27,14 @@ extension BoardMachine {
     }
 
     mutating func liftHold(of slot: Slot) {
-        if slots[slot].strictness.hold != nil { changeWorkflow(of: slot) { $0.strictness = .required } }
+        if slots[slot].errorRecording.hold != nil { changeWorkflow(of: slot) { $0.errorRecording = .required } }
     }
 
     // MARK: Restores
 
     /// A failure that the job may have made up for, as with a refund. Only a `StepReset` restores such a job.
     func handledFailure(of slot: Slot) -> JobStep? {
-        slots[slot].strictness == .off ? nil : slots[slot].steps.last { $0.state == .failed && $0.isHandled }
+        slots[slot].errorRecording == .off ? nil : slots[slot].steps.last { $0.state == .failed && $0.isHandled }
     }
 
     // MARK: The compensation of children
@@ -58,7 +58,7 @@ extension BoardMachine {
     mutating func wakeHeldCaller(of poster: JobID, compensatedBy hook: Slot) {
         guard let child = slots.find(poster, on: slots[hook].board), let values = slots[child].workflow?.values,
             values.hookJob == slots[hook].id, let caller = values.caller.flatMap({ slot(of: $0.link) }),
-            slots[caller].strictness.hold != nil, slots[caller].state == .unclaimed, !slots[caller].isReady
+            slots[caller].errorRecording.hold != nil, slots[caller].state == .unclaimed, !slots[caller].isReady
         else { return }
         reschedule(caller, to: nil)
     }
@@ -80,7 +80,7 @@ extension BoardMachine {
             return keep(steps, for: hook)
         }
         guard slots[child].state == .trashed, slots[caller].state == .trashed, var values = slots[caller].workflow?.values,
-            values.strictness != .off, let offset = values.steps.firstIndex(where: isOpen)
+            values.errorRecording != .off, let offset = values.steps.firstIndex(where: isOpen)
         else { return }
         var step = values.steps[offset]
         let room = min(limits.stepBytes, limits.undoBytes - values.undoneBytes) - values.entryBytes
@@ -92,20 +92,20 @@ extension BoardMachine {
 
 extension JobWorkflow.Values {
     /// To be called before the request's steps are added.
-    mutating func noteStrictness(of want: StepRequest) {
-        guard want.isStrict else {
-            strictness = strictness.isRequired ? .required : .off
+    mutating func noteErrorRecording(of want: StepRequest) {
+        guard want.recordsErrors else {
+            errorRecording = errorRecording.isRequired ? .required : .off
             return
         }
         for offset in want.handled.compactMap(steps.offset(of:)) where steps[offset].hasFailed { steps[offset].isHandled = true }
         if want.hold != nil || want.steps.contains(where: \.isFailure) {
-            if strictness == .off { markPassedErrors() }
+            if errorRecording == .off { markPassedErrors() }
             // `hold` goes on from the last one.
-            if want.hold == nil || strictness.hold == nil { strictness = .required }
-        } else if strictness.isRequired {
-            strictness = .required
+            if want.hold == nil || errorRecording.hold == nil { errorRecording = .required }
+        } else if errorRecording.isRequired {
+            errorRecording = .required
         } else if steps.isEmpty {
-            strictness = .begun
+            errorRecording = .begun
         }
     }
 
@@ -128,7 +128,7 @@ extension StepList {
 
 extension JobStep {
     /// A late child may have stopped early, like a late step. A late error is dropped by the next claim.
-    var isReopenedIfStrict: Bool { isLate ? kind == .child : hasFailed && !isHandled }
+    var isReopenedUnlessHandled: Bool { isLate ? kind == .child : hasFailed && !isHandled }
 
     /// Whether it is an attempt of a step that the restored job will run again, with all its attempts.
     func isRepeatedAttempt(among steps: StepList, reopened: Set<Int>) -> Bool {

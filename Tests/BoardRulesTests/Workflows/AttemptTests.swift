@@ -4,20 +4,20 @@ import Testing
 @testable import BoardRules
 @testable import BoardState
 
-/// The cluster's part of the rules of strict apps.
-@Suite struct StrictTests {
+/// The cluster's part of attempts, holds and recorded errors.
+@Suite struct AttemptTests {
     private var board = BoardFixture()
 
     private mutating func record(_ steps: NewStep..., handled: [String] = [], waits: Bool = false, hold: String? = nil) -> Outcome
     {
-        if board[1]?.state != .claimed { board.start(1, stepSupport: .strict) }
+        if board[1]?.state != .claimed { board.start(1, stepSupport: .attempts) }
         var want = StepRequest(board.owner(1), steps: steps, wait: waits ? StepWait(steps.map(\.name)) : nil)
-        (want.isStrict, want.handled, want.hold) = (true, handled, hold)
+        (want.recordsErrors, want.handled, want.hold) = (true, handled, hold)
         return board.runAndCheck(.workflow(.record(want)))
     }
 
     private mutating func trash(_ number: UInt64) {
-        if board[number]?.state != .claimed { board.start(number, stepSupport: .strict) }
+        if board[number]?.state != .claimed { board.start(number, stepSupport: .attempts) }
         #expect(board.runAndCheck(.trash(board.owner(number), reason: "no")).error == nil)
     }
 
@@ -46,17 +46,17 @@ import Testing
         #expect(board[1]?.steps.allSatisfy(\.isInternal) == true)
     }
 
-    @Test mutating func `any worker gets a strict job until it has an attempt, an error or a hold`() {
+    @Test mutating func `any worker gets a job until it has an attempt, an error or a hold`() {
         #expect(record(.value("charge"), .sleep("nap", 0), waits: true).error == nil && claims(with: .races) == [1])
         #expect(record(error("ship"), .sleep("again", 0), waits: true).error == nil)
         #expect(claims(with: .races).isEmpty && claims(with: .checkpoint).isEmpty && reasons().map(\.kind) == [.needsNewerWorker])
-        #expect(claims(with: .strict) == [1] && board[1]?.ownerKnowsStrict == true)
+        #expect(claims(with: .attempts) == [1] && board[1]?.ownerKnowsAttempts == true)
     }
 
     @Test mutating func `a held job is offered again and again without a failure, until a worker goes on`() throws {
         let since = board.time
         for count in 1...25 as ClosedRange<UInt32> {
-            #expect(record(hold: "step 'a' has changed").error == nil && claims(with: .strict).isEmpty)
+            #expect(record(hold: "step 'a' has changed").error == nil && claims(with: .attempts).isEmpty)
             #expect(board[1]?.hold?.count == count && board[1]?.hold?.since.milliseconds == since)
             board.wait(300_000)
         }
@@ -71,14 +71,16 @@ import Testing
         #expect(board[1]?.hold == nil && board.machine.status(of: "default")?.held == 0)
     }
 
-    @Test(arguments: [true, false]) mutating func `continuing starts the counts again only for a strict run`(isStrict: Bool) {
+    @Test(arguments: [true, false]) mutating func `continuing starts the counts again only for a run that records errors`(
+        recordsErrors: Bool
+    ) {
         board.post(newJob(1) { $0.maxFailures = 3 })
-        board.start(1, stepSupport: .strict)
+        board.start(1, stepSupport: .attempts)
         _ = board.runAndCheck(.abandon(board.owner(1), delayMilliseconds: 0, failure: "no"))
         board.wait(1)
-        board.start(1, stepSupport: .strict)
-        _ = board.runAndCheck(.workflow(.continueWith(board.owner(1), details: [], unread: [], isStrict: isStrict)))
-        #expect(board[1]?.failures == (isStrict ? 0 : 1))
+        board.start(1, stepSupport: .attempts)
+        _ = board.runAndCheck(.workflow(.continueWith(board.owner(1), details: [], unread: [], recordsErrors: recordsErrors)))
+        #expect(board[1]?.failures == (recordsErrors ? 0 : 1))
     }
 
     @Test mutating func `one restore reopens all failures that nothing has built on, with all their attempts`() throws {
@@ -90,7 +92,7 @@ import Testing
         #expect(board.restore(1, nil).error == nil)
         try board.restart()
         #expect(board[1]?.steps.map(\.state) == [.reopened, .reopened, .withdrawn, .reopened, .done])
-        #expect(record(.value("ship"), .call(2), .call(3)).error == nil && claims(with: .strict) == [2, 3])
+        #expect(record(.value("ship"), .call(2), .call(3)).error == nil && claims(with: .attempts) == [2, 3])
     }
 
     @Test mutating func `a refunded order needs a choice, in bulk too`() {
@@ -102,7 +104,7 @@ import Testing
         #expect(board.restore(1, .keepSteps).error == nil && board.steps(1) == ["ship failed", "refund reopened"])
     }
 
-    @Test mutating func `an error that a job had passed before it became strict counts as handled`() {
+    @Test mutating func `an error that a job had passed before its errors were recorded counts as handled`() {
         board.start(1)
         board.add(1, error("card"), .value("invoice"))
         #expect(record(error("ship")).error == nil)
@@ -117,10 +119,10 @@ import Testing
         let hook = try #require(board[2]?.onTrashJob).low
         let undo = ClaimCredential(board: "default", job: try #require(board[2]?.onTrashJob), who: "w1")
         #expect(record(booking(3), handled: ["c2"]).error?.reason == .compensating && board[3] == nil)
-        let onward = WorkflowCommand.continueWith(board.owner(1), details: [], unread: [], isStrict: true)
+        let onward = WorkflowCommand.continueWith(board.owner(1), details: [], unread: [], recordsErrors: true)
         #expect(board.runAndCheck(.workflow(onward)).error?.reason == .compensating)
-        #expect(record(hold: "compensating").error == nil && claims(with: .strict) == [hook])
-        #expect(board.runAndCheck(.consume(undo, result: nil, followUps: [])).error == nil && claims(with: .strict) == [1])
+        #expect(record(hold: "compensating").error == nil && claims(with: .attempts) == [hook])
+        #expect(board.runAndCheck(.consume(undo, result: nil, followUps: [])).error == nil && claims(with: .attempts) == [1])
         #expect(record(booking(3), handled: ["c2"]).error == nil)
     }
 
@@ -140,7 +142,7 @@ import Testing
     {
         board.post(newJob(1) { $0.onTrash = newJob(0, "refund") })
         #expect(record(childHasHook ? booking(2) : .call(2), waits: true).error == nil)
-        board.start(2, stepSupport: .strict)
+        board.start(2, stepSupport: .attempts)
         _ = board.runAndCheck(.cancel(board: "default", job: jobID(1)))
         board.wait(1)
         #expect(board.runAndCheck(.workflow(.windUp(board.owner(2), steps: [], hasEnded: true, result: [52]))).error == nil)
@@ -154,7 +156,7 @@ import Testing
     @Test(arguments: [StepReset.keepSteps, .afresh], [1, 2])
     mutating func `on_trash hears of a child's end although the caller is restored first`(reset: StepReset, cancels: Int) throws {
         board.post(newJob(1) { $0.onTrash = newJob(0, "refund") })
-        #expect(record(.call(2), waits: true).error == nil && board.start(2, stepSupport: .strict) != nil)
+        #expect(record(.call(2), waits: true).error == nil && board.start(2, stepSupport: .attempts) != nil)
         var hooks: [JobID] = []
         for _ in 0..<cancels {
             _ = board.runAndCheck(.cancel(board: "default", job: jobID(1)))
@@ -169,7 +171,7 @@ import Testing
         #expect(reasons(board) == [.cancelledRun])
         #expect(board.runAndCheck(.workflow(.windUp(board.owner(2), steps: [], hasEnded: true, result: [52]))).error == nil)
         try board.restart()
-        #expect(Set(claims(with: .strict)) == Set(hooks.map(\.low) + [1]))
+        #expect(Set(claims(with: .attempts)) == Set(hooks.map(\.low) + [1]))
         let seen = hooks.map { board.machine.parents(of: $0, on: "default")?.first?.steps.map(\.summary) }
         #expect(seen[0] == ["c2 done 4"] && !seen.dropFirst().contains(["c2 done 4"]))
     }
@@ -185,58 +187,60 @@ import Testing
     private mutating func seenAfterLateResult(by hook: JobID) throws -> [String]? {
         #expect(board.runAndCheck(.workflow(.windUp(board.owner(2), steps: [], hasEnded: true, result: [52]))).error == nil)
         try board.restart()
-        #expect(claims(with: .strict).contains(hook.low))
+        #expect(claims(with: .attempts).contains(hook.low))
         return board.machine.parents(of: hook, on: "default")?.first?.steps.map(\.summary)
     }
 
     @Test mutating func `a late result passes over an on_trash job that was cancelled`() throws {
         board.post(newJob(1) { $0.onTrash = newJob(0, "refund") })
-        #expect(record(.call(2), waits: true).error == nil && board.start(2, stepSupport: .strict) != nil)
+        #expect(record(.call(2), waits: true).error == nil && board.start(2, stepSupport: .attempts) != nil)
         _ = board.runAndCheck(.cancel(board: "default", job: try cancelAndRestore(.keepSteps)))
         #expect(board.runAndCheck(.workflow(.windUp(board.owner(2), steps: [], hasEnded: true))).error == nil)
-        #expect(record(.call(2), waits: true).error == nil && board.start(2, stepSupport: .strict) != nil)
+        #expect(record(.call(2), waits: true).error == nil && board.start(2, stepSupport: .attempts) != nil)
         #expect(try seenAfterLateResult(by: cancelAndRestore(.keepSteps)) == ["c2 done 4"])
     }
 
     @Test mutating func `on_trash hears of a child that outlasts its restored caller`() throws {
         board.post(newJob(1) { $0.onTrash = newJob(0, "refund") })
-        #expect(record(.call(2), waits: true).error == nil && board.start(2, stepSupport: .strict) != nil)
+        #expect(record(.call(2), waits: true).error == nil && board.start(2, stepSupport: .attempts) != nil)
         let hook = try cancelAndRestore(.afresh)
-        board.start(1, stepSupport: .strict)
+        board.start(1, stepSupport: .attempts)
         #expect(board.runAndCheck(.consume(board.owner(1), result: nil, followUps: [])).error == nil)
         #expect(try seenAfterLateResult(by: hook) == ["c2 done 4"])
     }
 
-    @Test mutating func `without strict, a restored caller's on_trash starts at the child's end, and sees it as failed`() throws {
+    @Test mutating func `without recorded errors, a restored caller's on_trash starts at the child's end, and sees it failed`()
+        throws
+    {
         board.post(newJob(1) { $0.onTrash = newJob(0, "refund") })
         board.start(1, stepSupport: .races)
         let call = StepRequest(board.owner(1), steps: [.call(2)], wait: StepWait(["c2"]))
-        #expect(board.runAndCheck(.workflow(.record(call))).error == nil && board.start(2, stepSupport: .strict) != nil)
+        #expect(board.runAndCheck(.workflow(.record(call))).error == nil && board.start(2, stepSupport: .attempts) != nil)
         #expect(try seenAfterLateResult(by: cancelAndRestore(.keepSteps)) == ["c2 failed \"cancelled\""])
     }
 
-    @Test mutating func `a restore waits for a strict run that was cancelled in its first step`() {
-        board.start(1, stepSupport: .strict)
+    @Test mutating func `a restore waits for a run with attempts that was cancelled in its first step`() {
+        board.start(1, stepSupport: .attempts)
         _ = board.runAndCheck(.cancel(board: "default", job: jobID(1)))
-        #expect(board.restore(1, nil).error == nil && claims(with: .strict).isEmpty)
+        #expect(board.restore(1, nil).error == nil && claims(with: .attempts).isEmpty)
         #expect(board.runAndCheck(.workflow(.windUp(board.owner(1), steps: [], hasEnded: true))).error == nil)
-        #expect(claims(with: .strict) == [1])
+        #expect(claims(with: .attempts) == [1])
     }
 
     @Test mutating func `the late result of a reopened step is there for on_trash, and the next run repeats it`() throws {
         #expect(record(error("ship"), .value("sibling")).error == nil)
         trash(1)
-        #expect(board.restore(1, nil).error == nil && board.start(1, stepSupport: .strict) != nil)
+        #expect(board.restore(1, nil).error == nil && board.start(1, stepSupport: .attempts) != nil)
         _ = board.runAndCheck(.cancel(board: "default", job: jobID(1)))
         #expect(board.runAndCheck(.workflow(.windUp(board.owner(1), steps: [.value("ship")], hasEnded: true))).error == nil)
         try board.restart()
         #expect(board.steps(1) == ["ship done 1", "sibling done 1"] && board.restore(1, nil).error == nil)
         try board.restart()
-        #expect(board.start(1, stepSupport: .strict)?.steps.map(\.state) == [.reopened, .done])
+        #expect(board.start(1, stepSupport: .attempts)?.steps.map(\.state) == [.reopened, .done])
     }
 
     @Test mutating func `a restore warns that it calls a child again whose result came late`() {
-        #expect(record(.call(2), waits: true).error == nil && board.start(2, stepSupport: .strict) != nil)
+        #expect(record(.call(2), waits: true).error == nil && board.start(2, stepSupport: .attempts) != nil)
         _ = board.runAndCheck(.cancel(board: "default", job: jobID(1)))
         #expect(Explainer(board.machine).explain(jobID(1), on: "default")?.restoreWarnings == [])
         #expect(board.runAndCheck(.workflow(.windUp(board.owner(2), steps: [], hasEnded: true, result: [52]))).error == nil)
@@ -245,7 +249,7 @@ import Testing
     }
 
     @Test mutating func `a child's late result doesn't erase a failure that its caller has made up for`() {
-        #expect(record(.call(2), waits: true).error == nil && board.start(2, stepSupport: .strict) != nil)
+        #expect(record(.call(2), waits: true).error == nil && board.start(2, stepSupport: .attempts) != nil)
         _ = board.runAndCheck(.cancel(board: "default", job: jobID(2)))
         #expect(record(.value("refund"), handled: ["c2"]).error == nil)
         trash(1)
@@ -268,10 +272,10 @@ import Testing
     @Test func `format 5 refuses all of it`() {
         let validator = CommandValidator(format: .five)
         var want = StepRequest(board.owner(1), steps: [.value("a")])
-        want.isStrict = true
-        #expect(validator.validate(.workflow(.record(want)))?.message.hasPrefix("strict needs format 6") == true)
+        want.recordsErrors = true
+        #expect(validator.validate(.workflow(.record(want)))?.message.hasPrefix("attempts need format 6") == true)
         #expect(validator.validate(.prolongClaims(milliseconds: 1))?.code == .unsupported)
-        (want.isStrict, want.hold) = (false, "changed")
+        (want.recordsErrors, want.hold) = (false, "changed")
         #expect(CommandValidator(format: .six).validate(.workflow(.record(want)))?.code == .invalidArgument)
     }
 }

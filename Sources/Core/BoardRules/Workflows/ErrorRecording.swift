@@ -1,9 +1,9 @@
-/// How far a job is bound to the rules of strict apps. See `Docs/Design/Strict.md`.
-package enum Strictness: Sendable, Equatable {
+/// Whether a job's runs have recorded their steps' errors. Workers that use HTTP directly need not. See `Docs/Design/Attempts.md`.
+package enum ErrorRecording: Sendable, Equatable {
     case off
-    /// Strict runs have recorded all its steps, but any worker that knows races can read those.
+    /// All runs have, but there was no error yet, so any worker that knows races can read the steps.
     case begun
-    /// It has an attempt, an error or a hold, so only strict claims get it.
+    /// It has an attempt, an error or a hold, so only claims that know those get it.
     case required
     indirect case held(WorkflowHold)
 
@@ -11,7 +11,7 @@ package enum Strictness: Sendable, Equatable {
     package var hold: WorkflowHold? { if case .held(let hold) = self { hold } else { nil } }
 }
 
-/// Why a strict worker couldn't go on with a job, such as code that doesn't fit its steps. The job is offered again and again.
+/// Why a worker couldn't go on with a job, such as code that doesn't fit its steps. The job is offered again and again.
 public struct WorkflowHold: Sendable, Equatable {
     /// What the last worker said.
     public package(set) var reason: String
@@ -29,9 +29,7 @@ public struct WorkflowHold: Sendable, Equatable {
 
 extension Job {
     /// Why the job is held; nil unless it is.
-    public var hold: WorkflowHold? { strictness.hold }
-    /// Whether only strict workers get the job.
-    public var needsStrictWorker: Bool { strictness.isRequired }
+    public var hold: WorkflowHold? { errorRecording.hold }
 
-    package var strictness: Strictness { workflow?.values.strictness ?? .off }
+    package var errorRecording: ErrorRecording { workflow?.values.errorRecording ?? .off }
 }
