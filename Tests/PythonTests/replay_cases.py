@@ -10,7 +10,7 @@ from jobboard.models import Job
 
 FOLDER = Path(__file__).parents[1] / "Conformance/transcripts/replay"
 _EPOCH = datetime(2027, 1, 1, tzinfo=timezone.utc)
-_CLAIM = ("format", "has", "inbox", "strict")
+_CLAIM = ("format", "has", "inbox", "strict", "unrecorded")
 #: The tests of a library may go by its messages, which the library itself must not.
 _REASONS = {
     "is used twice": "used_twice",
@@ -98,7 +98,7 @@ def claim(entries):
         steps = [step | {"order": None, "digest": None} for step in steps]
     signals = [{"name": words[0], "value": json.loads(options["value"])} for verb, words, options in lines if verb == "inbox"]
     fields = {"uuid": "1", "name": "flow", "board": "main", "fence": 1, "owner": "worker"}
-    version = 3 if ("strict", [], {}) in lines else 2 if is_format_5 else 1
+    version = 3
     return Job.from_json(fields | {"steps": steps, "signals": signals, "steps_version": version})
 
 
