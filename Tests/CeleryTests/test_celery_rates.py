@@ -7,7 +7,7 @@ from itertools import pairwise
 from types import SimpleNamespace
 
 import pytest
-from celery_processes import Shop
+from celery_processes import IS_OLD, Shop
 from jobboard import Rate
 from jobboard._nodes import wait_for
 from jobboard.celery import _celery, _intake
@@ -105,8 +105,22 @@ def test_short_tasks_are_still_prefetched_after_a_task_has_gone_back(monkeypatch
     assert rooms == [0, 10, 0, 0]
 
 
-def test_an_autoscaler_grows_for_tasks_with_a_rate(shop):
-    shop.worker("--autoscale", "2,0").ready()
+@pytest.mark.parametrize("pool", ["gevent", "eventlet", "threads", "prefork"])
+def test_tasks_with_a_rate_start_beside_a_long_task_and_fill_the_pool(shop, pool):
+    if pool in ("gevent", "eventlet"):
+        pytest.importorskip(pool)
+    shop.worker(pool=pool, concurrency=3).ready()
+    block(shop, 1)
+    block(shop, 2, jobboard_group="api:7")
+    task = shop.send("mark", jobboard_group="api:7")
+    wait_for(lambda: "ABANDONED" in events(shop, task), "its return from the full pool")
+
+
+@pytest.mark.parametrize(("pool", "limits"), [("prefork", "2,0"), ("gevent", "2,1")])
+def test_an_autoscaler_grows_for_tasks_with_a_rate(shop, pool, limits):
+    if pool == "gevent" and (IS_OLD or find_spec("gevent") is None):
+        pytest.skip("before Celery 5.7, a green pool that grows doesn't start any task that is waiting for it")
+    shop.worker("--autoscale", limits, pool=pool).ready()
     block(shop, 2, jobboard_group="api:7")
 
 

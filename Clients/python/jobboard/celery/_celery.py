@@ -44,8 +44,13 @@ def slots(intake: object) -> int | None:
         if getattr(getattr(consumer.task_consumer, "channel", None), "intake", None) is intake:
             # An autoscaler adds processes only for tasks that have been delivered.
             scaler = getattr(consumer.controller, "autoscaler", None)
-            return int(scaler.max_concurrency if scaler else consumer.pool.num_processes or 1)
+            return int(scaler.max_concurrency if scaler else _size(consumer.pool) or 1)
     return None
+
+
+def _size(pool: Any) -> Any:
+    """Before Celery 5.7, gevent's `num_processes` counts the running greenlets, and its `limit` misses `pool_grow`."""
+    return getattr(getattr(pool, "_pool", None), "size", pool.limit) if pool.is_green else pool.num_processes
 
 
 def taken_slots() -> int:
