@@ -2,7 +2,6 @@
 
 import ast
 import graphlib
-import pickle
 import typing
 from pathlib import Path
 
@@ -11,7 +10,7 @@ import pytest
 
 #: The folders from the lowest up, as in ARCHITECTURE.md. A module belongs to the layer of its folder.
 FOLDERS = ["values", "_guesses", "_core", "_replay", "_http", "_tasks", "_workflows", "_worker", "frameworks"]
-#: The modules that lie outside their layer's folder, mostly since pickles or programs name them.
+#: The modules that lie outside their layer's folder.
 ELSEWHERE = {
     "values": "errors models _model _board_models _core.values _core.durations",
     "_core": "_integrations _opentelemetry _sentry",
@@ -92,31 +91,10 @@ def test_the_replay_core_has_no_thread_clock_log_or_input():
         assert "jobboard._core.calls" not in names, path.name
 
 
-def test_classes_are_still_found_where_the_pickles_of_releases_name_them():
-    released = {
-        "_app": "App Task TaskSchedule JobHandle",
-        "_task": "Task TaskSchedule Post",
-        "_handle": "JobHandle",
-        "_context": "Retry Reject Failure Context current",
-        "_members": "WaitFor Sleep Call",
-        "_waits": "Suspended",
-        "_rules": "Backoff Rules",
-        "_convert": "Converter",
-        "_core.posts": "NewJob",
-    }
-    for module, names in released.items():
-        for name in names.split():
-            assert pickle.loads(f"cjobboard.{module}\n{name}\n.".encode()).__name__ == name
-
-
-def test_annotations_and_defaults_can_be_read_as_in_releases():
+def test_annotations_and_defaults_can_be_read():
     assert [typing.get_type_hints(each)["name"] for each in (jobboard.Context.step, jobboard.Context.astep)] == [str, str]
     assert isinstance(jobboard.Backoff.longest, int) and repr(jobboard.Backoff.longest) == "300"
 
 
-def test_pickles_name_the_modules_that_releases_have():
-    for model in jobboard.models.Model.__subclasses__():
-        assert pickle.dumps(model, 0).startswith(b"cjobboard.models\n")
-        # As pydantic does, this looks up the annotations in that module.
-        assert typing.get_type_hints(model)
-    assert pickle.dumps(jobboard.Retry, 0).startswith(b"cjobboard._context\n")
+def test_the_annotations_of_models_can_be_resolved():
+    assert all(map(typing.get_type_hints, jobboard.models.Model.__subclasses__()))

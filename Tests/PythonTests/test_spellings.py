@@ -9,7 +9,7 @@ from zoneinfo import ZoneInfo
 
 import pytest
 from jobboard import NewJob, Rate
-from jobboard._core import durations, values
+from jobboard._core import values
 from jobboard.errors import InvalidArgument
 
 
@@ -25,11 +25,6 @@ def test_durations_of_other_types():
     assert [read(each) for each in (2, 1.5, Decimal("1.5"), timedelta(minutes=1))] == [2000, 1500, 1500, 60_000]
     for bad in (True, b"5", -1, timedelta(-1), math.nan, Decimal("nan"), math.inf, 1e308, "9" * 400):
         assert read(bad) is None, bad
-
-
-def test_the_workers_flags_keep_their_released_spellings():
-    expected = {"5M": 300, "5.": 5, "5.s": 5, "0.0001": 0.0001, " 500 MS ": 0.5, "99999d": 99_999 * 86_400, "1m30s": 90}
-    assert {text: durations.parse_flag(text) for text in expected} == expected
 
 
 def test_text_and_enums_reach_the_cluster(job_board):

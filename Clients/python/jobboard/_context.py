@@ -1,8 +1,6 @@
-"""The exceptions with which a task ends its run, in the module that pickles and tracebacks name."""
+"""The exceptions with which a task ends its run."""
 
 from __future__ import annotations
-
-from importlib import import_module
 
 from jobboard._core import values
 
@@ -36,10 +34,3 @@ class Reject(Exception):
 
 class Failure(Exception):
     """A failure that was logged already, and is recorded with this text instead of a traceback. Raise it from its cause."""
-
-
-def __getattr__(name: str) -> object:
-    # Only for pickles. These are looked up late, since their module imports this one.
-    if name in ("Context", "current"):
-        return getattr(import_module("jobboard._workflows.context"), name)
-    raise AttributeError(f"module {__name__!r} has no attribute {name!r}")

@@ -25,8 +25,6 @@ _N = TypeVar("_N", bound="Nodes")
 
 #: Seconds after which anything that is awaited counts as stuck, even on an overloaded machine.
 TIMEOUT = 300
-#: Tests import this name, including those of 0.3.0, which run against this package.
-PATIENCE = TIMEOUT
 PORTS = ("peer_port", "client_port", "http_port")
 _UNTIL_EXIT = ExitStack()
 

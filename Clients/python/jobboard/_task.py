@@ -1,14 +1,12 @@
-"""A task's schedules, and the other names that pickles of 0.3.0 look for in this module."""
+"""A task's schedules."""
 
 from __future__ import annotations
 
-from importlib import import_module
 from typing import Generic, ParamSpec, Protocol
 
 from jobboard import _integrations
 from jobboard._core.calls import log
 from jobboard._core.flow import ScheduleOptions
-from jobboard._core.posts import Post as Post
 from jobboard._core.running import running
 from jobboard._tasks.follow_ups import Postable
 from jobboard.models import Schedule
@@ -45,10 +43,3 @@ class TaskSchedule(Generic[_P]):
 def current_trace() -> str | None:
     context = running.get()
     return _integrations.traceparent() or (None if context is None else context.job.traceparent)
-
-
-def __getattr__(name: str) -> object:
-    # Only for pickles. It is looked up late, since `_app` imports this module.
-    if name == "Task":
-        return import_module("jobboard._app").Task
-    raise AttributeError(f"module {__name__!r} has no attribute {name!r}")

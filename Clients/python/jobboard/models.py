@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
-from datetime import datetime, timedelta  # noqa: F401 (the annotations of Rate are resolved here)
+from datetime import datetime
 from typing import Any, Literal
 
 from jobboard._board_models import Board as Board
@@ -24,13 +24,6 @@ from jobboard._model import Model as Model
 
 State = Literal["UNCLAIMED", "CLAIMED", "COMPLETE", "TRASHED"]
 Priority = Literal["VERY_HIGH", "HIGH", "NORMAL", "LOW", "VERY_LOW"]
-
-# Pickles must name this module, where earlier releases look for the classes.
-for _class in (
-    Model, Board, BoardSettings, BulkNotice, Entity, Group, GroupPolicy, Pause, Rate, Schedule, ScheduleOutcome, ScheduleTimes,
-    SessionSummary,
-):
-    _class.__module__ = __name__
 
 
 @dataclass(frozen=True)
@@ -75,7 +68,7 @@ class Step(Model):
     child: JobLink | None = field(metadata=_read(JobLink.from_json))
     #: The child's result is not in `value`. `Client.steps` has it.
     referenced: bool = False
-    #: Rises with each step that is settled. It needs format 5.
+    #: Rises with each step that is settled.
     order: int | None = None
     #: What later runs recognise a child or a wait by.
     digest: str | None = None
@@ -165,7 +158,7 @@ class Job(Model):
     schedule: str | None
     scheduled_for: datetime | None = field(metadata=_TIME)
     max_run: float | None = field(default=None, metadata=_seconds("max_run_ms"))
-    #: When the current claim began, from format 6 on; and when it reaches `max_run`.
+    #: When the current claim began, and when it reaches `max_run`.
     claimed_on: datetime | None = field(default=None, metadata=_TIME)
     run_until: datetime | None = field(default=None, metadata=_TIME)
     checkpoint: Any = None
@@ -194,9 +187,9 @@ class Job(Model):
     overcome_failures: int = 0
     #: The signals that were still in the inbox when it was consumed.
     lost_signals: int = 0
-    #: 2 while a worker that knows `first` and `continue_with` holds it, from format 5 on; 3 if it is strict, from format 6 on.
+    #: 2 while a worker that knows `first` and `continue_with` holds it; 3 if that also records its steps' errors.
     steps_version: int | None = None
-    #: Strict workers have recorded its steps, or only those can get it.
+    #: Workers with `steps_version` 3 have recorded its steps, or only those can get it.
     strict: Literal["begun", "required"] | None = None
     held: Hold | None = field(default=None, metadata=_read(Hold.from_json))
     #: From `restore` and `purge`: what that means for the job's workflow.

@@ -28,12 +28,7 @@ _SCALARS = (str, int, bool, float, type(None))
 
 
 def _seconds(conf: Mapping[str, Any], key: str, default: float) -> float:
-    if (value := conf.get(key)) is None:
-        return default
-    # A URI gives numbers as text, and 0.2.0 took all that float() does.
-    with suppress(TypeError, ValueError):
-        return float(value)
-    return seconds(value, key)
+    return default if (value := conf.get(key)) is None else seconds(value, key)
 
 
 def _signed_seconds(duration: Duration, what: str) -> float:

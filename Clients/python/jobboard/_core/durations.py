@@ -45,12 +45,5 @@ def parse(text: str) -> float:
     return milliseconds / 1000
 
 
-def parse_flag(text: str) -> float:
-    """Like `parse`, but one amount with a short unit is never refused, since the worker of 0.2.0 took "5M" and "5."."""
-    if match := re.fullmatch(r"\s*(\d+\.?\d*|\.\d+)\s*(ms|s|m|h|d)?\s*", text.lower()):
-        return float(match[1]) * parse(f"1{match[2] or 's'}")
-    return parse(text)
-
-
 def _refusal(text: str, reason: str) -> InvalidArgument:
     return InvalidArgument(f"{text!r} is not a duration: {reason}")

@@ -39,7 +39,7 @@ def exit_code(error: JobboardError) -> int:
 
 def duration(text: str) -> float:
     try:
-        return durations.parse_flag(text)
+        return durations.parse(text)
     except InvalidArgument as error:
         raise argparse.ArgumentTypeError(str(error)) from None
 
