@@ -55,7 +55,7 @@ def test_a_task_is_cancelled_in_each_queue_of_its_exchange(broker):
     assert [(len(delayed(broker, each.name)), len(broker.jobs(each.name))) for each in queues] == [(0, 1), (0, 1)]
 
 
-def test_a_worker_of_an_earlier_release_gets_an_expired_copy_once(broker):
+def test_a_consumer_that_is_no_worker_gets_an_expired_copy_once(broker):
     result = broker.app().send_task("add", [1], countdown=HOUR)
     result.revoke()
     result.revoke()

@@ -136,7 +136,7 @@ class Proxy(ThreadingHTTPServer):
         """Clients hang up on purpose."""
 
     def lack_exchanges(self):
-        """Like a node of 0.3.0."""
+        """Like a proxy that passes on only the routes that it was told of."""
         refusal = b'{"error":{"code":"not_found","message":"no such route","outcome":"not_applied"}}'
         self.answers = lambda _, path: (404, refusal) if path.startswith("/v1/exchange") else None
 

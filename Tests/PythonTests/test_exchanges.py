@@ -8,16 +8,14 @@ import threading
 import urllib.request
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
 import jobboard
 import pytest
-from Harness.cluster import Cluster, program
 from jobboard import Abandon, Consume, NewJob, errors
 from jobboard._core import calls, numbering
 from jobboard._nodes import TIMEOUT, wait_for
 from jobboard.testing import LocalCluster
-from support import HOUR, Proxy, operations, working
+from support import HOUR, Proxy, operations
 
 SESSIONS = "/v1/exchange/sessions"
 BOOK = jobboard.Book("0192F0C1-2F7A-4C3E-9D7B-5A1E0B6C4D21", "b")
@@ -296,40 +294,26 @@ def use_every_operation(client):
     return [client.get(job).claims for job in (first, second)]
 
 
-@pytest.mark.parametrize("answer", [refusal(404, "not_found"), refusal(501, "unsupported"), (403, b"<html>")])
+@pytest.mark.parametrize("answer", [refusal(404, "not_found"), (403, b"<html>")])
 def test_without_exchanges_calls_take_their_own_routes_and_ask_again_later(client, proxy, answer):
     proxy.answers = lambda _, path: answer if path == "/v1/exchange" else None
     lose_one_answer(proxy)
-    assert client.claim_next() == [] and use_every_operation(client) == [1, 1] and len(identities(proxy)) == 2
-    assert not any(b"unstarted" in body for *_, body in proxy.requests)
+    assert client.claim_next() == [] and use_every_operation(client) == [0, 0] and len(identities(proxy)) == 2
     proxy.answers, client._cluster.nodes.lack_exchanges_until = lambda *_: None, 0
-    assert use_every_operation(client) == [0, 0]
+    assert use_every_operation(client) == [0, 0] and len(identities(proxy)) > 2
 
 
-def test_a_retry_passes_over_an_older_gateway(connect, proxy, direct):
+def test_a_retry_passes_over_a_proxy_without_exchanges(connect, proxy, direct):
     direct.post_many([NewJob("x")] * 2)
-    with Proxy(direct.urls[0]) as older:
-        older.lack_exchanges()
-        client = connect([proxy.url, older.url], direct.board, timeout=TIMEOUT)
+    with Proxy(direct.urls[0]) as narrow:
+        narrow.lack_exchanges()
+        client = connect([proxy.url, narrow.url], direct.board, timeout=TIMEOUT)
         client.count()
         client._cluster.nodes.current = proxy.url
         proxy.drops = lambda _, path, *__: path == "/v1/exchange" and not proxy.dropped
-        assert client.claim_next(lease=HOUR) == list(direct.jobs(state="claimed")) and identities(older) == ["key"]
-        client._cluster.nodes.current = older.url
+        assert client.claim_next(lease=HOUR) == list(direct.jobs(state="claimed")) and identities(narrow) == ["key"]
+        client._cluster.nodes.current = narrow.url
         assert client.claim_next(lease=HOUR) and direct.count("claimed") == 2
-
-
-@pytest.mark.long
-def test_a_cluster_of_format_3_works_before_and_after_it_is_finalized():
-    with Cluster.stored(program(), Path(__file__).parents[1] / "ReleasedTests/Releases/format-3/compacted.tar.xz") as cluster:
-        cluster.start()
-        app = jobboard.App("tasks", urls=cluster.url(), timeout=TIMEOUT)
-        task, client = app.task(name="t")(lambda: 7), jobboard.Client(cluster.url(), "calls", timeout=TIMEOUT)
-        with working(app):
-            assert (use_every_operation(client), task.post().result(TIMEOUT)) == ([1, 1], 7)
-            cluster.succeed("upgrade", "finalize", "--yes")
-            client._cluster.nodes.lack_exchanges_until = app.client._cluster.nodes.lack_exchanges_until = 0
-            assert (use_every_operation(client), task.post().result(TIMEOUT)) == ([0, 0], 7)
 
 
 def test_only_a_claim_that_has_not_failed_can_be_unstarted(client, direct):

@@ -60,7 +60,7 @@ def test_an_older_node_stops_the_worker_unless_it_has_one_board(boards, proxy, m
     monkeypatch.setattr(jobboard.App, "_redirect", None)
     app, names = jobboard.App(urls=proxy.url), fill(boards, 1)
     app.task(name="note")(lambda rank: None)
-    with pytest.raises(Unsupported, match="in_order needs nodes of"):
+    with pytest.raises(Unsupported, match="older than format 6"):
         Worker(app, names, in_order=True).run()
     Worker(app, names[:1], in_order=True, until_idle=0).run()
     assert [client.count() for client in boards] == [0, 1, 1]

@@ -27,14 +27,14 @@ def events(client):
 
 
 @pytest.fixture(params=[False, True], ids=["exchanges", "own routes"])
-def is_older(request, proxy, client):
+def has_own_routes(request, proxy, client):
     if request.param:
         proxy.lack_exchanges()
         client.claim_next()
     return request.param
 
 
-def test_every_route_has_a_method_and_acts_once(is_older, client, proxy, direct, heartbeats):
+def test_every_route_has_a_method_and_acts_once(has_own_routes, client, proxy, direct, heartbeats):
     proxy.drop_every_first_answer()
     book = Book("0192f0c1-2f7a-4c3e-9d7b-5a1e0b6c4d21", "b")
     job = client.post("one", {"é": [1]}, priority="very-high", tags="a", book=book, expires_after=timedelta(hours=1))
@@ -108,11 +108,11 @@ def test_every_route_has_a_method_and_acts_once(is_older, client, proxy, direct,
     unused = [route for route in routes if not any(re.fullmatch(re.sub(r"{\w+}", "[^/]+", route), call) for call in used)]
     # Only a worker continues jobs and winds up runs.
     others = "/exchange/sessions|/continue|/wind-up"
-    others += "" if is_older else r"|/(jobs|claim|extend|consume|abandon|finish|record|signal)$"
+    others += "" if has_own_routes else r"|/(jobs|claim|extend|consume|abandon|finish|record|signal)$"
     assert [route for route in unused if not re.search(others, route)] == []
 
 
-def test_a_post_is_not_doubled_if_its_job_finishes_before_the_retry(is_older, client, proxy, direct):
+def test_a_post_is_not_doubled_if_its_job_finishes_before_the_retry(has_own_routes, client, proxy, direct):
     def work_and_drop(*_):
         proxy.drops = lambda *_: False
         direct.consume(direct.claim_next()[0])
@@ -128,7 +128,7 @@ def test_a_post_is_not_doubled_if_its_job_finishes_before_the_retry(is_older, cl
         assert client.post("x", key="held", on_conflict=on_conflict, delay=0).duplicate and direct.count() == 0
 
 
-def test_only_the_keys_that_the_library_makes_up_are_marked_as_automatic(is_older, client, proxy):
+def test_only_the_keys_that_the_library_makes_up_are_marked_as_automatic(has_own_routes, client, proxy):
     job = client.post("x", key="k", on_conflict="replace")
     client.abandon(client.claim(job))
     client.cancel(job)
@@ -177,7 +177,7 @@ def test_a_job_that_was_abandoned_is_not_returned_when_its_answer_arrives_late(c
     assert events(direct) == ["POSTED", "CLAIMED", "ABANDONED"]
 
 
-def test_a_heartbeat_that_is_older_than_a_claim_does_not_end_it(client, proxy, direct, heartbeats):
+def test_a_heartbeat_that_has_own_routes_than_a_claim_does_not_end_it(client, proxy, direct, heartbeats):
     answered, claimed, lost = threading.Event(), threading.Event(), []
 
     def delay(method, *_):
@@ -215,7 +215,7 @@ def test_a_heartbeat_that_overtakes_the_answer_to_a_consume_shows_no_loss(client
     assert lost == []
 
 
-def test_finish_reports_each_outcome(is_older, client, proxy, direct):
+def test_finish_reports_each_outcome(has_own_routes, client, proxy, direct):
     direct.post_many([NewJob("x")] * 5)
     with client.session() as session:
         jobs = session.claim_next(5)
@@ -243,7 +243,7 @@ def test_a_claim_whose_ending_never_arrives_is_abandoned(client, proxy, direct, 
 
 
 @pytest.mark.long
-def test_a_random_third_of_the_answers_is_lost(is_older, client, proxy, direct, heartbeats):
+def test_a_random_third_of_the_answers_is_lost(has_own_routes, client, proxy, direct, heartbeats):
     dice = random.Random(1)
     proxy.drops = lambda *_: dice.random() < 1 / 3
     heartbeats.set()

@@ -4,8 +4,7 @@ import asyncio
 
 import jobboard
 import pytest
-from jobboard import NewJob, NewStep, current
-from jobboard._guesses.plain_posts import is_plain_post
+from jobboard import current
 from jobboard._tasks import run_state
 
 DUE = "2020-01-01T00:00:00Z"
@@ -93,21 +92,10 @@ def test_without_room_for_the_count_all_claims_count(job_board, direct):
 
 
 @pytest.mark.parametrize("details", [{"value": "a"}, {"misspelled": 1}])
-def test_a_plain_post_fails_until_its_limit_and_frees_its_group(job_board, direct, details):
-    task = version(int)
-    direct.set_group("g", order="fifo")
-    job, behind = direct.post("take", details, max_failures=2, group="g"), task.using(group="g").post(1)
-    assert states(job_board, task.app, job, 2) == ["UNCLAIMED", "TRASHED"]
-    assert direct.get(job).failures == 2 and "the details don't fit take" in direct.get(job).last_failure
-    behind.result(0)
-
-
-def test_only_plain_posts_with_a_limit_say_so(direct):
-    task = version(int).using(max_failures=2)
-    jobs = [NewJob("take", max_failures=2), NewJob("take"), task.job(1)]
-    assert [is_plain_post(job) for job in direct.post_many(jobs)] == [True, False, False]
-    direct.record(claim := direct.claim(direct.post("parent")), [NewStep.child(str(n), job) for n, job in enumerate(jobs)])
-    assert [is_plain_post(direct.get(step.child.uuid)) for step in direct.steps(claim)] == [True, False, False]
+def test_a_plain_post_with_a_limit_waits_like_a_task_s(job_board, direct, details):
+    job = direct.post("take", details, max_failures=2)
+    assert states(job_board, version(int).app, job, 3) == ["UNCLAIMED", "UNCLAIMED", "TRASHED"]
+    assert direct.get(job).last_failure.startswith("the details don't fit take")
 
 
 def test_a_plain_post_with_a_new_argument_waits_for_a_newer_worker(job_board, direct):

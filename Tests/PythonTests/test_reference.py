@@ -19,8 +19,7 @@ INTRODUCTION = """# Python reference
 
 The classes, options and edge cases of the [Python package](Python.md) and its integrations. \
 This page is generated from its docstrings, \
-so `help()` shows the same. [Jobs](Jobs.md) and [Flow](Flow.md) have the rules behind the options. \
-What is said of clusters "before format 4" holds until an upgrade from 0.3.0 is [finalized](Upgrading.md#finalizing).
+so `help()` shows the same. [Jobs](Jobs.md) and [Flow](Flow.md) have the rules behind the options.
 
 | type | is |
 |---|---|

@@ -267,22 +267,6 @@ def test_the_failure_names_the_command_that_repeats_a_corrected_step(app, job_bo
     assert handle.result(0) == 1
 
 
-def test_a_program_that_clears_a_checkpoint_to_repeat_steps_is_warned(app, job_board, direct, caplog):
-    @app.task
-    def clears():
-        (run := current()).step("a", int)
-        run.save_checkpoint({})
-        assert not caplog.text
-        direct.extend(run.job, checkpoint={})
-        raise jobboard.Retry(3600)
-
-    handle = clears.post()
-    job_board.run_until_idle(app)
-    direct.change(handle, not_before="2020-01-01T00:00:00Z")
-    direct.extend(direct.claim(handle), checkpoint={})
-    assert caplog.text.count("doesn't repeat its steps") == 2
-
-
 @pytest.mark.parametrize(("count", "size"), [(4096, 0), (4, 1_000_000)])
 def test_the_first_follow_up_too_many_is_warned_of_at_once(app, job_board, caplog, count, size):
     child, warnings = app.task(name="child")(lambda text: None), []

@@ -21,9 +21,9 @@ def patient_gathering(monkeypatch):
     monkeypatch.setattr(sharing, "GATHERING", HOUR)
 
 
-@pytest.fixture(params=["today's node", "an older node"])
+@pytest.fixture(params=["exchanges", "a proxy without exchanges"])
 def any_node(request, proxy, client):
-    if request.param == "an older node":
+    if request.param == "a proxy without exchanges":
         proxy.lack_exchanges()
     client.claim_next()
     proxy.requests.clear()
@@ -205,8 +205,8 @@ def test_a_crowd_is_split_into_requests_that_the_cluster_takes(proxy, direct):
     assert len(operations(proxy)) == 1500 and len(proxy.requests) < 20
 
 
-@pytest.mark.parametrize("is_older", [False, True])
-def test_a_cancelled_coroutine_neither_stops_nor_doubles_the_calls_that_it_was_sending(proxy, direct, is_older):
+@pytest.mark.parametrize("has_arrays", [False, True])
+def test_a_cancelled_coroutine_neither_stops_nor_doubles_the_calls_that_it_was_sending(proxy, direct, has_arrays):
     async def main():
         client = jobboard.AsyncClient(proxy.url, direct.board, timeout=TIMEOUT)
         await client.claim_next()
@@ -220,11 +220,11 @@ def test_a_cancelled_coroutine_neither_stops_nor_doubles_the_calls_that_it_was_s
         sender.cancel()
         return await other, await last
 
-    if is_older:
+    if has_arrays:
         proxy.lack_exchanges()
     with holding(proxy, b'"name":"b"') as is_held:
         assert [(job.name, job.duplicate) for job in asyncio.run(main())] == [("d", False), ("e", False)]
-    assert [job.name for job in direct.jobs()] == list("abde") and sizes(proxy) == ([1, 3, 1, 1] if is_older else [1, 3, 3])
+    assert [job.name for job in direct.jobs()] == list("abde") and sizes(proxy) == ([1, 3, 1, 1] if has_arrays else [1, 3, 3])
 
 
 @pytest.mark.parametrize("cancelled", [0, 1], ids=["the sender", "another"])

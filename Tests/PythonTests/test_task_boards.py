@@ -40,7 +40,7 @@ def test_a_schedule_that_is_on_the_client_s_board_already_is_not_doubled(tasks, 
         here.client.set_schedule("nightly", there.job(number), cron="0 0 1 1 *")
         return [[each.job["details"]["n"] for each in task.client.schedules()] for task in tasks], "delete it on" in caplog.text
 
-    # As 0.2.0 has set it.
+    # As it was set before the task got its board.
     here.client.set_schedule("nightly", jobboard.NewJob("there", {"n": 0}), cron="0 0 1 1 *")
     assert deploy(1) == ([[1], []], True)
     there.schedule("nightly", cron="0 0 1 1 *").set(0)

@@ -2,15 +2,12 @@
 
 import asyncio
 from datetime import datetime, timedelta, timezone
-from pathlib import Path
 from uuid import uuid4
 
 import jobboard
 import pytest
-from Harness.cluster import Cluster, program
 from jobboard import errors
-from jobboard._nodes import TIMEOUT, wait_for
-from jobboard.testing import TestBoard
+from jobboard._nodes import TIMEOUT
 from support import HOUR, working
 
 RARELY = "0 0 29 2 *"
@@ -218,31 +215,3 @@ def test_the_fixture_s_boards_share_settings_and_handles_are_found_on_each(job_b
         waiting.result(0)
     with pytest.raises(errors.NotFound, match="there is no job"):
         app.handle(order.uuid, board="mail")
-
-
-@pytest.mark.long
-def test_without_format_3_a_timeout_posts_and_a_step_fails_before_it_runs():
-    stored = Path(__file__).parents[1] / "ReleasedTests/Releases/format-2/one-node.tar.xz"
-    with Cluster.stored(program(), stored) as cluster:
-        cluster.start()
-        check_an_earlier_format(cluster.url(), lambda: cluster.succeed("upgrade", "finalize", "--yes"))
-
-
-def check_an_earlier_format(url, finalize):
-    for post in PATHS.values():
-        # A new client has not learned the format yet.
-        with TestBoard(url) as board:
-            job = post(jobboard.App().task(name="t", timeout=60)(lambda: None), board.client)
-            assert (job.name, job.max_run) == ("t", None)
-    with TestBoard(url) as board:
-        app, calls = jobboard.App(), []
-        task = app.task(name="t", timeout=60)(lambda: jobboard.current().step("s", lambda: calls.append(1)))
-        assert len({board.client.post_many([task.job()], idempotency_key="k")[0].uuid for _ in range(2)}) == 1
-        with pytest.raises((errors.Unsupported, errors.InvalidArgument), match=r"max_run|finalize"):
-            task.using(max_run=5).post()
-        with working(app):
-            (job,) = wait_for(lambda: list(board.client.jobs("state=trashed")))
-            assert "steps need format 3" in job.last_failure and (job.claims, calls) == (1, [])
-            finalize()
-            board.client.restore(job)
-            assert (board.client.wait(job, TIMEOUT).state, calls) == ("COMPLETE", [1])

@@ -164,7 +164,7 @@ class Player:
                 self.after(calls.backoff(failures) if failures else 0, lambda: self.send_claim(count))
             case "report", endings, count:
                 self.report, self.gathering = endings, None
-                self.noted += [described(json.loads(ending._operation())) for ending in endings]
+                self.noted += [described(json.loads(ending._item)) for ending in endings]
                 self.note_claim(count, self.core.names.in_report)
             case "gather", seconds:
                 self.gathering = action

@@ -9,7 +9,6 @@ from contextlib import suppress
 import jobboard
 import pytest
 from jobboard import NewJob, current, errors
-from jobboard._core.default_limit import KEY
 from jobboard._nodes import TIMEOUT, wait_for
 from support import HOUR, working
 from workflow_support import STYLES, task, warnings
@@ -231,25 +230,6 @@ def test_every_way_of_posting_marks_the_default_limit(app, job_board, direct):
     job_board.run_until_idle(app)
     marks = [job.max_failures_is_default for job in direct.jobs(name="plain", state=["unclaimed", "complete"])]
     assert sorted(marks) == [False] + [True] * 5
-
-
-@pytest.mark.parametrize("has_exchanges", [True, False])
-def test_the_mark_is_left_out_for_a_node_that_refuses_it(app, proxy, direct, has_exchanges):
-    def like_an_older_node(_, path):
-        body = json.loads(proxy.requests[-1][3] or "{}")
-        if path.startswith("/v1/exchange") and not has_exchanges:
-            return 404, b'{"error":{"code":"not_found","outcome":"not_applied"}}'
-        if "max_failures_is_default" not in body.get("operations", [{}])[0].get("job", body):
-            return None
-        refusals.append(refusal := {"error": {"code": "invalid_argument", "outcome": "not_applied", "key": KEY}})
-        return (200, json.dumps({"outcomes": [refusal]}).encode()) if has_exchanges else (400, json.dumps(refusal).encode())
-
-    proxy.answers, refusals = like_an_older_node, []
-    jobboard.App._redirect = jobboard.Client(proxy.url, direct.board, timeout=TIMEOUT)
-    echo, value = app.task(name="echo")(lambda value: value), {"a": 1, "max_failures_is_default": True}
-    jobs = [direct.get(echo.post(value)) for _ in range(2)]
-    assert [(job.details["value"], job.max_failures, job.max_failures_is_default) for job in jobs] == [(value, 20, False)] * 2
-    assert (len(refusals), direct.count()) == (1, 2)
 
 
 def test_three_levels_of_children_finish_under_a_quota_that_the_roots_fill(app, direct):

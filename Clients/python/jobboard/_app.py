@@ -224,7 +224,9 @@ class App:
         job, options = make_job(name, shown, details, options, self._post_hooks, rules.convert)
         job._board = board if board is None or self._redirect is None else self._client_for(board).board
         job._is_diverted = board is not None and name in self.tasks and self.tasks[name].board != board
-        job._time_limit_ms, job._home = values.milliseconds(rules.max_run, "timeout"), self._board or ""
+        job._home = self._board or ""
+        if rules.max_run is not None:
+            job.fields = {"max_run_ms": values.milliseconds(rules.max_run, "timeout"), **job.fields}
         if "key" in options and name in self.tasks:
             job._has_task_key = options["key"] == self.tasks[name]._options.get("key")
         undo = options.get("on_trash")
@@ -234,9 +236,6 @@ class App:
 
     def _task_of(self, job: Job) -> Any:
         return self.tasks.get(job.name)
-
-    def _function_of(self, name: str) -> object:
-        return None if (task := self.tasks.get(name)) is None else task.function
 
     def _board_of(self, child: NewJob) -> str | None:
         """A task's job goes where `post` would send it. None stands for the parent's board."""
@@ -252,7 +251,7 @@ class App:
 class Task(Generic[_P, _R]):
     """A function that can be posted. Its job has its name, and the arguments as details.
 
-    A result that is not JSON, or is over 1 MiB (256 KiB before format 4), trashes the job, so that the work is not repeated.
+    A result that is not JSON, or is over 1 MiB, trashes the job, so that the work is not repeated.
     """
 
     def __init__(self, app: App, function: Callable[_P, _R], name: str | None, rules: Rules = DEFAULT) -> None:
@@ -265,7 +264,7 @@ class Task(Generic[_P, _R]):
         self.origin = f"{function.__module__}.{getattr(function, '__qualname__', self.name)}"
         self._options: JobOptions = {}
         self._rules = rules
-        self._converter = _convert.Converter(function, sends_defaults=rules.strict) if rules.convert else None
+        self._converter = _convert.Converter(function) if rules.convert else None
         #: Gets an entry when another function takes the name. The variants of `using` share it.
         self._replaced: list[str] = []
         self._signature = signatures.for_binding(function)
@@ -293,16 +292,15 @@ class Task(Generic[_P, _R]):
         """The job that `post` would post, for `Client.post_many`. It carries the span that is current at this call."""
         if self._replaced:
             raise InvalidArgument(self._replaced[0])
-        old_forms: _convert.OldForms = {}
         try:
             details = by_name(self._signature, self._orders, args, kwargs)
-            plain = details if self._converter is None else self._converter.dump((), details, old_forms)[1]
+            plain = details if self._converter is None else self._converter.dump((), details)[1]
             options = with_hook(self._options, (), details)
         except (InvalidArgument, TypeError) as error:
             raise (TypeError if isinstance(error, TypeError) else InvalidArgument)(f"{self.name}(): {error}") from None
         if "key" in options:
             options = keys.with_key(self.name, options, self._signature, (), details)
-        return self.app._new_job(self.name, self.board, plain, options, self._rules)._having(old_forms)
+        return self.app._new_job(self.name, self.board, plain, options, self._rules)
 
     @functools.cached_property
     def _orders(self) -> dict[tuple[object, ...], tuple[str, ...]]:

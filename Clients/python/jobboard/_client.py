@@ -50,7 +50,7 @@ class Client(BaseClient, Blocking):
     - Each call has its own outcome, and one that is cancelled or interrupted doesn't affect the rest.
     - A call with over 8 KiB or an `idempotency_key` is sent alone, as is a claim while it waits.
     - Beyond 32 concurrent waits for jobs to end, further ones share a watch of their board's events.
-    - A cluster before format 4 has no exchanges, so only posts share requests. The client checks again every minute.
+    - If a proxy refuses the route of exchanges, only posts share requests. The client checks again every minute.
 
     Lost answers:
     The client's own retries have no second effect, and get the first answer. For that, a busy client numbers its exchanges in a
@@ -60,7 +60,7 @@ class Client(BaseClient, Blocking):
       lease ends. A session abandons such jobs at once, or else after two heartbeats.
     - The same can happen if you cancel a claim that has been sent, unless another call shares its request.
 
-    There are three more before format 4, or while the cluster has no room for sessions and idempotency keys:
+    There are three more without exchanges, or while the cluster has no room for sessions and idempotency keys:
 
     - The cluster recognises a repeated post only while it remembers the job. If thousands of jobs finish per second, raise
       `keep_complete` to cover the timeout, or pass an `idempotency_key` to `post_many`.

@@ -78,7 +78,7 @@ def configure(
     retry_order: Literal["posted", "last"] | None = None,
     reset: bool = False,
 ) -> Call[Board]:
-    """Changes the board's settings. `reset` returns the omitted ones to the cluster's defaults. `max_bytes` needs format 5."""
+    """Changes the board's settings. `reset` returns the omitted ones to the cluster's defaults."""
     fields = {
         "keep_complete": keep_complete,
         "keep_complete_bytes": keep_complete_bytes,
@@ -95,7 +95,6 @@ def configure(
 
 
 def _bulk_fields(action: BulkAction, filter: str, with_dependants: bool, changes: jobs.JobChanges) -> dict[str, Any]:
-    # Earlier releases refuse with_dependants even if it is false.
     fields = {"action": values.choice(action), "filter": filter, "with_dependants": with_dependants or None}
     return {**fields, "changes": jobs.change_fields(changes) if changes else None}
 

@@ -11,7 +11,7 @@ from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, TypeVar
 
-from jobboard._core import default_limit, hedging, history, silence, values
+from jobboard._core import hedging, history, silence, values
 from jobboard._core.attempts import Attempt, Reply, Signal, Wait, Where
 from jobboard._core.cluster import Cluster, default_name
 from jobboard._core.requests import DENIED as DENIED
@@ -79,7 +79,6 @@ def send(cluster: Cluster, request: Request, *, timeout: float | None = None, at
     end = time.monotonic() + timeout
     errors: dict[str, JobboardError] = {}
     request.steps_version = request.steps_version or cluster.steps_version
-    request.is_unmarked |= end - timeout < nodes.lack_marks_until
     # Any node serves a stale read locally, and a follower notices a silent leader long before a wait is over.
     is_stale_read = request.method == "GET" and request.fields and request.fields.get("fresh") is False
     may_cut_short, is_first = request.is_repeatable and not is_stale_read, True
@@ -138,9 +137,6 @@ def send(cluster: Cluster, request: Request, *, timeout: float | None = None, at
                 # The token was replaced and revoked while the request was waiting, so the new one gets its turn.
                 request.was_repeated |= error.outcome != "not_applied"
                 end += min(time.monotonic() - began, extra)
-                continue
-            if default_limit.is_refusal(error) and not request.is_unmarked:
-                request.is_unmarked, nodes.lack_marks_until = True, time.monotonic() + default_limit.RECHECK
                 continue
             if is_of_proxy(error) and not isinstance(error, TooLarge):
                 # The next call begins at another address.
@@ -208,7 +204,7 @@ class _Survey(Signal):
         missing = len(self.pending - self._silent)
         if sightings := self.sightings:
             return history.is_settled(sightings, missing)
-        # Nodes of earlier releases name no history, and those of 0.1.0 lack the route.
+        # A proxy may drop the header, or lack the route.
         return missing < sum(reply.status in (200, 404) for reply in self.replies.copy().values())
 
     def _ask(self, url: str) -> Call[None]:

@@ -9,7 +9,6 @@ from typing import TYPE_CHECKING, Any, NamedTuple, TypedDict
 from jobboard._core import calls, exchange, jobs, values
 from jobboard._core.calls import Call, Request
 from jobboard._core.cluster import FIRST_WAITS, Cluster
-from jobboard._core.running import running
 from jobboard._core.values import Duration
 from jobboard.errors import InvalidArgument
 from jobboard.models import Claim, ClaimExplanation, Job
@@ -24,7 +23,7 @@ _IS_LAST = "_is_last_claim"
 class Wanted(TypedDict, total=False):
     """Which jobs to claim. `boards` has names, or maps them to weights; the default is the client's board.
 
-    `names` takes the place of `name`, for the jobs of any of up to 1,024. It needs format 5. With `in_order`, a claim takes from
+    `names` takes the place of `name`, for the jobs of any of up to 1,024. With `in_order`, a claim takes from
     the first of the `boards` that has a ready job, and fills up from the later ones.
     """
 
@@ -135,14 +134,6 @@ def extend(
 
     None leaves either as it is. The answer omits the details and the checkpoint.
     """
-    run: Any = running.get()
-    has_steps = getattr(claim, "steps", ()) or (getattr(run, "job", None) is claim and run._steps.calls)
-    if has_steps and checkpoint in ({}, {"$steps": {}}):
-        calls.log.warning("clearing the checkpoint of job %s doesn't repeat its steps from format 4 on; use restore", claim.uuid)
-    return (yield from store(cluster, claim, lease, progress, checkpoint))
-
-
-def store(cluster: Cluster, claim: Claim | Job, lease: Duration | None, progress: Any, checkpoint: Any) -> Call[Job]:
     fields = {**credential(claim), "lease_ms": values.milliseconds(lease, "lease"), "progress": progress}
     encoded = None if checkpoint is None else values.encode(checkpoint, "the checkpoint", values.CHECKPOINT_BYTES)
     request = Request("POST", f"{jobs.path(cluster, claim)}/extend", fields, {"checkpoint": encoded})

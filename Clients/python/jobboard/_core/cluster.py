@@ -74,16 +74,14 @@ class Nodes:
         self._detour: str | None = None
         self.pin = Pin()
         self.shortcut = Shortcut(self.urls, self.pin)
-        #: A request was served without a history, as by an earlier release.
+        #: A request was served without a history, as through a proxy that drops that header.
         self.lack_history = False
         #: By the monotonic clock: until when calls wait for another call's first survey.
         self.surveyed_until = 0.0
         #: Likewise: until when the cluster is taken to have an earlier format. Minus infinity once it has shown this one.
         self.lack_format_3_until = 0.0
         self.lack_format_4_until = 0.0
-        #: Likewise: until when a node is taken to refuse the mark of a default limit.
-        self.lack_marks_until = 0.0
-        #: Likewise for exchanges; and whether one has ever been answered.
+        #: Likewise: until when a proxy is taken to refuse exchanges; and whether one has ever been answered.
         self.lack_exchanges_until, self.has_exchanges = 0.0, False
         #: What the last claims have shown: that jobs are large, and how many more should wait without first trying an exchange.
         self.has_large_jobs, self.claims_to_wait = False, FIRST_WAITS

@@ -2,14 +2,11 @@
 
 from __future__ import annotations
 
-from jobboard.errors import InvalidArgument, JobboardError
 from jobboard.models import Job
 
 KEY = "max_failures_is_default"
 #: The encoder writes no spaces, so this can be cut from a request without touching the user's values.
 _MARK = b', "%s":true' % KEY.encode()
-#: Seconds for which it is left out after a node has refused it.
-RECHECK = 60
 
 
 class _Default(int):
@@ -29,10 +26,6 @@ def marked(job: bytes) -> bytes:
 
 def unmarked(body: bytes) -> bytes:
     return body.replace(_MARK, b"")
-
-
-def is_refusal(error: JobboardError) -> bool:
-    return isinstance(error, InvalidArgument) and str(error.details.get("key")).endswith(KEY)
 
 
 def counted_failures(job: Job, *, has_progressed: bool = False) -> int:

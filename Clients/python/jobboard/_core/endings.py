@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from operator import attrgetter
 from typing import Any
 
-from jobboard._core import calls, exchange, formats, jobs, values
+from jobboard._core import calls, exchange, jobs, values
 from jobboard._core.calls import Call, Pause, Request
 from jobboard._core.claims import credential, owner_of
 from jobboard._core.cluster import Cluster, default_name
@@ -45,8 +45,6 @@ class Ending:
     _has_dependencies = _has_keys = _is_unstarted = False
     #: The route `/v1/finish` takes it.
     _fits_finish = True
-    #: Follow-ups of which some have a time limit, until the cluster's format is known.
-    _to_limit: list[NewJob] | None = None
     #: How often a worker has kept it after a refusal, and whether it must not do so again.
     _refusals, _is_last_try = 0, False
     #: Refusals that the task doesn't want to wait out.
@@ -71,15 +69,6 @@ class Ending:
         else:
             identity = {"board": claim.board, "uuid": claim.uuid, "fence": claim.fence, "action": self._action}
             self._item = values.encode_object({**identity, **self._fields}, encoded)
-
-    def _operation(self) -> bytes:
-        """`_item` is for every node, and older ones refuse this key."""
-        return self._item[:-1] + b',"unstarted":true}' if self._is_unstarted else self._item
-
-    def _add_time_limits(self, cluster: Cluster) -> Call[None]:
-        if self._to_limit is not None and (yield from formats.has_format_3(cluster, self.claim)):
-            self._encode({**self._encoded, "post": values.encode_array(job._limited(True).encode() for job in self._to_limit)})
-        self._to_limit = None
 
     def _is_refused_by(self, error: JobboardError) -> bool:
         """The result or a follow-up job is not acceptable, and the claim still stands."""
@@ -118,8 +107,6 @@ class Consume(Ending):
         follow_ups = [] if post in _NO_JOBS else new_jobs(post, "post")
         for job in follow_ups:
             check_follow_up(claim, job)
-            if job._time_limit_ms is not None:
-                self._to_limit = follow_ups
             self._has_dependencies |= bool(job.fields.get("after"))
             self._has_keys |= bool(job.fields.get("key"))
         encoded = {
@@ -139,7 +126,7 @@ class Abandon(Ending):
             raise InvalidArgument("a job that was not started can't have failed; pass either unstarted or failure")
         self._is_unstarted = bool(unstarted)
         fields = {"delay_ms": values.milliseconds(delay, "delay"), "failure": values.failure_text(failure)}
-        super().__init__(claim, "abandon", fields, {})
+        super().__init__(claim, "abandon", fields | {"unstarted": self._is_unstarted or None}, {})
 
 
 class Trash(Ending):
@@ -156,9 +143,8 @@ def _end(cluster: Cluster, ending: Ending, *, wants_job: bool = False, was_repea
     with cluster.ending([ending.claim]) as kept:
         try:
             wish = b'"return":"job",' if wants_job else b""
-            operation = b'{"who":%s,%s%s' % (values.encode(ending.who), wish, ending._operation()[1:])
-            call = exchange.send(cluster, request, operation, is_fenced=True)
-            return (yield from (call if ending._fits_finish else formats.needing(4, request, call)))
+            operation = b'{"who":%s,%s%s' % (values.encode(ending.who), wish, ending._item[1:])
+            return (yield from exchange.send(cluster, request, operation, is_fenced=True))
         except JobboardError as error:
             if ending._is_refused_by(error):
                 kept.append(ending.claim)
@@ -168,9 +154,7 @@ def _end(cluster: Cluster, ending: Ending, *, wants_job: bool = False, was_repea
 
 def consume(cluster: Cluster, claim: Claim | Job, result: Any = None, *, post: Iterable[NewJob] = ()) -> Call[Job]:
     """Completes a claimed job, and posts follow-up jobs to its board in the same step."""
-    ending = Consume(claim, result, post=post)
-    yield from ending._add_time_limits(cluster)
-    answer = yield from _end(cluster, ending, wants_job=True)
+    answer = yield from _end(cluster, Consume(claim, result, post=post), wants_job=True)
     return Job.from_json(answer.get("job", answer))
 
 
@@ -184,7 +168,7 @@ def abandon(
 ) -> Call[None]:
     """Returns a claimed job to the board. With `failure`, it counts as failed.
 
-    `unstarted` says that no work on it has begun, so the claim doesn't count in its `claims`. Before format 4, it still does.
+    `unstarted` says that no work on it has begun, so the claim doesn't count in its `claims`.
     """
     yield from _end(cluster, Abandon(claim, delay=delay, failure=failure, unstarted=unstarted))
 
@@ -217,13 +201,6 @@ def finish_and_claim(cluster: Cluster, endings: Iterable[Ending], who: str, clai
     if not all(isinstance(ending, Ending) for ending in endings):
         raise InvalidArgument("finish takes a list of Consume, Abandon, Trash and Suspend")
     result = Finished()
-    try:
-        for ending in endings:
-            if ending._to_limit is not None:
-                yield from ending._add_time_limits(cluster)
-    except JobboardError as error:
-        result.errors = {ending: error for ending in endings if ending._to_limit is not None}
-        endings = [ending for ending in endings if ending._to_limit is None]
     batches = _batches(endings)
     if claim is not None and (not batches or batches[-1][0] != who):
         batches.append((who, []))
@@ -258,7 +235,7 @@ def _exchange_batch(
     first = [ending for ending in batch if ending._action != "abandon"]
     if len(first) < len(batch):
         batch = first + [ending for ending in batch if ending._action == "abandon"]
-    items, operations = [ending._operation() for ending in batch], None
+    items, operations = [ending._item for ending in batch], None
     if claim:
         items.insert(len(first), values.encode_object({"action": "claim_next", **claim}))
     if exchange.is_available(cluster):
@@ -304,10 +281,8 @@ def _finish_batch(
         try:
             answer = yield from calls.send(cluster, request, timeout=max(end - time.monotonic(), 1))
         except JobboardError as error:
-            if claim and claim.get("names") and isinstance(error, InvalidArgument | Unsupported):
-                result.claim_error = error
-            if isinstance(error, InvalidArgument | TooLarge | NotFound) or error is result.claim_error:
-                # One invalid item refuses the whole request, and a node of 0.1.0 lacks the route.
+            if isinstance(error, InvalidArgument | TooLarge | Unsupported):
+                # One such item refuses the whole request.
                 uncertain.update(batch if request.was_repeated and is_of_proxy(error) else ())
                 yield from _end_singly(cluster, batch, result, uncertain)
             else:

@@ -1,6 +1,6 @@
 """Posts, claims and endings travel as the operations of an exchange, which the cluster applies once however often it is sent.
 
-A cluster before format 4 has no exchanges. Each caller then uses its operation's own route.
+A proxy may pass on only the routes that it was told of. Each caller then uses its operation's own route.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from jobboard._core import calls, default_limit, late_copies, values
+from jobboard._core import calls, late_copies, old_clusters, values
 from jobboard._core.attempts import Attempt, Wait
 from jobboard._core.calls import Background, Call, Pause, Request
 from jobboard._core.cluster import Cluster
@@ -34,7 +34,7 @@ from jobboard.errors import (
 )
 
 _PATH = "/v1/exchange"
-#: Seconds until a cluster without exchanges is asked again.
+#: Seconds until an address without exchanges is asked again.
 RECHECK = 60
 #: After a larger answer, claims are sent alone, so that their jobs hold up no other call.
 _LARGE_ANSWER = 128 << 10
@@ -125,7 +125,7 @@ class Operations(Part):
         if (outcomes := exchange.outcomes) is not None:
             self.was_repeated |= exchange.was_repeated and exchange.key is None and not exchange.number
             own = outcomes[self._first : self._first + len(self.items)]
-            return [self._refusal(cluster, outcome["error"]) if "error" in outcome else outcome for outcome in own]
+            return [self._refusal(outcome["error"]) if "error" in outcome else outcome for outcome in own]
         if not isinstance(exchange.error, _FOR_ALL):
             return self._unanswered(may_have_acted=exchange.was_repeated or not exchange.is_done)
         # Each caller raises its own.
@@ -160,12 +160,8 @@ class Operations(Part):
             return [Unavailable("the answer was lost, and the cluster can no longer repeat it", "unknown")] * len(self.items)
         return [None] * len(self.items)
 
-    def _refusal(self, cluster: Cluster, data: Any) -> JobboardError | None:
-        error, self._was_refused = JobboardError.from_json(data), True
-        if default_limit.is_refusal(error) and not (self._exchange is not None and self._exchange.is_unmarked):
-            # Its own route leaves the mark out.
-            cluster.nodes.lack_marks_until = time.monotonic() + default_limit.RECHECK
-            return None
+    def _refusal(self, data: Any) -> JobboardError:
+        error, self._was_refused = old_clusters.explained(JobboardError.from_json(data), _PATH, has_history=True), True
         if isinstance(error, calls.TRANSIENT):
             self.was_repeated |= error.outcome != "not_applied" or isinstance(error, Internal)
         if self.was_repeated:
@@ -271,7 +267,7 @@ class _Exchange(Request):
                 self.number, self.body = 0, None
                 yield from self._identify(cluster)
             elif self._lacks_route() and self.was_repeated and (turns := turns + 1) < len(nodes.urls):
-                # An older gateway may stand beside nodes that know what has become of the first copy.
+                # Another address may lead to a node, which knows what has become of the first copy.
                 self.first_node = nodes.urls[(nodes.urls.index(self.node) + 1) % len(nodes.urls)]
                 nodes.failed(self.node, self.first_node)
             else:
@@ -293,15 +289,14 @@ class _Exchange(Request):
         return None
 
     def _lacks_route(self) -> bool:
-        """An older node doesn't know it, or a proxy passes on only the routes that it was told of."""
         return self.status in (403, 404, 405) and not isinstance(self.error, _FOR_ALL)
 
     def _refused(self, cluster: Cluster) -> None:
         nodes = cluster.nodes
-        if isinstance(self.error, Unsupported) or self._lacks_route():
+        if self._lacks_route():
             nodes.lack_exchanges_until = time.monotonic() + RECHECK
-            self.was_repeated &= nodes.has_exchanges and not isinstance(self.error, Unsupported)
-        elif isinstance(self.error, InvalidArgument | TooLarge) and not is_of_proxy(self.error):
+            self.was_repeated &= nodes.has_exchanges
+        elif isinstance(self.error, InvalidArgument | TooLarge | Unsupported) and not is_of_proxy(self.error):
             # Every copy was refused, perhaps for a single operation. But a session that has dropped an answer says the same.
             self.was_repeated &= self.number > 0 and isinstance(self.error, InvalidArgument)
         else:

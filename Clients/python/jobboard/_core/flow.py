@@ -11,7 +11,7 @@ from jobboard._core import calls, values
 from jobboard._core.calls import Call, Request, Stream
 from jobboard._core.cluster import Cluster
 from jobboard._core.jobs import pages
-from jobboard._core.posts import NewJob, deliver
+from jobboard._core.posts import NewJob
 from jobboard._core.running import check_post
 from jobboard._core.values import Duration
 from jobboard.errors import Forbidden, InvalidArgument, NotFound
@@ -128,7 +128,7 @@ def _scheduled_job(cluster: Cluster, name: str, job: NewJob) -> Call[dict[str, A
 
 
 def _is_left_over(cluster: Cluster, name: str, job: NewJob) -> Call[bool]:
-    """Whether the client's board has this schedule from before the task got its board, or from 0.2.0, which ignored that."""
+    """Whether the client's board has this schedule from before the task got its board."""
     if (found := (yield from _scheduled_job(cluster, name, job))) is None:
         return False
     # With `using`, a program may set one name on many boards, each with its own arguments.
@@ -173,11 +173,9 @@ def set_schedule(cluster: Cluster, name: str, job: NewJob, **options: Unpack[Sch
 
 
 def _set(cluster: Cluster, name: str, job: NewJob, options: ScheduleOptions) -> Call[Schedule]:
-    def send(target: Cluster, jobs: list[NewJob]) -> Call[Any]:
-        request = Request("POST", f"{_path(target, name)}/set", _fields(options), {"job": jobs[0].encode()}, key=calls.new_key())
-        return calls.send(target, request)
-
-    return Schedule.from_json((yield from deliver(cluster, [job], send)))
+    path = _path(cluster.using(job._board), name)
+    request = Request("POST", f"{path}/set", _fields(options), {"job": job.encode()}, key=calls.new_key())
+    return Schedule.from_json((yield from calls.send(cluster, request)))
 
 
 def pause_schedule(cluster: Cluster, name: str) -> Call[Schedule]:

@@ -4,11 +4,10 @@ from __future__ import annotations
 
 import math
 import time
-from collections.abc import Callable
 from typing import Any
 
 from jobboard._core import calls
-from jobboard._core.calls import Call, Request, T
+from jobboard._core.calls import Call, Request
 from jobboard._core.cluster import Cluster
 from jobboard.errors import InvalidArgument, JobboardError, NotFound, Unsupported
 from jobboard.models import Claim, Job
@@ -28,41 +27,7 @@ def unsupported(what_needs: str, number: int) -> Unsupported:
 
 
 def send_new(cluster: Cluster, request: Request, number: int = 3) -> Call[Any]:
-    return needing(number, request, calls.send(cluster, request))
-
-
-def needing(number: int, request: Request, call: Call[T]) -> Call[T]:
-    """For a call that may send a request to a route that older nodes lack. Their `not_found` would say that the job is gone."""
-    try:
-        return (yield from call)
-    except NotFound:
-        if request.history is not None or not request.status:
-            raise
-        raise unsupported(f"{request.path.rpartition('/')[2]} needs", number) from None
-
-
-def with_hooks(call: Call[T]) -> Call[T]:
-    """For jobs with `on_trash`, which older nodes take for a misspelling."""
-    try:
-        return (yield from call)
-    except InvalidArgument as error:
-        if str(error.details.get("key")).endswith("on_trash"):
-            raise unsupported("on_trash needs", 4) from None
-        raise
-
-
-def with_time_limits(cluster: Cluster, send: Callable[[bool], Call[T]]) -> Call[T]:
-    """Sends jobs with the `max_run` that follows from their tasks' `timeout`, or without if the cluster has no such thing."""
-    if time.monotonic() < cluster.nodes.lack_format_3_until:
-        return (yield from send(False))
-    try:
-        return (yield from send(True))
-    except JobboardError as error:
-        if not is_refused(error, "max_run_ms") or error.outcome != "not_applied":
-            raise
-    answer = yield from send(False)
-    cluster.nodes.lack_format_3_until = time.monotonic() + _RECHECK
-    return answer
+    return calls.send(cluster, request)
 
 
 def has_format_3(cluster: Cluster, job: Claim | Job, *, fresh: bool = False) -> Call[bool]:

@@ -20,7 +20,7 @@ _log = logging.getLogger("jobboard")
 class History(NamedTuple):
     #: A hash of the cluster's name.
     name: int
-    #: When the cluster was created, in Unix ms, and a random number. A restore keeps both. They are 0 before format 3.
+    #: When the cluster was created, in Unix ms, and a random number. A restore keeps both. They are 0 until a node has them.
     began: int
     mark: int
     generation: int

@@ -8,7 +8,7 @@ from datetime import datetime, timedelta, timezone
 from typing import TYPE_CHECKING, Any, TypedDict, TypeVar
 from uuid import UUID
 
-from jobboard._core import awaiting, calls, formats, values
+from jobboard._core import awaiting, calls, values
 from jobboard._core.calls import Call, Request, Stream
 from jobboard._core.cluster import Cluster
 from jobboard._core.running import running
@@ -94,7 +94,7 @@ def get(cluster: Cluster, job: JobRef, *, any_board: bool = False, fresh: bool =
 
 def stored(cluster: Cluster, job: JobRef) -> Call[Job]:
     """Reads a job with its details and last checkpoint, which for a complete job come from a node's disk."""
-    return Job.from_json((yield from formats.send_new(cluster, Request("GET", f"{path(cluster, job)}/stored", {}))))
+    return Job.from_json((yield from calls.get(cluster, f"{path(cluster, job)}/stored")))
 
 
 def wait(cluster: Cluster, job: JobRef, timeout: Duration | None = None) -> Call[Job]:
@@ -152,8 +152,7 @@ def pages(cluster: Cluster, parent: str, name: str, model: type[_M], /, **query:
 def _query_fields(filter: str | None, query: JobQuery) -> dict[str, Any]:
     fields: dict[str, Any] = {**query, "state": values.words(query.get("state")), "priority": values.words(query.get("priority"))}
     fields["older_than_ms"] = values.milliseconds(fields.pop("older_than", None), "older_than")
-    # Nodes before 0.4.0 refuse `stored`, even if it is false.
-    return fields | {"filter": filter or None, "stored": fields.get("stored") or None}
+    return fields | {"filter": filter or None}
 
 
 def page(
@@ -190,7 +189,7 @@ def _search(cluster: Cluster, fields: dict[str, Any], cursor: str | None) -> Cal
 
 
 def _related(cluster: Cluster, route: str) -> Stream[Job]:
-    return follow(lambda cursor: formats.send_new(cluster, Request("GET", route, {"limit": 1000, "cursor": cursor})), "jobs", Job)
+    return follow(lambda cursor: calls.get(cluster, route, limit=1000, cursor=cursor), "jobs", Job)
 
 
 def parents(cluster: Cluster, job: JobRef) -> Stream[Job]:
@@ -238,8 +237,7 @@ def change(cluster: Cluster, job: JobRef, **changes: Unpack[JobChanges]) -> Call
 
 def cancel(cluster: Cluster, job: JobRef) -> Call[Job]:
     """Moves a waiting or running job to the trash. Raises `Unclaimable` if it is complete."""
-    request = Request("POST", f"{path(cluster, job)}/cancel", key=calls.new_key())
-    return Job.from_json((yield from formats.send_new(cluster, request)))
+    return Job.from_json((yield from calls.post_once(cluster, f"{path(cluster, job)}/cancel")))
 
 
 def _warned(answer: Any) -> Job:
@@ -267,8 +265,7 @@ def restore(
         raise InvalidArgument("pass only one of from_step, afresh and keep_steps")
     if count:
         fields = resets | {"with_dependants": with_dependants or None}
-        request = Request("POST", f"{path(cluster, job)}/restore-steps", fields, key=calls.new_key())
-        return _warned((yield from formats.send_new(cluster, request, 4)))
+        return _warned((yield from calls.post_once(cluster, f"{path(cluster, job)}/restore-steps", fields)))
     action = "restore-with-dependants" if with_dependants else "restore"
     return _warned((yield from calls.post_once(cluster, f"{path(cluster, job)}/{action}")))
 

@@ -1,4 +1,4 @@
-"""How posts share a request before format 4."""
+"""How posts share a request where a proxy refuses exchanges."""
 
 from __future__ import annotations
 

@@ -9,10 +9,11 @@ from typing import TYPE_CHECKING, Any, Literal, Protocol, TypedDict
 from uuid import UUID, uuid5
 
 from jobboard import _integrations
-from jobboard._core import default_limit, exchange, formats, old_posts, post_answers, values
-from jobboard._core.calls import Call, Request, T, log, new_key, send
+from jobboard._core import default_limit, exchange, post_answers, values
+from jobboard._core.calls import Call, Request, log, new_key, send
 from jobboard._core.cluster import Cluster
 from jobboard._core.jobs import JobRef, uuid_of
+from jobboard._core.omissions import Omission
 from jobboard._core.post_arrays import InArray
 from jobboard._core.running import check_post
 from jobboard._core.values import Duration
@@ -94,7 +95,7 @@ def _hook(job: NewJob) -> dict[str, Any]:
     if not isinstance(job, NewJob):
         raise InvalidArgument(f"on_trash must be a NewJob, or for a task another task; got {job!r}")
     # A task may have these for the jobs that are posted in the usual way.
-    return {key: value for key, value in values.decode(job._limited(True).encode()).items() if key not in _NOT_OF_HOOKS}
+    return {key: value for key, value in values.decode(job.encode()).items() if key not in _NOT_OF_HOOKS}
 
 
 _NOT_OF_HOOKS = ("on_trash", "traceparent", default_limit.KEY)
@@ -149,16 +150,15 @@ class NewJob:
     _is_diverted = _has_task_key = False
     #: Set for the job of any task: its app's board, or "" for the default.
     _home: str | None = None
-    #: The `max_run` that follows from a task's `timeout`, for a cluster that has time limits.
-    _time_limit_ms: int | None = None
     #: It gets the span that is current when it is posted.
     _joins_trace = False
     #: The program has not chosen its `traceparent`.
     _has_default_trace = False
     #: Its `max_failures` is a task's default; and so is the one of its `on_trash`.
     _has_default_limit = _has_hook_with_default = False
-    #: Parts of its JSON, each with what 0.4.0 sent instead.
-    _old_forms: tuple[tuple[bytes, bytes], ...] = ()
+    #: The defaults that its details leave out; and its digest, if it was recorded as a child with some of them.
+    _omissions: tuple[Omission, ...] = ()
+    _digest: str | None = None
 
     def __init__(self, name: str, details: Any = None, **options: Unpack[JobOptions]) -> None:
         self.fields = {"name": name, **option_fields(options)}
@@ -167,7 +167,7 @@ class NewJob:
         if default_limit.is_default(self.fields.get("max_failures")):
             self.fields["max_failures"], self._has_default_limit = int(default_limit.MAX_FAILURES), True
         if isinstance(hook := options.get("on_trash"), NewJob):
-            self._has_hook_with_default, self._old_forms = hook._has_default_limit, hook._old_forms
+            self._has_hook_with_default = hook._has_default_limit
 
     def encode(self, uuid: str | None = None) -> bytes:
         if uuid and self._details and "uuid" not in self.fields and _SCALARS.issuperset(map(type, self.fields.values())):
@@ -180,20 +180,9 @@ class NewJob:
         is_default = self._has_default_limit and self.fields.get("max_failures") == default_limit.MAX_FAILURES
         return default_limit.marked(text) if is_default else text
 
-    def _new_uuid(self) -> str:
-        uuid = values.new_uuid()
-        return values.marked_uuid(uuid) if self._home is None and self.fields.get("max_failures") else uuid
-
     def _with(self, **attributes: Any) -> NewJob:
         vars(other := copy.copy(self)).update(attributes)
         return other
-
-    def _having(self, old_forms: Mapping[bytes, bytes]) -> NewJob:
-        return self._with(_old_forms=(*old_forms.items(), *self._old_forms)) if old_forms else self
-
-    def _limited(self, has_time_limits: bool) -> NewJob:
-        is_limited = self._time_limit_ms is not None and has_time_limits
-        return self._with(fields={"max_run_ms": self._time_limit_ms, **self.fields}) if is_limited else self
 
     def __repr__(self) -> str:
         return f"<NewJob {self.fields['name']}>"
@@ -216,16 +205,6 @@ def new_jobs(jobs: Iterable[NewJob], what: str) -> list[NewJob]:
     return checked
 
 
-def deliver(cluster: Cluster, jobs: list[NewJob], send: Callable[[Cluster, list[NewJob]], Call[T]]) -> Call[T]:
-    """For jobs of one board, applies what their tasks ask for beyond their fields: that board and their time limit."""
-    target = cluster if jobs[0]._board in (None, cluster.board) else cluster.using(jobs[0]._board)
-    if all(job._time_limit_ms is None for job in jobs):
-        call = send(target, jobs)
-    else:
-        call = formats.with_time_limits(target, lambda has_them: send(target, [job._limited(has_them) for job in jobs]))
-    return formats.with_hooks(call) if any("on_trash" in job.fields for job in jobs) else call
-
-
 def post(cluster: Cluster, name: str, details: Any = None, **options: Unpack[JobOptions]) -> Call[Job]:
     """Posts a job. If its `uuid` or `key` is taken, returns the existing job with `duplicate` set.
 
@@ -242,8 +221,8 @@ def post_many(cluster: Cluster, jobs: Iterable[NewJob], *, idempotency_key: str 
 
     A request with a post that may meet its `key`'s holder gets an idempotency key automatically, as do maintenance calls and
     claims that wait with a lease. A cluster sustains about 1,100 such requests per second. If `on_conflict` is "same", the post
-    does without one when the cluster has no room for it, and before format 4 if it has over 16 jobs. A retry after a lost
-    answer then posts a new job if the job that held the key has finished meanwhile.
+    does without one when the cluster has no room for it. A retry after a lost answer then posts a new job if the job that held
+    the key has finished meanwhile.
     """
     jobs = new_jobs(jobs, "post_many")
     check_post("a post")
@@ -260,8 +239,7 @@ def post_many(cluster: Cluster, jobs: Iterable[NewJob], *, idempotency_key: str 
 
 
 def _post_by_board(cluster: Cluster, jobs: list[NewJob], idempotency_key: str | None) -> Call[list[Job]]:
-    is_plain = len(jobs) == 1 and jobs[0]._time_limit_ms is None and "on_trash" not in jobs[0].fields
-    if is_plain and jobs[0]._board in (None, cluster.board):
+    if len(jobs) == 1 and jobs[0]._board in (None, cluster.board):
         return _post(cluster, jobs, idempotency_key)
     return _post_to_each_board(cluster, jobs, idempotency_key)
 
@@ -274,7 +252,7 @@ def _post_to_each_board(cluster: Cluster, jobs: list[NewJob], idempotency_key: s
         key = str(uuid5(UUID(int=0), f"{board} {idempotency_key}")) if posted and idempotency_key else idempotency_key
         part = [job for job, its in zip(jobs, boards, strict=True) if its == board]
         try:
-            posted[board] = iter((yield from deliver(cluster, part, functools.partial(_post, idempotency_key=key))))
+            posted[board] = iter((yield from _post(cluster.using(board), part, key)))
         except JobboardError as error:
             if posted:
                 error.outcome, error.args = "unknown", (f"{error}; the jobs for {' and '.join(posted)} were posted",)
@@ -296,12 +274,12 @@ def with_traces(jobs: list[NewJob]) -> list[NewJob]:
 def _post(cluster: Cluster, jobs: list[NewJob], idempotency_key: str | None) -> Call[list[Job]]:
     if len(jobs) == 1 and idempotency_key is None and _RELATIONS.isdisjoint(jobs[0].fields):
         return _post_unrelated(cluster, jobs[0])
-    return old_posts.post(jobs, idempotency_key, lambda jobs: _post_related(cluster, jobs, idempotency_key))
+    return _post_related(cluster, jobs, idempotency_key)
 
 
 def _post_unrelated(cluster: Cluster, job: NewJob) -> Call[list[Job]]:
     """The usual post. Its new uuid meets no other job, and identifies a retry."""
-    item = job.encode(uuid := job._new_uuid())
+    item = job.encode(uuid := values.new_uuid())
     request = Request("POST", f"{cluster.path}/jobs", body=item)
     operation = _OPERATION % (cluster.board.encode(), b"job", item)
     answer = yield from exchange.send(cluster, request, operation, otherwise=lambda: InArray(request, item).send(cluster))
@@ -317,7 +295,7 @@ def _post_related(cluster: Cluster, jobs: list[NewJob], idempotency_key: str | N
     if key is None and conflicts and not (is_optional and len(jobs) > 16):
         key = new_key()
     # The caller's key must meet the same content in another call.
-    uuids = [None if idempotency_key is not None else job._new_uuid() for job in jobs]
+    uuids = [None if idempotency_key is not None else values.new_uuid() for job in jobs]
     items = [job.encode(uuid) for job, uuid in zip(jobs, uuids, strict=True)]
     # An error about a single job then names its key without an index.
     member, body = (b"jobs", values.encode_array(items)) if len(items) > 1 else (b"job", items[0])

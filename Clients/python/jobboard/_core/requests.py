@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from typing import Any
 from urllib.parse import urlencode
 
-from jobboard._core import default_limit, stored_outcomes, values
+from jobboard._core import old_clusters, stored_outcomes, values
 from jobboard._core.attempts import Attempt, NoReply, Reply
 from jobboard._core.security import Security, without_tokens
 from jobboard.errors import (
@@ -32,7 +32,7 @@ TRANSIENT = (Unavailable, Overloaded, Moved, Internal)
 DENIED = (Unauthorized, Forbidden)
 #: Refusals that a late copy of the request would get too.
 LASTING = (InvalidArgument, TooLarge, Unsupported, IdempotencyKeyReused, ClaimLost)
-#: The routes that can claim. Without a header, they skip the jobs whose steps a worker of 0.3.0 would miss.
+#: The routes that can claim. Without a header, they skip the jobs that only a worker with steps may get.
 _CLAIMING = ("/exchange", "/claim", "/finish")
 #: A proxy that answers with one of these has not passed the request on.
 NOT_PASSED_ON = (407, 413)
@@ -68,14 +68,13 @@ class Request:
     first_node: str | None = None
     #: An attempt may have had an effect without an answer.
     was_repeated: bool = field(default=False, init=False)
-    #: That of the worker whose claims it has; and it is for a node that refuses the mark of a default limit.
+    #: That of the worker whose claims it has.
     steps_version: int = field(default=0, init=False)
-    is_unmarked: bool = field(default=False, init=False)
     #: For how many seconds the current attempt gets no copy, since a tunnel may still be passing it on.
     copy_delay: float = field(default=0, init=False)
     #: The cluster's time at the answer.
     date: str | None = field(default=None, init=False)
-    #: The answer's history; nodes of earlier releases name none.
+    #: The answer's history, unless a proxy has dropped that header.
     history: str | None = field(default=None, init=False)
     #: The address that has answered, with which status, and at what length.
     node: str = field(default="", init=False)
@@ -117,8 +116,6 @@ class Request:
                 headers["Jobboard-Steps"] = "1"
                 if self.steps_version:
                     headers["Jobboard-Steps-Version"] = str(self.steps_version)
-            if self.is_unmarked:
-                body = default_limit.unmarked(body)
         if self.key is not None:
             if not (isinstance(self.key, str) and self.key.isascii() and self.key.isprintable()):
                 raise InvalidArgument("an idempotency key must be a string of visible ASCII characters")
@@ -153,7 +150,7 @@ def read_answer(node: str, request: Request, reply: Reply | NoReply) -> Any:
             return data
         # Some proxies answer in this form too, with the status as the code.
         if isinstance(error := data.get("error"), dict) and isinstance(error.get("code"), str):
-            raise JobboardError.from_json(error)
+            raise old_clusters.explained(JobboardError.from_json(error), request.path, has_history=reply.history is not None)
     if reply.status == 407:
         text = f"the proxy for {node} asks for a valid user name and password (HTTP status 407)"
         raise JobboardError(text, "not_applied", _OF_PROXY)

@@ -82,7 +82,7 @@ class NewStep:
         """Posts a job, and is settled when that ends. Trashing the parent cancels it, unless `detach` is set."""
         if not isinstance(job, NewJob):
             raise InvalidArgument(f"the child {name!r} must be a NewJob; for a task, use task.job(...)")
-        encoded = with_traces([job])[0]._limited(True).encode(job._new_uuid())
+        encoded = with_traces([job])[0].encode(values.new_uuid())
         step = cls._of(name, "child", {"detach": bool(detach) or None}, job=encoded)
         step._is_child, step._board = True, job._board if board is None else values.board_name(board)
         return step

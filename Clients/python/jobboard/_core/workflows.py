@@ -1,4 +1,4 @@
-"""Steps, suspension and signals. They need format 4."""
+"""Steps, suspension and signals."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import time
 from collections.abc import Iterable
 from typing import Any
 
-from jobboard._core import calls, exchange, formats, jobs, values
+from jobboard._core import calls, exchange, jobs, values
 from jobboard._core.calls import Call, Request, Stream
 from jobboard._core.claims import credential
 from jobboard._core.cluster import Cluster
@@ -128,8 +128,7 @@ def _record(cluster: Cluster, claim: Claim | Job, steps: list[NewStep], *, wants
     fields = {**credential(claim), "child_board": child_board(steps, claim.board), **_strict_fields(claim, steps), **more}
     request = Request("POST", f"{jobs.path(cluster, claim)}/record", fields, _encoded(steps))
     members = {"action": "record", **jobs.identity(cluster, claim), **fields, "return": "job" if wants_job else None}
-    call = exchange.send(cluster, request, values.encode_object(members, request.encoded), is_fenced=True)
-    return formats.needing(4, request, call)
+    return exchange.send(cluster, request, values.encode_object(members, request.encoded), is_fenced=True)
 
 
 def record(cluster: Cluster, claim: Claim | Job, steps: Iterable[NewStep]) -> Call[Job]:
@@ -184,8 +183,7 @@ def record_each(cluster: Cluster, steps: list[tuple[Job, NewStep]]) -> Call[list
 
 
 def steps_page(cluster: Cluster, job: jobs.JobRef, cursor: str | None) -> Call[Any]:
-    request = Request("GET", f"{jobs.path(cluster, job)}/steps", {"limit": 1000, "cursor": cursor})
-    return formats.send_new(cluster, request, 4)
+    return calls.get(cluster, f"{jobs.path(cluster, job)}/steps", limit=1000, cursor=cursor)
 
 
 def steps_settled_after(cluster: Cluster, job: Job, order: int) -> Call[Any]:
@@ -203,8 +201,7 @@ def _signal(cluster: Cluster, path: str, target: dict[str, str], name: str, valu
     key = calls.new_key() if idempotency_key is None else idempotency_key
     request = Request("POST", f"{path}/signal", {"key": target.get("key"), "name": name}, encoded, key=key)
     operation = values.encode_object({"action": "signal", **target, "name": name, "return": "job"}, encoded)
-    call = exchange.send(cluster, request, operation) if idempotency_key is None else calls.send(cluster, request)
-    answer = yield from formats.needing(4, request, call)
+    answer = yield from exchange.send(cluster, request, operation) if idempotency_key is None else calls.send(cluster, request)
     return Job.from_json(answer.get("job", answer))
 
 

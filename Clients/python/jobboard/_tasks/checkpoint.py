@@ -66,7 +66,7 @@ class Checkpoint:
         """`name`: a step's, or None for the whole section."""
         with self._lock:
             members = self._with(section, name, value)
-            self._client._transport.run(claims.store(self._client._cluster, self._job, None, None, _stored(members)))
+            self._client._transport.run(claims.extend(self._client._cluster, self._job, checkpoint=_stored(members)))
             self.members = members
 
     @property

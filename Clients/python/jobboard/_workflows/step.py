@@ -130,8 +130,6 @@ class StepCall:
             self._type = None if returns is None else _convert.Type(returns, what)
             if returns is None and state.rules.convert:
                 self._type = _convert.result_of(function, what)
-            if self._type is not None:
-                self._type.reader, self._type.sends_defaults = state.app._function_of(state.job.name), state.rules.strict
 
     def _take_options(self, options: StepOptions) -> None:
         if given := [name for name, value in options.items() if value is not None]:

@@ -19,8 +19,8 @@ Such a job has the priority NORMAL, while Celery's default, 0, is VERY_LOW in th
 
 Publishing errors:
 - Publishing a task that matches no queue raises `jobboard.celery.Unroutable`.
-- Publishing a message of over 1 MiB (256 KiB before format 4) raises `jobboard.errors.TooLarge`. Replies to commands have the
-  same limit, so a new worker can't learn more than about 20,000 revoked tasks from another.
+- Publishing a message of over 1 MiB raises `jobboard.errors.TooLarge`. Replies to commands have the same limit, so a new
+  worker can't learn more than about 20,000 revoked tasks from another.
 - The limit applies after compression. It includes `rpc://` results, and a chain with all its later steps.
 - A cluster that can't be reached, or that refuses posts, raises kombu's `OperationalError`.
 
@@ -42,7 +42,7 @@ Redelivery:
   Celery 5.7, set `worker_cancel_long_running_tasks_on_connection_loss`, or turn off `broker_connection_retry`. The pool "threads"
   doesn't drop a prefetched task.
 - A prefetched task that a stopping worker abandons is not `redelivered`, unless its pool had it already, as the pool "threads"
-  always does, or the cluster is not finalized to format 4.
+  always does.
 - Before Celery 5.5, gevent and eventlet acknowledge nothing during a shutdown. Tasks with `acks_late` that end then run again.
   Such a worker warns when it starts.
 
@@ -59,8 +59,7 @@ Options in Airflow:
 - For TLS, add `"broker_use_ssl": true` to `EXTRA_CELERY_CONFIG`, since Airflow refuses `ssl_active` for brokers other than Redis
   and RabbitMQ.
 - Airflow interrupts a publish after 1 s, and fails the task after four tries. That is enough when one node of three dies or falls
-  silent, which costs one or two tries. With nodes of 0.3.0, or a longer election timeout, raise
-  `AIRFLOW__CELERY__OPERATION_TIMEOUT`.
+  silent, which costs one or two tries. With a longer election timeout, raise `AIRFLOW__CELERY__OPERATION_TIMEOUT`.
 - An interrupted publish can leave a second message, for which Airflow doesn't start the task again.
 """
 

@@ -108,11 +108,8 @@ class Outgoing:
             envelope |= {"body": base64.b64encode(self.body).decode(), "body_encoding": "base64"}
         elif not isinstance(self.body, str):
             raise EncodeError(f"the body of {self} must be text or bytes, not {type(self.body).__name__}")
-        plain = None
         with suppress(InvalidArgument, TooLarge):
-            # A larger one is compressed, so that it may fit a cluster before format 4 too.
-            if len(plain := values.encode(envelope, limit=values.JSON_BYTES)) <= values.OLD_JSON_BYTES:
-                return plain
+            return values.encode(envelope, limit=values.JSON_BYTES)
         # kombu's JSON also takes headers such as times and UUIDs.
         try:
             whole = kombu_json.dumps(envelope).encode()
@@ -121,8 +118,6 @@ class Outgoing:
         if len(whole) > _MAX_BYTES:
             raise self._too_large(f"{len(whole)} bytes", _MAX_BYTES)
         packed = values.encode({_PACKED: base64.b64encode(zlib.compress(whole)).decode()})
-        if plain is not None and len(plain) < len(packed):
-            return plain
         if len(packed) > values.JSON_BYTES:
             raise self._too_large(f"{len(packed)} bytes after compression", values.JSON_BYTES)
         return packed

@@ -51,6 +51,6 @@ def _cancel(job: Job, routes: Routes, settings: Settings) -> None:
     if address not in (routes.matching(**route) if route["exchange"] else [routes.address(route["routing_key"])]):
         return
     if settings.client.cancel(job).claims == job.claims and "id" in envelope["headers"]:
-        # Workers of 0.3.0 don't know the mark, and discard the copy as expired.
+        # It has expired too, in case it is migrated to another broker, where the mark means nothing.
         envelope["headers"] |= {REVOKED: True, "eta": None, "expires": "1970-01-02T00:00:00+00:00"}
         settings.client.using(board=job.board).post_many([Outgoing(envelope, **route).job(values.new_uuid(), address, settings)])

@@ -13,7 +13,6 @@ from django.tasks.exceptions import InvalidTask
 from django.utils import timezone
 from jobboard._app import App, Middleware
 from jobboard._client import Client
-from jobboard._convert import OldForms
 from jobboard._core import values
 from jobboard._core.default_limit import MAX_FAILURES
 from jobboard._core.posts import NewJob
@@ -78,9 +77,6 @@ class DjangoApp(App):
             return None
         return _Variant(self, records.task_result(task, self._backend.alias, job, []).task)
 
-    def _function_of(self, name: str) -> object:
-        return None if (task := records.find_task(name)) is None else task.func
-
     def _rules_for(self, job: Job) -> Rules:
         return DEFAULT if (task := records.find_task(job.name)) is None else rules_of(task, self._backend)
 
@@ -110,14 +106,13 @@ class DjangoApp(App):
             # With one attempt, these two would have no effect.
             options["max_failures"] = 1 if rules.backoff is None and rules.retry_on is None else MAX_FAILURES
         args = list(args)
-        old_forms: OldForms = {}
-        details = records.details(task, args, kwargs, old_forms)
+        details = records.details(task, args, kwargs)
         if "key" in options and callable(options["key"]):
             options = keys.with_key(task.name, options, signature_of(task), args, kwargs)
         job = self._new_job(task.module_path, task.queue_name, details, with_hook(options, args, kwargs), rules)
         if "key" in options:
             job._has_task_key = options["key"] == options_of(found).get("key")
-        return job._having(old_forms)
+        return job
 
     def _result_of(self, child: NewJob, plain: Any) -> Any:
         if (task := records.find_task(child.fields["name"])) is None or not isinstance(plain, dict):

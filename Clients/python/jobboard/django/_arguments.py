@@ -10,7 +10,7 @@ from typing import Any, Literal, cast
 from django.tasks.backends.base import BaseTaskBackend
 from django.tasks.base import Task, TaskResult
 from django.utils.json import normalize_json
-from jobboard._convert import Arguments, Converter, OldForms
+from jobboard._convert import Arguments, Converter
 from jobboard._core.posts import JobOptions
 from jobboard._rules import Rules
 from jobboard._tasks import signatures
@@ -58,11 +58,11 @@ def normalized(value: Any) -> Any:
         raise TypeError(f"{error}; for dates, Decimals, dataclasses and models, set convert=True on the task") from None
 
 
-def dump(task: Task[..., Any], args: Sequence[Any], kwargs: Mapping[str, Any], old_forms: OldForms) -> Arguments:
+def dump(task: Task[..., Any], args: Sequence[Any], kwargs: Mapping[str, Any]) -> Arguments:
     if (converter := converter_of(task)) is None:
         return normalized(args), normalized(kwargs)
     try:
         converter.signature.bind(*args, **kwargs)
-        return converter.dump(args, kwargs, old_forms)
+        return converter.dump(args, kwargs)
     except (InvalidArgument, TypeError) as error:
         raise type(error)(f"{task.name}(): {error}") from None

@@ -16,7 +16,6 @@ from django.tasks.exceptions import InvalidTask
 from django.utils import timezone
 from jobboard._client import Client
 from jobboard._context import Reject
-from jobboard._convert import OldForms
 from jobboard._core import values
 from jobboard._worker.outcomes import timeout_text
 from jobboard.django import _arguments
@@ -41,10 +40,8 @@ def priority(number: int) -> str:
     return ("VERY_" if abs(number) > 50 else "") + ("HIGH" if number > 0 else "LOW")
 
 
-def details(
-    task: Task[..., Any], args: Sequence[Any], kwargs: dict[str, Any], _old_forms: OldForms | None = None
-) -> dict[str, Any]:
-    plain_args, plain_kwargs = _arguments.dump(task, args, kwargs, {} if _old_forms is None else _old_forms)
+def details(task: Task[..., Any], args: Sequence[Any], kwargs: dict[str, Any]) -> dict[str, Any]:
+    plain_args, plain_kwargs = _arguments.dump(task, args, kwargs)
     return {
         "args": plain_args,
         "kwargs": plain_kwargs,
