@@ -5,14 +5,13 @@ from dataclasses import dataclass
 from datetime import datetime, timezone
 from decimal import Decimal
 from typing import Annotated, Any, Literal
-from uuid import UUID, uuid4
 from zoneinfo import ZoneInfo
 
 import jobboard
 import pytest
 from jobboard import _rules, current
 from jobboard._tasks import run_state
-from pydantic import BaseModel, Field, RootModel
+from pydantic import BaseModel, Field
 
 Old, New = enum.Enum("Old", {"A": "a"}), enum.Enum("New", {"A": "a", "B": "b"})
 
@@ -122,69 +121,6 @@ def test_a_django_task_with_a_new_argument_waits_for_a_new_worker(project, job_b
     )
     status, output = project.run("script.py")
     assert status == 0, output
-
-
-class Patch(BaseModel, frozen=True):
-    name: str | None = None
-    email: str | None = None
-    active: bool = True
-    tags: list[str] = []
-
-
-class Cat(BaseModel):
-    kind: Literal["cat"] = "cat"
-    patch: Patch = Patch()
-
-
-class Dog(BaseModel):
-    kind: Literal["dog"] = "dog"
-    id: UUID = Field(default_factory=uuid4)
-    name: str | None = None
-
-
-@dataclass
-class Batch:
-    patches: dict[int, list[Patch]]
-
-
-@pytest.mark.parametrize(
-    ("annotation", "value", "plain"),
-    [
-        (Patch, Patch(name="a", email=None), {"name": "a", "email": None}),
-        (Batch, Batch({1: [Patch(active=True), Patch()]}), {"patches": {"1": [{"active": True}, {}]}}),
-        (RootModel[list[Patch]], RootModel[list[Patch]]([Patch(name="a")]), [{"name": "a"}]),
-    ],
-)
-def test_unset_fields_stay_unset_in_arguments_and_steps(job_board, caplog, annotation, value, plain):
-    app, seen = jobboard.App(convert=True), []
-
-    def take(value):
-        seen.extend([value, current().step("copy", lambda: value, returns=annotation)])
-
-    take.__annotations__ = {"value": annotation}
-    assert app.task(take).post(value).job.details == {"value": plain}
-    job_board.run_until_idle(app)
-    assert seen == [value] * 2 and not caplog.text
-    assert [RootModel[annotation](each).model_dump(mode="json", exclude_unset=True) for each in seen] == [plain] * 2
-
-
-def test_unset_fields_that_a_reader_could_not_restore_are_sent_with_a_warning(job_board, caplog):
-    dog, grown, received = Dog(), Patch(), []
-    grown.tags.append("new")
-    task = version(list[Annotated[Cat | Dog, Field(discriminator="kind")] | Patch], received)
-    handle = task.post([Cat(), grown, dog])
-    assert handle.job.details["value"] == [{"kind": "cat"}, {"tags": ["new"]}, {"kind": "dog", "id": str(dog.id)}]
-    assert "in value, unset fields of Dog arrive as set: id, kind" in caplog.text
-    job_board.run_until_idle(task.app)
-    assert received == [[Cat(), grown, dog]]
-
-
-def test_a_result_keeps_its_defaults_for_readers_of_json(job_board, caplog):
-    task = version(Patch, [])
-    handle = task.post(Patch(name="a"))
-    job_board.run_until_idle(task.app)
-    assert handle.result(0).name == "a" and handle.job.result["active"] is True
-    assert "in the result, unset fields of Patch arrive as set: active, email, tags" in caplog.text
 
 
 class Hiding(BaseModel):

@@ -87,11 +87,3 @@ print(startup.held_resource(early, set()))
 """
         output = subprocess.check_output([sys.executable, "-c", program], pass_fds=[server.fileno()], text=True)
     assert output == "['early'] None a listening socket\nan atexit handler (str)\n"
-
-
-def test_a_model_without_a_choice_is_guessed_at(app, guesses):
-    @app.task(convert=True)
-    def order(price: Guessed) -> None: ...
-
-    order.job(Guessed(cents=1))
-    assert "defaults" in guesses

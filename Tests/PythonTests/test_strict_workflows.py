@@ -5,7 +5,6 @@ import contextvars
 from concurrent.futures import ThreadPoolExecutor
 
 import jobboard
-import pydantic
 import pytest
 from jobboard import JobFailed, Reject, Sleep, WaitFor, current
 from jobboard._nodes import wait_for
@@ -212,18 +211,6 @@ def test_a_pools_call_gets_to_its_step_beside_a_wait_of_the_task(strict_app, job
     handle = order.post()
     job_board.run_until_idle(strict_app)
     assert states(direct, handle) == {"approval": "pending", "nap": "done", "mail": "done"}
-
-
-def test_a_strict_model_sends_its_defaults_without_a_warning(strict_app, caplog):
-    class Money(pydantic.BaseModel):
-        currency: str = "EUR"
-
-    def pay(money):
-        pass
-
-    pay.__annotations__["money"] = Money
-    assert strict_app.task(convert=True)(pay).post(Money()).job.details == {"money": {"currency": "EUR"}}
-    assert not caplog.records
 
 
 def test_other_tasks_are_warned_of_what_strict_prevents(app, job_board, direct, caplog):

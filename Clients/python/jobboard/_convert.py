@@ -11,24 +11,24 @@ import math
 import sys
 import types
 import typing
+from collections import deque
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from enum import Enum
 from typing import TYPE_CHECKING, Any
 
-from jobboard._core import values
+from jobboard._core import omissions, values
 from jobboard._rules import warn_once
 from jobboard._tasks import defaults, signatures
+from jobboard._tasks.defaults import fields as _fields
 from jobboard.errors import InvalidArgument, JobboardError
 
 if TYPE_CHECKING:
     from pydantic import TypeAdapter
 
 Arguments = tuple[list[Any], dict[str, Any]]
-#: The JSON of the arguments whose computed defaults are sent, each with what 0.4.0 sent instead.
-OldForms = dict[bytes, bytes]
-#: Fields of models, by their classes and names.
-_Fields = Collection[tuple[type, str]]
+#: A field of a model, by its class and name.
+_Field = tuple[Any, str]
 #: In an error's `details`: the value has a name, a member or a tag that this code doesn't know.
 UNKNOWN = "is_unknown"
 _UNKNOWN = {"enum", "literal_error", "union_tag_invalid", "extra_forbidden", "unexpected_keyword_argument"}
@@ -50,11 +50,6 @@ def _cached_adapter(kind: Any, _spelling: str) -> TypeAdapter[Any]:
 class Type:
     """An annotation. `what` names the value in errors."""
 
-    #: The task's function, which may ask which fields of a model are set.
-    reader: object = None
-    #: For a strict task: a model that doesn't choose sends all its fields.
-    sends_defaults = False
-
     def __init__(self, kind: Any, what: str) -> None:
         require_pydantic()
         self._what, self._is_missing = what, kind is inspect.Parameter.empty
@@ -68,15 +63,19 @@ class Type:
         except (TypeError, NameError, RuntimeError) as error:
             raise InvalidArgument(f"{what} can't be converted: {str(error).partition('. ')[0]}") from None
 
-    def dump(self, value: Any, old_forms: OldForms | None = None) -> Any:
-        """For an argument, which must arrive as it was posted. It adds to `old_forms`."""
+    def dump(self, value: Any) -> Any:
+        """For an argument, which must arrive as it was posted."""
         if self._is_missing:
             try:
                 values.encode(value, self._what)
             except InvalidArgument as error:
                 raise InvalidArgument(f"{error}; annotate its parameter to have it converted") from None
             return value
-        return self._compared(*self._plain(value), old_forms={} if old_forms is None else old_forms)
+        value, plain = self._plain(value)
+        unset = [field for field in self._compared(value, plain) if defaults.choice(field[0]) != "send"]
+        if not unset:
+            return plain
+        return omissions.noted(self._lean(value, plain, unset), self._lean(value, plain, _omitted_by_choice(unset)))
 
     def _dumped(self, value: Any, **options: Any) -> Any:
         return self._adapter.dump_python(value, round_trip=True, by_alias=False, warnings=False, **options)
@@ -91,50 +90,57 @@ class Type:
         _refuse_losses(exact, plain, self._what)
         return value, plain
 
-    def _compared(
-        self, value: Any, plain: Any, omits_unset: bool = True, old_forms: OldForms | None = None, guessed: _Fields = ()
-    ) -> Any:
+    def _compared(self, value: Any, plain: Any) -> list[_Field]:
         """Reads it back, since making a dataclass checks nothing, and the writer can do more about a misfit than the reader.
 
-        Only an argument has `old_forms`. `guessed`: the unset fields that are sent although they could be omitted.
+        Returns the fields that can be omitted.
         """
-        pairs = list(_pairs(value, arrived := self.load(plain), self._what))
-        changes = [(pair[0], change) for pair in pairs if (change := _change(*pair, self.sends_defaults))]
-        if changes and omits_unset:
-            unset = [(new, name) for old, new, _ in pairs for name in _fields(old) if _has_default(old, name)]
-            is_omitted = functools.partial(defaults.is_omitted, task=self.reader, sends_defaults=self.sends_defaults)
-            omitted = [(model, name) for model, name in unset if is_omitted(type(model), name)]
-            sent = {(type(model), name) for model, name in unset} - {(type(model), name) for model, name in omitted}
-            if (lean := self._without(omitted, value, arrived, sent)) is not None:
-                plain, changes = lean, []
-                for kind, name in dict.fromkeys((type(model), name) for model, name in omitted):
-                    defaults.warn_of_omitted(kind, name, is_argument=old_forms is not None)
-            if old_forms is not None and len(unset) > len(omitted) and (lean := self._without(unset, value, arrived)):
-                old_forms[values.encode(plain, self._what)] = values.encode(lean, self._what)
-        for number, (part, change) in enumerate(changes, 1):
-            names = [name for name in _fields(part) if (type(part), name) in guessed and name not in part.model_fields_set]
-            if names:
-                warn_once(f"in {self._what}, {change}; {defaults.effect_of_sending(type(part), names)}")
+        pairs = list(_pairs(value, self.load(plain), self._what))
+        if changes := [change for pair in pairs if (change := _change(*pair))]:
             # The last is the innermost.
-            elif number == len(changes):
-                warn_once(f"in {self._what}, {change}")
-        return plain
+            warn_once(f"in {self._what}, {changes[-1]}")
+        unset = ((type(part), name) for part, *_ in pairs for name in _fields(part) if defaults.can_be_omitted(part, name))
+        return list(dict.fromkeys(unset))
 
-    def _without(self, fields: list[tuple[Any, str]], value: Any, arrived: Any, guessed: _Fields = ()) -> Any:
-        """Unsets these fields within `arrived`, and returns its JSON. None if they tell the members of a union apart."""
-        for model, name in fields:
-            model.model_fields_set.discard(name)
+    def _lean(self, value: Any, plain: Any, unset: list[_Field]) -> Any:
+        """Its JSON without these fields, except for those that a reader needs, as to tell the members of a union apart."""
+        if not unset:
+            return plain
         with suppress(InvalidArgument):
-            if _are_equal(self.load(lean := self._dumped(arrived, mode="json", exclude_unset=True)), arrived) is not False:
-                return self._compared(value, lean, omits_unset=False, guessed=guessed)
-        return None
+            return self._without(value, plain, unset)
+        lean, omitted = plain, list[_Field]()
+        for kind, name in unset:
+            try:
+                lean = self._without(value, plain, [*omitted, (kind, name)])
+                omitted.append((kind, name))
+            except InvalidArgument:
+                if not defaults.literals(kind.model_fields[name]):
+                    problem = f"{kind.__name__}.{name} is unset but sent, since the value would arrive changed without it"
+                    warn_once(f"in {self._what}, {problem}; set it, or give a union a discriminator")
+        return lean
+
+    def _without(self, value: Any, plain: Any, unset: list[_Field]) -> Any:
+        # It is a copy, whose fields can be unset.
+        whole = self.load(plain)
+        for part, copy, _ in _pairs(value, whole, self._what):
+            for name in _fields(part):
+                if (type(part), name) in unset and defaults.can_be_omitted(part, name):
+                    copy.model_fields_set.discard(name)
+        arrived = self.load(lean := self._dumped(whole, mode="json", exclude_unset=True))
+        if _are_equal(arrived, whole) is False:
+            # Private attributes and iterators differ after any transfer.
+            has_types = all(type(first) is type(second) for first, second, _ in _pairs(whole, arrived, self._what))
+            if not has_types or self._dumped(arrived, mode="json") != plain:
+                raise InvalidArgument(f"{self._what} would arrive changed")
+        return lean
 
     def dump_loosely(self, value: Any, omits_unset: bool = False) -> Any:
-        """For the results of work that is done: a wrong annotation must not lose them."""
+        """For the results of work that is done: a wrong annotation must not lose them. `omits_unset`: if a model asks for it."""
         plain = None
         try:
             valid, plain = self._plain(value)
-            return plain if self._is_missing else self._compared(valid, plain, omits_unset)
+            unset = [] if self._is_missing else self._compared(valid, plain)
+            return self._lean(valid, plain, _omitted_by_choice(unset)) if omits_unset else plain
         except Exception as error:
             plain = Type(Any, self._what)._plain(value)[1] if plain is None else plain
             warn_once(f"{error}; it is stored as it is")
@@ -172,16 +178,8 @@ def _refuse_losses(exact: Any, plain: Any, path: str) -> None:
         raise InvalidArgument(f"{path} is a secret, which would arrive as asterisks; pass its value or a reference")
 
 
-def _fields(value: Any) -> Mapping[str, Any]:
-    """Those of a pydantic model."""
-    return getattr(type(value), "model_fields", {})
-
-
-def _has_default(model: Any, name: str) -> bool:
-    """Whether the field is unset, and a reader with the same class would fill it in alike."""
-    if name in model.model_fields_set or not defaults.can_be_omitted(field := _fields(model)[name]):
-        return False
-    return bool(_are_equal(getattr(model, name, None), field.get_default(call_default_factory=True)))
+def _omitted_by_choice(unset: list[_Field]) -> list[_Field]:
+    return [field for field in unset if defaults.choice(field[0]) == "omit"]
 
 
 def _pairs(sent: Any, arrived: Any, path: str) -> Iterator[tuple[Any, Any, str]]:
@@ -190,7 +188,7 @@ def _pairs(sent: Any, arrived: Any, path: str) -> Iterator[tuple[Any, Any, str]]
     parts: Iterable[tuple[object, Any, Any]] = ()
     if isinstance(sent, Mapping) and isinstance(arrived, Mapping):
         parts = ((key, value, arrived[key]) for key, value in sent.items() if key in arrived)
-    elif isinstance(sent, list | tuple) and isinstance(arrived, list | tuple):
+    elif isinstance(sent, list | tuple | deque) and isinstance(arrived, list | tuple | deque):
         parts = zip(itertools.count(), sent, arrived, strict=False)
     elif type(arrived) is type(sent):
         names = [each.name for each in dataclasses.fields(sent)] if dataclasses.is_dataclass(sent) else _fields(sent)
@@ -206,7 +204,7 @@ def _are_equal(first: Any, second: Any) -> bool | None:
     return None
 
 
-def _change(sent: Any, arrived: Any, path: str, sends_defaults: bool) -> str | None:
+def _change(sent: Any, arrived: Any, path: str) -> str | None:
     """What JSON has altered, without the parts. Another type is an error: a subclass, a twin in a union, a date under `Any`."""
     kind, is_text = type(sent).__name__, isinstance(arrived, str) and not isinstance(sent, str | bytes)
     if type(arrived) is not type(sent) and (_fields(sent) or dataclasses.is_dataclass(sent) or is_text):
@@ -215,9 +213,6 @@ def _change(sent: Any, arrived: Any, path: str, sends_defaults: bool) -> str | N
     if isinstance(sent, Mapping) and isinstance(arrived, Mapping):
         if any(isinstance(new, str) and not isinstance(old, str) for old, new in zip(sent, arrived, strict=False)):
             raise InvalidArgument(f"{path} has keys that would arrive as text; annotate their type")
-    elif _fields(sent) and (names := arrived.model_fields_set - sent.model_fields_set):
-        if defaults.choice(type(sent), sends_defaults) != "send":
-            return f"unset fields of {kind} arrive as set: {', '.join(sorted(names))}"
     elif hasattr(getattr(sent, "tzinfo", None), "key") and getattr(arrived, "tzinfo", None) != sent.tzinfo:
         return "a time zone arrives as a fixed offset"
     # An iterator differs from any other.
@@ -251,17 +246,14 @@ def result_of(function: Callable[..., Any], what: str) -> Type:
 class Converter:
     """For one task. Annotations are resolved at their first use, when the names in them are defined."""
 
-    def __init__(self, function: Callable[..., Any], takes_context: bool = False, *, sends_defaults: bool = False) -> None:
+    def __init__(self, function: Callable[..., Any], takes_context: bool = False) -> None:
         require_pydantic()
         self._function = function
-        self._sends_defaults = sends_defaults
         self.signature = inspect.Signature(list(signatures.for_binding(function).parameters.values())[takes_context:])
 
     @functools.cached_property
     def result(self) -> Type:
-        kind = result_of(self._function, "the result")
-        kind.sends_defaults = self._sends_defaults
-        return kind
+        return result_of(self._function, "the result")
 
     @functools.cached_property
     def _types(self) -> dict[object, Type]:
@@ -271,8 +263,7 @@ class Converter:
         for index, (name, each) in enumerate(self.signature.parameters.items()):
             # In the order of the kinds, which is that of a signature.
             keys = ((index,), (index, name), (int,), (name,), (str,))[each.kind]
-            found |= dict.fromkeys(keys, kind := annotated(self._function, resolved[name].annotation, name))
-            kind.reader, kind.sends_defaults = self._function, self._sends_defaults
+            found |= dict.fromkeys(keys, annotated(self._function, resolved[name].annotation, name))
         return found
 
     def _apply(self, change: Callable[[Type, Any], Any], args: Sequence[Any], kwargs: Mapping[str, Any]) -> Arguments:
@@ -287,9 +278,9 @@ class Converter:
         """Raises an error for an annotation that can't be used."""
         _ = self._types, self.result
 
-    def dump(self, args: Sequence[Any], kwargs: Mapping[str, Any], old_forms: OldForms | None = None) -> Arguments:
+    def dump(self, args: Sequence[Any], kwargs: Mapping[str, Any]) -> Arguments:
         self.check()
-        return self._apply(functools.partial(Type.dump, old_forms=old_forms), args, kwargs)
+        return self._apply(Type.dump, args, kwargs)
 
     def load(self, args: Sequence[Any], kwargs: Mapping[str, Any]) -> Arguments:
         arguments = self._apply(Type.load, args, kwargs)

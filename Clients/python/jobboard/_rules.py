@@ -138,19 +138,13 @@ class TaskOptions(JobOptions, RunOptions, total=False):
       `handle.job.result` has the JSON.
 
     Defaults of models:
-    - With `strict`, every field is sent, unless the model has `__jobboard_defaults__ = "omit"`. The rest of this list is for
-      other tasks.
-    - An unset field is left out of arguments and of steps' results, so that a partial update arrives as one. The worker fills in
-      its own default, which a worker in another language lacks. A post warns once of that, unless the default is None.
-    - A default is sent if the class's source computes it, as with `os.environ["CURRENCY"]`, unless it is named like a secret
-      or has a URL with a password. So are a union's tag, a value from a factory such as `uuid4`, and all fields of a task's
-      result. They arrive as set, with a warning.
-    - In what seems to be a partial update, a computed default is left out too, with a warning. That is a model with Update,
-      Patch or Partial in its name, one with a default of None and no required field, or any model if the task, or your code that
-      it names, uses `exclude_unset` or `model_fields_set`.
-    - Posts with one `idempotency_key` or `uuid` must have the same details. Set a field yourself if its default may differ.
-    - To decide yourself, and end the warnings, set `__jobboard_defaults__` in the class or a base class: "send" sends all
-      defaults, and "omit" leaves out computed ones too. Dataclasses always send all fields.
+    - In a task's arguments, a model's unset field is not sent, just as an unset argument isn't. The worker fills in its own
+      default. So a partial update stays partial, and no secret is stored that nobody has passed.
+    - A value from a factory such as `uuid4` is sent, unless the factory is `list`, `dict` or `set`. So are a default that was
+      changed in place, a union's tag, and any other field that tells the members of a union apart. They arrive as set.
+    - To send all fields, as for a worker in another language, set `__jobboard_defaults__ = "send"` in the class or a base class.
+      Dataclasses always send all fields.
+    - A result has all fields. To treat a step's result like an argument, set `__jobboard_defaults__ = "omit"`.
 
     Changing types:
     - A strict job that has steps is held while its details or a recorded result don't fit the annotations.

@@ -5,7 +5,6 @@ Each function only answers a question. Its caller decides what follows, and impo
 
 | module | question | explicit form |
 |---|---|---|
-| `defaults` | Should a model's unset field be sent? | `__jobboard_defaults__` |
 | `definitions` | Is a task defined again, or is it a second one? | a `name` for each |
 | `plain_posts` | Has any task checked a job's details? | posting through the task |
 | `coroutines` | Can another coroutine go on? | `afirst`, `acall_all` |

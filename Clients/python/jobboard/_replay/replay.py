@@ -19,6 +19,7 @@ from jobboard._replay.history import History, NewWait
 from jobboard._replay.matching import AFTER_RENAMING, NEW_THREAD, Matching, Want, members, moved_children
 from jobboard._replay.mismatches import Mismatches, check_kind, shape_of, winner_of
 from jobboard._replay.notice import Notice
+from jobboard._replay.sent_defaults import SentDefaults
 from jobboard._replay.versions import Versions
 from jobboard._replay.wait import Race, Wait, used_twice
 from jobboard.errors import InvalidArgument, TooLarge
@@ -52,6 +53,7 @@ class Replay:
         self.versions = Versions(self.history, self.asked, self.notices)
         self._matching = Matching(self.history, self.notices, self.asked, is_strict)
         self._mismatches = Mismatches(self.history, self.asked) if is_strict and job.steps else None
+        self._sent_defaults = SentDefaults(job.steps, self.asked)
         #: The waits that branches are blocked in, oldest first.
         self.blocking: dict[Wait, None] = {}
         #: The waits that the job is being suspended for.
@@ -119,12 +121,14 @@ class Replay:
     def child(self, asking: Asking, name: str, job: NewJob) -> Wait:
         if not isinstance(job, NewJob) or not isinstance(name, str):
             raise InvalidArgument('a call takes a name and a job, as in call("label", print_label.job(7))')
+        (job,) = self._sent_defaults.as_recorded(name, [job])
         self._take([name], asking)
         self._check_kind(name, recorded := self.history.find(name), "child")
         self._matching.check_child(name, job, recorded)
         return Wait(self.history, "child", [name], [self._new_child(name, 0, job)] if recorded is None else [])
 
     def children(self, asking: Asking, name: str, jobs: list[NewJob]) -> Wait:
+        jobs = self._sent_defaults.as_recorded(checked_name(name), jobs)
         if self._mismatches is not None:
             self._mismatches.check_children(checked_name(name), jobs)
         names = self._matching.names_of_children(checked_name(name), jobs)
@@ -142,6 +146,7 @@ class Replay:
 
     def race(self, asking: Asking, name: str, waits: Sequence[Member]) -> Wait | None:
         history = self.history
+        waits = self._sent_defaults.race_as_recorded(checked_name(name), waits)
         keys = tuple(map(_member_key, waits))
         if not 0 < len(waits) <= MAX_AT_ONCE:
             raise InvalidArgument(f"first takes 1 to {MAX_AT_ONCE} waits")

@@ -6,7 +6,7 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 from jobboard import _convert
-from jobboard._core import values
+from jobboard._core import omissions, values
 from jobboard._core.posts import JobOptions, NewJob, Post
 from jobboard._task import current_trace
 from jobboard.errors import InvalidArgument
@@ -28,6 +28,8 @@ def make_job(
         job = NewJob(name, details, **options)
     except InvalidArgument as error:
         raise error if converts else _convert.advised(error) from None
+    if converts:
+        job._omissions = tuple(omissions.find(details))
     job._has_default_trace = not is_chosen and options.get("traceparent", trace) == trace
     return job, options
 
