@@ -112,7 +112,7 @@ class Board:
         uuid = new_uuid()
         run = [each | {"uuid": uuid} for each in ({"action": "claim"}, *operations, {"action": "abandon"})]
         body = {"who": "judge", "board": self.name, "operations": [{"action": "post", "job": new | {"uuid": uuid}}, *run]}
-        assert not any("error" in each for each in self.ask("/v1/exchange", body)["outcomes"])
+        assert not any("error" in each for each in self.ask("/v1/exchange", body, steps_version=3)["outcomes"])
         return uuid
 
     def until(self, uuid, condition, what):
@@ -134,6 +134,13 @@ class Board:
 
     def suspended(self, uuid, step):
         return self.until(uuid, lambda found: found.get("suspended", {}).get("step", {}).get("name") == step, f"the wait {step}")
+
+    def cancel_held(self, uuid, count=1):
+        """Waits until a job has been held so often in a row, and returns the reason. The cancel spares a shared worker."""
+        found = self.until(uuid, lambda found: found.get("held", {}).get("count", 0) >= count, "the hold")
+        self.ask(f"jobs/{uuid}/cancel", {})
+        assert found["failures"] == 0, found
+        return found["held"]["reason"]
 
     def result(self, uuid):
         return self.complete(uuid)["result"]

@@ -2,7 +2,7 @@ from contextlib import ExitStack
 
 import pytest
 from Conformance.board import Board
-from Conformance.driver import LANGUAGES, ROOT, Driver
+from Conformance.driver import LANGUAGES, Driver
 from Harness.cluster import Cluster, program
 
 
@@ -15,13 +15,6 @@ def pytest_generate_tests(metafunc):
 def node():
     """A cluster that no test harms."""
     with Cluster(program()) as cluster:
-        yield cluster.start()
-
-
-@pytest.fixture
-def format_4():
-    """A cluster of 0.4.0 that is upgraded, but not finalized."""
-    with Cluster.stored(program(), ROOT / "Tests/ReleasedTests/Releases/0.4.0/compacted.tar.xz") as cluster:
         yield cluster.start()
 
 

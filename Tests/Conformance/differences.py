@@ -23,13 +23,13 @@ OMITTED = {
     "go": {},
 }
 
-#: Behaviour that was released before the suite. The tests expect the difference.
-RELEASED = {
+#: Behaviour that isn't shared. The tests expect the difference.
+BEHAVIOUR = {
     "python": {
-        "works before format 4": "it is older than format 4",
+        "posts without exchanges": "it has the plain routes too, for proxies that refuse exchanges",
     },
     "swift": {
-        "works before format 4": "it is older than format 4",
+        "speaks no HTTP": "it has the binary protocol, so its own tests play an older cluster",
         "reads no durations": "it takes a Duration",
         "claims only known names": "its claims list the registered names",
         "passes no trace on": "it sends only the traceparent that a job is given",
@@ -42,7 +42,6 @@ DECISIONS = {
         "claims ahead": "a round trip for each slot would limit its short tasks",
         "has a quarantine": "one task can kill its process, and all claims with it",
         "delays unknown names in Django's worker and in run_until_idle": "Django's tasks can't be listed, and tests expect it",
-        "tries any invalid claim again without names": "the next claim shows any other cause",
         "reports a run whose claim is lost": "the cluster refuses that, and the worker then warns that the job may run again",
         "keeps the claim of a stuck handler that keeps its slot": "only the worker's command can end it, as released",
         "stops if a consume is forbidden": "as released",
@@ -70,5 +69,5 @@ DECISIONS = {
 
 
 def differs(language, behaviour):
-    assert any(behaviour in each for each in RELEASED.values()), f"no library differs in: {behaviour}"
-    return behaviour in RELEASED.get(language, ())
+    assert any(behaviour in each for each in BEHAVIOUR.values()), f"no library differs in: {behaviour}"
+    return behaviour in BEHAVIOUR.get(language, ())

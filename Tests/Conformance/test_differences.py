@@ -3,7 +3,7 @@
 import re
 from pathlib import Path
 
-from Conformance.differences import DECISIONS, RELEASED
+from Conformance.differences import BEHAVIOUR, DECISIONS
 
 FOLDER = Path(__file__).parent
 
@@ -14,6 +14,6 @@ def test_each_difference_in_the_transcripts_is_listed_and_each_entry_is_shown():
     assert shown == {f"{language}: {name}" for language, entries in DECISIONS.items() for name in entries}
 
 
-def test_each_released_difference_is_used_by_a_test():
+def test_each_difference_in_behaviour_is_used_by_a_test():
     used = {name for file in FOLDER.glob("test_*.py") for name in re.findall(r'differs\([\w.]+, "(.+?)"\)', file.read_text())}
-    assert used == {name for entries in RELEASED.values() for name in entries}
+    assert used == {name for entries in BEHAVIOUR.values() for name in entries}

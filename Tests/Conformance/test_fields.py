@@ -62,12 +62,12 @@ def add_interrupted_workflows(board):
 
 
 def add_held_workflow(board):
-    uuid, strict = board.post({"name": "held"}), JUDGE | {"strict": True}
+    uuid, judge = board.post({"name": "held"}), JUDGE | {"strict": True}
     board.ask(f"jobs/{uuid}/claim", JUDGE | {"lease_ms": HOUR_MS}, steps_version=3)
     error = {"value": {"type": "Declined", "message": "no"}, "duration_ms": 1234}
     attempt = {"name": "$attempt:ship:1", "kind": "attempt", "attempt_of": "ship", "delay_ms": 0}
-    board.ask(f"jobs/{uuid}/record", strict | {"steps": [attempt | error, {"name": "ship", "kind": "error"} | error]})
-    board.ask(f"jobs/{uuid}/record", strict | {"handled": ["ship"], "hold": "step 'refund' is now a call"})
+    board.ask(f"jobs/{uuid}/record", judge | {"steps": [attempt | error, {"name": "ship", "kind": "error"} | error]})
+    board.ask(f"jobs/{uuid}/record", judge | {"handled": ["ship"], "hold": "step 'refund' is now a call"})
 
 
 def add_schedules(board):

@@ -1,25 +1,69 @@
-"""Workflows on a cluster of 0.4.0 that is upgraded, but not finalized."""
+"""A cluster that is older than format 6, as played by a proxy. The tokens can't read, so a library can't ask for the format."""
 
 import pytest
-from Conformance.board import do, flow, job
+from Conformance.board import job
+from Conformance.differences import differs
 from Conformance.together import together
+from PythonTests.support import Proxy
+from SecurityTests.secure import Cluster
+
+TOO_OLD = "this cluster is older than format 6; upgrade its nodes to 0.6.0 and run 'jobboard upgrade finalize'"
+NO_ROUTE = 404, b'{"error":{"code":"not_found","message":"no such route","outcome":"not_applied"}}'
 
 
-@pytest.mark.long
+@pytest.fixture(scope="module")
+def secure():
+    with Cluster(1) as cluster:
+        for role in ("post", "work"):
+            cluster.token(role, "--roles", role)
+        yield cluster.start()
+
+
+@pytest.fixture
+def older(secure):
+    """It hands out jobs as to a worker that knows only the first rules for steps."""
+    with Proxy(f"https://127.0.0.1:{secure.nodes[1]['http_port']}", secure.folder / "pki") as proxy:
+        proxy.omitted = "Jobboard-Steps-Version"
+        yield proxy
+
+
+@pytest.fixture
+def oldest(older):
+    older.answers = lambda _, path: NO_ROUTE if path.startswith("/v1/exchange") else None
+    return older
+
+
+def start_with(start, secure, proxy, role):
+    if differs(start.language, "speaks no HTTP"):
+        pytest.skip("the proxy speaks only HTTP")
+    files = {"JOBBOARD_TLS_CA": secure.folder / "pki/ca.pem", "JOBBOARD_TOKEN_FILE": secure.folder / f"{role}.token"}
+    return start(secure, JOBBOARD_URL=proxy.url, **files)
+
+
+def check_worker(worker):
+    uuid = worker.board.post(job("echo"))
+    error = worker.failure_of_work()
+    assert error["code"] == "unsupported" and error["message"].endswith(TOO_OLD) and "\n" not in error["message"]
+    found = worker.board.get(uuid)
+    assert (found["state"], found["claims"], found["failures"], worker.printed("started", uuid)) == ("UNCLAIMED", 0, 0, [])
+
+
 @together
-def test_a_workflow_needs_no_format_5_unless_it_races_or_continues(start, format_4):
-    worker = start(format_4).work()
-    board = worker.board
-    uuid = worker.post(flow(do("step", "a", value=1), do("call_all", "all", jobs=[job("echo", value=2)]), do("wait", "end")))
-    board.signal(uuid, "end", 3)
-    assert board.result(uuid) == [1, [2], 3]
-    child = {"do": "call", "at": "child", "job": {"at": "child", "body": []}}
-    calls = {"first": {"name": "race", "waits": [child], "sides": [[]]}, "continue": {"job": {"at": "next", "body": []}}}
-    refused = [
-        board.post(job("program", {"max_failures": 1}, at=call, body=[{"do": call, "at": call, **keys}]))
-        for call, keys in calls.items()
-    ]
-    for uuid in refused:
-        trashed = board.trashed(uuid)
-        assert "needs format 5" in trashed["last_failure"] and "jobboard upgrade finalize" in trashed["last_failure"]
-        assert "steps" not in trashed
+def test_a_worker_gives_back_a_job_without_the_rules_and_stops(start, secure, older):
+    check_worker(start_with(start, secure, older, "work"))
+
+
+@together
+def test_a_worker_stops_without_exchanges(start, secure, oldest):
+    check_worker(start_with(start, secure, oldest, "work"))
+
+
+@together
+def test_a_post_is_refused_without_exchanges(start, secure, oldest):
+    client = start_with(start, secure, oldest, "post")
+    if differs(start.language, "posts without exchanges"):
+        assert [client.post(job("echo"))] == client.board.posts()
+        return
+    error = client.refusal("post", jobs=[job("echo")])
+    assert (error.code, error.outcome, client.board.posts()) == ("unsupported", "not_applied", [])
+    assert error.message.endswith(TOO_OLD) and "\n" not in error.message

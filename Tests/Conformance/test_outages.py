@@ -5,11 +5,9 @@ from contextlib import suppress
 
 import pytest
 from Conformance.board import TIMEOUT, Board, do, flow, job, leader, new_uuid, wait_for
-from Conformance.differences import differs
-from Conformance.driver import ROOT, Refused, addresses
+from Conformance.driver import Refused, addresses
 from Conformance.together import together
 from Harness.cluster import Cluster, program
-from PythonTests.support import Proxy
 
 
 @pytest.fixture
@@ -128,36 +126,3 @@ def test_without_a_node_a_call_gives_up_and_has_no_effect(start, node):
     with Cluster(program()) as absent:
         error = start(node, timeout_ms=500, **addresses(absent)).refusal("post", jobs=[job("echo")])
     assert (error.code, error.outcome) == ("unavailable", "not_applied")
-
-
-@pytest.fixture
-def unfinalized():
-    with Cluster.stored(program(), ROOT / "Tests/ReleasedTests/Releases/0.3.0/compacted.tar.xz") as cluster:
-        yield cluster.start()
-
-
-@pytest.fixture
-def older(unfinalized):
-    """Like a node of 0.3.0, which doesn't know that a route could need finalizing."""
-    with Proxy(unfinalized.url(min(unfinalized.nodes))) as proxy:
-        proxy.lack_exchanges()
-        yield proxy
-
-
-@pytest.mark.long
-@together
-def test_a_cluster_before_format_4(start, unfinalized, older):
-    for variables in ({}, {"JOBBOARD_URL": older.url}):
-        driver = start(unfinalized, **variables)
-        board, steps = driver.board, flow(do("step", "a", value=1), do("fail", times=1))
-        if differs(start.language, "works before format 4"):
-            uuid = driver.work().post(steps)
-            assert board.result(uuid) == [1, None] and driver.steps_run(uuid) == ["a"]
-            assert driver.refusal("signal", uuid=uuid, name="s", value=1).code == "unsupported"
-            driver.stop()
-            continue
-        error = driver.refusal("post", jobs=[steps])
-        assert (error.code, error.outcome) == ("unsupported", "not_applied") and "format 4" in error.message
-        uuid = board.post(steps)
-        assert driver.failure_of_work()["code"] == "unsupported"
-        assert board.posts() == [uuid] and board.kinds(uuid) == ["POSTED"]

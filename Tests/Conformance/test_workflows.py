@@ -107,10 +107,19 @@ def test_a_name_used_twice_trashes_the_job(worker):
     assert trashed["claims"] == 1 and "twice" in trashed["last_failure"] and worker.steps_run(uuid) == ["twice"]
 
 
-@pytest.mark.parametrize("step", [{"kind": "unstored"}, {"kind": "sleep", "delay_ms": 0}], ids=["unstored", "other_kind"])
-def test_a_recorded_step_without_a_result_trashes_the_job_and_is_not_repeated(worker, step):
-    uuid = worker.board.post_after(flow(do("step", "pay", value=1)), {"action": "record", "steps": [{"name": "pay", **step}]})
+def left_with_step(worker, **step):
+    record = {"action": "record", "strict": True, "steps": [{"name": "pay", **step}]}
+    return worker.board.post_after(flow(do("step", "pay", value=1)), record)
+
+
+def test_a_step_whose_result_was_not_stored_trashes_the_job_and_is_not_repeated(worker):
+    uuid = left_with_step(worker, kind="unstored")
     assert "pay" in worker.board.trashed(uuid)["last_failure"] and worker.steps_run(uuid) == []
+
+
+def test_a_step_that_was_recorded_as_another_kind_holds_the_job(worker):
+    uuid = left_with_step(worker, kind="sleep", delay_ms=0)
+    assert "pay" in worker.board.cancel_held(uuid) and worker.steps_run(uuid) == []
 
 
 def test_steps_in_the_checkpoint_of_an_older_worker_count(worker):
