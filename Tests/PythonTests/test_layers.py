@@ -16,7 +16,7 @@ ELSEWHERE = {
     "_core": "_integrations _opentelemetry _sentry",
     "_replay": "_members",
     "_http": "_client _async_client",
-    "_tasks": "_rules _convert _context _task _handle _waits",
+    "_tasks": "_rules _convert _context _handle _waits",
     "_workflows": "_app",
     "_worker": "_cli __init__ __main__",
     "frameworks": "celery django testing pytest_plugin _nodes",
@@ -69,13 +69,14 @@ def test_no_module_imports_a_higher_layer_or_in_a_circle():
         ("models", "if TYPE_CHECKING:\n from jobboard._client import Client", "models imports _client from above"),
         ("models", "import jobboard", "models imports __init__ from above"),
         ("_replay/new", "from .. import _client", "_replay.new imports _client from above"),
-        ("_task", "def later():\n from jobboard import _handle", "a circle: _handle _task"),
-        ("_task", "from ._handle import JobHandle", "a circle: _handle _task"),
+        ("_context", "def later():\n from jobboard import _handle", "a circle: _context _handle"),
+        ("_context", "from ._handle import JobHandle", "a circle: _context _handle"),
     ],
 )
 def test_a_wrong_import_is_found(tmp_path, module, text, problem):
     (tmp_path / "_replay").mkdir()
-    for name, content in {"__init__": "", "_client": "", "_task": "", "_handle": "import jobboard._task", module: text}.items():
+    modules = {"__init__": "", "_client": "", "_context": "", "_handle": "import jobboard._context", module: text}
+    for name, content in modules.items():
         (tmp_path / f"{name}.py").write_text(content)
     assert problems(tmp_path) == [problem]
 

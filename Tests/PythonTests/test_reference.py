@@ -11,7 +11,8 @@ from pathlib import Path
 
 import jobboard
 import pytest
-from jobboard import _cli, _integrations, _members, _task, errors, testing
+from jobboard import _cli, _integrations, _members, errors, testing
+from jobboard._tasks.schedules import TaskSchedule
 
 ROOT = Path(__file__).resolve().parents[2]
 PAGE = ROOT / "Docs/PythonReference.md"
@@ -187,7 +188,7 @@ def page():
         "Reject": prose(jobboard.Reject),
         "Suspended": prose(jobboard.Suspended),
         "App": [*constructor(jobboard.App, jobboard.Client), *members(jobboard.App)],
-        **returned(jobboard.Task, _task.TaskSchedule, jobboard.JobHandle, jobboard.Context),
+        **returned(jobboard.Task, TaskSchedule, jobboard.JobHandle, jobboard.Context),
         **{kind.__name__: [signature(kind.__name__, kind, "None"), *prose(kind)] for kind in _members.Member.__args__},
         "jobboard-worker": prose(_cli, flags()),
         "Worker": [*constructor(jobboard.Worker), *members(jobboard.Worker)],

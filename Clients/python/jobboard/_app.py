@@ -22,12 +22,12 @@ from jobboard._core.security import Credentials, File
 from jobboard._core.values import Duration, board_name
 from jobboard._handle import JobHandle
 from jobboard._rules import DEFAULT, STRICT, Rules, RunOptions, TaskOptions, checked, warn_once, with_hook
-from jobboard._task import TaskSchedule as TaskSchedule
 from jobboard._tasks import keys, signatures
 from jobboard._tasks.arguments import bind_details, by_name
 from jobboard._tasks.definitions import redefine
 from jobboard._tasks.new_jobs import make_job
 from jobboard._tasks.run_state import in_thread
+from jobboard._tasks.schedules import TaskSchedule
 from jobboard._workflows.context import Context
 from jobboard.errors import Forgotten, InvalidArgument, NotFound
 from jobboard.models import Job

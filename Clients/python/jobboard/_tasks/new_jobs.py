@@ -8,7 +8,7 @@ from typing import Any
 from jobboard import _convert
 from jobboard._core import omissions, values
 from jobboard._core.posts import JobOptions, NewJob, Post
-from jobboard._task import current_trace
+from jobboard._tasks.schedules import current_trace
 from jobboard.errors import InvalidArgument
 
 Hooks = Sequence[Callable[[Post], object]]
