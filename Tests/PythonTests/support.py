@@ -137,7 +137,7 @@ class Proxy(ThreadingHTTPServer):
 
     def lack_exchanges(self):
         """Like a proxy that passes on only the routes that it was told of."""
-        refusal = b'{"error":{"code":"not_found","message":"no such route","outcome":"not_applied"}}'
+        refusal = b'{"error":{"code":"not_found","message":"not passed on","outcome":"not_applied"}}'
         self.answers = lambda _, path: (404, refusal) if path.startswith("/v1/exchange") else None
 
     def drop_every_first_answer(self):

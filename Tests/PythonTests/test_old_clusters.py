@@ -5,6 +5,7 @@ import json
 import jobboard
 import pytest
 from jobboard import Abandon, NewJob, NewStep, errors
+from jobboard._core import calls
 from support import HOUR
 
 LINE = "^this cluster is older than format 6; upgrade its nodes to 0.6.0 and run 'jobboard upgrade finalize'$"
@@ -37,12 +38,12 @@ def test_a_task_s_post_is_not_sent_again_without_the_mark_of_its_limit(client, p
 
 def test_other_keys_of_the_library(client, proxy):
     claim = client.claim(client.post("x"), lease=HOUR)
-    calls = {
+    requests = {
         "on_trash": lambda: client.post("x", on_trash=NewJob("y")),
         "in_order": lambda: client.claim_next(boards=[client.board], in_order=True),
         "unstarted": lambda: client.abandon(claim, unstarted=True),
     }
-    for key, call in calls.items():
+    for key, call in requests.items():
         refuse_key(proxy, key, "route")
         with pytest.raises(errors.Unsupported, match=LINE):
             call()
@@ -51,8 +52,9 @@ def test_other_keys_of_the_library(client, proxy):
 
 def test_a_missing_route_is_not_taken_for_a_missing_job(client, proxy):
     claim = client.claim(client.post("x"), lease=HOUR)
-    proxy.answers = lambda *_: answer(404, refusal("not_found"))
+    proxy.answers = lambda _, path: answer(404, refusal("not_found", message=f'no such route: "{path}"'))
     for call in (
+        lambda: client.post("x"),
         lambda: client.record(claim, [NewStep("a")]),
         lambda: client.signal(claim, "a"),
         lambda: client.cancel(claim),
@@ -64,6 +66,13 @@ def test_a_missing_route_is_not_taken_for_a_missing_job(client, proxy):
     ):
         with pytest.raises(errors.Unsupported, match=LINE):
             call()
+
+
+def test_a_real_node_s_missing_route_is_recognised_but_not_a_wrong_url(direct):
+    with pytest.raises(errors.Unsupported, match=LINE):
+        direct._transport.run(calls.get(direct._cluster, "/v1/later"))
+    with pytest.raises(errors.NotFound, match="no such route"), jobboard.Client(f"{direct.urls[0]}/wrong") as client:
+        client.post("x")
 
 
 def test_the_errors_of_a_current_cluster_pass_through(client, proxy):

@@ -126,7 +126,7 @@ class Operations(Part):
             self.was_repeated |= exchange.was_repeated and exchange.key is None and not exchange.number
             own = outcomes[self._first : self._first + len(self.items)]
             return [self._refusal(outcome["error"]) if "error" in outcome else outcome for outcome in own]
-        if not isinstance(exchange.error, _FOR_ALL):
+        if exchange.error is None or not exchange.is_refused_for_all:
             return self._unanswered(may_have_acted=exchange.was_repeated or not exchange.is_done)
         # Each caller raises its own.
         error = copy.copy(exchange.error)
@@ -161,7 +161,7 @@ class Operations(Part):
         return [None] * len(self.items)
 
     def _refusal(self, data: Any) -> JobboardError:
-        error, self._was_refused = old_clusters.explained(JobboardError.from_json(data), _PATH, has_history=True), True
+        error, self._was_refused = old_clusters.explained(JobboardError.from_json(data)), True
         if isinstance(error, calls.TRANSIENT):
             self.was_repeated |= error.outcome != "not_applied" or isinstance(error, Internal)
         if self.was_repeated:
@@ -288,8 +288,13 @@ class _Exchange(Request):
         self.outcomes = outcomes
         return None
 
+    @property
+    def is_refused_for_all(self) -> bool:
+        """A node without this route is too old. Any other `Unsupported` may be due to a single operation."""
+        return isinstance(self.error, _FOR_ALL) or (isinstance(self.error, Unsupported) and self.status == 404)
+
     def _lacks_route(self) -> bool:
-        return self.status in (403, 404, 405) and not isinstance(self.error, _FOR_ALL)
+        return self.status in (403, 404, 405) and not self.is_refused_for_all
 
     def _refused(self, cluster: Cluster) -> None:
         nodes = cluster.nodes

@@ -74,8 +74,6 @@ class Request:
     copy_delay: float = field(default=0, init=False)
     #: The cluster's time at the answer.
     date: str | None = field(default=None, init=False)
-    #: The answer's history, unless a proxy has dropped that header.
-    history: str | None = field(default=None, init=False)
     #: The address that has answered, with which status, and at what length.
     node: str = field(default="", init=False)
     status: int = field(default=0, init=False)
@@ -136,7 +134,7 @@ def read_answer(node: str, request: Request, reply: Reply | NoReply) -> Any:
         if reply.is_bad_certificate:
             raise CertificateError(f"bad certificate: {reply.reason}")
         raise Unavailable(reply.reason, "unknown" if reply.was_sent else "not_applied")
-    request.date, request.history, request.node = reply.date, reply.history, node
+    request.date, request.node = reply.date, node
     request.status, request.answer_bytes = reply.status, len(reply.body)
     request.is_replayed = reply.is_replayed
     if reply.status == 204:
@@ -150,7 +148,7 @@ def read_answer(node: str, request: Request, reply: Reply | NoReply) -> Any:
             return data
         # Some proxies answer in this form too, with the status as the code.
         if isinstance(error := data.get("error"), dict) and isinstance(error.get("code"), str):
-            raise old_clusters.explained(JobboardError.from_json(error), request.path, has_history=reply.history is not None)
+            raise old_clusters.explained(JobboardError.from_json(error))
     if reply.status == 407:
         text = f"the proxy for {node} asks for a valid user name and password (HTTP status 407)"
         raise JobboardError(text, "not_applied", _OF_PROXY)
